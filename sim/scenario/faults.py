@@ -17,9 +17,9 @@ from sim.scenario.sites import Sites
 from sim.scenario.topologies import VertexLocation
 from sim.scenario.vertices import GraphSites
 from sim.systems.failures import FaultForm
-from sim.systems.failures.chaos import NO_TARGET, ChaosForm, Drawn
-from sim.systems.failures.form import Strike
-from sim.systems.failures.overlaps import Dead, overlaps
+from sim.systems.failures.chaos import NO_TARGET, ChaosForm, GeneratedFault
+from sim.systems.failures.form import ResolvedFault
+from sim.systems.failures.overlaps import DowntimeSchedule, overlaps
 from sim.systems.failures.system import System
 from sim.systems.registries import REGISTRIES, STORES
 
@@ -103,8 +103,8 @@ def _draw_chaos(
     system: System,
     declared: Sequence[Fault],
     findings: Findings,
-) -> list[Drawn]:
-    dead = Dead(system.node_of)
+) -> list[GeneratedFault]:
+    dead = DowntimeSchedule(system.node_of)
     for fault in declared:
         dead.add(fault)
     if not findings.can_judge(*CHAOS_INPUT_SECTIONS):
@@ -125,7 +125,9 @@ def _draw_chaos(
     return drawn
 
 
-def _resolve_failure(failure: FaultForm, name: str, run: RunPlan, system: System, findings: Findings) -> list[Strike]:
+def _resolve_failure(
+    failure: FaultForm, name: str, run: RunPlan, system: System, findings: Findings
+) -> list[ResolvedFault]:
     """Resolve one entry of `failures` to its targets, and validate it against the run."""
     _check_episodes(failure, run, findings)
     try:

@@ -1,4 +1,4 @@
-"""Models of real infrastructure, and the failures that strike it.
+"""Models of real infrastructure, and the faults that can be injected into it.
 
 `registries` (service discovery), `stores` (databases, caches, brokers), `scaling` (autoscalers), `rollouts` and
 `failures` have one file or folder per kind. `protocols` has Raft and SWIM as pure state machines. A kind declares its

@@ -15,7 +15,7 @@ import pytest
 from sim.core.distributions import Constant
 from sim.engine import Simulation
 from sim.model import Link, Network, Once
-from sim.systems.failures.impairment import Way
+from sim.systems.failures.impairment import TrafficDirection
 from sim.systems.failures.loss import Loss
 from sim.systems.failures.partition import Partition
 from tests.engine.groups import FIRST_LEADS, Act, answers, group_of, name, requests, told
@@ -27,7 +27,7 @@ THREE = group_of(3, TEN)
 
 def cut(*ways: tuple[int, int], at_s: float, for_s: float) -> Partition:
     """What the first of each pair sends does not reach the second."""
-    directions = tuple(Way((f"m{a}",), (f"m{b}",)) for a, b in ways)
+    directions = tuple(TrafficDirection((f"m{a}",), (f"m{b}",)) for a, b in ways)
     return Partition("cut", "cut", "traffic", "between members", Once(at_s, for_s), directions)
 
 
@@ -132,9 +132,9 @@ def _elect(simulation: Simulation, members: int, times_s: Any, rng: np.random.Ge
             groups.leads(max(rng.permutation(voters), key=groups.last_entry), term)
 
 
-def _all_ways(members: int) -> tuple[Way, ...]:
+def _all_ways(members: int) -> tuple[TrafficDirection, ...]:
     everybody = tuple(f"m{member}" for member in range(members))
-    return (Way(everybody, everybody),)
+    return (TrafficDirection(everybody, everybody),)
 
 
 def _check_empty(simulation: Simulation) -> None:

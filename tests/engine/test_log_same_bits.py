@@ -12,7 +12,7 @@ import pytest
 from sim.core.compiled.jit import INTERPRETED
 from sim.core.distributions import Lognormal
 from sim.model import Once
-from sim.systems.failures.impairment import Way
+from sim.systems.failures.impairment import TrafficDirection
 from sim.systems.failures.loss import Loss
 from tests.engine.groups import FIRST_LEADS, Act, group_of, name, requests, told
 from tests.validation.reference.build import crash, pause, story
@@ -23,7 +23,7 @@ def latencies() -> str:
     rng = np.random.default_rng(3)
     everybody = tuple(f"m{member}" for member in range(5))
     faults = (
-        Loss("loss", "loss", "traffic", "all", Once(3.0, 1.0), (Way(everybody, everybody),), 0.05),
+        Loss("loss", "loss", "traffic", "all", Once(3.0, 1.0), (TrafficDirection(everybody, everybody),), 0.05),
         crash(name(4), 1.0, 1.0),
         pause(name(3), 1.5, 0.7),
     )

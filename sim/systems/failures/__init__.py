@@ -1,4 +1,4 @@
-"""What may break. A fault is one file, imported here: its keys, and what it does to the running system."""
+"""Fault injection. Each kind of fault is one file, imported here, that defines its scenario keys and its effect."""
 
 from sim.systems.failures.clock_jump import ClockJump
 from sim.systems.failures.common_cause import Together

@@ -1,9 +1,10 @@
-"""`chaos`: faults at random from a mix, with a seed that replays them exactly.
+"""`chaos`: random faults from a weighted mix, reproducible from a seed.
 
 As in chaos engineering (Basiri et al., Chaos Engineering, IEEE Software 33(3), 2016) and in Jepsen's nemeses: a stream
-of faults of several kinds, each with a beginning and an end. They are drawn when the scenario is read, so that a run
-knows of no chaos: what was drawn can be shown, written down as entries of `failures`, and played again without it.
-Kind, place and length of fault number n depend on the seed and n only; so do the times between them.
+of faults of several kinds, each with a start and an end. They are generated when the scenario is loaded, so a run sees
+only ordinary faults, which can be listed, saved as entries of `failures` and replayed without `chaos`.
+
+The kind, target and duration of fault number n depend only on the seed and n; so do the intervals between faults.
 """
 
 from __future__ import annotations
@@ -17,8 +18,8 @@ from sim.model.forms.base import InputProblem, read_as, unknown
 from sim.model.forms.declared import PositiveDistribution
 from sim.model.forms.fields import Seed, declare, read_by, read_number, require
 from sim.model.forms.schemas import WEIGHT, any_of, choices_schema, shared_schema, some_keys_schema
-from sim.systems.failures.form import FAULT_FORMS, FaultForm, Strike
-from sim.systems.failures.overlaps import Dead
+from sim.systems.failures.form import FAULT_FORMS, FaultForm, ResolvedFault
+from sim.systems.failures.overlaps import DowntimeSchedule
 from sim.systems.failures.random_draws import Dice, Places, draws
 from sim.systems.failures.system import Group, System
 from sim.systems.failures.targets import GroupField
@@ -38,61 +39,59 @@ MIXES: dict[str, dict[str, float]] = {
     "gray": {"pause": 2.0, "slow": 2.0, "latency": 1.0, "loss": 1.0},
     "network": {"partition": 2.0, "loss": 1.0, "latency": 1.0, "link_down": 1.0, "link_slow": 1.0, "dns_outage": 1.0},
 }
-"""Weights of kinds of faults, by the name of the mix."""
-MOST_TRIES = 20
-"""Places that are drawn for one fault until it can happen."""
+"""Predefined fault mixes: the weight of each kind of fault, by mix name."""
+MAX_TRIES = 20
+"""Maximum number of random targets tried for one fault before it is skipped."""
 NO_TARGET = "there is no possible target for {}; remove it"
-MOST_FAULTS = 10_000
+MAX_FAULTS = 10_000
 
 
-class Mix(NamedTuple):
-    """`name` is empty where the weights were written down."""
+class FaultMix(NamedTuple):
+    """Weights of the kinds of faults. `name` is empty if the scenario gives its own weights."""
 
     name: str
     weights: Mapping[str, float]
 
 
-class Drawn(NamedTuple):
-    """One fault: its name, its entry as one would write it, and what comes of it."""
+class GeneratedFault(NamedTuple):
+    """A randomly generated fault: its name, its equivalent `failures` entry, and the faults that this resolves to."""
 
     name: str
     entry: Mapping[str, Any]
-    strikes: tuple[Strike, ...]
+    strikes: tuple[ResolvedFault, ...]
 
 
-def drawable() -> list[str]:
-    """Kinds that may be drawn."""
+def random_fault_kinds() -> list[str]:
+    """Return the kinds of faults that `chaos` can generate."""
     return [kind for kind, form in FAULT_FORMS.items() if "drawn" in form.__dict__]
 
 
-def _read_mix(value: Any) -> Mix:
+def _read_mix(value: Any) -> FaultMix:
     if isinstance(value, str):
         if value not in MIXES:
             raise MistakeError(unknown("mix", value, MIXES, "or weights of kinds of faults"))
-        return Mix(value, MIXES[value])
+        return FaultMix(value, MIXES[value])
     if not isinstance(value, Mapping) or not value:
         raise MistakeError(
             f"got {show(value)}; must be a mix by name ({', '.join(MIXES)}), or weights of kinds of faults"
         )
     weights = {}
     for kind, weight in value.items():
-        if kind not in drawable():
-            text = (
-                f"got {show(kind)}, which is no kind of fault that may be drawn; must be among {', '.join(drawable())}"
-            )
-            raise MistakesError([InputProblem((kind,), text + suggestion(str(kind), drawable()))])
+        if kind not in random_fault_kinds():
+            text = f"got {show(kind)}, which is not a kind of fault that chaos can generate; must be among {', '.join(random_fault_kinds())}"
+            raise MistakesError([InputProblem((kind,), text + suggestion(str(kind), random_fault_kinds()))])
         with inside(kind):
             try:
                 weights[kind] = read_number(weight)
             except MistakeError as error:
                 raise MistakeError(f"{error.text}; write e.g. {kind}: 3") from None
-    return Mix("", weights)
+    return FaultMix("", weights)
 
 
 _MIX = shared_schema(
-    "FaultMix", lambda: any_of(choices_schema(*MIXES), some_keys_schema(dict.fromkeys(drawable(), WEIGHT)))
+    "FaultMix", lambda: any_of(choices_schema(*MIXES), some_keys_schema(dict.fromkeys(random_fault_kinds(), WEIGHT)))
 )
-MixField = Annotated[Mix, *read_by(_read_mix, _MIX)]
+MixField = Annotated[FaultMix, *read_by(_read_mix, _MIX)]
 
 
 class ChaosForm(Form):
@@ -103,21 +102,21 @@ class ChaosForm(Form):
         "a distribution: from the start of one fault to the start of the next", "exponential(30s)"
     )
     lasting: PositiveDistribution = require("a distribution: how long each lasts", "exponential(5s)")
-    seed: Seed | None = declare("of the faults that are drawn", 7, left_out="`run.seed`")
+    seed: Seed | None = declare("the seed of the random faults", 7, left_out="`run.seed`")
     targets: GroupField | None = declare(
-        "a group of places: only things on its nodes are hit", "{nodes: app}", left_out="everywhere"
+        "a group of places: faults target only its nodes and what runs on them", "{nodes: app}", left_out="everywhere"
     )
 
-    def draw(self, seed: int, duration_s: float, system: System, before: Dead) -> list[Drawn]:
-        """The faults of a run. Those that cannot happen beside each other and those `before` are drawn again.
+    def draw(self, seed: int, duration_s: float, system: System, before: DowntimeSchedule) -> list[GeneratedFault]:
+        """Generate the faults of a run. A fault that earlier ones, or those in `before`, make ineffective is redrawn.
 
         Raises MistakeError or MistakesError.
         """
         expected = duration_s / self.every.mean()
-        if expected > MOST_FAULTS:
+        if expected > MAX_FAULTS:
             with inside("every"):
                 text = f"makes about {expected:,.0f} faults in a run of {format_duration(duration_s)}"
-                raise MistakeError(f"{text}; must make at most {MOST_FAULTS:,}")
+                raise MistakeError(f"{text}; must make at most {MAX_FAULTS:,}")
         places = self._places(system)
         impossible = self.impossible(seed, system)
         weights = {kind: weight for kind, weight in self.mix.weights.items() if kind not in impossible}
@@ -128,27 +127,27 @@ class ChaosForm(Form):
             raise MistakesError([InputProblem(("mix", kind), NO_TARGET.format(kind)) for kind in impossible])
         times = draws(self.every, seed, "every")
         lengths = draws(self.lasting, seed, "lasting")
-        found: list[Drawn] = []
+        found: list[GeneratedFault] = []
         at_s = next(times)
         number = 0
         while round(at_s, 3) < duration_s:
             for_s = max(next(lengths), 1e-3)
             when = {"at": format_duration(round(at_s, 3)), "for": format_duration(round(for_s, 3))}
-            if drawn := _one(number, seed, weights, when, places, before):
+            if drawn := _generate_fault(number, seed, weights, when, places, before):
                 found.append(drawn)
             number, at_s = number + 1, at_s + next(times)
         return found
 
     def impossible(self, seed: int, system: System) -> list[str]:
-        """The kinds of its mix that cannot strike here."""
+        """Return the kinds of faults in the mix that have no possible target in `system`."""
         places = self._places(system)
         return [kind for kind in self.mix.weights if FAULT_FORMS[kind].drawn(Dice(seed, "possible"), places) is None]
 
     def _places(self, system: System) -> Places:
-        return Places(system, frozenset(system.nodes) if self.targets is None else _nodes(self.targets, system))
+        return Places(system, frozenset(system.nodes) if self.targets is None else _target_nodes(self.targets, system))
 
 
-def _nodes(group: Group, system: System) -> frozenset[str]:
+def _target_nodes(group: Group, system: System) -> frozenset[str]:
     with inside("targets"):
         nodes = system.members(group) & frozenset(system.nodes)
         if not nodes & system.occupied:
@@ -156,14 +155,19 @@ def _nodes(group: Group, system: System) -> frozenset[str]:
     return nodes
 
 
-def _one(
-    number: int, seed: int, weights: Mapping[str, float], when: Mapping[str, str], places: Places, dead: Dead
-) -> Drawn | None:
-    """Fault number `number`, or nothing where all tries could not happen."""
+def _generate_fault(
+    number: int,
+    seed: int,
+    weights: Mapping[str, float],
+    when: Mapping[str, str],
+    places: Places,
+    dead: DowntimeSchedule,
+) -> GeneratedFault | None:
+    """Generate fault number `number`, or return None if no try finds a target on which it has an effect."""
     kind = Dice(seed, "kind", number).choice(list(weights), list(weights.values()))
     name = f"chaos {number + 1}, {kind}"
     dice = Dice(seed, "where", number)
-    for _ in range(MOST_TRIES):
+    for _ in range(MAX_TRIES):
         keys = FAULT_FORMS[kind].drawn(dice, places)
         assert keys is not None
         entry = {"at": when["at"], **keys, "for": when["for"]}
@@ -175,5 +179,5 @@ def _one(
             continue
         for strike in strikes:
             dead.add(strike.fault)
-        return Drawn(name, entry, tuple(strikes))
+        return GeneratedFault(name, entry, tuple(strikes))
     return None

@@ -47,20 +47,23 @@ class ClockJump(Fault):
 
     @staticmethod
     def drawn(dice: Dice, places: Places) -> dict[str, Any] | None:
-        """By up to a second, either way."""
-        seen = [node.name for node in places.nodes if _is_seen(node.name, places.system)]
-        if not seen:
+        """Return a random entry that shifts a clock by up to one second in either direction."""
+        candidates = [node.name for node in places.nodes if _reads_wall_clock(node.name, places.system)]
+        if not candidates:
             return None
-        return {"clock_jump": dice.choice(seen), "by": f"{dice.choice((-1, 1)) * (1 + int(999 * dice.number()))}ms"}
+        return {
+            "clock_jump": dice.choice(candidates),
+            "by": f"{dice.choice((-1, 1)) * (1 + int(999 * dice.number()))}ms",
+        }
 
     def idle(self, system: System) -> str:
-        if _is_seen(self.target, system):
+        if _reads_wall_clock(self.target, system):
             return ""
         readers = f"behaviours and servers of {listed(system.clock_readers)}"
         return f"nothing on {self.target} reads a wall clock, as {readers} do; name another, or remove it"
 
 
-def _is_seen(node: str, system: System) -> bool:
+def _reads_wall_clock(node: str, system: System) -> bool:
     reading = (
         name
         for name, service in system.services.items()

@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 @fault("crash", MachinesForm, "the host, or the process, is dead", "app-2")
 @dataclass(frozen=True, slots=True)
 class Crash(Fault):
-    """A node (host) or an instance (process) is down."""
+    """A crash of a node (host) or an instance (process)."""
 
     condition = "down"
     kills = True

@@ -1,8 +1,9 @@
 """`dns_outage`: clients cannot look up the address of a service.
 
-As in the outage of Dyn of 21 October 2016: what is connected stays so, who has to dial asks a resolver first and hears
-nothing. The resolver asks again after 5 s, and gives up after 10 s (resolv.conf(5): timeout 5, attempts 2): the request
-that the connection was for is `unavailable`. Only `tcp` dials; addresses are not cached.
+As in the Dyn outage of 21 October 2016: existing connections keep working, but DNS queries for new connections get no
+response. The resolver retries after 5 s and gives up after 10 s (resolv.conf(5): timeout 5, attempts 2); the request
+that needed the connection then fails as `unavailable`. Only the `tcp` transport opens connections; addresses are not
+cached.
 """
 
 from __future__ import annotations
@@ -28,7 +29,7 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True, slots=True)
 class DnsOutage(Fault):
-    """Nobody finds out where a service is."""
+    """DNS lookups of a service's address get no response."""
 
     condition = "not found by its name"
 
@@ -44,7 +45,7 @@ class DnsOutageForm(TargetsForm):
     example = "{at: 40s, dns_outage: db, for: 20s}"
     needs = ON_THE_NETWORK
 
-    dns_outage: Services = require("with `tcp`, dials get no address", "db")
+    dns_outage: Services = require("with `tcp`, DNS lookups for new connections fail", "db")
 
     @classmethod
     def drawn(cls, dice: Dice, places: Places) -> dict[str, Any] | None:

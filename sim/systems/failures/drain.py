@@ -1,8 +1,8 @@
-"""`drain`: nodes are emptied one after the other, as in the upgrade of a cluster.
+"""`drain`: nodes are drained one after the other, as in a cluster upgrade.
 
-As `kubectl drain` 1.35 (`pkg/drain/drain.go`): it closes the node, asks for the eviction of all its pods side by side,
-asks again every 5 s where a budget forbids it, and looks once a second whether they are gone. The API server's rule is
-that of `pkg/registry/core/pod/storage/eviction.go`, with the policy `IfHealthyBudget`.
+As `kubectl drain` 1.35 (`pkg/drain/drain.go`): it cordons the node, requests the eviction of all its pods in parallel,
+retries every 5 s while a disruption budget forbids it, and polls once a second until they are gone. The API server's
+rule is that of `pkg/registry/core/pod/storage/eviction.go`, with the policy `IfHealthyBudget`.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from sim.model.forms import MistakeError, inside
 from sim.model.forms.base import unknown
 from sim.model.forms.fields import Count, Duration, declare, require
 from sim.model.forms.names import Names
-from sim.systems.failures.form import FaultForm, Strike
+from sim.systems.failures.form import FaultForm, ResolvedFault
 from sim.systems.failures.system import System
 
 if TYPE_CHECKING:
@@ -28,13 +28,15 @@ if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
     from sim.model import Node
 
-RETRY_S, LOOK_S = 5.0, 1.0
+RETRY_S, POLL_S = 5.0, 1.0
 
 
 @dataclass(frozen=True, slots=True)
 class Drain(Fault):
-    """So many of the `hosts` at once are emptied, are down for `down_s`, and take pods again. None: they stay up, and
-    closed. The episode ends when the last one is done."""
+    """Drains `hosts`, `at_once` at a time. Each is then down for `down_s` and is uncordoned afterwards.
+
+    If `down_s` is None, the hosts stay up and cordoned. The episode ends when the last host is done.
+    """
 
     hosts: tuple[str, ...]
     at_once: int = 1
@@ -48,12 +50,12 @@ class Drain(Fault):
         return self.target
 
     def start(self, cluster: Cluster) -> Undo:
-        cluster.env.process(Draining(self, cluster).run())
+        cluster.env.process(DrainOperation(self, cluster).run())
         return lambda: None
 
 
-class Draining:
-    """A drain that is under way."""
+class DrainOperation:
+    """The state of a node drain in progress."""
 
     def __init__(self, drain: Drain, cluster: Cluster) -> None:
         self._drain, self._cluster, self._env, self._pods = drain, cluster, cluster.env, cluster.pods
@@ -63,17 +65,17 @@ class Draining:
         name, at_s, episodes = self._drain.name, self._env.now, self._cluster.episodes
         self._cluster.record(DRAIN, DRAIN_BEGUN, name)
         yield self._env.all_of(
-            [self._env.process(self._take_turns()) for _ in self._drain.hosts[: self._drain.at_once]]
+            [self._env.process(self._drain_remaining()) for _ in self._drain.hosts[: self._drain.at_once]]
         )
         self._cluster.record(DRAIN, DRAIN_ENDED, name)
         episodes[[episode[0] for episode in episodes].index(name)] = name, at_s, self._env.now
 
-    def _take_turns(self) -> Process:
+    def _drain_remaining(self) -> Process:
         while self._left:
             node = self._left.popleft()
             if node in self._pods.absent:
                 continue
-            yield from self._empty(node)
+            yield from self._drain_node(node)
             if self._drain.down_s is not None:
                 restore = self._cluster.crash("node", node)
                 yield self._env.timeout(self._drain.down_s)
@@ -81,34 +83,36 @@ class Draining:
                 self._cluster.record(DRAIN, "uncordoned", node)
                 self._pods.open(node)
 
-    def _empty(self, node: str) -> Process:
+    def _drain_node(self, node: str) -> Process:
         self._pods.close(node)
         self._cluster.record(DRAIN, "cordoned", node)
-        pods = [(of, i) for of in self._pods.services.values() for i in of.all_instances if i.node == node]
+        pods = [
+            (service, i) for service in self._pods.services.values() for i in service.all_instances if i.node == node
+        ]
         yield self._env.all_of([self._env.process(self._evict(*pod)) for pod in pods])
         self._cluster.record(DRAIN, "drained", node)
 
     def _evict(self, service: Service, instance: Instance) -> Process:
-        """Until an instance is off. An autoscaler may stop it meanwhile."""
+        """Evict an instance and wait until it has stopped. An autoscaler may stop it in the meantime."""
         force_s = self._env.now + (self._drain.force_after_s or float("inf"))
-        running, told = self._pods.running[service.name], ""
-        while instance in running and (why := self._objection(service, instance)):
+        running, last_reason = self._pods.running[service.name], ""
+        while instance in running and (reason := self._budget_violation(service, instance)):
             if self._env.now >= force_s - 1e-9:
                 self._cluster.record(DRAIN, FORCED, instance.name)
                 break
-            if why != told:
-                self._cluster.record(DRAIN, BLOCKED, instance.name, told := why)
+            if reason != last_reason:
+                self._cluster.record(DRAIN, BLOCKED, instance.name, last_reason := reason)
             yield self._env.timeout(min(RETRY_S, force_s - self._env.now))
-        if told:
+        if last_reason:
             self._cluster.record(DRAIN, UNBLOCKED, instance.name)
         if instance in running:
             self._cluster.record(DRAIN, EVICTION, instance.name, instance.node)
             self._pods.replace(service.name, instance)
         while not self._cluster.spares.is_off(instance.name):
-            yield self._env.timeout(LOOK_S)
+            yield self._env.timeout(POLL_S)
 
-    def _objection(self, service: Service, instance: Instance) -> str:
-        """Why the budget forbids an eviction now; empty if it does not."""
+    def _budget_violation(self, service: Service, instance: Instance) -> str:
+        """Return why the disruption budget forbids the eviction now, or an empty string if it is allowed."""
         if service.budget is None:
             return ""
         running, is_ready = self._pods.running[service.name], self._cluster.spares.is_ready
@@ -127,22 +131,30 @@ class DrainForm(FaultForm):
 
     drain: Names = require("their instances are evicted node by node, and replaced on others", "app")
     at_once: Count = declare("nodes at one time", 1, 1)
-    force_after: Duration | None = declare("budgets hold a node up for so long at most", "1h", left_out="for ever")
+    force_after: Duration | None = declare(
+        "the longest time that disruption budgets may block a node's drain", "1h", left_out="for ever"
+    )
 
     def hosts(self, pools: Mapping[str, Sequence[Node]]) -> tuple[str, ...]:
-        """The nodes that it names, by themselves or by their group."""
-        named = (n.name for name in self.drain for pool, of in pools.items() for n in of if name in (pool, n.name))
+        """Return the names of the nodes to drain, with node groups expanded."""
+        named = (
+            n.name for name in self.drain for pool, nodes in pools.items() for n in nodes if name in (pool, n.name)
+        )
         return tuple(dict.fromkeys(named))
 
-    def strikes(self, cause: str, system: System) -> list[Strike]:
+    def strikes(self, cause: str, system: System) -> list[ResolvedFault]:
         assert self.at is not None
         self._check(system)
         hosts, target = self.hosts(system.pools), listed(self.drain)
         drain = Drain(cause, cause, "several", target, Once(self.at), hosts, self.at_once, self.for_, self.force_after)
-        there = [of for of in system.services.values() if any(i.node in hosts for i in of.all_instances)]
-        is_felt = any(self.for_ is not None or of.standby is not None for of in there)
+        affected = [
+            service for service in system.services.values() if any(i.node in hosts for i in service.all_instances)
+        ]
+        is_felt = any(self.for_ is not None or of.standby is not None for of in affected)
         return [
-            Strike((self.kind,), drain, "" if is_felt else f"no service runs on {target}; name others, or remove it")
+            ResolvedFault(
+                (self.kind,), drain, "" if is_felt else f"no service runs on {target}; name others, or remove it"
+            )
         ]
 
     def _check(self, system: System) -> None:
@@ -150,6 +162,6 @@ class DrainForm(FaultForm):
         with inside(self.kind):
             for name in (name for name in self.drain if name not in known):
                 if not known or name in system.nodes or name in system.instances:
-                    way = "write e.g. nodes: {app: {count: 3}}, nodes: app in the service, and drain: app"
-                    raise MistakeError(f"got {name}; must be a group of nodes, or nodes of one; {way}")
+                    hint = "write e.g. nodes: {app: {count: 3}}, nodes: app in the service, and drain: app"
+                    raise MistakeError(f"got {name}; must be a group of nodes, or nodes of one; {hint}")
                 raise MistakeError(unknown("node or group of nodes", name, known))

@@ -1,7 +1,7 @@
-"""The human side of faults: when one strikes, and how an entry of `failures` is read.
+"""Scenario forms of faults: their schedules, and how an entry of `failures` is parsed.
 
-A kind is a dataclass under `@fault`: its fields that `needed` and `setting` make are its keys. A kind that reads its
-entry in a way of its own subclasses a form instead, in which the key that names the kind is a field.
+A kind of fault is a dataclass decorated with `@fault`; its fields declared with `needed` and `setting` are its scenario
+keys. A kind that needs custom parsing subclasses a form instead, in which the key that names the kind is a field.
 """
 
 from __future__ import annotations
@@ -37,40 +37,42 @@ from sim.systems.failures.random_draws import Dice, Places
 from sim.systems.failures.system import System
 
 FAULT_FORMS: dict[str, type[FaultForm]] = {}
-"""By the key that names the kind."""
+"""Form class of each kind of fault, by the scenario key that names the kind."""
 ON_THE_NETWORK = (("nodes",), ("services",), ("traffic",), ("network",))
-"""The `needs` of faults that strike messages."""
+"""Scenario sections that network faults refer to (their `needs`)."""
 SCHEDULES = "keep at and for on a schedule, or mtbf and mttr at random"
 SHAPE = "a mapping such as {at: 40s, crash: app-2, for: 20s}"
 _Kind = TypeVar("_Kind", bound=type[Fault])
 
 
-class Strike(NamedTuple):
-    """A fault as it comes from an entry: the place inside the entry that names what it strikes, and, where it would
-    change nothing, why."""
+class ResolvedFault(NamedTuple):
+    """A fault resolved from a `failures` entry.
+
+    `where` locates its target within the entry. `idle` says why the fault would have no effect; it is empty otherwise.
+    """
 
     where: Location
     fault: Fault
     idle: str = ""
     is_felt: bool = True
-    """Can the target feel it? Without a disk there is nothing to slow down."""
+    """Whether the target has the resource that the fault affects, such as a disk for `slow_disk`."""
 
 
 class FaultForm(Form, ABC):
-    """Base of the human forms of faults, here of one that strikes on a schedule only."""
+    """Base class for parsing `failures` entries. By itself it supports only scheduled faults."""
 
     kind: ClassVar[str]
     example: ClassVar[str]
     needs: ClassVar[tuple[Location, ...]] = (("nodes",), ("services",), ("registry",), ("stores",))
-    """Sections that its names refer to."""
+    """Scenario sections that the names in the entry refer to."""
     whom: ClassVar[Any] = None
-    """The type of the key that names the kind, where that says whom the fault strikes."""
+    """Type of the value of the key that names the kind, if that value is the fault's target."""
     some_of: ClassVar[tuple[str, ...]] = ()
-    """Keys of which an entry has to give at least one, if there are any."""
+    """Keys of which an entry must give at least one; empty if there is no such rule."""
     rules: ClassVar[Rules] = ({"required": ["at"]},)
     also: ClassVar[Mapping[str, str]] = {"duration": "for"}
 
-    at: DurationOrZero | None = declare("when it strikes", "40s")
+    at: DurationOrZero | None = declare("when it starts", "40s")
     for_: Duration | None = declare("how long it lasts", "20s", left_out="until the end", alias="for")
 
     @classmethod
@@ -90,16 +92,16 @@ class FaultForm(Form, ABC):
 
     @classmethod
     def drawn(cls, dice: Dice, places: Places) -> dict[str, Any] | None:
-        """The keys of one at random, but for its time; None where it cannot strike, or is never drawn."""
+        """Return the keys of a random entry without its timing, or None if `chaos` cannot generate this kind here."""
         return None
 
     @abstractmethod
-    def strikes(self, cause: str, system: System) -> list[Strike]:
-        """What comes of an entry called `cause`. Raises MistakeError or MistakesError."""
+    def strikes(self, cause: str, system: System) -> list[ResolvedFault]:
+        """Resolve the entry named `cause` into faults. Raises MistakeError or MistakesError."""
 
 
 class RandomFaultForm(FaultForm):
-    """Strikes on a schedule or at random."""
+    """Form of a fault that occurs on a schedule (`at`) or at random (`mtbf` and `mttr`)."""
 
     rules: ClassVar[Rules] = (one_key_set_of((("at",), ("for",)), (("mtbf", "mttr"), ())),)
 
@@ -111,8 +113,10 @@ class RandomFaultForm(FaultForm):
     def problems(self) -> Iterator[InputProblem]:
         random = listed(key for key in ("mtbf", "mttr") if key in self.model_fields_set)
         if not random and self.at is None:
-            laws = "mtbf: exponential(10min) and mttr: exponential(30s)"
-            yield InputProblem((), f"the key at is missing; write e.g. at: 40s, or for a fault at random {laws}")
+            distributions = "mtbf: exponential(10min) and mttr: exponential(30s)"
+            yield InputProblem(
+                (), f"the key at is missing; write e.g. at: 40s, or for a fault at random {distributions}"
+            )
         for key, value in (("at", self.at), ("for", self.for_)):
             if random and value is not None:
                 yield InputProblem((key,), f"got {key} beside {random}; must be one of both; {SCHEDULES}")
@@ -122,8 +126,8 @@ class RandomFaultForm(FaultForm):
                 (), f"the key {key} is missing beside {random}; write e.g. {key}: {example_of(type(self), key)}"
             )
         if self.some_of and not self.model_fields_set.intersection(self.some_of):
-            ways = ", or ".join(f"{key}: {example_of(type(self), key)}" for key in self.some_of)
-            yield InputProblem((), f"the key {listed(self.some_of, 'or')} is missing; write e.g. {ways}")
+            examples = ", or ".join(f"{key}: {example_of(type(self), key)}" for key in self.some_of)
+            yield InputProblem((), f"the key {listed(self.some_of, 'or')} is missing; write e.g. {examples}")
 
     @property
     def when(self) -> When:
@@ -135,10 +139,10 @@ class RandomFaultForm(FaultForm):
 
 
 class TargetsForm(RandomFaultForm):
-    """Strikes each of its targets, of which there may be several; at random independently, but for a shared cause."""
+    """Form of a fault with one or more targets. Random faults hit them independently, except for `common_cause`."""
 
     common_cause: Probability | None = declare(
-        "the share of each target's failures that strike all targets at once", "10%"
+        "the share of each target's failures that affect all targets at once", "10%"
     )
 
     @property
@@ -160,11 +164,11 @@ class TargetsForm(RandomFaultForm):
         if text:
             yield InputProblem(("common_cause",), text, is_idle=True)
 
-    def strikes(self, cause: str, system: System) -> list[Strike]:
-        """One for each target; with several, each has the target in its name."""
+    def strikes(self, cause: str, system: System) -> list[ResolvedFault]:
+        """Return one fault per target. With several targets, each fault's name includes its target."""
         several = len(self.targets) > 1
-        found: list[Strike] = []
-        mistakes: list[InputProblem] = []
+        found: list[ResolvedFault] = []
+        errors: list[InputProblem] = []
         seen: set[tuple[str, str]] = set()
         for position, target in enumerate(self.targets):
             where = (self.kind, position) if several else (self.kind,)
@@ -172,52 +176,52 @@ class TargetsForm(RandomFaultForm):
                 with inside(*where):
                     fault = self.fault(target, system, cause)
                     if (fault.target_kind, fault.target) in seen:
-                        what = fault.target if fault.target_kind in ("node", "instance") else fault.subject
-                        raise MistakeError(f"got {what} a second time; must be different ones; remove one")
+                        label = fault.target if fault.target_kind in ("node", "instance") else fault.subject
+                        raise MistakeError(f"got {label} a second time; must be different ones; remove one")
             except MistakesError as error:
-                mistakes += error.found
+                errors += error.found
                 continue
             seen.add((fault.target_kind, fault.target))
             fault = replace(fault, name=f"{cause} ({fault.target})") if several else fault
-            found.append(self._strike(where, fault, system))
-        if mistakes:
-            raise MistakesError(mistakes)
+            found.append(self._resolve(where, fault, system))
+        if errors:
+            raise MistakesError(errors)
         if self.common_cause is None:
             return found
         parts = split([strike.fault for strike in found], cause, self.common_cause)
-        return list(_placed(found, parts))
+        return list(_with_locations(found, parts))
 
-    def _strike(self, where: Location, fault: Fault, system: System) -> Strike:
-        """The leader of a cluster feels it as one of its members would."""
-        struck = fault
+    def _resolve(self, where: Location, fault: Fault, system: System) -> ResolvedFault:
+        """Check whether the fault has any effect. A cluster's leader is checked like any of its members."""
+        effective = fault
         if isinstance(fault, AtLeader):
             if fault.part is None:
-                return Strike(
+                return ResolvedFault(
                     where, fault, f"{fault.component} has no leader; remove it, or use a registry that has one"
                 )
-            struck = fault.part
-        unfelt = self.unfelt(struck, system)
-        return Strike(where, fault, unfelt or self.idle(struck, system), not unfelt)
+            effective = fault.part
+        unfelt = self.unfelt(effective, system)
+        return ResolvedFault(where, fault, unfelt or self.idle(effective, system), not unfelt)
 
     @abstractmethod
     def fault(self, target: Any, system: System, cause: str) -> Fault:
-        """The machine form for one target. Raises MistakeError or MistakesError."""
+        """Return the fault for one target. Raises MistakeError or MistakesError."""
 
     def unfelt(self, fault: Fault, system: System) -> str:
-        """Why a target has nothing that such a fault could strike, if that is so."""
+        """Return a message if the target lacks the resource that the fault affects, else an empty string."""
         return ""
 
     def idle(self, fault: Fault, system: System) -> str:
-        """Why a fault changes nothing, or nothing: here, that nothing runs on its nodes."""
+        """Return why the fault has no effect (by default: nothing runs on its nodes), or an empty string."""
         if fault.instances or not fault.nodes or any(node in system.occupied for node in fault.nodes):
             return ""
         return f"nothing runs on {fault.target}; name another {fault.target_kind}, or remove it"
 
 
 def fault(kind: str, base: Any, meaning: str = "", example: str = "") -> Callable[[_Kind], _Kind]:
-    """Makes a dataclass a kind of fault. `base` is the form for what it strikes, `example` is such a target.
+    """Register a dataclass as a kind of fault. `base` is the form for its type of target; `example` is such a target.
 
-    Where the class has `drawn`, `unfelt(system)`, `idle(system)` or `some_of`, they stand for those of the form.
+    If the class defines `drawn`, `unfelt(system)`, `idle(system)` or `some_of`, they override those of the form.
     """
 
     def register(cls: _Kind) -> _Kind:
@@ -242,12 +246,12 @@ def fault(kind: str, base: Any, meaning: str = "", example: str = "") -> Callabl
     return register
 
 
-def _placed(strikes: Sequence[Strike], faults: Sequence[Fault]) -> Iterator[Strike]:
-    """Faults that came of splitting, each where its target is named; the shared one where the kind is."""
+def _with_locations(strikes: Sequence[ResolvedFault], faults: Sequence[Fault]) -> Iterator[ResolvedFault]:
+    """Give split faults their locations: that of their target, or of the kind's key for the common-cause fault."""
     by_target = {strike.fault.target: strike for strike in strikes}
     for fault in faults:
         strike = by_target.get(fault.target)
-        yield Strike(strikes[0].where[:1], fault) if strike is None else strike._replace(fault=fault)
+        yield ResolvedFault(strikes[0].where[:1], fault) if strike is None else strike._replace(fault=fault)
 
 
 def _read_fault(value: Any, info: ValidationInfo) -> FaultForm:
@@ -259,20 +263,18 @@ def _read_fault(value: Any, info: ValidationInfo) -> FaultForm:
         key for key in value if key in FAULT_FORMS
     ]
     if not named:
-        raise MistakesError([_without_kind(value)])
+        raise MistakesError([_missing_kind_problem(value)])
     if len(named) > 1:
         raise MistakeError(f"got {listed(named)} in one fault; must be one kind of fault; write an entry for each")
     return read_as(FAULT_FORMS[named[0]], value, info.context)
 
 
-def _without_kind(value: Mapping[str, Any]) -> InputProblem:
-    """What breaks is not said, or not understood."""
+def _missing_kind_problem(value: Mapping[str, Any]) -> InputProblem:
+    """Return the error for an entry whose kind of fault is missing or misspelled."""
     kinds = list(FAULT_FORMS)
     keys = {key for form in FAULT_FORMS.values() for key in keys_of(form)}
     if "spike" in value:
-        text = (
-            "more load is no fault; write arrivals: {spike: {base: 400/s, peak: 2k/s, at: 1min, for: 10s}} in traffic"
-        )
+        text = "a load spike is not a fault; write arrivals: {spike: {base: 400/s, peak: 2k/s, at: 1min, for: 10s}} in traffic"
         return InputProblem(("spike",), text)
     for key in value:
         if key not in keys and (meant := suggestion(str(key), kinds)):

@@ -1,7 +1,7 @@
 """`latency`: messages take longer, everywhere or between some places.
 
 A fail-slow network (Gunawi et al., Fail-Slow at Scale, FAST 2018): a detour, a congested uplink, a failing optic. Each
-message takes a time drawn for it more than it would have taken.
+message gets its own random extra delay.
 """
 
 from __future__ import annotations
@@ -14,16 +14,16 @@ from sim.core.distributions import Distribution
 from sim.core.parameters import needed
 from sim.core.units import format_duration
 from sim.systems.failures.form import fault
-from sim.systems.failures.impairment import Impairment, WaysForm
+from sim.systems.failures.impairment import Impairment, ImpairmentForm
 from sim.systems.failures.random_draws import Dice, Places
 
 
-@fault("latency", WaysForm)
+@fault("latency", ImpairmentForm)
 @dataclass(frozen=True, slots=True)
 class Latency(Impairment):
-    """Each message takes `extra` longer, in s."""
+    """Delays each message by a sample of `extra`, in seconds."""
 
-    extra: Distribution = needed("distribution", "each takes so much longer", key="latency", above=0, example="50ms")
+    extra: Distribution = needed("distribution", "extra delay of each message", key="latency", above=0, example="50ms")
 
     @property
     def condition(self) -> str:
@@ -35,7 +35,7 @@ class Latency(Impairment):
 
     @staticmethod
     def drawn(dice: Dice, places: Places) -> dict[str, Any] | None:
-        """Between two groups, or in one case of three everywhere."""
+        """Return a random entry: latency between two groups or, with probability 1/3, everywhere."""
         groups = places.apart(dice)
         extra = {"latency": f"exponential({dice.between(5, 200):.0f}ms)"}
         return extra if groups is None or dice.number() < 1 / 3 else {**extra, "between": groups}

@@ -1,8 +1,8 @@
-"""A fault that strikes whichever member leads when it strikes: `crash: {leader: registry}`.
+"""Faults that target the current leader of a cluster: `crash: {leader: registry}`.
 
-So one scenario holds the same fault under every kind of registry, and the operator's question ("what if the leader
-dies?") needs no guess at who that will be. A registry of equals, or without servers, has no leader, and a cluster that
-is electing one has none for the moment: then nothing is struck, and the results say so.
+One scenario can then inject the same fault under every kind of registry, without guessing which member will lead. A
+peer-to-peer or serverless registry has no leader, nor does a cluster during an election: then no fault is injected, and
+the results say so.
 """
 
 from __future__ import annotations
@@ -18,8 +18,10 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True, slots=True)
 class AtLeader(Fault):
-    """`part` strikes the leader of a component; its own target is a member that stands in for it. None where the
-    component has no members."""
+    """Injects `part` into the current leader of `component`.
+
+    The target of `part` is a placeholder member. `part` is None if the component has no members.
+    """
 
     component: str
     part: Fault | None

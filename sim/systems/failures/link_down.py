@@ -1,8 +1,8 @@
 """`link_down`: a link carries no messages.
 
-In a routed network messages go round it from then on, along the fastest way that is left, and back again when it is up
-(as link-state routing converges, RFC 2328, here at once and without loops); elsewhere, and where no way is left, they
-are lost. What is on the link is lost.
+A routed network reroutes messages along the fastest remaining path, and back when the link is up again (as link-state
+routing converges, RFC 2328, but instantly and without loops). In other networks, or if no path remains, messages are
+lost. Messages in flight on the link are lost.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from sim.systems.failures.random_draws import Dice, Places
 @fault("link_down", LinksForm, "it carries nothing; in a graph, messages take another path", "{between: [a, b]}")
 @dataclass(frozen=True, slots=True)
 class LinkDown(LinkFault):
-    """Links carry nothing."""
+    """The targeted links drop all messages."""
 
     condition = "down"
 

@@ -2,7 +2,7 @@
 
 A degraded link (Zhuo et al., Understanding and Mitigating Packet Corruption in Data Center Networks, SIGCOMM 2017, and
 Gunawi et al., FAST 2018: NICs that fall back from 10 Gbps to 100 Mbps). Routes see its latency: a routed network goes
-round a link that has become the slower way.
+around a link that has become the slower path.
 """
 
 from __future__ import annotations
@@ -24,7 +24,8 @@ from sim.systems.failures.system import System
 @fault("link_slow", LinksForm, "it is slower", "{between: [a, b]}")
 @dataclass(frozen=True, slots=True)
 class LinkSlow(LinkFault):
-    """Latency times `latency_factor` (at least 1), bandwidth times `bandwidth_factor` (in (0, 1])."""
+    """Multiplies a link's latency by `latency_factor` (at least 1) and its bandwidth by `bandwidth_factor` (in (0,
+    1])."""
 
     latency_factor: float = setting("number", "times its latency", 1.0, above=1.0, example="10")
     bandwidth_factor: float = setting("number", "times its bandwidth", 1.0, above=0.0, below=1.0, example="0.1")
@@ -48,20 +49,20 @@ class LinkSlow(LinkFault):
         links = [
             link
             for link in places.links
-            if all(_takes_time(found[pair]) for pair in read_as(LinkNameForm, link, {}).pairs())
+            if all(_has_delay(found[pair]) for pair in read_as(LinkNameForm, link, {}).pairs())
         ]
         return {"link_slow": dice.choice(links), "latency_factor": round(dice.between(2, 20), 1)} if links else None
 
     def unfelt(self, system: System) -> str:
         links = [system.network.links[pair] for pair in self.pairs]
-        slower = self.latency_factor != 1.0 and any(_takes_time(link) for link in links)
+        slower = self.latency_factor != 1.0 and any(_has_delay(link) for link in links)
         narrower = self.bandwidth_factor != 1.0 and any(link.bandwidth_bps is not None for link in links)
         if slower or narrower:
             return ""
-        what = "latency to lengthen" if self.latency_factor != 1.0 else "bandwidth to take from"
-        return f"the link {self.target} has no {what}; give it one in network, or remove this"
+        missing = "latency to lengthen" if self.latency_factor != 1.0 else "bandwidth to take from"
+        return f"the link {self.target} has no {missing}; give it one in network, or remove this"
 
 
-def _takes_time(link: Link) -> bool:
-    """The factor is of both latency and jitter."""
+def _has_delay(link: Link) -> bool:
+    """Return whether the link has latency or jitter; `latency_factor` scales both."""
     return link.latency.mean() > 0.0 or (link.jitter is not None and link.jitter.mean() > 0.0)

@@ -1,4 +1,4 @@
-"""What links suffer: the base of `link_down` and `link_slow`."""
+"""Base classes of the link faults `link_down` and `link_slow`."""
 
 from __future__ import annotations
 
@@ -19,12 +19,12 @@ from sim.systems.failures.form import ON_THE_NETWORK, TargetsForm
 from sim.systems.failures.system import System
 from sim.systems.failures.targets import list_of
 
-MOST_LINKS_NAMED = 6
+MAX_LINKS_SHOWN = 6
 
 
 @dataclass(frozen=True, slots=True)
 class LinkFault(Fault):
-    """Links suffer: `pairs` of a sender's and a receiver's site, each one direction."""
+    """A fault of network links. Each of `pairs` is one direction: (sender's site, receiver's site)."""
 
     touches_network: ClassVar[bool] = True
 
@@ -32,7 +32,7 @@ class LinkFault(Fault):
 
     @abstractmethod
     def change(self) -> Mapping[str, Any]:
-        """What `Cluster.change_link` is told of it."""
+        """Return the keyword arguments for `Cluster.change_link`."""
 
     def start(self, cluster: Any) -> Undo:
         return all_of(cluster.change_link(*pair, **self.change()) for pair in self.pairs)
@@ -56,12 +56,12 @@ LinksField = Annotated[tuple[LinkNameForm, ...], *read_by(_read_links, one_or_se
 
 
 def _links_between(ends: tuple[str, str], system: System) -> list[tuple[str, str]]:
-    """The links from one end to the other: several, where a zone has racks."""
+    """Return the links from one end to the other; there are several if a zone has racks."""
     return [pair for pair in product(*map(system.sites_of, ends)) if pair in system.network.links]
 
 
 class LinksForm(TargetsForm):
-    """Strikes links."""
+    """Form of a fault that targets network links."""
 
     needs = ON_THE_NETWORK
     whom = LinksField
@@ -76,13 +76,13 @@ class LinksForm(TargetsForm):
         for pair in target.pairs():
             if not _links_between(pair, system):
                 ends = sorted(f"{sender} → {receiver}" for sender, receiver in links if pair[0] in (sender, receiver))
-                there = listed(ends[:MOST_LINKS_NAMED]) + (" …" if len(ends) > MOST_LINKS_NAMED else "")
+                there = listed(ends[:MAX_LINKS_SHOWN]) + (" …" if len(ends) > MAX_LINKS_SHOWN else "")
                 raise MistakeError(f"got {pair[0]} → {pair[1]}, between which there is no link; there are {there}")
         pairs = tuple(link for pair in target.pairs() for link in _links_between(pair, system))
         return self.made("link", str(target), system, cause, pairs=tuple(dict.fromkeys(pairs)))
 
     def idle(self, fault: Fault, system: System) -> str:
-        """Ways in a graph may lead over any link."""
+        """Return a message if no traffic uses the link. In a routed network, any link may be used."""
         assert isinstance(fault, LinkFault)
         if system.network.routed or any(system.exchange(*map(system.at_site, pair)) for pair in fault.pairs):
             return ""

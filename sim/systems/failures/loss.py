@@ -2,7 +2,7 @@
 
 Each is lost with the probability given, independently (Gilbert's model, Capacity of a burst-noise channel, Bell System
 Technical Journal 39, 1960, with the burst on a schedule or as an alternating renewal process). It adds to what links
-lose anyway. A transport that sends again turns it into delay.
+lose anyway. A transport that retransmits turns it into delay.
 """
 
 from __future__ import annotations
@@ -14,11 +14,11 @@ from typing import Any
 from sim.core.parameters import needed
 from sim.core.units import format_share
 from sim.systems.failures.form import fault
-from sim.systems.failures.impairment import Impairment, WaysForm
+from sim.systems.failures.impairment import Impairment, ImpairmentForm
 from sim.systems.failures.random_draws import Dice, Places
 
 
-@fault("loss", WaysForm)
+@fault("loss", ImpairmentForm)
 @dataclass(frozen=True, slots=True)
 class Loss(Impairment):
     """Each message is lost with `probability`, in (0, 1]."""
@@ -36,7 +36,7 @@ class Loss(Impairment):
 
     @staticmethod
     def drawn(dice: Dice, places: Places) -> dict[str, Any] | None:
-        """Between two groups, or in one case of three everywhere."""
+        """Return a random entry: loss between two groups or, with probability 1/3, everywhere."""
         groups = places.apart(dice)
         share = {"loss": f"{dice.between(1, 30):.0f}%"}
         return share if groups is None or dice.number() < 1 / 3 else {**share, "between": groups}

@@ -1,6 +1,6 @@
 """`memory_pressure`: another program on the node, or a leak in the process, takes memory.
 
-As `stress-ng --vm` beside a service, or a cache that nobody bounds. What is over a limit then is killed, as by the
+As `stress-ng --vm` beside a service, or an unbounded cache. A process that then exceeds a limit is killed, as by the
 kernel's out-of-memory killer (Linux, Documentation/admin-guide/cgroup-v2, section Memory; docs/reference/semantics.md,
 Memory). A process that dies takes its leak with it.
 """
@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 @fault("memory_pressure", MachinesForm, "another program or a leak takes memory", "app-2")
 @dataclass(frozen=True, slots=True)
 class MemoryPressure(Fault):
-    """`size_bytes` are taken from a node's memory, or held by an instance beside what it needs; several add up."""
+    """Takes `size_bytes` from a node's memory, or adds them to an instance's usage. Overlapping faults add up."""
 
     size_bytes: float = needed("size", "how much", key="bytes", example="2GB", **SIZE)
 
@@ -38,7 +38,7 @@ class MemoryPressure(Fault):
 
     @staticmethod
     def drawn(dice: Dice, places: Places) -> dict[str, Any] | None:
-        """Half to nine tenths of a node's memory."""
+        """Return a random entry that takes 50 to 90 % of a node's memory."""
         limited = [node for node in places.nodes if node.memory_bytes is not None]
         if not limited:
             return None
@@ -52,5 +52,5 @@ class MemoryPressure(Fault):
         own = None if is_node else system.services[system.service_of[self.target]].memory
         if host.memory_bytes is not None or (own is not None and own.limit_bytes is not None):
             return ""
-        way = "memory: 8GB in nodes" if is_node else "memory: {limit: 512MB, base: 200MB} in its service"
-        return f"the memory of {self.target} is not limited; write e.g. {way}"
+        hint = "memory: 8GB in nodes" if is_node else "memory: {limit: 512MB, base: 200MB} in its service"
+        return f"the memory of {self.target} is not limited; write e.g. {hint}"

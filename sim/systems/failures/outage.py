@@ -2,7 +2,7 @@
 
 As when an availability zone loses power (AWS, Summary of the AWS Service Event in the US East Region, 2 July 2012) or a
 rack its top switch (Gill, Jain & Nagappan, Understanding Network Failures in Data Centers, SIGCOMM 2011). Every host
-crashes; at the end all are back. Clients who stand there go on sending.
+crashes; at the end all are back. Clients located there keep sending.
 """
 
 from __future__ import annotations

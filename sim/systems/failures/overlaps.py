@@ -1,7 +1,7 @@
-"""Which faults on a schedule change nothing beside others: what is dead can neither be restarted nor suffer.
+"""Detects scheduled faults that have no effect because their target is already down.
 
-Crashes nest (a process may die on a host that then loses its power, and is up when all have ended), factors multiply,
-impairments add up: that all may overlap. Faults at random may meet by chance, and are left alone.
+Other overlaps are allowed: crashes nest (a process is up only when its own crash and its host's have both ended),
+slowdown factors multiply, and impairments add up. Random faults may overlap by chance and are not checked.
 """
 
 from __future__ import annotations
@@ -16,77 +16,77 @@ from sim.systems.failures.links import LinkFault
 from sim.systems.failures.restart import Restart
 
 
-class _Span(NamedTuple):
+class _Downtime(NamedTuple):
     start_s: float
     end_s: float
     fault: Fault
 
 
-class Dead:
-    """When nodes, instances and links are dead, by the faults on a schedule that were added."""
+class DowntimeSchedule:
+    """The intervals during which scheduled faults take nodes, instances and links down."""
 
     def __init__(self, node_of: Mapping[str, str]) -> None:
-        """`node_of` is the host of each instance."""
+        """`node_of` maps each instance to its host."""
         self.node_of = node_of
-        self.spans: dict[tuple[str, ...], list[_Span]] = {}
+        self.spans: dict[tuple[str, ...], list[_Downtime]] = {}
 
     def add(self, fault: Fault) -> None:
-        for thing in _killed(fault):
-            self.spans.setdefault(thing, []).append(_span(fault))
+        for target in _targets_taken_down(fault):
+            self.spans.setdefault(target, []).append(_downtime(fault))
 
     def remove(self, fault: Fault) -> None:
-        for thing in _killed(fault):
-            self.spans[thing] = [span for span in self.spans[thing] if span.fault is not fault]
+        for target in _targets_taken_down(fault):
+            self.spans[target] = [span for span in self.spans[target] if span.fault is not fault]
 
     def idles(self, fault: Fault) -> str:
-        """Why a fault on a schedule changes nothing beside those added; empty if it may."""
+        """Return why the added faults make a scheduled fault ineffective, or an empty string."""
         if not isinstance(fault.when, Once) or (fault.kills and not isinstance(fault, Restart)):
             return ""
-        span = _span(fault)
+        span = _downtime(fault)
         until_s = span.start_s if isinstance(fault, Restart) else span.end_s
-        struck = [list(self._above(thing)) for thing in _struck(fault)]
-        deaths = [self._death(things, span.start_s, until_s, fault) for things in struck]
+        struck = [list(self._with_host(target)) for target in _affected_targets(fault)]
+        deaths = [self._covering_downtime(targets, span.start_s, until_s, fault) for targets in struck]
         if deaths and all(deaths):
-            [what, death] = deaths[0]  # type: ignore[misc]  # all are there
-            return _sentence(what, death)
+            [target, death] = deaths[0]  # type: ignore[misc]  # all are there
+            return _already_down_message(target, death)
         return ""
 
-    def _above(self, thing: tuple[str, ...]) -> Iterator[tuple[str, ...]]:
-        """A thing, and what it dies with."""
-        yield thing
-        if thing[0] == "instance":
-            yield "node", self.node_of[thing[1]]
+    def _with_host(self, target: tuple[str, ...]) -> Iterator[tuple[str, ...]]:
+        """Yield the target and, for an instance, its host."""
+        yield target
+        if target[0] == "instance":
+            yield "node", self.node_of[target[1]]
 
-    def _death(
-        self, things: Sequence[tuple[str, ...]], start_s: float, until_s: float, fault: Fault
-    ) -> tuple[tuple[str, ...], _Span] | None:
-        for thing in things:
-            for span in self.spans.get(thing, ()):
+    def _covering_downtime(
+        self, targets: Sequence[tuple[str, ...]], start_s: float, until_s: float, fault: Fault
+    ) -> tuple[tuple[str, ...], _Downtime] | None:
+        for target in targets:
+            for span in self.spans.get(target, ()):
                 if span.fault is not fault and span.start_s <= start_s and until_s <= span.end_s > start_s:
-                    return thing, span
+                    return target, span
         return None
 
 
 def overlaps(faults: Sequence[Fault], node_of: Mapping[str, str]) -> dict[str, str]:
-    """The names of the faults that change nothing, each with the reason."""
-    dead = Dead(node_of)
+    """Return the reason for each fault that an overlap makes ineffective, by fault name."""
+    dead = DowntimeSchedule(node_of)
     for fault in faults:
         dead.add(fault)
     idle: dict[str, str] = {}
     for fault in faults:
         if reason := dead.idles(fault):
             idle[fault.name] = reason
-            dead.remove(fault)  # else two that strike at once would rule each other out
+            dead.remove(fault)  # otherwise two simultaneous faults would rule each other out
     return idle
 
 
-def _span(fault: Fault) -> _Span:
+def _downtime(fault: Fault) -> _Downtime:
     assert isinstance(fault.when, Once)
     for_s = float("inf") if fault.when.for_s is None else fault.when.for_s
-    return _Span(fault.when.at_s, fault.when.at_s + for_s, fault)
+    return _Downtime(fault.when.at_s, fault.when.at_s + for_s, fault)
 
 
-def _killed(fault: Fault) -> Iterator[tuple[str, ...]]:
+def _targets_taken_down(fault: Fault) -> Iterator[tuple[str, ...]]:
     if not isinstance(fault.when, Once):
         return
     if isinstance(fault, LinkDown):
@@ -95,15 +95,15 @@ def _killed(fault: Fault) -> Iterator[tuple[str, ...]]:
         yield from fault.takes_down
 
 
-def _struck(fault: Fault) -> Iterator[tuple[str, ...]]:
+def _affected_targets(fault: Fault) -> Iterator[tuple[str, ...]]:
     if isinstance(fault, LinkFault) and not isinstance(fault, LinkDown):
         yield from (("link", *pair) for pair in fault.pairs)
     yield from (("node", name) for name in fault.nodes)
     yield from (("instance", name) for name in fault.instances)
 
 
-def _sentence(what: tuple[str, ...], death: _Span) -> str:
-    name = f"the link {what[1]} → {what[2]}" if what[0] == "link" else what[1]
+def _already_down_message(target: tuple[str, ...], death: _Downtime) -> str:
+    name = f"the link {target[1]} → {target[2]}" if target[0] == "link" else target[1]
     until = "on" if death.end_s == float("inf") else f"to {format_duration(death.end_s)}"
     since = f"{death.fault.name}, from {format_duration(death.start_s)} {until}"
     return f"{name} is down then ({since}); give it another time, or remove it"

@@ -1,9 +1,8 @@
 """`partition`: messages between parts of the network are lost.
 
-The parts need not hold every place: those in no part reach everybody (a partial partition), and one that says `from`
-and `to` cuts one direction only (Alquraan et al., An Analysis of Network-Partitioning Failures in Cloud Systems, OSDI
-2018, section 2, which calls them complete, partial and simplex). Nobody is told: what is sent, and what is on its way,
-does not arrive.
+The groups need not cover the whole network: nodes in no group reach everyone (a partial partition), and `from` and `to`
+cut one direction only (Alquraan et al., An Analysis of Network-Partitioning Failures in Cloud Systems, OSDI 2018,
+section 2, which calls them complete, partial and simplex). Messages are dropped silently, including those in flight.
 """
 
 from __future__ import annotations
@@ -18,7 +17,7 @@ from sim.model.forms import Form, MistakeError, show
 from sim.model.forms.base import read_as
 from sim.model.forms.fields import read_by, require
 from sim.model.forms.schemas import any_of
-from sim.systems.failures.form import ON_THE_NETWORK, RandomFaultForm, Strike
+from sim.systems.failures.form import ON_THE_NETWORK, RandomFaultForm, ResolvedFault
 from sim.systems.failures.impairment import Impairment, between, one_way
 from sim.systems.failures.random_draws import Dice, Places
 from sim.systems.failures.system import Group, System
@@ -27,7 +26,7 @@ from sim.systems.failures.targets import GROUPS_SCHEMA, GroupField, read_groups
 
 @dataclass(frozen=True, slots=True)
 class Partition(Impairment):
-    """No message passes."""
+    """A network partition: all affected messages are dropped."""
 
     condition = "cut"
 
@@ -36,7 +35,7 @@ class Partition(Impairment):
 
 
 class OneWayForm(Form):
-    """One direction: what the ones send does not reach the others."""
+    """A one-way partition: messages from `from` do not reach `to`."""
 
     shape = "a mapping such as {from: {zone: a}, to: {zone: b}}"
 
@@ -67,17 +66,17 @@ class PartitionForm(RandomFaultForm):
 
     @classmethod
     def drawn(cls, dice: Dice, places: Places) -> dict[str, Any] | None:
-        """Both ways, or in one case of three one way."""
+        """Return a random entry: a two-way partition or, with probability 1/3, a one-way partition."""
         groups = places.apart(dice)
         if groups is None:
             return None
         return {"partition": dict(zip(("from", "to"), groups, strict=True)) if dice.number() < 1 / 3 else groups}
 
-    def strikes(self, cause: str, system: System) -> list[Strike]:
+    def strikes(self, cause: str, system: System) -> list[ResolvedFault]:
         if isinstance(self.partition, OneWayForm):
             ends = self.partition
             text, ways = one_way(ends.from_, ends.to, system, (self.kind,), apart=True)
         else:
             text, ways = between(self.partition, system, self.kind)
         fault = Partition(cause, cause, "traffic", text, self.when, ways)
-        return [Strike((self.kind,), fault, fault.idle(system))]
+        return [ResolvedFault((self.kind,), fault, fault.idle(system))]

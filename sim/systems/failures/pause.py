@@ -1,6 +1,6 @@
 """`pause`: a process or a host stops for a while, then continues where it was.
 
-As after SIGSTOP and SIGCONT (POSIX.1-2017, section 2.4), in a stop-the-world collection of garbage, or while a
+As after SIGSTOP and SIGCONT (POSIX.1-2017, section 2.4), in a stop-the-world garbage collection, or while a
 hypervisor does not run a virtual machine: memory and connections stay, time goes by.
 """
 
@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 @fault("pause", MachinesForm, "it stands still, then continues", "api-1")
 @dataclass(frozen=True, slots=True)
 class Pause(Fault):
-    """A node (host) or an instance (process) stands still."""
+    """Suspends a node (host) or an instance (process)."""
 
     condition = "paused"
 

@@ -1,4 +1,4 @@
-"""What random faults are drawn with, and from: numbers that a seed and a position decide, and the places to strike."""
+"""Random numbers and candidate targets for generating `chaos` faults."""
 
 from __future__ import annotations
 
@@ -11,35 +11,35 @@ from sim.core.distributions import Distribution, Uniform
 from sim.model import Node
 from sim.systems.failures.system import System
 
-NUMBERS = 128
-"""Set aside for each fault, so that what one takes leaves the next one's alone."""
+DRAWS_PER_FAULT = 128
+"""Random numbers reserved for each fault, so that its draws do not shift those of the next."""
 _Item = TypeVar("_Item")
 
 
-def draws(law: Distribution, seed: int, stream: str, first: int = 0) -> Iterator[float]:
-    """Values number `first`, first + 1 … of a seed's stream."""
+def draws(distribution: Distribution, seed: int, stream: str, first: int = 0) -> Iterator[float]:
+    """Yield samples from the named random stream of a seed, starting at index `first`."""
     from sim.core.compiled.draws import stream_key  # most scenarios are read without compiled code
     from sim.core.distributions import draw_many
 
-    for start in count(first, NUMBERS):
-        yield from draw_many(law, stream_key(seed, 0, f"chaos:{stream}"), NUMBERS, start).tolist()
+    for start in count(first, DRAWS_PER_FAULT):
+        yield from draw_many(distribution, stream_key(seed, 0, f"chaos:{stream}"), DRAWS_PER_FAULT, start).tolist()
 
 
 class Dice:
-    """Uniform numbers number `first`, first + 1 … of a seed's stream."""
+    """Uniform random numbers from the named stream of a seed, starting at the block reserved for fault `first`."""
 
     def __init__(self, seed: int, stream: str, first: int = 0) -> None:
-        self._numbers = draws(Uniform(0.0, 1.0), seed, stream, first * NUMBERS)
+        self._numbers = draws(Uniform(0.0, 1.0), seed, stream, first * DRAWS_PER_FAULT)
 
     def number(self) -> float:
-        """In (0, 1)."""
+        """Return a uniform random number in (0, 1)."""
         return next(self._numbers)
 
     def between(self, low: float, high: float) -> float:
         return low + (high - low) * self.number()
 
     def choice(self, items: Sequence[_Item], weights: Sequence[float] | None = None) -> _Item:
-        """One of at least one item, alike or by weight."""
+        """Return a random element of a non-empty sequence, uniformly or by weight."""
         if weights is None:
             return items[int(self.number() * len(items))]
         left = self.number() * sum(weights)
@@ -51,7 +51,7 @@ class Dice:
 
 
 class Places:
-    """Where random faults may strike: some nodes, and what runs on them."""
+    """Candidate targets for random faults: a set of nodes and the instances on them."""
 
     def __init__(self, system: System, nodes: frozenset[str]) -> None:
         self.system = system
@@ -62,7 +62,7 @@ class Places:
 
     @cached_property
     def machines(self) -> tuple[dict[str, str], ...]:
-        """Nodes and instances, as a fault names them."""
+        """Nodes and instances, in the syntax of a fault's target."""
         return (*({"node": node.name} for node in self.nodes), *({"instance": name} for name in self.instances))
 
     @cached_property
@@ -71,7 +71,7 @@ class Places:
 
     @cached_property
     def areas(self) -> tuple[dict[str, str], ...]:
-        """Zones and racks that are not everything, as a fault names them."""
+        """Zones and racks, in the syntax of a fault's target. A sole zone or rack is left out."""
         racks = tuple(dict.fromkeys(node.rack for node in self.nodes if node.rack is not None))
         return tuple(
             {kind: name} for kind, names in (("zone", self.zones), ("rack", racks)) if len(names) > 1 for name in names
@@ -79,7 +79,8 @@ class Places:
 
     @cached_property
     def links(self) -> tuple[dict[str, Any], ...]:
-        """Links between two of the sites, each once, as a fault names them: one way where there is none back."""
+        """Links between the sites, each once, in the syntax of a fault's target; one-way if there is no reverse
+        link."""
         sites = {node.site for node in self.system.nodes.values()} | set(self.zones)
         links = self.system.network.links
         pairs = [pair for pair in links if pair[0] != pair[1] and (self.system.network.routed or set(pair) <= sites)]
@@ -90,8 +91,10 @@ class Places:
         )
 
     def apart(self, dice: Dice) -> list[dict[str, Any]] | None:
-        """Two groups of places: a zone and the others, two zones of several, or in one zone a node and the others;
-        None where there is one node only."""
+        """Return two random disjoint groups, or None if there is only one node.
+
+        They are a zone and all others, two of several zones or, within a single zone, a node and all others.
+        """
         if len(self.zones) > 1:
             first = dice.choice(self.zones)
             others = [zone for zone in self.zones if zone != first]

@@ -1,11 +1,11 @@
 """`restart`: a process is killed and started again.
 
 It is a crash of the process (callers are reset, then refused) that ends after `for`, or at once where the service says
-how it starts (`start:`), which then decides how long it serves nobody. As `systemctl restart` of a service that
+how it starts (`start:`), which then decides how long it is unavailable. As `systemctl restart` of a service that
 does not drain (systemd.service(5), Type=simple).
 
-With `graceful` the process is told first (SIGTERM): it leaves its registry and serves on for the service's `drain`,
-whoever still comes, before it ends; then what is still in flight is reset. As a Kubernetes pod with a preStop hook that
+With `graceful` the process first gets SIGTERM: it deregisters and keeps serving for the service's `drain`,
+then exits; requests still in flight are reset. As a Kubernetes pod with a preStop hook that
 sleeps (Kubernetes documentation, Container Lifecycle Hooks), or lame duck mode (Beyer et al., Site Reliability
 Engineering, 2016, chapter 20).
 """
@@ -31,7 +31,7 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True, slots=True)
 class Restart(Fault):
-    """An instance is killed, and started at the end. With `drain_s` it is told to stop, and dies that much later."""
+    """Kills an instance and starts it again when the fault ends. With `drain_s`, it gets SIGTERM that long before."""
 
     drain_s: float | None = None
 
@@ -47,7 +47,7 @@ class Restart(Fault):
 
     def start(self, cluster: Cluster) -> Undo:
         if self.drain_s is not None and cluster.stops.has_rules(self.target):
-            cluster.stops.delete(self.target, lambda: self._ended(cluster))
+            cluster.stops.delete(self.target, lambda: self._on_exit(cluster))
             return lambda: None
         if self.drain_s is not None:
             cluster.terminate_instance(self.target)
@@ -57,15 +57,15 @@ class Restart(Fault):
             cluster.crash_instance(self.target)
         return lambda: cluster.restore_instance(self.target)
 
-    def _ended(self, cluster: Cluster) -> None:
-        """The process took its own time to end; it is down for as long as planned from now on."""
+    def _on_exit(self, cluster: Cluster) -> None:
+        """Start the planned downtime now that the process has finished its own shutdown."""
         assert isinstance(self.when, Once)
         down_s = (self.when.for_s or 0.0) - (self.drain_s or 0.0)
         cluster.env.call_later(down_s, cluster.crash("instance", self.target))
 
 
 def down_s(for_s: float | None, service: str, system: System) -> float:
-    """How long a process is down before it is started. Raises MistakeError where nothing says it."""
+    """Return how long a restarted process is down, in seconds. Raises MistakeError if the scenario does not say."""
     if for_s is not None:
         return for_s
     if system.services[service].start is None:

@@ -1,7 +1,7 @@
 """`rolling_restart`: a service's instances restart one after the other, as in a deployment.
 
 As a Kubernetes rolling update with maxSurge 0 that waits `every` from one to the next (Kubernetes documentation,
-Deployments, section Rolling Update Deployment), without a health check in between: what takes longer overlaps.
+Deployments, section Rolling Update Deployment), without a health check in between: slower restarts overlap.
 """
 
 from __future__ import annotations
@@ -12,14 +12,14 @@ from sim.model import Once
 from sim.model.forms import inside
 from sim.model.forms.base import MistakeError, unknown
 from sim.model.forms.fields import Duration, Flag, Identifier, declare, require
-from sim.systems.failures.form import FaultForm, Strike
+from sim.systems.failures.form import FaultForm, ResolvedFault
 from sim.systems.failures.restart import Restart, down_s
 from sim.systems.failures.system import System
 
 
 @dataclass(frozen=True, slots=True)
 class RollingRestart(Restart):
-    """One instance's turn."""
+    """The restart of one instance within a rolling restart."""
 
 
 class RollingRestartForm(FaultForm):
@@ -30,19 +30,19 @@ class RollingRestartForm(FaultForm):
     every: Duration = require("time from one to the next", "30s")
     graceful: Flag = declare("each instance is told to stop first", "true", False)
 
-    def strikes(self, cause: str, system: System) -> list[Strike]:
+    def strikes(self, cause: str, system: System) -> list[ResolvedFault]:
         assert self.at is not None
         with inside(self.kind):
             if self.rolling_restart not in system.instances:
                 raise MistakeError(unknown("service", self.rolling_restart, system.instances))
             drain_s = system.services[self.rolling_restart].serves_on_s if self.graceful else None
             for_s = (drain_s or 0.0) + down_s(self.for_, self.rolling_restart, system)
-        turns = [
-            (instance.name, Once(self.at + turn * self.every, for_s))
-            for turn, instance in enumerate(system.services[self.rolling_restart].instances)
+        restarts = [
+            (instance.name, Once(self.at + position * self.every, for_s))
+            for position, instance in enumerate(system.services[self.rolling_restart].instances)
         ]
-        where = ("every",) if len(turns) > 1 else ("at",)
+        where = ("every",) if len(restarts) > 1 else ("at",)
         return [
-            Strike(where, RollingRestart(f"{cause} ({name})", cause, "instance", name, once, drain_s))
-            for name, once in turns
+            ResolvedFault(where, RollingRestart(f"{cause} ({name})", cause, "instance", name, once, drain_s))
+            for name, once in restarts
         ]

@@ -23,10 +23,10 @@ if TYPE_CHECKING:
 
 
 class MachinesOrServicesForm(MachinesForm):
-    """Strikes whole services too."""
+    """Form of a fault that targets nodes, instances or whole services."""
 
     def fault(self, target: TargetName | LeaderName, system: System, cause: str) -> Fault:
-        """`db` alone is the only node of that group, or else the service."""
+        """Resolve a target. A bare name such as `db` means the only node of that group, or else the service."""
         if isinstance(target, TargetName) and target.kind is None:
             if target.name in system.nodes or len(system.pools.get(target.name, ())) == 1:
                 return super().fault(target._replace(kind="node"), system, cause)

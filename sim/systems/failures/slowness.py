@@ -1,4 +1,4 @@
-"""What is common to faults that let a part of a node work at a fraction of its speed."""
+"""Base class for faults that run a resource at a fraction of its speed."""
 
 from __future__ import annotations
 
@@ -13,13 +13,13 @@ from sim.systems.failures.targets import NodesForm
 
 @dataclass(frozen=True, slots=True)
 class Slowness(Fault):
-    """Something of a node runs at `factor` times its speed, in (0, 1); factors of faults that overlap multiply."""
+    """A fault that runs a resource at `factor` times its speed, in (0, 1). Factors of overlapping faults multiply."""
 
     factor: float = needed("number", "the fraction of its speed that is left", above=0.0, below=1.0, example="0.2")
 
 
 SlownessForm = form_with(fields_of(Slowness), "SlownessForm", NodesForm, {"__module__": __name__})
-"""With the key `factor`."""
+"""Form of a node fault with the key `factor`."""
 
 
 def drawn_factor(dice: Dice) -> float:

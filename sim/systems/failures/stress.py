@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 @fault("stress", NodesForm, "a neighbour takes CPU time", "app-2")
 @dataclass(frozen=True, slots=True)
 class Stress(Fault):
-    """Somebody else on a node wants `cores` all the time; those of several such faults add up."""
+    """A noisy neighbour that constantly demands `cores` of a node. Overlapping faults add up."""
 
     cores: float = needed("cores", "how many cores it wants", above=0.0, example="2")
 

@@ -1,4 +1,4 @@
-"""What there is to break: the names that faults strike, and who sends messages to whom."""
+"""Resolves the targets of faults: nodes, instances, groups, and the message flows between them."""
 
 from __future__ import annotations
 
@@ -13,33 +13,33 @@ from sim.model.forms.base import unknown
 GroupKind = Literal["zone", "rack", "region", "vertex", "node", "nodes", "source"]
 GROUP_KINDS: tuple[GroupKind, ...] = ("zone", "rack", "region", "vertex", "node", "nodes", "source")
 AREAS: tuple[TargetKind, ...] = ("zone", "rack", "region")
-"""Kinds of groups that fail as one: they share power, cooling, or a control plane."""
+"""Kinds of failure domains: groups that share power, cooling or a control plane."""
 
 REGISTRY = "registry"
-"""In a fault: the registry, whichever kind the variant has."""
-AREAS_COME_FROM = {
+"""The name by which a fault refers to the registry, whatever its kind."""
+AREA_HINTS = {
     "zone": "write zones: [a, b] in nodes",
     "rack": "write racks: 2 in nodes",
     "region": "write regions: {eu: [a, b]} in network",
-    "vertex": "the network is no graph",
+    "vertex": "the network is not a graph",
 }
 
 
 class TargetName(NamedTuple):
-    """`kind` None: whichever of the two has the name."""
+    """The name of a fault's target. If `kind` is None, it may be a node or an instance."""
 
     kind: TargetKind | None
     name: str
 
 
 class LeaderName(NamedTuple):
-    """Whoever leads a cluster: `registry`, or the name of a registry's kind or of a store."""
+    """Refers to the leader of a cluster: `registry`, a kind of registry, or a store."""
 
     cluster: str
 
 
 class GroupName(NamedTuple):
-    """Some places: the nodes of a zone and the clients that stand in it, one node, all `nodes` of a group …"""
+    """Refers to a set of network endpoints, such as a zone's nodes and clients, one node, or a node group."""
 
     kind: GroupKind
     name: str
@@ -49,7 +49,7 @@ class GroupName(NamedTuple):
 
 
 Group = tuple[GroupName, ...]
-"""Its members are those of all of these."""
+"""The union of several named sets of endpoints."""
 
 
 class System:
@@ -71,11 +71,14 @@ class System:
         wall_clocks: Iterable[str] = (),
         clock_readers: Iterable[str] = (),
     ) -> None:
-        """`calls` are pairs of services: a caller and a callee; `clients_in` tells, by the name of clients who
-        stand somewhere, the zone, rack, region and vertex; `dialled` are services that somebody calls by tcp, or
-        looks up; `clusters` are the members that may lead, by the name of a registry or a store, the registry first;
-        `registry_kinds` are all that there could be; `wall_clocks` are services of registries that go by these,
-        `clock_readers` all kinds whose servers do."""
+        """Index the system.
+
+        `calls` are (caller, callee) pairs of services. `clients_in` gives the zone, rack, region and vertex of each
+        placed client group. `dialled` are the services that are called over tcp or looked up in DNS. `clusters` gives
+        the members that can lead each registry or store, the registry first. `registry_kinds` are all known kinds of
+        registries. `wall_clocks` are the registry services that read a wall clock, and `clock_readers` all kinds whose
+        servers do.
+        """
         self.nodes, self.pools, self.instances = nodes, pools, instances
         self.services = {service.name: service for service in services}
         self.sources = {source.name: source for source in sources}
@@ -100,8 +103,10 @@ class System:
         self._flows = list(self._flows_of(calls))
 
     def find(self, target: TargetName, allowed: tuple[TargetKind, ...]) -> tuple[TargetKind, str]:
-        """What a fault strikes that may strike some kinds of things; a lone node also by the name of its pool, a lone
-        instance by that of its service. Raises MistakeError or MistakesError."""
+        """Resolve a target to the (kind, name) of one of the `allowed` kinds. Raises MistakeError or MistakesError.
+
+        A pool with one node, or a service with one instance, resolves to that member.
+        """
         kinds = allowed if target.kind is None else (target.kind,)
         if not set(kinds) <= set(allowed):
             raise MistakeError(f"got {{{target.kind}: {target.name}}}; must be a {' or '.join(allowed)}; remove it")
@@ -114,14 +119,14 @@ class System:
         ]
         with inside(*([target.kind] if target.kind else [])):
             if len(found) > 1:
-                ways = listed([f"{{{kind}: {name}}}" for kind, name in found], "or")
-                raise MistakeError(f"got {target.name}, which is both a node and an instance; write {ways}")
+                choices = listed([f"{{{kind}: {name}}}" for kind, name in found], "or")
+                raise MistakeError(f"got {target.name}, which is both a node and an instance; write {choices}")
             if not found:
-                raise MistakeError(self._unknown(target, kinds))
+                raise MistakeError(self._unknown_target_message(target, kinds))
         return found[0]
 
     def cluster(self, leader: LeaderName) -> tuple[str, tuple[str, ...]]:
-        """The name of a registry or a store, and its members that may lead. Raises MistakesError."""
+        """Return the name of a registry or store and its members that can lead. Raises MistakesError."""
         if leader.cluster == REGISTRY:
             return next(iter(self._clusters.items()))
         if leader.cluster not in self._clusters:
@@ -130,26 +135,27 @@ class System:
                 raise MistakeError(unknown("cluster", leader.cluster, names))
         return leader.cluster, self._clusters[leader.cluster]
 
-    def _unknown(self, target: TargetName, kinds: tuple[TargetKind, ...]) -> str:
+    def _unknown_target_message(self, target: TargetName, kinds: tuple[TargetKind, ...]) -> str:
         for kind in kinds:
             group = self._groups[kind].get(target.name, ())
             if len(group) > 1:
-                ways = f"{group[0].name} to {group[-1].name}"
-                return f"got {target.name}, which has {len(group)} {kind}s; must be one of {ways}, or a list of them"
+                choices = f"{group[0].name} to {group[-1].name}"
+                return f"got {target.name}, which has {len(group)} {kind}s; must be one of {choices}, or a list of them"
         names = set().union(*(self._names[kind] for kind in kinds))
         cluster = target.name.partition("-")[0]
         if cluster in self._registry_kinds and (members := self.instances.get(cluster)):
-            ways = " to ".join(dict.fromkeys((members[0].name, members[-1].name)))
-            return f"got {target.name}, which is no member of {cluster}; must be one of {ways}"
+            choices = " to ".join(dict.fromkeys((members[0].name, members[-1].name)))
+            return f"got {target.name}, which is not a member of {cluster}; must be one of {choices}"
         if cluster in self._registry_kinds:
             return (
-                f"got {target.name}, but this scenario, or this variant of it, has no such member; to strike whoever "
-                f"leads the registry, whichever it is, write {{leader: {REGISTRY}}}"
+                f"got {target.name}, but this scenario, or this variant of it, has no such member; to target the "
+                f"current leader of the registry, write {{leader: {REGISTRY}}}"
             )
         return unknown(" or ".join(kinds), target.name, names)
 
     def members(self, group: Group) -> frozenset[str]:
-        """Names of nodes, and of clients as `source:NAME`. Raises MistakeError or MistakesError."""
+        """Return the names of a group's nodes, and of its clients as `source:NAME`. Raises MistakeError or
+        MistakesError."""
         return frozenset[str]().union(*(self._members(name) for name in group))
 
     def _members(self, group: GroupName) -> frozenset[str]:
@@ -172,16 +178,16 @@ class System:
         if not self.sources[name].sites:
             text = f"got {name}, whose clients cross no network"
             raise MistakeError(f"{text}; give it from: {{zone: …}} in traffic")
-        return frozenset(crowd.name for crowd in self.sources[name].client_groups)
+        return frozenset(client_group.name for client_group in self.sources[name].client_groups)
 
     def _in_area(self, kind: str, name: str) -> frozenset[str]:
-        areas = self._areas.get(kind) or self._areas.setdefault(kind, self._divided(kind))
+        areas = self._areas.get(kind) or self._areas.setdefault(kind, self._members_by_area(kind))
         if name not in areas:
-            raise MistakeError(unknown(kind, name, areas, AREAS_COME_FROM[kind] if not areas else ""))
+            raise MistakeError(unknown(kind, name, areas, AREA_HINTS[kind] if not areas else ""))
         return areas[name]
 
-    def _divided(self, kind: str) -> dict[str, frozenset[str]]:
-        """Who is in which of the areas of a kind."""
+    def _members_by_area(self, kind: str) -> dict[str, frozenset[str]]:
+        """Return the nodes and clients in each zone, rack, region or vertex, depending on `kind`."""
         areas: dict[str, set[str]] = {}
         for node in self.nodes.values():
             areas.setdefault(self._area_of(node, kind), set()).add(node.name)
@@ -196,7 +202,7 @@ class System:
         return {"zone": node.zone, "rack": node.rack, "region": node.region}[kind] or ""
 
     def nodes_in(self, kind: TargetKind, name: str) -> tuple[str, ...]:
-        """The hosts of a zone, a rack or a region, in the order of the file. Raises MistakeError."""
+        """Return the hosts of a zone, rack or region, in scenario order. Raises MistakeError."""
         assert kind in AREAS
         found = self._in_area(kind, name)
         hosts = tuple(node for node in self.nodes if node in found)
@@ -205,21 +211,29 @@ class System:
         return hosts
 
     def sites_of(self, name: str) -> list[str]:
-        """The ends of links that a name means: itself, and the racks of such a zone."""
+        """Return the link endpoints that a name refers to: itself and, for a zone, its racks."""
         racks = () if self.network.routed else (node.site for node in self.nodes.values() if node.zone == name)
         return list(dict.fromkeys([name, *racks]))
 
     def at_site(self, site: str) -> frozenset[str]:
-        """Who stands at an end of links."""
+        """Return the nodes and client groups located at a link endpoint."""
         clients = {
-            crowd.name for source in self.sources.values() for crowd in source.client_groups if crowd.site == site
+            client_group.name
+            for source in self.sources.values()
+            for client_group in source.client_groups
+            if client_group.site == site
         }
         return frozenset({node.name for node in self.nodes.values() if node.site == site} | clients)
 
     @property
     def everywhere(self) -> frozenset[str]:
-        """All places that messages come from or go to."""
-        clients = {crowd.name for source in self.sources.values() for crowd in source.client_groups if crowd.site}
+        """All nodes and client groups that send or receive messages."""
+        clients = {
+            client_group.name
+            for source in self.sources.values()
+            for client_group in source.client_groups
+            if client_group.site
+        }
         return frozenset(self.occupied | clients)
 
     def _flows_of(self, calls: Iterable[tuple[str, str]]) -> Iterable[tuple[frozenset[str], frozenset[str]]]:
@@ -230,14 +244,16 @@ class System:
         for source in self.sources.values():
             if source.sites:
                 for target in source.targets:
-                    yield frozenset(crowd.name for crowd in source.client_groups), hosts.get(target.service, nobody)
+                    yield (
+                        frozenset(client_group.name for client_group in source.client_groups),
+                        hosts.get(target.service, nobody),
+                    )
 
     def exchange(self, senders: frozenset[str], receivers: frozenset[str]) -> bool:
-        """Does any message, a request or its answer, go from one of the senders to one of the receivers, and not
-        within one node?"""
-        ways = [way for ends in self._flows for way in (ends, ends[::-1])]
-        return any(_cross(start & senders, end & receivers) for start, end in ways)
+        """Return whether any request or response crosses the network from one of `senders` to one of `receivers`."""
+        choices = [flow for ends in self._flows for flow in (ends, ends[::-1])]
+        return any(_crosses_network(start & senders, end & receivers) for start, end in choices)
 
 
-def _cross(starts: frozenset[str], ends: frozenset[str]) -> bool:
+def _crosses_network(starts: frozenset[str], ends: frozenset[str]) -> bool:
     return bool(starts and ends) and not (len(starts) == 1 and starts == ends)

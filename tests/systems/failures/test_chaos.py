@@ -10,7 +10,7 @@ import pytest
 
 from sim.model import Model, Once
 from sim.scenario import load_text
-from sim.systems.failures.chaos import MIXES, drawable
+from sim.systems.failures.chaos import MIXES, random_fault_kinds
 from sim.systems.failures.system import AREAS
 from tests.systems.failures.recorder import SHOP
 
@@ -54,7 +54,7 @@ def test_what_was_drawn_is_the_same_when_written_down(mix: str) -> None:
 
 def test_every_kind_may_be_drawn_and_happens() -> None:
     """In three zones with links all kinds strike, so that none is declared and never drawn."""
-    kinds = set(drawable()) - {"clock_jump"}  # for which a behaviour is needed
+    kinds = set(random_fault_kinds()) - {"clock_jump"}  # for which a behaviour is needed
     model = drawn(f"mix: {{{', '.join(f'{kind}: 1' for kind in sorted(kinds))}}}, {STORM}")
     assert model.chaos is not None
     assert {name.rpartition(" ")[2] for name, _ in model.chaos.entries} == kinds

@@ -13,7 +13,7 @@ from sim.engine import Simulation
 from sim.model import Fault, Model, Once
 from sim.scenario import load_text
 from sim.systems.failures import Partition
-from sim.systems.failures.chaos import drawable
+from sim.systems.failures.chaos import random_fault_kinds
 from tests.validation.swarm.conservation import accounts_of, unbalanced
 
 TRANSPORTS = ("ideal", "udp", "tcp", "{tcp: {max_connections: 4}}")
@@ -26,7 +26,7 @@ def model_of(seed: int) -> Model:
     rng = random.Random(seed)
     transport = rng.choice(TRANSPORTS)
     idle = {"clock_jump"} if "tcp" in transport else {"clock_jump", "dns_outage"}
-    weights = ", ".join(f"{kind}: {rng.randint(1, 5)}" for kind in drawable() if kind not in idle)
+    weights = ", ".join(f"{kind}: {rng.randint(1, 5)}" for kind in random_fault_kinds() if kind not in idle)
     text = f"""
 scenario: swarm
 run: {{duration: 20s, warmup: 2s, drain: 5s, record: all, seed: {seed}}}

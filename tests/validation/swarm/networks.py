@@ -25,7 +25,7 @@ from sim.systems.failures import (
     SlowDisk,
     Stress,
 )
-from sim.systems.failures.impairment import Way
+from sim.systems.failures.impairment import TrafficDirection
 
 FAR_S = 60.0
 """Faults of the network last no longer, so that at rest there is none."""
@@ -201,17 +201,17 @@ class NetworkGenerator:
             )
         return [rng.choice(kinds)]
 
-    def ways(self, places: list[str]) -> tuple[Way, ...]:
+    def ways(self, places: list[str]) -> tuple[TrafficDirection, ...]:
         """Both ways between two groups, or one, or between any two places."""
         ones = [place for place in places if self.rng.random() < 0.5]
         others = [place for place in places if place not in ones]
         match self.rng.randrange(3):
             case 0:
-                return (Way(tuple(ones), tuple(others)), Way(tuple(others), tuple(ones)))
+                return (TrafficDirection(tuple(ones), tuple(others)), TrafficDirection(tuple(others), tuple(ones)))
             case 1:
-                return (Way(tuple(ones), tuple(others)),)
+                return (TrafficDirection(tuple(ones), tuple(others)),)
             case _:
-                return (Way(tuple(places), tuple(places)),)
+                return (TrafficDirection(tuple(places), tuple(places)),)
 
 
 def forever(cut: int, nodes: tuple[Node, ...], clients: list[str]) -> list[Fault]:
@@ -219,7 +219,7 @@ def forever(cut: int, nodes: tuple[Node, ...], clients: list[str]) -> list[Fault
     if cut == CUT_NOTHING or not clients:
         return []
     hosts = tuple(node.name for node in nodes)
-    out, back = Way(tuple(clients), hosts), Way(hosts, tuple(clients))
+    out, back = TrafficDirection(tuple(clients), hosts), TrafficDirection(hosts, tuple(clients))
     ways = {CUT_BOTH: (out, back), CUT_REQUESTS: (out,), CUT_ANSWERS: (back,)}[cut]
     return [Partition(CUT, CUT, "traffic", CUT, Once(0.0), ways)]
 

@@ -14,7 +14,7 @@ import pytest
 from sim.core.distributions import Constant
 from sim.model import Ideal, Once, Tcp, Transport, Udp
 from sim.systems.failures import Crash, Latency, LinkDown, Loss, Partition, Pause, Restart
-from sim.systems.failures.impairment import Way
+from sim.systems.failures.impairment import TrafficDirection
 from tests.validation.swarm import swarm
 from tests.validation.swarm.bits import bits
 from tests.validation.swarm.networks import CUT_ANSWERS, CUT_BOTH, CUT_REQUESTS, NetworkGenerator
@@ -62,7 +62,7 @@ def model_with(knobs: Knobs, kind: str, transport: Transport) -> Any:
     nodes = [node.name for node in model.nodes]
     instances = [instance.name for service in model.services for instance in service.instances]
     clients = [f"source:{source.name}" for source in model.sources if source.zone]
-    there, back = Way((*nodes, *clients), tuple(nodes)), Way(tuple(nodes), (*nodes, *clients))
+    there, back = TrafficDirection((*nodes, *clients), tuple(nodes)), TrafficDirection(tuple(nodes), (*nodes, *clients))
     faults = []
     for number, at_s in enumerate((0.3, 0.9, 1.4)):
         name, when = f"{kind}-{number}", Once(at_s, 0.25)

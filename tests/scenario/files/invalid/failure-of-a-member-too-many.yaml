@@ -1,4 +1,4 @@
-# expect: 6: failures.x.crash: got etcd-4, which is no member of etcd; must be one of etcd-1 to etcd-3
+# expect: 6: failures.x.crash: got etcd-4, which is not a member of etcd; must be one of etcd-1 to etcd-3
 scenario: s
 registry: etcd
 services: {api: {cpu: 5ms}}
