@@ -7,7 +7,7 @@ from collections.abc import Collection, Sequence
 from functools import cached_property
 
 from sim.answer.window_counts import PeriodMetrics, TracedRequests
-from sim.engine.observed.amplifiers import Cache
+from sim.engine.observed.amplifiers import CacheOutline
 from sim.engine.observed.outline import FaultOutline, Outline
 from sim.experiment.bottleneck import Station
 
@@ -97,7 +97,7 @@ class Culprit:
         return next((station for station in own if station.busy >= FULL or station.full_s > 0.0), None)
 
     @cached_property
-    def stampede(self) -> Cache | None:
+    def stampede(self) -> CacheOutline | None:
         """Return the cache whose expiring entries sent many misses of one key at once, if that was the trouble."""
         run, outline = self.counted.run, self.counted.outline
         hottest = max(source.hottest_key_share for source in outline.sources)

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 import numpy as np
 
 from sim.core.numbers import write
-from sim.engine.observed.journal import Line
+from sim.engine.observed.journal import JournalEntry
 from sim.engine.observed.run import Run
 from sim.experiment import Results
 from sim.experiment.blast_radius import impacts
@@ -52,7 +52,7 @@ class ReleaseSummary:
         return "; ".join(text for text in (f"{self.name}: {end}", cost, numbers) if text)
 
 
-def release_events(run: Run) -> list[Line]:
+def release_events(run: Run) -> list[JournalEntry]:
     """Return the journal entries that start rollouts; the subject is the service and the detail is the rollout's
     name."""
     return run.logged("released", "rollouts")

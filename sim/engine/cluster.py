@@ -19,7 +19,7 @@ from sim.engine.fault_injection import ActiveEffects, FaultInjector, _require_kn
 from sim.engine.groups import ReplicationGroups
 from sim.engine.hosts import Hosts
 from sim.engine.monitor import InstanceLoad, LoadMonitor
-from sim.engine.observed.journal import Line
+from sim.engine.observed.journal import JournalEntry
 from sim.engine.pods import Pods
 from sim.engine.quiescence import Quiescence
 from sim.engine.spares import Spares
@@ -60,7 +60,7 @@ class Cluster(FaultInjector):
         """All daemons, by address."""
         self.checks = [CHECKS[name]() for name in env.tables.model.checks]
         """The safety checkers of this run. If there are none, callers can skip creating events for them."""
-        self.journal: list[Line] = []
+        self.journal: list[JournalEntry] = []
         """The log of control-plane events: (time in s, component, event, subject, detail)."""
         self._published: dict[tuple[str, str], tuple[str, ...]] = {}
         self._left_out: dict[tuple[str, str], frozenset[str]] = {}
@@ -128,7 +128,7 @@ class Cluster(FaultInjector):
 
     def record(self, component: str, event: str, subject: str, detail: str = "", at_s: float | None = None) -> None:
         """Add an entry to the journal. Give `at_s` to record an event that happened earlier."""
-        line = Line(self.env.now if at_s is None else at_s, component, event, subject, detail)
+        line = JournalEntry(self.env.now if at_s is None else at_s, component, event, subject, detail)
         place = len(self.journal)
         while place and self.journal[place - 1].time_s > line.time_s:
             place -= 1

@@ -11,7 +11,7 @@ from sim.core.names import Backlog
 from sim.engine.histograms import NO_BINS, Histograms
 from sim.engine.lowered import Lowered
 from sim.engine.observe import Observer, Totals
-from sim.engine.observed.run import Counts, Gauge, Latency, Scope
+from sim.engine.observed.run import Counts, Gauge, LatencyStats, Scope
 from sim.engine.scopes import Grouping
 from sim.kernel.state.codes import ALL, CAUSES, COHORT, OK, OUTCOMES
 
@@ -88,7 +88,7 @@ def _counts(counters: dict[str, Any], index: int, population: int, is_client: bo
     return Counts(offered, outcomes, offered - sum(by_code), counters["good"][index][population])
 
 
-def _latencies(stats: Any, grouping: Grouping, histograms: Histograms | None) -> list[Latency]:
+def _latencies(stats: Any, grouping: Grouping, histograms: Histograms | None) -> list[LatencyStats]:
     """Return the latency of each scope: its histogram, and the pooled moments of its rows (Chan, Golub & LeVeque
     1983)."""
     n = stats["outcome"][:, OK, COHORT]
@@ -110,7 +110,7 @@ def _latencies(stats: Any, grouping: Grouping, histograms: Histograms | None) ->
         variance = squares[index] / (total - 1) if total > 1 else np.nan
         moments = (mean[index], variance, minimum[index], maximum[index]) if total else [np.nan] * 4
         mean_s, variance_s2, min_s, max_s = map(float, moments)
-        found.append(Latency(total, mean_s, variance_s2, min_s, max_s, bins, bin_counts))
+        found.append(LatencyStats(total, mean_s, variance_s2, min_s, max_s, bins, bin_counts))
     return found
 
 

@@ -130,7 +130,7 @@ class Daemon:
     def _set_timer(self, time_s: float, function: Callable[..., object], arguments: tuple[Any, ...]) -> Timer:
         timer = Timer(partial(function, *arguments) if arguments else function)
         if self._at.up:
-            self._call_at(time_s, timer.ring)
+            self._call_at(time_s, timer.fire)
         else:
             timer.cancel()
         return timer

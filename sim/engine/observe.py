@@ -14,7 +14,7 @@ from sim.core.compiled.histogram import BINS, bin_middles
 from sim.core.compiled.jit import KERNEL
 from sim.engine import loop
 from sim.engine.clock import Environment
-from sim.engine.observed.series import Block, Series
+from sim.engine.observed.series import Series, SeriesBlock
 from sim.engine.scopes import Grouping, gauge_groupings, stat_groupings
 from sim.engine.unanswered import unanswered
 from sim.kernel.metrics.windows import AREAS, COUNTS, QUANTILES, TIME_SERIES, end_last_window
@@ -145,7 +145,7 @@ class Observer:
         windows = int(self._record["window"])
         return Series(self._arrays["ends_s"][:windows].copy(), self._flow_blocks(self._flows[:1]) if windows else [])
 
-    def _flow_blocks(self, groupings: Sequence[Grouping]) -> list[Block]:
+    def _flow_blocks(self, groupings: Sequence[Grouping]) -> list[SeriesBlock]:
         """Return the request-count time series of some groupings; the first must be the sources."""
         windows, known = int(self._record["window"]), self._arrays
         scopes = sum(len(grouping.names) for grouping in groupings)
@@ -172,11 +172,11 @@ def _scopes_of_rows(groupings: Sequence[Grouping]) -> np.ndarray:
     return scopes
 
 
-def _blocks(groupings: Sequence[Grouping], columns: dict[str, np.ndarray]) -> list[Block]:
+def _blocks(groupings: Sequence[Grouping], columns: dict[str, np.ndarray]) -> list[SeriesBlock]:
     """Split columns of shape (windows, scopes of all groupings) into one block per grouping."""
     ends = np.cumsum([0, *(len(grouping.names) for grouping in groupings)])
     return [
-        Block(
+        SeriesBlock(
             grouping.kind, grouping.names, {name: np.ascontiguousarray(c[:, start:end]) for name, c in columns.items()}
         )
         for grouping, (start, end) in zip(groupings, pairwise(ends), strict=True)

@@ -14,7 +14,7 @@ from sim.core.compiled.histogram import BINS
 from sim.engine import loop
 from sim.engine.clock import Environment
 from sim.engine.observe import Observer
-from sim.engine.observed.run import Counts, Latency, Scope, span_name
+from sim.engine.observed.run import Counts, LatencyStats, Scope, span_name
 from sim.kernel.state.codes import ALL, OUTCOMES
 
 
@@ -79,7 +79,7 @@ def _scope(name: str, within: _SourceCounters, source: int, length_s: float, lef
     ended = sum(outcomes.values())
     bins = np.flatnonzero(within.bins[source]).astype(np.int32)
     mean_s = float(within.latency_s[source]) / ok if ok else np.nan
-    latency = Latency(ok, mean_s, np.nan, np.nan, np.nan, bins, within.bins[source][bins])
+    latency = LatencyStats(ok, mean_s, np.nan, np.nan, np.nan, bins, within.bins[source][bins])
     cohort, total = Counts(ended, outcomes, 0, good), Counts(ended + left, outcomes, left, good)
     sent = {"sent": int(within.offered[source])}
     return Scope("span", name, cohort, total, latency, ok / length_s, good / length_s, sent)

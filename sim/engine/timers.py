@@ -28,7 +28,7 @@ class Timer:
     def cancel(self) -> None:
         self.is_cancelled = True
 
-    def ring(self) -> None:
+    def fire(self) -> None:
         if not self.is_cancelled:
             self.act()
 

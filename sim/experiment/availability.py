@@ -19,7 +19,7 @@ from sim.core.statistics.availability import FEW
 from sim.core.statistics.estimate import withheld
 from sim.engine.observed.outline import Outline
 from sim.engine.observed.run import CALLS, Run
-from sim.engine.observed.windows import Thing, Windows, windows_by_thing
+from sim.engine.observed.windows import ScopeId, Windows, windows_by_scope
 from sim.experiment.downtime import DOWN_BELOW, NO_FAULT, UptimeHistory, uptime_history
 from sim.experiment.estimates import stop_caveat, with_caveats
 from sim.experiment.replications import Replications
@@ -106,7 +106,7 @@ def burn_table(results: Replications, over_s: float | None = None) -> pd.DataFra
         for source in model.sources:
             if source.slo_availability is not None:
                 for run in results.of(variant):
-                    windows = windows_by_thing(run).get(("source", source.name))
+                    windows = windows_by_scope(run).get(("source", source.name))
                     if windows is not None:
                         length_s = over_s or burn_window_s(run.measured_s)
                         ends_s, rates = burn_rates(windows, source.slo_availability, length_s)
@@ -156,21 +156,21 @@ def _variant_reports(results: Replications, variant: str, down_below: float) -> 
 
 def _uptime_by_run(
     results: Replications, variant: str, down_below: float
-) -> Iterator[tuple[Run, dict[Thing, UptimeHistory]]]:
+) -> Iterator[tuple[Run, dict[ScopeId, UptimeHistory]]]:
     """Yield each run with the uptime of each class and service. An objective below `down_below` replaces it."""
     model = results.models[variant]
     objectives = _objectives(model)
     lag_s = failure_lag_s(model)
     for run in results.of(variant):
         found = {}
-        for subject, windows in windows_by_thing(run).items():
+        for subject, windows in windows_by_scope(run).items():
             if subject[0] != "request":
                 below = min(down_below, objectives.get(subject) or 1.0)
                 found[subject] = uptime_history(run, windows, model.faults, lag_s, below)
         yield run, found
 
 
-def _objectives(model: Outline) -> dict[Thing, float | None]:
+def _objectives(model: Outline) -> dict[ScopeId, float | None]:
     return {("source", source.name): source.slo_availability for source in model.sources}
 
 
@@ -182,7 +182,7 @@ def failure_lag_s(model: Outline) -> float:
 def _report(
     results: Replications,
     variant: str,
-    subject: Thing,
+    subject: ScopeId,
     objective: float | None,
     histories: Sequence[UptimeHistory],
 ) -> AvailabilityReport:
@@ -235,7 +235,7 @@ def mtbf(up_s: Sequence[float], downtimes: Sequence[int]) -> Estimate:
     return Estimate(total_s / count, 1.0 / high, 1.0 / low if low > 0.0 else math.inf)
 
 
-def _good_and_total(runs: Sequence[Run], subject: Thing) -> tuple[list[int], list[int]]:
+def _good_and_total(runs: Sequence[Run], subject: ScopeId) -> tuple[list[int], list[int]]:
     """Return the numbers of good requests and of all requests, one of each per replication."""
     good, offered = [], []
     for run in runs:
@@ -264,7 +264,7 @@ SMALL_WINDOW = 20
 """With fewer requests per window than this, one or two failures already count as downtime."""
 
 
-def _notes(runs: Sequence[Run], subject: Thing, histories: Sequence[UptimeHistory]) -> Iterator[str]:
+def _notes(runs: Sequence[Run], subject: ScopeId, histories: Sequence[UptimeHistory]) -> Iterator[str]:
     lasting = sum(episode.lasts for history in histories for episode in history.episodes)
     if lasting:
         many = "one downtime was" if lasting == 1 else f"{lasting} downtimes were"

@@ -21,7 +21,7 @@ from sim.core.statistics import Estimate, ratio_estimate
 from sim.core.statistics.availability import exact_share
 from sim.engine.observed.outline import Outline
 from sim.engine.observed.run import Run
-from sim.engine.observed.windows import Windows, windows_by_thing
+from sim.engine.observed.windows import Windows, windows_by_scope
 from sim.experiment.availability import failure_lag_s
 from sim.experiment.downtime import FaultTimeline, causes_of
 from sim.experiment.estimates import with_caveats
@@ -174,8 +174,8 @@ def _run_impacts(run: Run, model: Outline, kind: Kind, fault_free: Run | None) -
     until_s = run.end_s
     episodes = [(name, start_s, min(end_s, until_s)) for name, start_s, end_s in run.faults]
     everything = FaultTimeline(run, model.faults)
-    quiet = None if fault_free is None else windows_by_thing(fault_free)
-    for subject, windows in windows_by_thing(run).items():
+    quiet = None if fault_free is None else windows_by_scope(fault_free)
+    for subject, windows in windows_by_scope(run).items():
         if subject[0] != kind:
             continue
         level = _level_before(windows, episodes, lag_s) if quiet is None else _fault_free_level(windows, quiet[subject])

@@ -21,7 +21,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from sim.engine.observed.control_plane import Journal
-from sim.engine.observed.journal import TRUTH, Line
+from sim.engine.observed.journal import TRUTH, JournalEntry
 
 FREES = ("released", "lost", "expired")
 
@@ -129,7 +129,7 @@ def _lock_handoffs(journal: Journal, component: str, key: str) -> Iterator[Hando
         yield Handoff(component, key, holder, "", how, free_s, math.inf)
 
 
-def _leader_changes(elected: list[Line]) -> int:
+def _leader_changes(elected: list[JournalEntry]) -> int:
     """Return the number of elections won by a different member than the component's previous election."""
     last: dict[str, str] = {}
     changes = 0

@@ -41,12 +41,12 @@ from sim.engine.observed.control_plane import (
     REGISTERED,
     UNHEALTHY,
     Journal,
-    common,
+    complement_spans,
+    intersect_spans,
     length_s,
-    merged,
-    outside,
+    merge_spans,
 )
-from sim.engine.observed.journal import Line
+from sim.engine.observed.journal import JournalEntry
 
 NOT_APPLICABLE = math.nan
 NOT_NOTICED = math.inf
@@ -127,7 +127,7 @@ def terminations(journal: Journal) -> list[Termination]:
     decided = _by_instance(journal, (*IN, *OUT))
     found = []
     for service, instance in _instances(journal):
-        history = journal.fate(instance)
+        history = journal.history(instance)
         for down_s, up_s in history.down:
             asked = [start_s for start_s, end_s in history.stopping if end_s == down_s]
             at_s = asked[0] if asked else down_s
@@ -150,7 +150,7 @@ def restarts(journal: Journal) -> list[Restart]:
     decided = _by_instance(journal, (*IN, *OUT))
     found = []
     for service, instance in _instances(journal):
-        down, lines = journal.fate(instance).down, decided.get(instance, ())
+        down, lines = journal.history(instance).down, decided.get(instance, ())
         for index, (_, at_s) in enumerate(down):
             until_s = down[index + 1][0] if index + 1 < len(down) else journal.end_s
             if at_s >= journal.end_s:
@@ -162,24 +162,24 @@ def restarts(journal: Journal) -> list[Restart]:
 
 def staleness(journal: Journal) -> Staleness:
     mortal = {
-        service: [i for i in instances if journal.fate(i).down] for service, instances in journal.instances.items()
+        service: [i for i in instances if journal.history(i).down] for service, instances in journal.instances.items()
     }
     stale_s = missing_s = 0.0
     false_removals = 0
     for view in journal.views:
-        up = outside(journal.fate(view.client).down, journal.end_s)
+        up = complement_spans(journal.history(view.client).down, journal.end_s)
         for instance in mortal.get(view.service, ()):
-            listed_dead = common(view.listed(instance, journal.end_s), journal.fate(instance).down)
-            stale_s += length_s(common(listed_dead, up))
+            listed_dead = intersect_spans(view.listed(instance, journal.end_s), journal.history(instance).down)
+            stale_s += length_s(intersect_spans(listed_dead, up))
         for instance, absent in view.absent.items():
-            history, unlisted = journal.fate(instance), common(absent, up)
-            not_live = merged(chain(history.down, history.paused, history.stopping))
-            missing_s += length_s(unlisted) - length_s(common(unlisted, not_live))
-        false_removals += sum(journal.fate(instance).is_live(at_s) for at_s, instance in view.removals)
+            history, unlisted = journal.history(instance), intersect_spans(absent, up)
+            not_live = merge_spans(chain(history.down, history.paused, history.stopping))
+            missing_s += length_s(unlisted) - length_s(intersect_spans(unlisted, not_live))
+        false_removals += sum(journal.history(instance).is_live(at_s) for at_s, instance in view.removals)
     return Staleness(stale_s, missing_s, len(list(_false_decisions(journal))), false_removals)
 
 
-def _detect_s(lines: Sequence[Line], at_s: float, until_s: float) -> float:
+def _detect_s(lines: Sequence[JournalEntry], at_s: float, until_s: float) -> float:
     """Return the time from a death to the first new negative decision. `lines` are the journal entries of one
     instance."""
     against: dict[str, set[str]] = {}
@@ -196,7 +196,7 @@ def _detect_s(lines: Sequence[Line], at_s: float, until_s: float) -> float:
     return NOT_APPLICABLE if any(against.values()) else NOT_NOTICED
 
 
-def _registered_s(lines: Sequence[Line], at_s: float, until_s: float) -> float:
+def _registered_s(lines: Sequence[JournalEntry], at_s: float, until_s: float) -> float:
     """Return the time from a restart until the first registry that had removed the instance readmits it."""
     before = [line for line in lines if line.time_s < at_s]
     if not before or before[-1].event in IN:
@@ -209,7 +209,7 @@ def _registered_s(lines: Sequence[Line], at_s: float, until_s: float) -> float:
     return min(spoken_s) - at_s
 
 
-def _readmitted_at_s(lines: Iterable[Line], was_unhealthy: bool) -> float:
+def _readmitted_at_s(lines: Iterable[JournalEntry], was_unhealthy: bool) -> float:
     """Return when one component readmits an instance. A registry with health checks first registers it as unhealthy."""
     said: dict[str, float] = {}
     for line in lines:
@@ -247,7 +247,7 @@ def _relisting_times(
             yield view.client, absent[1] - at_s if absent[1] < until_s else NOT_NOTICED
 
 
-def _false_decisions(journal: Journal) -> Iterator[Line]:
+def _false_decisions(journal: Journal) -> Iterator[JournalEntry]:
     """Yield negative decisions about live instances, once per component until its next positive decision."""
     against: set[tuple[str, str]] = set()
     known = {instance for _, instance in _instances(journal)}
@@ -257,7 +257,7 @@ def _false_decisions(journal: Journal) -> Iterator[Line]:
             against.discard(key)
         elif line.event in OUT and not line.is_of_lock and line.subject in known and key not in against:
             against.add(key)
-            if journal.fate(line.subject).is_live(line.time_s):
+            if journal.history(line.subject).is_live(line.time_s):
                 yield line
 
 
@@ -265,8 +265,8 @@ def _instances(journal: Journal) -> list[tuple[str, str]]:
     return [(service, instance) for service, instances in journal.instances.items() for instance in instances]
 
 
-def _by_instance(journal: Journal, words: Sequence[str]) -> dict[str, list[Line]]:
-    found: dict[str, list[Line]] = {}
+def _by_instance(journal: Journal, words: Sequence[str]) -> dict[str, list[JournalEntry]]:
+    found: dict[str, list[JournalEntry]] = {}
     for line in journal.of_registries():
         if line.event in words and not line.is_of_lock:
             found.setdefault(line.subject, []).append(line)
@@ -274,4 +274,4 @@ def _by_instance(journal: Journal, words: Sequence[str]) -> dict[str, list[Line]
 
 
 def _is_up_throughout(journal: Journal, client: str, from_s: float, until_s: float) -> bool:
-    return not any(start_s < until_s and end_s > from_s for start_s, end_s in journal.fate(client).down)
+    return not any(start_s < until_s and end_s > from_s for start_s, end_s in journal.history(client).down)

@@ -8,7 +8,7 @@ from dataclasses import replace
 
 from sim.core.statistics import Estimate, Samples, mean_estimate
 from sim.core.statistics.means import CONFIDENCE
-from sim.engine.measures import MEASURES, Seen, measures_of
+from sim.engine.measures import MEASURES, MeasureInput, measures_of
 from sim.engine.measures.measure import Table
 from sim.engine.observed.run import Gauge, Run, ScopeKind
 
@@ -22,7 +22,7 @@ class Estimates(dict[str, Estimate]):
     of different lengths are not comparable.
     """
 
-    def __init__(self, seen: Seen, caveat: str = "") -> None:
+    def __init__(self, seen: MeasureInput, caveat: str = "") -> None:
         self.seen, self.caveat, self.stopped = seen, caveat, stop_caveat(seen.runs)
 
     def __missing__(self, name: str) -> Estimate:
@@ -47,7 +47,7 @@ class Estimates(dict[str, Estimate]):
 
 def scope_estimates(runs: Sequence[Run], kind: ScopeKind, name: str, *, caveat: str = "") -> Estimates:
     """Return the estimates of one measured scope, such as a service."""
-    return Estimates(Seen(runs, [name], kind), caveat)
+    return Estimates(MeasureInput(runs, [name], kind), caveat)
 
 
 def stop_caveat(runs: Sequence[Run]) -> str:

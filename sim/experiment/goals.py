@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from sim.core.errors import DsimError
 from sim.core.numbers import declared_time, write
 from sim.core.words import listed
-from sim.engine.measures import CLAIMED, Seen
+from sim.engine.measures import CLAIMED, MeasureInput
 from sim.engine.observed.run import Run
 from sim.engine.observed.windows import windows_of
 from sim.model.claims import Claim
@@ -57,7 +57,7 @@ class Goal:
     def measure(self, run: Run) -> tuple[float, float]:
         """Return (amount, allowance). The claim holds if their ratio, summed over all replications, is below 1."""
         measure = CLAIMED[self.claim.metric]
-        seen = measure.looks_at(Seen([run], self.sources))
+        seen = measure.looks_at(MeasureInput([run], self.sources))
         if run.stopped is not None:
             offered = max(float(seen.scope(run).wanted), 1.0)
             return STOPPED * offered, offered

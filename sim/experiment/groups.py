@@ -7,9 +7,9 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from sim.core.statistics.availability import exact_share
-from sim.engine.measures import Seen
+from sim.engine.measures import MeasureInput
 from sim.engine.observed.outline import SourceOutline
-from sim.engine.observed.run import Scope, taken_together
+from sim.engine.observed.run import Scope, combine_scopes
 from sim.experiment.estimates import Estimates
 from sim.experiment.replications import Replications
 
@@ -43,7 +43,7 @@ class RequestGroup:
         """Return the estimates of this group's requests in one variant."""
         if not self.endpoint:
             return results.measured(variant, self.source)
-        return Estimates(Seen(results.of(variant), self.scopes, "request"), results.caveat)
+        return Estimates(MeasureInput(results.of(variant), self.scopes, "request"), results.caveat)
 
 
 @dataclass(frozen=True, slots=True)
@@ -91,7 +91,7 @@ def outlier_groups(results: Replications, variant: str) -> tuple[OutlierGroup, .
         return ()
 
     def pool(group: RequestGroup) -> Scope:
-        return taken_together(group.estimates(results, variant).seen.scopes)
+        return combine_scopes(group.estimates(results, variant).seen.scopes)
 
     classes = {source.name: pool(RequestGroup(source.name, "", (source.name,))) for source in sources}
     found: list[OutlierGroup] = []
@@ -127,7 +127,7 @@ def _outlier_group(name: str, source: SourceOutline, own: Scope, others: Sequenc
         and own.latency.count >= LEAST_REQUESTS
         and own.latency.max_s >= LEAST_SLOW_S
     ):
-        rest = taken_together(others).latency
+        rest = combine_scopes(others).latency
         p50_s, other_p99_s = own.latency.quantile_s(0.5), rest.quantile_s(0.99) if rest.count else math.inf
         if p50_s >= max(LEAST_SLOW_S, TIMES_SLOWER * other_p99_s):
             return OutlierGroup(name, source.name, traffic_share, *shares, p50_s, other_p99_s)

@@ -160,9 +160,9 @@ def _compile(watch: Watch) -> None:
 def simulate_job(job: ReplicationJob, report: Report) -> Run:
     """Simulate one job. This runs in the workers, which import the engine lazily."""
     from sim.engine import simulate
-    from sim.engine.observed.blame import sample_of
+    from sim.engine.observed.blame import default_tracing
 
-    sample = sample_of(job.model)
+    sample = default_tracing(job.model)
     run = simulate(job.model, job.replication, requests_path=job.requests_path, progress=report, tracing=sample)
     run.traced = None
     report(run.stopped_at_s, run.events)

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, NamedTuple, Self
 
 from sim.core.errors import DsimError
 from sim.core.statistics import Estimate
-from sim.engine.measures import MEASURES, Measure, Seen, measures_of
+from sim.engine.measures import MEASURES, Measure, MeasureInput, measures_of
 from sim.engine.measures.measure import WINDOW_TARGET
 from sim.engine.observed.outline import Outline
 from sim.engine.observed.run import Run
@@ -131,7 +131,7 @@ class Replications:
         runs, model = self.of(variant), self.models[variant]
         names = sources or [source.name for source in model.sources]
         target = self.window_target(variant, names[0])
-        return Estimates(Seen(runs, names, "source", model.services, span, target), self.caveat)
+        return Estimates(MeasureInput(runs, names, "source", model.services, span, target), self.caveat)
 
     def with_extras(self, variant: str, source: str, extras: Iterable[Measure]) -> dict[str, Estimate]:
         """Return `estimates` plus the given measures. Measures of all traffic have the same value for each class."""

@@ -11,12 +11,12 @@ from typing import Any
 
 import numpy as np
 
-from sim.engine.observed.journal import Line
-from sim.engine.observed.run import Blame, Counts, Gauge, Latency, Run, Scope
-from sim.engine.observed.series import Block, Series
+from sim.engine.observed.journal import JournalEntry
+from sim.engine.observed.run import Blame, Counts, Gauge, LatencyStats, Run, Scope
+from sim.engine.observed.series import Series, SeriesBlock
 
 KINDS: dict[str, type[Any]] = {
-    kind.__name__: kind for kind in (Run, Scope, Counts, Latency, Gauge, Series, Block, Blame)
+    kind.__name__: kind for kind in (Run, Scope, Counts, LatencyStats, Gauge, Series, SeriesBlock, Blame)
 }
 FIELDS = {kind: [field.name for field in fields(kind)] for kind in KINDS.values()}
 KIND, ARRAY = "\0kind", "\0array"
@@ -66,7 +66,7 @@ def unpack_run(content: bytes | memoryview) -> Run:
         if not isinstance(run, Run):
             raise ValueError("no run")
         run.faults = [(name, start_s, end_s) for name, start_s, end_s in run.faults]
-        run.journal = [Line(*line) for line in run.journal]
+        run.journal = [JournalEntry(*line) for line in run.journal]
     except (AttributeError, KeyError, MemoryError, OverflowError, RecursionError, TypeError) as error:
         raise ValueError(f"no run: {error!r}") from error
     return run

@@ -12,8 +12,8 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from sim.engine.observed.journal import Line
-from sim.engine.observed.run import Counts, Gauge, Latency, Run, Scope
+from sim.engine.observed.journal import JournalEntry
+from sim.engine.observed.run import Counts, Gauge, LatencyStats, Run, Scope
 from sim.engine.observed.series import series_of
 from sim.experiment.tables import COUNTS, LATENCIES, RATES, concat_runs, frame, scope_numbers
 
@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     import pandas as pd
 
 METRICS = ("variant", "replication", "kind", "name", "metric", "value")
-CONTROL = ("variant", "replication", *Line._fields)
+CONTROL = ("variant", "replication", *JournalEntry._fields)
 HISTOGRAMS = ("variant", "replication", "kind", "name", "bin", "count")
 TEXTS = ("variant", "kind", "name", "metric", "component", "event", "subject", "detail")
 AVERAGES = ("in_system_mean", "queue_mean", "busy_cores_mean", "utilization")
@@ -71,8 +71,8 @@ def run_fields(
     return found
 
 
-def _journal(lines: pd.DataFrame) -> list[Line]:
-    return [Line(*row) for row in lines[list(Line._fields)].itertuples(index=False, name=None)]
+def _journal(lines: pd.DataFrame) -> list[JournalEntry]:
+    return [JournalEntry(*row) for row in lines[list(JournalEntry._fields)].itertuples(index=False, name=None)]
 
 
 def _metrics(runs: Sequence[Run]) -> pd.DataFrame:
@@ -129,7 +129,7 @@ def _scope(subject: ObjectKey, values: Mapping[str, float], bins: tuple[np.ndarr
     kind: Any = subject[0]
     cohort, total = _counts(values, ""), _counts(values, "total_")
     mean_s, variance_s2, min_s, max_s = (values[f"latency_{moment}"] for moment in LATENCIES)
-    latency = Latency(cohort.outcomes.get("ok", 0), mean_s, variance_s2, min_s, max_s, *bins)
+    latency = LatencyStats(cohort.outcomes.get("ok", 0), mean_s, variance_s2, min_s, max_s, *bins)
     throughput, goodput = (values[rate] for rate in RATES)
     counted = (
         _counts_with_prefix(values, "attempts_"),

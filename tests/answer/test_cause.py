@@ -59,7 +59,7 @@ def test_a_storm_of_retries_is_told_with_its_numbers_and_what_set_it_off(tmp_pat
 def test_threads_that_only_wait_for_a_full_service_are_not_blamed(monkeypatch) -> None:
     settings = {"recommend": "cpu: 15ms", "web": "concurrency: {threads: {workers: 20}}"}
     assert why(**settings).startswith("recommend has 1 core, needs 15 ms of CPU per request and can serve 67 requests")
-    monkeypatch.setattr(blame._Follower, "_queued", lambda self, row, found: found)
+    monkeypatch.setattr(blame._CriticalPathWalker, "_queued", lambda self, row, found: found)
     assert why(**settings).startswith("web has")
 
 

@@ -260,7 +260,9 @@ def test_messages_can_be_traced() -> None:
 
     simulation = Simulation(model_of(components=(Made(begin),)), trace_messages=True)
     simulation.run()
-    told = [(of.sent_s, of.arrived_s, of.sender, of.receiver, of.message) for of in simulation.cluster.messages.trace or []]
+    told = [
+        (of.sent_s, of.arrived_s, of.sender, of.receiver, of.message) for of in simulation.cluster.messages.trace or []
+    ]
     ends = "web-1/ears", "api-1/ears"
     assert told == [(1.0, 1.005, *ends, 1), (3.0, None, *ends, 2)]
 

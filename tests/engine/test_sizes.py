@@ -14,7 +14,7 @@ from sim.core.errors import DsimError, ScenarioErrors
 from sim.engine import simulate
 from sim.engine.histograms import new_bins
 from sim.engine.lower import lower
-from sim.engine.observed.series import Block, Series
+from sim.engine.observed.series import Series, SeriesBlock
 from sim.kernel.state.tables import ANNEXED, CAPACITY, STATE, annex, new_state
 from sim.model import Instance
 from sim.scenario import Scenario, document, load_text, topologies
@@ -113,6 +113,6 @@ def test_more_memory_than_there_is() -> None:
 
 def test_things_of_a_series_are_found_by_name() -> None:
     names = [f"i-{number}" for number in range(50)]
-    series = Series(np.arange(2.0), [Block("instance", names, {"ok": np.arange(100.0).reshape(2, 50)})])
+    series = Series(np.arange(2.0), [SeriesBlock("instance", names, {"ok": np.arange(100.0).reshape(2, 50)})])
     found = {name: of["ok"].tolist() for name, of in series.some("instance", ["i-7", "i-3", "missing"])}
     assert list(found.items()) == [("i-3", [3.0, 53.0]), ("i-7", [7.0, 57.0])]  # in the order of the series

@@ -14,7 +14,7 @@ from sim.core.compiled.histogram import bin_edges
 from sim.core.errors import DsimError
 from sim.core.traffic import Poisson
 from sim.engine.observed.outline import Outline, outline
-from sim.engine.observed.run import Counts, Gauge, Latency, Run, Scope, ScopeKind
+from sim.engine.observed.run import Counts, Gauge, LatencyStats, Run, Scope, ScopeKind
 from sim.engine.observed.series import series_of
 from sim.model import (
     Balance,
@@ -69,7 +69,7 @@ def scope(
         name,
         counts,
         counts,
-        Latency(ok, *moments, bins, histogram[bins]),
+        LatencyStats(ok, *moments, bins, histogram[bins]),
         ok / 10.0,
         (ok - late) / 10.0,
         {"started": ok},

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from sim.engine.observed.control_plane import Journal, read_journal
-from sim.engine.observed.journal import Line
+from sim.engine.observed.journal import JournalEntry
 from sim.engine.observed.run import Run
 from sim.experiment import Results
 from tests.experiment import fakes
@@ -14,12 +14,12 @@ from tests.experiment import fakes
 INSTANCES = {"api": ("api-1", "api-2"), "db": ("db-1",)}
 
 
-def lines(text: str) -> list[Line]:
+def lines(text: str) -> list[JournalEntry]:
     """Of lines such as `10 truth down api-1` and `12 etcd view web-1 api: api-2`; a semicolon ends a line too."""
     rows = []
     for line in text.replace(";", "\n").strip().splitlines():
         time_s, component, event, subject, *detail = line.split(maxsplit=4)
-        rows.append(Line(float(time_s), component, event, subject, detail[0] if detail else ""))
+        rows.append(JournalEntry(float(time_s), component, event, subject, detail[0] if detail else ""))
     return rows
 
 

@@ -13,7 +13,7 @@ from sim.core.errors import DsimError
 from sim.engine import Run
 from sim.engine.observed.outline import FaultOutline, patience_s
 from sim.engine.observed.series import series_of
-from sim.engine.observed.windows import windows_by_thing, windows_of
+from sim.engine.observed.windows import windows_by_scope, windows_of
 from sim.experiment import Results, run_scenario
 from sim.experiment.availability import availability_reports, burn_rates, burn_window_s, mtbf
 from sim.experiment.downtime import uptime_history
@@ -153,7 +153,7 @@ def test_a_service_is_accounted_for_as_its_callers_see_it(outage: Results) -> No
     assert table.downtimes.to_dict() == {"stock": 3, "web": 3}
     episodes = outage.downtime().query("kind == 'service'")
     assert set(episodes.start_s) == {50.0} and set(episodes.end_s) == {60.0}
-    assert set(windows_by_thing(outage.runs[0])) >= {("request", "users → web.page"), ("service", "stock")}
+    assert set(windows_by_scope(outage.runs[0])) >= {("request", "users → web.page"), ("service", "stock")}
 
 
 def test_an_objective_below_the_threshold_is_the_threshold() -> None:

@@ -8,7 +8,7 @@ from dataclasses import replace
 import numpy as np
 import pytest
 
-from sim.engine.observed.run import Run, taken_together
+from sim.engine.observed.run import Run, combine_scopes
 from sim.experiment import Results
 from sim.experiment.judging import ClaimJudgement, judge, judge_all
 from sim.scenario.expectations import parse_claims
@@ -65,7 +65,7 @@ def test_without_a_source_all_requests_count_as_one() -> None:
     assert judged("throughput > 299/s").value.value == pytest.approx(300.0)
     scopes = fakes.run().scopes
     latencies_s = np.append(np.random.default_rng([0, 4]).exponential(0.01, 2000), np.full(1000, 0.02))
-    together = taken_together(scopes).latency
+    together = combine_scopes(scopes).latency
     assert together.quantile_s(0.5) == pytest.approx(np.quantile(latencies_s, 0.5), rel=0.002)
     assert together.mean_s == pytest.approx(latencies_s.mean())
     assert (together.min_s, together.max_s) == (latencies_s.min(), latencies_s.max())

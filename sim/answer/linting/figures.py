@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from sim.core.numbers import Kind, declared_time, write
 from sim.engine.measures.amplification import amplification
 from sim.engine.measures.availability import good_share
-from sim.engine.observed.run import Run, taken_together
+from sim.engine.observed.run import Run, combine_scopes
 
 MIN_FIXED_SHARE = 1.0 / 3.0
 """A fix must remove at least this fraction of the harm. The rest may have other causes, such as the fault itself."""
@@ -67,7 +67,7 @@ def _amplification(runs: Sequence[Run]) -> float:
 
 def _p99_s(runs: Sequence[Run]) -> float:
     """Return the p99 latency of successful requests, pooled over all runs, in seconds."""
-    latency = taken_together([scope for run in runs for scope in run.scopes if scope.kind == "source"]).latency
+    latency = combine_scopes([scope for run in runs for scope in run.scopes if scope.kind == "source"]).latency
     return latency.quantile_s(0.99) if latency.count else math.nan
 
 

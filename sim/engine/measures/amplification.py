@@ -11,25 +11,29 @@ import math
 
 from sim.core.parameters import Parameter
 from sim.core.statistics import Estimate
-from sim.engine.measures.measure import Measure, Seen, register
+from sim.engine.measures.measure import Measure, MeasureInput, register
 from sim.engine.observed.run import CALLS, Run
 
 RETRYING = 1.5
-"""Attempts for each call."""
+"""Attempts per call above which a call counts as retrying."""
 
 
 def amplification(run: Run) -> float:
     """Requests that reached services, for each request of a user."""
-    sent, reached = (sum(of.cohort.offered for of in run.scopes if of.kind == kind) for kind in ("source", "service"))
+    sent, reached = (
+        sum(scope.cohort.offered for scope in run.scopes if scope.kind == kind) for kind in ("source", "service")
+    )
     return reached / sent if sent else math.nan
 
 
 def _has_layers_of_retries(run: Run) -> bool:
-    """Did calls to several services need many attempts?"""
+    """Return whether the calls to several services needed many attempts."""
     calls = (
-        of for of in run.scopes if of.kind in CALLS and of.attempts.get("started", 0) > RETRYING * of.total.offered
+        scope
+        for scope in run.scopes
+        if scope.kind in CALLS and scope.attempts.get("started", 0) > RETRYING * scope.total.offered
     )
-    return len({of.call.to.service for of in calls}) > 1
+    return len({scope.call.to.service for scope in calls}) > 1
 
 
 @register
@@ -38,11 +42,11 @@ class Amplification(Measure):
     unit, better, limit = "count", "less", Parameter("number", at_least=0.0)
     shared, whole_run_only = "services do not tell whose requests they get", True
 
-    def of_run(self, run: Run, seen: Seen) -> float:
+    def of_run(self, run: Run, seen: MeasureInput) -> float:
         return amplification(run)
 
-    def matters(self, seen: Seen, *, claimed: bool) -> bool:
+    def matters(self, seen: MeasureInput, *, claimed: bool) -> bool:
         return claimed or any(map(_has_layers_of_retries, seen.runs))
 
-    def sentence(self, of: Estimate, seen: Seen) -> str:
-        return f"{self.text(of)} requests reach services for each request of a user"
+    def sentence(self, scope: Estimate, seen: MeasureInput) -> str:
+        return f"{self.text(scope)} requests reach services for each request of a user"

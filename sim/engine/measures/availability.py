@@ -1,4 +1,4 @@
-"""Shares of the requests that were answered well, and of the windows in which nearly all were."""
+"""Availability measures: the share of successful requests, and of the time windows that met the objective."""
 
 from __future__ import annotations
 
@@ -6,27 +6,27 @@ import math
 from collections.abc import Sequence
 
 from sim.core.statistics import Shares
-from sim.engine.measures.measure import MARGIN, WINDOW_TARGET, Better, Measure, Seen, Table, register
+from sim.engine.measures.measure import MARGIN, WINDOW_TARGET, Better, Measure, MeasureInput, Table, register
 from sim.engine.observed.run import Run, Scope
 from sim.engine.observed.windows import windows_of
 
 
-class Share(Measure):
-    """Of good ones. Its margin is relative to the share of bad ones in the baseline."""
+class SuccessShare(Measure):
+    """A share of good requests or windows. Its margin is relative to the baseline's share of bad ones."""
 
     unit = "share"
     better: Better = "more"
     table: Table = "traffic"
     least_bad = 0.002
-    """The bad ones are taken to be so many at least: with a margin of 5 %, one request in 10,000 counts as equal."""
+    """The minimum share of bad ones for the margin: with a margin of 5 %, one request in 10,000 counts as equal."""
 
     def good(self, scope: Scope) -> int:
         return scope.wanted - scope.not_ok
 
-    def samples(self, seen: Seen) -> Shares:
+    def samples(self, seen: MeasureInput) -> Shares:
         return Shares([self.good(scope) for scope in seen.scopes], [scope.wanted for scope in seen.scopes])
 
-    def excess(self, run: Run, seen: Seen, limit: float) -> tuple[float, float]:
+    def excess(self, run: Run, seen: MeasureInput, limit: float) -> tuple[float, float]:
         """`availability >= 99.9%` allows 0.1 % of the requests to be bad."""
         scope = seen.scope(run)
         return (scope.wanted - self.good(scope)) / (limit if self.is_rest else 1.0 - limit), float(scope.wanted)
@@ -36,8 +36,8 @@ class Share(Measure):
 
 
 @register
-class Availability(Share):
-    """Answered well, and within the class's latency objective."""
+class Availability(SuccessShare):
+    """The share of requests that succeeded within their class's latency objective."""
 
     name = claim = label = "availability"
     place, primary, phrase, limits_load = 30, True, "{} {answered}", True
@@ -47,34 +47,34 @@ class Availability(Share):
 
 
 @register
-class Answered(Share):
+class AnsweredShare(SuccessShare):
     name, label, place = "answered_share", "answered, however late", 31
 
 
 @register
-class Errors(Share):
+class Errors(SuccessShare):
     name = claim = label = "errors"
     better, table, place = "less", "claims", 32
     is_rest = limits_load = True
 
 
 @register
-class WindowAvailability(Share):
+class WindowAvailability(SuccessShare):
     name, label = "window_availability", "windows that met the objective"
     table, place, least_bad = "windows", 33, 0.2
 
-    def samples(self, seen: Seen) -> Shares:
+    def samples(self, seen: MeasureInput) -> Shares:
         (name,) = seen.names
         windows = [windows_met(run, seen.kind, name, seen.window_target) for run in seen.runs]
-        return Shares([met for met, _ in windows], [of for _, of in windows], "windows")
+        return Shares([met for met, _ in windows], [total for _, total in windows], "windows")
 
 
 def windows_met(run: Run, kind: str, name: str, target: float = WINDOW_TARGET) -> tuple[int, int]:
-    """How many windows of the time series met the objective, and of how many.
+    """Return how many windows of the time series met the objective, and how many were judged.
 
-    Whole windows between warm-up and end count, if they had a request. A window has met the objective where at least
-    `target` of the requests that ended in it were good: ok, within the class's latency objective. Where requests came
-    and none ended, the next window in which some did decides; without one, it has not.
+    Only whole windows with requests, between the warm-up and the end, are judged. A window meets the objective if at
+    least `target` of the requests that ended in it were good. If requests arrived but none ended, the next window in
+    which some ended decides; without such a window it fails.
     """
     windows = windows_of(run, kind, name)
     whole = windows.length_s >= windows.length_s.max(initial=0.0) - windows.slack_s

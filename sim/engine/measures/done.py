@@ -1,23 +1,25 @@
-"""Requests with all that they caused, messages in queues too: how many get done, and how long after their arrival."""
+"""End-to-end completion: the share of requests whose work, including queued messages, is done, and how long it
+takes."""
 
 from __future__ import annotations
 
-from sim.engine.measures.availability import Share
-from sim.engine.measures.latency import QUANTILES, Quantile
+from sim.engine.measures.availability import SuccessShare
+from sim.engine.measures.latency import QUANTILES, LatencyQuantile
 from sim.engine.measures.measure import register
 from sim.engine.observed.run import Scope
 
 
 @register
-class DoneShare(Share):
+class DoneShare(SuccessShare):
     name, label = "done_share", "requests with all their work done"
     table, place, primary = "done", 40, True
     of_all_work = whole_run_only = True
 
 
 @register
-class DoneWell(Share):
-    """Without queues a request is done when it is answered, and then a late one does not count."""
+class DoneInTime(SuccessShare):
+    """The share of requests whose work is done. Without queues this is the availability, so late responses do not
+    count."""
 
     name = claim = label = "done"
     table, place, limits_load = "claims", 40, True
@@ -27,7 +29,7 @@ class DoneWell(Share):
         return scope.cohort.good
 
 
-class DoneQuantile(Quantile):
+class DoneQuantile(LatencyQuantile):
     table, place = "done", 41
     of_all_work = whole_run_only = True
 

@@ -1,4 +1,4 @@
-"""What instances cost: their time from start to end, booting and draining included. A dead instance still costs."""
+"""The cost of instances: their time from start to end, including boot and drain. A crashed instance still costs."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from collections.abc import Sequence
 
 from sim.core.numbers import write
 from sim.core.statistics import Estimate, Samples
-from sim.engine.measures.measure import Measure, Seen, register
+from sim.engine.measures.measure import Measure, MeasureInput, register
 from sim.engine.observed.control_plane import Span
 from sim.engine.observed.journal import TRUTH
 from sim.engine.observed.outline import ServiceOutline
@@ -23,15 +23,15 @@ class InstanceHours(Measure):
     unit, better, place, is_cost = "count", "less", 50, True
     shared = "all traffic shares the instances"
 
-    def of_run(self, run: Run, seen: Seen) -> float:
+    def of_run(self, run: Run, seen: MeasureInput) -> float:
         return instance_hours(run, seen.services, seen.span)
 
-    def matters(self, seen: Seen, *, claimed: bool) -> bool:
+    def matters(self, seen: MeasureInput, *, claimed: bool) -> bool:
         return any(service.is_elastic for service in seen.services)
 
-    def sentence(self, of: Estimate, seen: Seen) -> str:
+    def sentence(self, estimate: Estimate, seen: MeasureInput) -> str:
         mean = write(mean_instances(seen.runs, seen.services))
-        return f"{self.text(of, spread=False)} instance-hours, {mean} instances on average"
+        return f"{self.text(estimate, spread=False)} instance-hours, {mean} instances on average"
 
     def verdict(self, base: Samples, own: Samples) -> str:
         before, now = base.estimate().value, own.estimate().value
@@ -43,36 +43,37 @@ class InstanceHours(Measure):
         return change and f"{change} instance-hours"
 
     def _change(self, before: float, now: float) -> str:
-        """`33 % fewer`; nothing within the margin."""
+        """Return a change such as `33 % fewer`, or an empty string if it is within the margin."""
         if abs(now - before) <= self.margin(before):
             return ""
         return f"{write(abs(now / before - 1.0), 'share', 2)} {'fewer' if now < before else 'more'}"
 
 
 def instance_hours(run: Run, services: Sequence[ServiceOutline], span: Span | None = None) -> float:
-    """In the measured part of the run, or in another `span` of it."""
+    """Return the instance-hours of the measured interval, or of another `span` of the run."""
     from_s, until_s = span or (run.warmup_s, run.end_s)
-    lengths_s = [min(end_s, until_s) - max(start_s, from_s) for start_s, end_s in lives(run, services)]
+    lengths_s = [min(end_s, until_s) - max(start_s, from_s) for start_s, end_s in instance_lifetimes(run, services)]
     return sum(length_s for length_s in lengths_s if length_s > 0.0) / HOUR_S
 
 
 def mean_instances(runs: Sequence[Run], services: Sequence[ServiceOutline]) -> float:
-    """How many ran at one time, on average."""
+    """Return the mean number of running instances."""
     measured_s = sum(run.measured_s for run in runs)
     return HOUR_S * sum(instance_hours(run, services) for run in runs) / measured_s if measured_s > 0.0 else math.nan
 
 
 def running_instances(runs: Sequence[Run], service: ServiceOutline) -> float:
-    """How many instances of a service ran at one time, on average."""
+    """Return the mean number of running instances of one service."""
     return mean_instances(runs, [service]) if service.changes else float(len(service.instances))
 
 
-def lives(run: Run, services: Sequence[ServiceOutline]) -> list[Span]:
-    """From when to when instances ran, of all services that answer requests: not of a registry's own servers."""
+def instance_lifetimes(run: Run, services: Sequence[ServiceOutline]) -> list[Span]:
+    """Return the start and end of each instance's lifetime, for the services that serve requests (not for
+    registries)."""
     serving = {scope.name for scope in run.scopes if scope.kind == "service"}
     counted = [service for service in services if service.name in serving]
-    since_s = {place.name: 0.0 for service in counted for place in service.instances}
-    known = since_s.keys() | {place.name for service in counted for place in service.spare}
+    since_s = {instance.name: 0.0 for service in counted for instance in service.instances}
+    known = since_s.keys() | {instance.name for service in counted for instance in service.spare}
     ended = []
     for time_s, component, event, name, _ in run.journal:
         if component == TRUTH and event == "starting" and name in known:

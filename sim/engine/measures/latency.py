@@ -1,30 +1,30 @@
-"""How long answers take. In `p99` what failed or was unfinished ranks as +∞; `p99_ok` and the mean leave it out."""
+"""Latency measures. In `p99`, failed and unfinished requests rank as +∞; `p99_ok` and the mean exclude them."""
 
 from __future__ import annotations
 
 from sim.core.statistics import Latencies
 from sim.core.statistics.quantiles import count_below
-from sim.engine.measures.measure import Measure, Seen, Table, register
+from sim.engine.measures.measure import Measure, MeasureInput, Table, register
 from sim.engine.observed.run import Run
 
 QUANTILES = {"p50": 0.5, "p95": 0.95, "p99": 0.99, "p999": 0.999}
 
 
 @register
-class Mean(Measure):
+class MeanLatency(Measure):
     name, claim, label = "latency_mean_s", "mean", "mean latency"
     unit, better, table, place = "time", "less", "traffic", 20
     limits_load = True
 
-    def of_run(self, run: Run, seen: Seen) -> float:
+    def of_run(self, run: Run, seen: MeasureInput) -> float:
         return seen.scope(run).latency.mean_s
 
-    def excess(self, run: Run, seen: Seen, limit: float) -> tuple[float, float]:
+    def excess(self, run: Run, seen: MeasureInput, limit: float) -> tuple[float, float]:
         latency = seen.scope(run).latency
         return (latency.mean_s / limit * latency.count if latency.count else 0.0), float(latency.count)
 
 
-class Quantile(Measure):
+class LatencyQuantile(Measure):
     unit, better, place = "time", "less", 21
     table: Table = "traffic"
     limits_load = True
@@ -37,10 +37,10 @@ class Quantile(Measure):
         if p == "p99" and self.counts_failures:
             self.primary, self.phrase = True, "p99 {}"
 
-    def samples(self, seen: Seen) -> Latencies:
+    def samples(self, seen: MeasureInput) -> Latencies:
         return Latencies(seen.histograms, [scope.not_ok * self.counts_failures for scope in seen.scopes], self.q)
 
-    def excess(self, run: Run, seen: Seen, limit: float) -> tuple[float, float]:
+    def excess(self, run: Run, seen: MeasureInput, limit: float) -> tuple[float, float]:
         """`p99 < 300ms` allows 1 % of the requests to take longer or to fail."""
         scope = seen.scope(run)
         slow = scope.latency.count - count_below(scope.latency.histogram, limit)
@@ -48,7 +48,7 @@ class Quantile(Measure):
         return (slow + failed) / (1.0 - self.q), scope.latency.count + failed
 
 
-class QuantileOfAnswered(Quantile):
+class SuccessLatencyQuantile(LatencyQuantile):
     place, counts_failures = 22, False
 
     def __init__(self, p: str) -> None:
@@ -56,6 +56,6 @@ class QuantileOfAnswered(Quantile):
         self.name, self.claim, self.label = f"latency_{p}_ok_s", f"{p}_ok", f"{self.label} of the answered"
 
 
-for _kind in (Quantile, QuantileOfAnswered):
+for _kind in (LatencyQuantile, SuccessLatencyQuantile):
     for _p in QUANTILES:
         register(_kind, _p)

@@ -6,11 +6,11 @@ import math
 
 from sim.core.numbers import write
 from sim.core.statistics import Estimate, Samples
-from sim.engine.measures.measure import Measure, Seen, register
+from sim.engine.measures.measure import Measure, MeasureInput, register
 from sim.engine.observed.run import Run
 
 EVENT = "lost_writes"
-"""In the journal; its detail says how many."""
+"""The journal event; its detail is the number of lost writes."""
 
 
 @register
@@ -19,20 +19,20 @@ class LostWrites(Measure):
     unit, better, place = "count", "less", 60
     shared = "a database loses writes of all traffic"
 
-    def of_run(self, run: Run, seen: Seen) -> float:
+    def of_run(self, run: Run, seen: MeasureInput) -> float:
         return float(lost_writes(run, seen.span or (0.0, math.inf)))
 
-    def matters(self, seen: Seen, *, claimed: bool) -> bool:
+    def matters(self, seen: MeasureInput, *, claimed: bool) -> bool:
         return any(map(lost_writes, seen.runs))
 
     def exact(self, value: float, digits: int | None) -> str:
         return f"{value:,.0f}"
 
-    def sentence(self, of: Estimate, seen: Seen) -> str:
-        return f"{self.text(of)} acknowledged writes"
+    def sentence(self, estimate: Estimate, seen: MeasureInput) -> str:
+        return f"{self.text(estimate)} acknowledged writes"
 
-    def alert(self, of: Estimate) -> str:
-        return f"{write(of.value)} acknowledged writes were lost"
+    def alert(self, estimate: Estimate) -> str:
+        return f"{write(estimate.value)} acknowledged writes were lost"
 
     def verdict(self, base: Samples, own: Samples) -> str:
         before, now = base.estimate(), own.estimate()
@@ -46,5 +46,5 @@ class LostWrites(Measure):
 
 
 def lost_writes(run: Run, span: tuple[float, float] = (0.0, math.inf)) -> int:
-    """Those that were found to be lost in a `span` of the run, in seconds."""
+    """Return the number of writes that were found to be lost within a `span` of the run, in seconds."""
     return sum(line.number for line in run.logged(EVENT) if span[0] <= line.time_s < span[1])

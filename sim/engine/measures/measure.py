@@ -1,4 +1,5 @@
-"""What a measure declares. Tables, claims, verdicts, sweeps, capacity, JSON and the page read these declarations."""
+"""The base class of measures. Tables, claims, verdicts, sweeps, capacity searches, JSON and the page read its
+fields."""
 
 from __future__ import annotations
 
@@ -15,12 +16,12 @@ from sim.core.statistics import Averages, Estimate, Samples, decide
 from sim.core.statistics.means import CONFIDENCE
 from sim.core.units import format_duration, format_rate, format_share
 from sim.engine.observed.outline import ServiceOutline
-from sim.engine.observed.run import Run, Scope, ScopeKind, span_name, taken_together
+from sim.engine.observed.run import Run, Scope, ScopeKind, combine_scopes, span_name
 
 MARGIN = 0.05
 """Differences up to this share of the baseline count as equal."""
 WINDOW_TARGET = 0.999
-"""Share of good answers from which on a window has met its objective, where no other is declared."""
+"""The share of good requests that a window needs to meet its objective, unless another is declared."""
 LIMITS: dict[Kind, Parameter] = {
     "rate": Parameter("rate", at_least=0.0),
     "time": Parameter("duration", at_least=0.0),
@@ -31,29 +32,28 @@ MOST_DIGITS = 9
 
 Better = Literal["more", "less", "neither"]
 Table = Literal["traffic", "windows", "done", "extra", "claims"]
-"""Where a measure is told. `traffic`: of every class of traffic, and of all together. `windows`: of every class.
-`done`: where a variant has queues. `extra`: as a line, a column and a verdict of its own, where it `matters`.
-`claims`: nowhere else."""
+"""Where a measure is reported. `traffic`: for each traffic class and the total. `windows`: for each class. `done`: if a
+variant has queues. `extra`: as its own line, column and verdict, if it `matters`. `claims`: only in claims."""
 
 
 @dataclass(frozen=True)
-class Seen:
-    """What a measure looks at: the replications of one variant, and in them some classes of traffic taken together."""
+class MeasureInput:
+    """The input of a measure: the replications of one variant, and the traffic classes to combine."""
 
     runs: Sequence[Run]
     names: Sequence[str]
     kind: ScopeKind = "source"
-    """What the names are; the measures of traffic also describe services."""
+    """The kind of scope that `names` refers to; the traffic measures also apply to services."""
     services: Sequence[ServiceOutline] = ()
     span: tuple[float, float] | None = None
     """The part of the run that a claim is about, [from, to) in seconds."""
     window_target: float = WINDOW_TARGET
 
     def scope(self, run: Run) -> Scope:
-        """What one of the runs measured of these classes."""
+        """Return the combined measurements of these classes in one run."""
         if self.span is not None:
-            return taken_together([run.scope("span", span_name(name, self.span)) for name in self.names])
-        return taken_together([run.scope(self.kind, name) for name in self.names])
+            return combine_scopes([run.scope("span", span_name(name, self.span)) for name in self.names])
+        return combine_scopes([run.scope(self.kind, name) for name in self.names])
 
     @cached_property
     def scopes(self) -> list[Scope]:
@@ -64,74 +64,76 @@ class Seen:
         return [scope.latency.histogram for scope in self.scopes]
 
     @cached_property
-    def all_work(self) -> Seen:
-        """The same requests until all that they caused is done, messages in queues too."""
-        return Seen(self.runs, self.names, self.runs[0].all_work)
+    def all_work(self) -> MeasureInput:
+        """The same requests, measured until all their work is done, including queued messages."""
+        return MeasureInput(self.runs, self.names, self.runs[0].all_work)
 
 
 class Measure:
     """One number that runs are judged by. A new one needs `name`, `label`, `unit`, `better` and `of_run`."""
 
     name: str
-    """Of its column in tables, and its key in JSON; it ends in its unit."""
+    """The column name and JSON key; it ends in the unit."""
     label: str
-    """As people read it."""
+    """The name shown to users."""
     heading: str = ""
-    """Of its line in the answer, where the label does not suit; 13 characters fit."""
+    """The heading of its line in the answer, if the label does not suit; at most 13 characters."""
     unit: Kind
     better: Better
     claim: str = ""
-    """Its name in claims; empty where none can be about it."""
+    """The name in claims, or empty if claims cannot use it."""
     table: Table = "extra"
     place: int = 100
-    """Tables have the measures in this order."""
+    """The sort order in tables."""
     primary: bool = False
-    """Do the verdicts on traffic rest on it? Those hold their 95 % all together."""
+    """Whether traffic verdicts are based on it. The primary measures share one 95 % confidence level."""
     phrase: str = ""
-    """How the page tells a value, where it judges changes by this measure: `p99 {}`."""
+    """The format in which the page shows a value when it judges a change by this measure: `p99 {}`."""
     shared: str = ""
-    """Why it is not known of one class of traffic, or nothing: `all traffic shares the instances`."""
+    """The reason why it cannot be measured per traffic class, if any: `all traffic shares the instances`."""
     of_all_work: bool = False
-    """Is it about requests with all that they caused, rather than about answers?"""
+    """Whether it covers all the work that a request causes, not only its response."""
     whole_run_only: bool = False
-    """Can it not be told of a part of a run, `seen.span`? Then claims about it have no `after` and `before`."""
+    """Whether it exists only for a whole run. Claims about it then cannot use `after` or `before`."""
     is_cost: bool = False
-    """Tables tell costs last, after the bottleneck."""
+    """Whether it is a cost; tables show costs last, after the bottleneck."""
     is_rest: bool = False
-    """Is it what the share of `samples` leaves to 100 %?"""
+    """Whether its value is 100 % minus the share in `samples`."""
     limits_load: bool = False
-    """Does it get worse with the load, so that `dsim capacity` can look for the highest one?"""
+    """Whether it worsens with load, so that `dsim capacity` can search by it."""
     infinite: str = "infinite"
     """What an infinite value means."""
 
-    # How runs give it ----------------------------------------------------------------------------------------------
+    # Computation -------------------------------------------------------------------------------------------------
 
-    def looks_at(self, seen: Seen) -> Seen:
-        """What the functions below are given."""
+    def looks_at(self, seen: MeasureInput) -> MeasureInput:
+        """Return the input for the methods below."""
         return seen.all_work if self.of_all_work else seen
 
-    def of_run(self, run: Run, seen: Seen) -> float:
-        """Its value in one replication; nan where there is nothing to measure."""
+    def of_run(self, run: Run, seen: MeasureInput) -> float:
+        """Return the value in one replication, or nan if there is nothing to measure."""
         raise NotImplementedError
 
-    def samples(self, seen: Seen) -> Samples:
-        """What all replications say. Quantiles and shares of requests are no means of `of_run`."""
+    def samples(self, seen: MeasureInput) -> Samples:
+        """Return the samples of all replications. Override this for quantiles and shares, which are not means of
+        `of_run`."""
         return Averages([self.of_run(run, seen) for run in seen.runs])
 
-    def excess(self, run: Run, seen: Seen, limit: float) -> tuple[float, float]:
-        """(amount, of): it keeps to a limit where their quotient, over all replications, is below 1."""
+    def excess(self, run: Run, seen: MeasureInput, limit: float) -> tuple[float, float]:
+        """Return (amount, allowance) for one run. The limit is met if the ratio of their sums over all runs is below
+        1."""
         value = self.of_run(run, seen)
         return (value / limit, 1.0) if self.better == "less" else (limit, value)
 
-    # How it is judged ----------------------------------------------------------------------------------------------
+    # Comparison --------------------------------------------------------------------------------------------------
 
     @property
     def limit(self) -> Parameter:
-        """What a claim may write as its limit."""
+        """The values that a claim may give as its limit."""
         return LIMITS[self.unit]
 
     def margin(self, base: float, share: float = MARGIN) -> float:
-        """Which difference from the baseline's value counts as equal, in its own unit."""
+        """Return the largest difference from the baseline's value that counts as equal, in the measure's unit."""
         return share * abs(base)
 
     def meaning(self, change: float) -> Literal["better", "worse", "differs"]:
@@ -139,16 +141,16 @@ class Measure:
             return "differs"
         return "better" if (change > 0.0) == (self.better == "more") else "worse"
 
-    # How it is told ------------------------------------------------------------------------------------------------
+    # Formatting --------------------------------------------------------------------------------------------------
 
-    def text(self, of: Estimate, *, spread: bool = True) -> str:
-        return measured(of, self.unit, spread=spread)
+    def text(self, estimate: Estimate, *, spread: bool = True) -> str:
+        return measured(estimate, self.unit, spread=spread)
 
     def exact(self, value: float, digits: int | None) -> str:
-        """As a claim has it, with so many digits, or all."""
+        """Format a value for a claim, with `digits` significant digits, or all if None."""
         if self.unit == "count":
             return f"{value:,.{digits or MOST_DIGITS}g}"
-        if self.unit == "share" and digits and value > 0.9:  # the distance from 100 % is what tells
+        if self.unit == "share" and digits and value > 0.9:  # the distance from 100 % carries the information
             value, digits = round(1.0 - float(f"{1.0 - value:.{digits - 1}g}"), 15), None
         return {"share": format_share, "rate": format_rate, "time": format_duration}[self.unit](value, digits)
 
@@ -156,42 +158,42 @@ class Measure:
         """The unit in which to write all these values."""
         return unit_of(self.unit, min((abs(value) for value in values if 0.0 < abs(value) < np.inf), default=0.0))
 
-    # Of an extra measure -------------------------------------------------------------------------------------------
+    # For extra measures ------------------------------------------------------------------------------------------
 
-    def matters(self, seen: Seen, *, claimed: bool) -> bool:
-        """Is it worth a word in this variant? Then it is told of all. `claimed`: a claim of `expect:` is about it."""
+    def matters(self, seen: MeasureInput, *, claimed: bool) -> bool:
+        """Return whether to report it for this variant, and then for all. `claimed`: a claim of `expect:` uses it."""
         return claimed
 
-    def sentence(self, of: Estimate, seen: Seen) -> str:
-        """Its line in the answer."""
-        return self.text(of)
+    def sentence(self, estimate: Estimate, seen: MeasureInput) -> str:
+        """Return its line in the answer."""
+        return self.text(estimate)
 
-    def alert(self, of: Estimate) -> str:
-        """What the page has to say of it beside the headline, or nothing."""
+    def alert(self, estimate: Estimate) -> str:
+        """Return a warning for the page to show beside its headline, or an empty string."""
         return ""
 
     def verdict(self, base: Samples, own: Samples) -> str:
-        """How a variant differs from the baseline; nothing where that is not sure, or within the margin."""
+        """Describe how a variant differs from the baseline; empty if that is uncertain or within the margin."""
         contrast, before, now = own.minus(base), base.estimate(), own.estimate()
         if decide(contrast.interval(), self.margin(before.value), contrast.p_value() <= 1.0 - CONFIDENCE) != "differs":
             return ""
         return f"{self.label} {self.text(now, spread=False)} instead of {self.text(before, spread=False)}"
 
     def aside(self, base: Samples, own: Samples) -> str:
-        """The same for the page, which has little room and begins with one run."""
+        """Return a shorter verdict for the page, which may have only one run."""
         return self.verdict(base, own)
 
 
 MEASURES: dict[str, Measure] = {}
-"""By name."""
+"""All measures, by name."""
 CLAIMED: dict[str, Measure] = {}
-"""By their names in claims."""
+"""The measures that claims can use, by their names in claims."""
 
 _Kind = TypeVar("_Kind", bound=type[Measure])
 
 
 def register(kind: _Kind, *arguments: Any) -> _Kind:
-    """Enter a measure: as a decorator of its class, or with the arguments of one member of a family."""
+    """Register a measure: as a class decorator, or with the arguments of one member of a family."""
     measure = kind(*arguments)
     if measure.name in MEASURES or measure.claim in CLAIMED:
         raise ValueError(f"there is already a measure called {measure.name} or {measure.claim}")
@@ -202,5 +204,7 @@ def register(kind: _Kind, *arguments: Any) -> _Kind:
 
 
 def measures_of(*tables: Table) -> list[Measure]:
-    """Those of these tables, in their order."""
-    return sorted((of for of in MEASURES.values() if of.table in tables), key=lambda of: of.place)
+    """Return the measures of these tables, in table order."""
+    return sorted(
+        (measure for measure in MEASURES.values() if measure.table in tables), key=lambda measure: measure.place
+    )

@@ -1,4 +1,4 @@
-"""What it takes to drain nodes, and to get new ones."""
+"""Measures of node drains, and of pods that wait for a node."""
 
 from __future__ import annotations
 
@@ -6,39 +6,39 @@ import math
 from collections import deque
 
 from sim.core.statistics import Averages, Estimate, Samples
-from sim.engine.measures.measure import Measure, Seen, register
+from sim.engine.measures.measure import Measure, MeasureInput, register
 from sim.engine.observed import journal
 from sim.engine.observed.run import Run
 
 
 @register
 class DrainTime(Measure):
-    """Of the longest drain; infinite if it has not ended with the run."""
+    """The duration of the longest drain; infinite if it had not ended when the run did."""
 
     name, claim, label, heading = "drain_time_s", "drain_time", "drain time", "Drain"
     unit, better, place, whole_run_only = "time", "less", 63, True
     shared = "all traffic shares the nodes"
 
-    def of_run(self, run: Run, seen: Seen) -> float:
+    def of_run(self, run: Run, seen: MeasureInput) -> float:
         ended_s = {line.subject: line.time_s for line in _logged(run, journal.DRAIN_ENDED)}
         begun = _logged(run, journal.DRAIN_BEGUN)
         return max((ended_s.get(line.subject, math.inf) - line.time_s for line in begun), default=math.nan)
 
-    def samples(self, seen: Seen) -> Samples:
-        """There is no mean unless all have ended."""
+    def samples(self, seen: MeasureInput) -> Samples:
+        """Return the drain times; all are nan unless every drain has ended."""
         values = [self.of_run(run, seen) for run in seen.runs]
         return Averages([math.nan] * len(values) if math.inf in values else values)
 
-    def matters(self, seen: Seen, *, claimed: bool) -> bool:
+    def matters(self, seen: MeasureInput, *, claimed: bool) -> bool:
         return claimed or any(_logged(run, journal.DRAIN_BEGUN) for run in seen.runs)
 
-    def sentence(self, of: Estimate, seen: Seen) -> str:
+    def sentence(self, estimate: Estimate, seen: MeasureInput) -> str:
         runs = seen.runs
         evicted, forced = (
             sum(len(_logged(run, event)) for run in runs) / len(runs) for event in (journal.EVICTION, journal.FORCED)
         )
         against = f", {round(forced, 1):g} against a budget" if forced else ""
-        return f"complete after {self.text(of, spread=False)}; evictions: {round(evicted, 1):g}{against}"
+        return f"complete after {self.text(estimate, spread=False)}; evictions: {round(evicted, 1):g}{against}"
 
 
 @register
@@ -49,30 +49,30 @@ class PendingTime(Measure):
     unit, better, place, whole_run_only = "time", "less", 64, True
     shared = "all traffic shares the nodes"
 
-    def of_run(self, run: Run, seen: Seen) -> float:
+    def of_run(self, run: Run, seen: MeasureInput) -> float:
         ended, waiting = _waits(run)
         return max([*ended, *(run.end_s - since[0] for since in waiting.values())], default=0.0)
 
-    def matters(self, seen: Seen, *, claimed: bool) -> bool:
+    def matters(self, seen: MeasureInput, *, claimed: bool) -> bool:
         return claimed or any(_logged(run, journal.PENDING) for run in seen.runs)
 
-    def sentence(self, of: Estimate, seen: Seen) -> str:
-        if not of.value:
+    def sentence(self, estimate: Estimate, seen: MeasureInput) -> str:
+        if not estimate.value:
             return "no instance waited for a node"
         added = sum(len(_logged(run, journal.NODE_ADDED)) for run in seen.runs) / len(seen.runs)
-        parts = [f"instances waited up to {self.text(of, spread=False)} for a node with room"]
+        parts = [f"instances waited up to {self.text(estimate, spread=False)} for a node with room"]
         parts += [f"nodes added: {round(added, 1):g}"] if added else []
         left = next((waiting for run in seen.runs if (waiting := _waits(run)[1])), {})
         return "; ".join([*parts, *(f"{len(since)} of {name} had none at the end" for name, since in left.items())])
 
 
-def _logged(run: Run, event: str) -> list[journal.Line]:
+def _logged(run: Run, event: str) -> list[journal.JournalEntry]:
     return [line for line in run.logged(event) if line.time_s <= run.end_s]
 
 
 def blocked_drain(run: Run) -> str:
-    """Why a drain had not ended with a run; empty if it had."""
-    blocked: dict[str, journal.Line] = {}
+    """Return why a drain had not ended when the run did, or an empty string."""
+    blocked: dict[str, journal.JournalEntry] = {}
     for line in (line for line in run.journal if line.component == journal.DRAIN and line.time_s <= run.end_s):
         if line.event == journal.BLOCKED:
             blocked[line.subject] = line
@@ -87,7 +87,7 @@ def blocked_drain(run: Run) -> str:
 
 
 def _waits(run: Run) -> tuple[list[float], dict[str, deque[float]]]:
-    """The waits that have ended in s, and by service since when pods still wait."""
+    """Return the durations of the completed waits in seconds, and by service the start times of those still pending."""
     ended: list[float] = []
     since: dict[str, deque[float]] = {}
     for line in (line for line in run.journal if line.component == journal.SCHEDULER and line.time_s <= run.end_s):
@@ -96,4 +96,4 @@ def _waits(run: Run) -> tuple[list[float], dict[str, deque[float]]]:
         else:
             waiting = since[line.subject]
             ended.append(line.time_s - (waiting.popleft() if line.detail else waiting.pop()))
-    return ended, {name: of for name, of in since.items() if of}
+    return ended, {name: starts_s for name, starts_s in since.items() if starts_s}

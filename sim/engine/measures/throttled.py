@@ -1,4 +1,4 @@
-"""The share of the time in which a service stood still because it had used up its CPU limit."""
+"""The share of time for which a service was throttled by its CPU limit."""
 
 from __future__ import annotations
 
@@ -7,34 +7,34 @@ from collections.abc import Sequence
 import numpy as np
 
 from sim.core.statistics import Estimate
-from sim.engine.measures.measure import Measure, Seen, register
+from sim.engine.measures.measure import Measure, MeasureInput, register
 from sim.engine.observed.outline import ServiceOutline
 from sim.engine.observed.run import Run
 
 
 @register
 class Throttled(Measure):
-    """Of the service that is throttled most, its instances on average."""
+    """The mean throttled share of the instances of the most throttled service."""
 
     name, claim, label, heading = "throttled_share", "throttled", "throttled", "Throttled"
     unit, better, place = "share", "less", 55
     shared, whole_run_only = "all traffic shares the CPU limits", True
 
-    def of_run(self, run: Run, seen: Seen) -> float:
+    def of_run(self, run: Run, seen: MeasureInput) -> float:
         return max((throttled([run], service) for service in seen.services), default=0.0)
 
-    def matters(self, seen: Seen, *, claimed: bool) -> bool:
+    def matters(self, seen: MeasureInput, *, claimed: bool) -> bool:
         return claimed or any(gauge.throttled_share for run in seen.runs for gauge in run.gauges)
 
-    def sentence(self, of: Estimate, seen: Seen) -> str:
-        if not of.value:
+    def sentence(self, estimate: Estimate, seen: MeasureInput) -> str:
+        if not estimate.value:
             return "never"
         most = max(seen.services, key=lambda service: throttled(seen.runs, service))
-        return f"{most.name} stood still at its CPU limit for {self.text(of)} of the time"
+        return f"{most.name} was throttled by its CPU limit for {self.text(estimate)} of the time"
 
 
 def throttled(runs: Sequence[Run], service: ServiceOutline) -> float:
-    """Instances that never worked, such as spare ones, do not count."""
+    """Return the mean throttled share of a service's instances, ignoring those that never worked."""
     gauges = [run.gauge_of.get(("instance", name)) for run in runs for name in service.all_instances]
     shares = [gauge.throttled_share for gauge in gauges if gauge is not None and gauge.busy_cores_mean > 0.0]
     return float(np.mean(shares)) if shares else 0.0

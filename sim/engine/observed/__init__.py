@@ -1,1 +1,1 @@
-"""What a run recorded, and ways to read it: its windows, its journal, its traces, the outline of its model."""
+"""The record of a run, and its readers: time windows, the journal, traces, and an outline of the model."""

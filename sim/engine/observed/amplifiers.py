@@ -15,7 +15,7 @@ ClientCalls = Sequence[tuple[Any, str, int, Mapping[str, Any]]]
 
 
 @dataclass(frozen=True, slots=True)
-class Cache:
+class CacheOutline:
     """A cache for the calls of a client to a service."""
 
     client: str
@@ -46,7 +46,7 @@ class Cache:
 
 
 @dataclass(frozen=True, slots=True)
-class Retry:
+class RetriedCall:
     """Calls of a client to a service that are retried."""
 
     client: str
@@ -55,10 +55,10 @@ class Retry:
     """The timeout of one attempt; inf if there is none."""
 
 
-def caches_of(model: Mapping[str, Any], calls: ClientCalls) -> tuple[Cache, ...]:
+def caches_of(model: Mapping[str, Any], calls: ClientCalls) -> tuple[CacheOutline, ...]:
     """Return the local and the shared caches of a machine model as plain data."""
     found = [
-        Cache(client, call["service"], params.get("ttl") or math.inf, params.get("entries") or math.inf, clients)
+        CacheOutline(client, call["service"], params.get("ttl") or math.inf, params.get("entries") or math.inf, clients)
         for _, client, clients, call in calls
         for params in (use["params"] for use in call["policy"]["filters"].get("cache", ()))
     ]
@@ -67,7 +67,7 @@ def caches_of(model: Mapping[str, Any], calls: ClientCalls) -> tuple[Cache, ...]
         for step in _shared_cache_steps(service["endpoints"]):
             store, backend = (step[part].get("call", {}).get("service") for part in ("ask", "call"))
             if store and backend:
-                found.append(Cache(service["name"], backend, step["ttl_s"] or math.inf, store=store))
+                found.append(CacheOutline(service["name"], backend, step["ttl_s"] or math.inf, store=store))
     return tuple(dict.fromkeys(found))
 
 
@@ -79,10 +79,10 @@ def _shared_cache_steps(part: Any) -> Iterator[Mapping[str, Any]]:
             yield from _shared_cache_steps(below)
 
 
-def retries_of(calls: ClientCalls) -> tuple[Retry, ...]:
+def retries_of(calls: ClientCalls) -> tuple[RetriedCall, ...]:
     """Return the calls that have more than one attempt."""
     found = (
-        Retry(client, call["service"], call["policy"]["timeout_s"] or math.inf)
+        RetriedCall(client, call["service"], call["policy"]["timeout_s"] or math.inf)
         for _, client, _, call in calls
         if call["policy"]["retry"] and call["policy"]["retry"]["attempts"] > 1
     )

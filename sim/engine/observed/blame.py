@@ -1,7 +1,7 @@
-"""Where requests that fared badly lost their time or failed: each of a sample is followed, attempt by attempt.
+"""Find where failed or slow requests lost their time, by following a sample attempt by attempt.
 
 A request is followed down its critical path (Chow et al., "The Mystery Machine", OSDI 2014), always into the part that
-took longest, or that failed. Who waits for a worker or a connection is followed on into what these were held by.
+failed or took longest. A wait for a worker or a connection is followed into the request that held it.
 """
 
 from __future__ import annotations
@@ -21,22 +21,22 @@ from sim.model import Model
 from sim.model.machines import Threads
 
 SAMPLE = 1000
-"""Requests of a run that are traced."""
+"""Number of requests traced per run."""
 FOLLOWED = 40
-"""Of those that failed or were late, at most."""
+"""Maximum number of failed or late requests that are followed."""
 SLOWEST, FEWEST = 0.01, 5
-"""The share of the others that is followed too, and how many at least."""
+"""The slowest share of the other requests is followed too, and at least this many."""
 KEPT, INSTANCES = 12, 4
 MOSTLY = 0.6
 LOST = 5.0
-"""An answer that is missing for so many times as long as it took to get it is taken as lost."""
+"""A response counts as lost when it is missing for this multiple of the time that it took to produce."""
 DEEPEST = 100
 SHORTEST_THINK_S = 0.01
 TOGETHER_S = 1e-9
 
 
-def one_in(model: Model, duration_s: float, wanted: int) -> int:
-    """Which part of all requests makes a sample of about so many."""
+def sampling_interval(model: Model, duration_s: float, wanted: int) -> int:
+    """Return the sampling interval that traces about `wanted` requests."""
     requests = 0.0
     for source in model.sources:
         arrivals = source.arrivals
@@ -47,14 +47,14 @@ def one_in(model: Model, duration_s: float, wanted: int) -> int:
     return max(math.ceil(requests / wanted), 1)
 
 
-def sample_of(model: Model) -> Tracing:
-    """What is traced of each run of an experiment."""
-    return Tracing(one_in=one_in(model, model.run.duration_s, SAMPLE), thins=True)
+def default_tracing(model: Model) -> Tracing:
+    """Return the tracing settings for each run of an experiment."""
+    return Tracing(one_in=sampling_interval(model, model.run.duration_s, SAMPLE), thins=True)
 
 
 @dataclass(frozen=True, slots=True)
-class _Found:
-    """Of one request; as in `Blame`."""
+class _Attribution:
+    """Where one request lost its time; the fields are those of `Blame`."""
 
     how: str
     path: tuple[str, ...]
@@ -66,8 +66,8 @@ class _Found:
 
 
 def blame_of(traced: Traced, model: Model) -> list[Blame]:
-    """Of the measured requests: those that failed or were late, and the slowest of the others. The largest first."""
-    requests, follower = traced.request_columns, _Follower(traced, model)
+    """Attribute the failed or late measured requests, and the slowest of the others; the largest groups come first."""
+    requests, follower = traced.request_columns, _CriticalPathWalker(traced, model)
     at_s, weight = requests["intended_s"], traced.weights
     measured = (at_s >= model.run.warmup_s) & (at_s < model.run.duration_s)
     bad, good = (np.flatnonzero(measured & (requests["good"] == is_good)) for is_good in (False, True))
@@ -78,35 +78,35 @@ def blame_of(traced: Traced, model: Model) -> list[Blame]:
             total = np.cumsum(weight[rows])
             chosen = np.unique(np.searchsorted(total, np.linspace(0.0, total[-1], FOLLOWED)))
             followed = [(float(at_s[row]), follower.request(row)) for row in rows[chosen].tolist()]
-            blames = _together(followed, is_bad, float(total[-1]) / len(chosen))
-            found += sorted(blames, key=lambda of: -of.requests)[:KEPT]
+            blames = _merge_attributions(followed, is_bad, float(total[-1]) / len(chosen))
+            found += sorted(blames, key=lambda blame: -blame.requests)[:KEPT]
     return found
 
 
-def _together(followed: list[tuple[float, _Found]], is_bad: bool, each: float) -> Iterator[Blame]:
-    alike: dict[tuple[str, tuple[str, ...]], list[tuple[float, _Found]]] = defaultdict(list)
+def _merge_attributions(followed: list[tuple[float, _Attribution]], is_bad: bool, each: float) -> Iterator[Blame]:
+    alike: dict[tuple[str, tuple[str, ...]], list[tuple[float, _Attribution]]] = defaultdict(list)
     for at_s, found in followed:
         alike[found.how, found.path].append((at_s, found))
-    for (how, path), of in alike.items():
-        instances = Counter(found.instance for _, found in of if found.instance).most_common()
+    for (how, path), group in alike.items():
+        instances = Counter(found.instance for _, found in group if found.instance).most_common()
         yield Blame(
             is_bad,
             how,
             list(path),
-            len(of),
-            len(of) * each,
-            of[0][0],
-            of[-1][0],
-            float(np.median([found.spent_s for _, found in of])),
-            sum(found.timed_out for _, found in of) / len(of),
-            sum(found.turned_away for _, found in of) / len(of),
-            Counter(found.held_by for _, found in of).most_common(1)[0][0],
+            len(group),
+            len(group) * each,
+            group[0][0],
+            group[-1][0],
+            float(np.median([found.spent_s for _, found in group])),
+            sum(found.timed_out for _, found in group) / len(group),
+            sum(found.turned_away for _, found in group) / len(group),
+            Counter(found.held_by for _, found in group).most_common(1)[0][0],
             dict(instances[:INSTANCES]),
         )
 
 
-class _Grouped:
-    """Rows by a number that they have, in their order."""
+class _RowIndex:
+    """Look up rows by an integer column, preserving their order."""
 
     def __init__(self, numbers: np.ndarray) -> None:
         self.order = np.argsort(numbers, kind="stable")
@@ -118,8 +118,8 @@ class _Grouped:
         return rows
 
 
-class _Follower:
-    """Times that never came are infinite here."""
+class _CriticalPathWalker:
+    """Follows traced requests down their critical paths. Times that never occurred are infinite here."""
 
     def __init__(self, traced: Traced, model: Model) -> None:
         spans, self.end_s = traced.span_columns, traced.end_s
@@ -130,20 +130,22 @@ class _Follower:
         self.sent_s, self.arrived_s, self.begun_s, self.ended_s, self.back_s = times
         self.called_s, over_s, self.is_ok = traced.call_columns
         self.over_s = np.nan_to_num(over_s, nan=np.inf)
-        self.attempts, self.children = _Grouped(spans["call"]), _Grouped(spans["parent"])
+        self.attempts, self.children = _RowIndex(spans["call"]), _RowIndex(spans["parent"])
         self.roots = np.unique(spans["call"][spans["parent"] < 0])
-        self.pooled = {of.name for of in model.services if isinstance(of.concurrency, Threads) or of.limits}
+        self.pooled = {
+            service.name for service in model.services if isinstance(service.concurrency, Threads) or service.limits
+        }
         self.late_s = {source.name: source.slo_latency_s or math.inf for source in model.sources}
         self._begun: dict[str, np.ndarray] = {}
 
-    def request(self, number: int) -> _Found:
+    def request(self, number: int) -> _Attribution:
         return self._call(int(self.roots[number]), self.end_s, (self.sources[number],))
 
     def _service(self, row: int) -> str:
         return Endpoint.read(self.spans["endpoint"][row]).service
 
-    def _call(self, call: int, until_s: float, path: tuple[str, ...]) -> _Found:
-        """As far as it went up to a time. `path` ends with its caller."""
+    def _call(self, call: int, until_s: float, path: tuple[str, ...]) -> _Attribution:
+        """Attribute a call's time up to `until_s`. `path` ends with its caller."""
         rows, end_s = self.attempts[call], min(self.over_s[call], until_s)
         outcomes, left = self.spans["outcome"], [row for row in rows if self.spans["instance"][row]]
         path = (*path, self._service(rows[0]))
@@ -154,7 +156,7 @@ class _Follower:
         ):
             return self._attempt((left or rows)[-1], end_s, path)
         left = [row for row in left if self.sent_s[row] < end_s]
-        ends_s = [*self.sent_s[left[1:]], end_s]  # a failed attempt answers for the wait behind it
+        ends_s = [*self.sent_s[left[1:]], end_s]  # a failed attempt is charged with the back-off after it
         lengths_s = [
             max(min(self.back_s[row], end_s), next_s) - self.sent_s[row]
             for row, next_s in zip(left, ends_s, strict=False)
@@ -164,28 +166,30 @@ class _Follower:
             return self._attempt(left[int(np.argmax(lengths_s))], end_s, path)
         if outcomes[rows[0]] in ("unavailable", "shed"):
             return self._attempt(rows[0], end_s, path)
-        return self._in_line(rows[0], _Found("line", path, "", in_line_s))
+        return self._client_queue_wait(rows[0], _Attribution("line", path, "", in_line_s))
 
-    def _attempt(self, row: int, until_s: float, path: tuple[str, ...]) -> _Found:
+    def _attempt(self, row: int, until_s: float, path: tuple[str, ...]) -> _Attribution:
         end_s = min(self.back_s[row], until_s)
         outcome = self.spans["outcome"][row] if self.back_s[row] <= until_s else ""
-        here = _Found("", path, self.spans["instance"][row], end_s - self.sent_s[row], outcome == "timeout")
+        here = _Attribution("", path, self.spans["instance"][row], end_s - self.sent_s[row], outcome == "timeout")
         if outcome in ("refused", "reset", "unavailable") or self.spans["at_server"][row] == "killed":
             return replace(here, how="dead")
         if outcome == "shed" and not here.instance:
             return replace(here, how="barred")
         if outcome == "shed":
-            return self._queued(row, replace(here, how="queue", turned_away=True))
+            return self._server_queue_wait(row, replace(here, how="queue", turned_away=True))
         if outcome == "error":
             failed = [call for call in self._calls(row) if not self.is_ok[call]]
             last = [call for call in failed if abs(self.over_s[call] - self.ended_s[row]) <= TOGETHER_S]
             return self._call(last[0], end_s, path) if last and len(path) < DEEPEST else replace(here, how="fails")
         if self.arrived_s[row] > end_s:
-            return self._in_line(row, replace(here, how="silent" if math.isinf(self.arrived_s[row]) else "way"))
-        return self._served(row, end_s, here)
+            return self._client_queue_wait(
+                row, replace(here, how="silent" if math.isinf(self.arrived_s[row]) else "way")
+            )
+        return self._service_time(row, end_s, here)
 
-    def _served(self, row: int, end_s: float, here: _Found) -> _Found:
-        """By what took longest: the way there and back, the queue, its own work, or the calls to one service."""
+    def _service_time(self, row: int, end_s: float, here: _Attribution) -> _Attribution:
+        """Attribute a served attempt to its longest part: network, queue, self time, or the calls to one service."""
         left_s = min(self.ended_s[row], end_s)
         stay_s = left_s - self.arrived_s[row]
         waited_s = stay_s if self.begun_s[row] > left_s else min(self.spans["waited_s"][row], stay_s)
@@ -197,16 +201,16 @@ class _Follower:
             return replace(below, timed_out=below.timed_out or here.timed_out)
         found = replace(here, how=how, spent_s=parts[how])
         if how != "way":
-            return self._queued(row, found) if how == "queue" else found
+            return self._server_queue_wait(row, found) if how == "queue" else found
         is_lost = (here.timed_out or self.back_s[row] > end_s) and end_s - left_s > LOST * (left_s - self.sent_s[row])
-        return replace(found, how="silent") if is_lost else self._in_line(row, found)
+        return replace(found, how="silent") if is_lost else self._client_queue_wait(row, found)
 
     def _calls(self, row: int) -> list[int]:
         return list(dict.fromkeys(self.spans["call"][self.children[row]].tolist()))
 
     def _waited_for(self, row: int, until_s: float) -> tuple[int, float, float]:
-        """Of the service that it waited for longest: the longest call, and the time of all its calls; and that of all
-        calls. Of calls side by side the last one counts; one that outlives the attempt was not waited for."""
+        """Return the longest call to the service that an attempt waited for most, the total wait for that service, and
+        the total for all. Of parallel calls the last to end counts; calls that outlive the attempt do not."""
         calls = [call for call in self._calls(row) if self.over_s[call] <= self.ended_s[row] + TOGETHER_S]
         lengths: dict[str, list[tuple[float, int]]] = defaultdict(list)
         for call in sorted(calls, key=lambda call: -self.over_s[call]):
@@ -214,15 +218,15 @@ class _Follower:
                 length_s = min(self.over_s[call], until_s) - self.called_s[call]
                 lengths[self._service(self.attempts[call][0])].append((length_s, call))
                 until_s = self.called_s[call]
-        sums_s = {service: sum(length_s for length_s, _ in of) for service, of in lengths.items()}
+        sums_s = {service: sum(length_s for length_s, _ in waits) for service, waits in lengths.items()}
         if not sums_s:
             return -1, 0.0, 0.0
         service = max(sums_s, key=sums_s.__getitem__)
         return max(lengths[service])[1], sums_s[service], sum(sums_s.values())
 
     def _holder(self, row: int) -> int | None:
-        """The attempt that its service had worked on longest when this one came, or else the one that it had begun
-        last; None where none was traced."""
+        """Return the traced attempt that had been in service longest when this one arrived, or else the last to begin;
+        None if there is none."""
         endpoint = self.spans["endpoint"][row]
         if endpoint not in self._begun:
             rows = np.flatnonzero((self.spans["endpoint"] == endpoint) & np.isfinite(self.begun_s))
@@ -232,8 +236,9 @@ class _Follower:
         holding = before[self.ended_s[before] > self.sent_s[row]]
         return int(holding[0] if len(holding) else before[-1]) if len(rows) else None
 
-    def _queued(self, row: int, found: _Found) -> _Found:
-        """Workers that only wait for a service in trouble, or for one that is too slow by itself, are not to blame."""
+    def _server_queue_wait(self, row: int, found: _Attribution) -> _Attribution:
+        """Attribute a queue wait. If the workers were mostly blocked on a failing or too slow service, blame that
+        service."""
         holder = self._holder(row) if found.path[-1] in self.pooled and len(found.path) < DEEPEST else None
         if holder is None:
             return found
@@ -245,8 +250,9 @@ class _Follower:
         is_usual = below.how in ("work", "way") and not below.timed_out and call_s < self.late_s[found.path[0]]
         return replace(found, held_by=below.path[-1]) if is_usual else below
 
-    def _in_line(self, row: int, found: _Found) -> _Found:
-        """Nor are connections that a service in trouble holds. Who waits for one seems to be on its way."""
+    def _client_queue_wait(self, row: int, found: _Attribution) -> _Attribution:
+        """Attribute a wait for a connection, which looks like network time, to the service that held the
+        connections."""
         holder = self._holder(row) if len(found.path) < DEEPEST else None
         if holder is None or holder == row or self.ended_s[holder] < self.sent_s[row] - found.spent_s:
             return found
@@ -254,5 +260,5 @@ class _Follower:
         here = replace(found, instance=self.spans["instance"][holder], spent_s=end_s - self.arrived_s[holder])
         if here.spent_s < 0.05 * found.spent_s or self.arrived_s[holder] >= self.sent_s[row]:
             return found
-        below = self._served(holder, end_s, here)
+        below = self._service_time(holder, end_s, here)
         return found if below.how in ("work", "way") else below

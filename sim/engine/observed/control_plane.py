@@ -1,7 +1,7 @@
-"""The control plane's journal read as courses: what each instance was, and what each client's view said, through time.
+"""Read the journal as timelines: the true state of each instance, and each client's view of it.
 
-The journal (`Run.control`) holds truth and knowledge side by side: component `truth` says what became of an instance,
-`view` what a client balances over from then on, and a registry's own words what it decided. Spans are half-open.
+In the journal (`Run.control`), the component `truth` records what happened to an instance, the event `view` what a
+client balances over from then on, and each registry its own decisions. Spans are half-open.
 """
 
 from __future__ import annotations
@@ -9,21 +9,21 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
-from sim.engine.observed.journal import TRUTH, VIEW, Line
+from sim.engine.observed.journal import TRUTH, VIEW, JournalEntry
 from sim.engine.observed.run import CALLS, Run
 from sim.model import client_group_names
 
 REGISTERED, HEALTHY, UNHEALTHY = "registered", "healthy", "unhealthy"
 OUT = (UNHEALTHY, "expired", "evicted", "deregistered")
-"""A registry's words for: it is no longer to be listed."""
+"""The registry events that remove an instance from the list."""
 IN = (REGISTERED, HEALTHY)
 
 Span = tuple[float, float]
 
 
 @dataclass(slots=True)
-class Fate:
-    """What an instance truly was: the spans in which it was not simply up."""
+class InstanceHistory:
+    """The true state of an instance: the spans in which it was down, paused or stopping."""
 
     down: list[Span] = field(default_factory=list)
     paused: list[Span] = field(default_factory=list)
@@ -36,55 +36,59 @@ class Fate:
 
 
 @dataclass(slots=True)
-class View:
-    """What one client's view of one service left out: spans by instance. All else it listed."""
+class ViewHistory:
+    """The spans in which each instance was missing from one client's view of one service."""
 
     client: str
     service: str
     absent: dict[str, list[Span]] = field(default_factory=dict)
     removals: list[tuple[float, str]] = field(default_factory=list)
-    """Each time that an instance was taken out, with the instance."""
+    """The time and the instance of each removal from the view."""
 
     def listed(self, instance: str, end_s: float) -> list[Span]:
-        return outside(self.absent.get(instance, ()), end_s)
+        return complement_spans(self.absent.get(instance, ()), end_s)
 
 
 @dataclass(frozen=True, slots=True)
 class Journal:
     """The control plane's journal of one replication, up to `end_s`."""
 
-    lines: Sequence[Line]
-    fates: Mapping[str, Fate]
-    views: Sequence[View]
+    lines: Sequence[JournalEntry]
+    fates: Mapping[str, InstanceHistory]
+    views: Sequence[ViewHistory]
     instances: Mapping[str, Sequence[str]]
-    """By service, of the services that some client has a view of."""
+    """The instances of each service that some client has a view of."""
     end_s: float
 
-    def fate(self, name: str) -> Fate:
-        """Of an instance, or of a client that never crashes (a source of traffic)."""
-        return self.fates.get(name) or Fate()
+    def history(self, name: str) -> InstanceHistory:
+        """Return the history of an instance, or an empty one for a traffic source."""
+        return self.fates.get(name) or InstanceHistory()
 
-    def of_registries(self) -> Iterator[Line]:
+    def of_registries(self) -> Iterator[JournalEntry]:
         return (line for line in self.lines if line.component != TRUTH and line.event != VIEW)
 
 
 def read_journal(run: Run, instances: Mapping[str, Sequence[str]]) -> Journal:
-    """Args: instances: of each service, by name.
+    """Read a run's journal. `instances` has the instance names of each service.
 
-    Clients of a service are its callers, each of their instances and sources as `source:NAME`; until a line says
-    otherwise a client's view is full.
+    The clients of a service are the instances that call it, and sources as `source:NAME`. A client's view is complete
+    until an entry says otherwise.
     """
     end_s = run.end_s
     lines = [line for line in run.journal if line.time_s <= end_s]
     views = _views(lines, _clients(run, instances), instances, end_s)
     seen = {view.service for view in views}
     return Journal(
-        lines, _fates(lines, end_s), views, {s: tuple(of) for s, of in instances.items() if s in seen}, end_s
+        lines,
+        _instance_histories(lines, end_s),
+        views,
+        {s: tuple(names) for s, names in instances.items() if s in seen},
+        end_s,
     )
 
 
-def outside(spans: Iterable[Span], end_s: float) -> list[Span]:
-    """What of [0, end_s) these spans, in order and apart, leave."""
+def complement_spans(spans: Iterable[Span], end_s: float) -> list[Span]:
+    """Return the parts of [0, end_s) outside these sorted, disjoint spans."""
     left, since_s = [], 0.0
     for start_s, until_s in spans:
         if start_s > since_s:
@@ -93,8 +97,8 @@ def outside(spans: Iterable[Span], end_s: float) -> list[Span]:
     return [*left, (since_s, end_s)] if since_s < end_s else left
 
 
-def common(one: Iterable[Span], other: Sequence[Span]) -> list[Span]:
-    """The spans in which both are."""
+def intersect_spans(one: Iterable[Span], other: Sequence[Span]) -> list[Span]:
+    """Return the intersections of two lists of spans."""
     found = []
     for start_s, end_s in one:
         for from_s, until_s in other:
@@ -103,8 +107,8 @@ def common(one: Iterable[Span], other: Sequence[Span]) -> list[Span]:
     return found
 
 
-def merged(spans: Iterable[Span], gap_s: float = 0.0) -> list[Span]:
-    """In order of time; spans that overlap, or are at most `gap_s` apart, are one."""
+def merge_spans(spans: Iterable[Span], gap_s: float = 0.0) -> list[Span]:
+    """Sort spans, and merge those that overlap or are at most `gap_s` apart."""
     found: list[Span] = []
     for start_s, end_s in sorted(spans):
         if found and start_s <= found[-1][1] + gap_s:
@@ -131,21 +135,21 @@ def _clients(run: Run, instances: Mapping[str, Sequence[str]]) -> list[tuple[str
     return list(found)
 
 
-def _fates(lines: Sequence[Line], end_s: float) -> dict[str, Fate]:
-    fates = {line.subject: Fate() for line in lines if line.component == TRUTH}
+def _instance_histories(lines: Sequence[JournalEntry], end_s: float) -> dict[str, InstanceHistory]:
+    fates = {line.subject: InstanceHistory() for line in lines if line.component == TRUTH}
     begins = {"down": "down", "paused": "paused", "stopping": "stopping", "off": "stopping"}  # until started again
     ends = {"down": ("paused", "stopping"), "up": ("down", "stopping"), "resumed": ("paused",)}
-    for instance, kind, span, _ in states(lines, begins, ends, end_s):
+    for instance, kind, span, _ in state_spans(lines, begins, ends, end_s):
         getattr(fates[instance], kind).append(span)
     return fates
 
 
-def states(
-    lines: Iterable[Line], begins: Mapping[str, str], ends: Mapping[str, Sequence[str]], end_s: float
+def state_spans(
+    lines: Iterable[JournalEntry], begins: Mapping[str, str], ends: Mapping[str, Sequence[str]], end_s: float
 ) -> Iterator[tuple[str, str, Span, str]]:
-    """What instances truly were: (instance, state, span, detail of what began it), by the state that an event begins
-    and those that it ends. An ending that was not seen is the end of the run."""
-    since: dict[tuple[str, str], Line] = {}
+    """Yield (instance, state, span, detail of the first event). `begins` maps an event to the state that it starts, and
+    `ends` to those that it ends. An open span ends with the run."""
+    since: dict[tuple[str, str], JournalEntry] = {}
     for line in lines:
         if line.component == TRUTH:
             for state in ends.get(line.event, ()):
@@ -160,24 +164,27 @@ def states(
 
 
 def _views(
-    lines: Iterable[Line], clients: Iterable[tuple[str, str]], instances: Mapping[str, Sequence[str]], end_s: float
-) -> list[View]:
-    views = {key: _Watched(*key, set(instances.get(key[1], ()))) for key in clients}
+    lines: Iterable[JournalEntry],
+    clients: Iterable[tuple[str, str]],
+    instances: Mapping[str, Sequence[str]],
+    end_s: float,
+) -> list[ViewHistory]:
+    views = {key: _ViewBuilder(*key, set(instances.get(key[1], ()))) for key in clients}
     for line in lines:
         if line.event == VIEW:
             service, members = line.view
             key = line.subject, service
             if key not in views:
-                views[key] = _Watched(*key, set(instances.get(service, members)))
+                views[key] = _ViewBuilder(*key, set(instances.get(service, members)))
             views[key].change(line.time_s, set(members))
     return [watched.until(end_s) for watched in views.values()]
 
 
-class _Watched:
-    """A view while its lines are read."""
+class _ViewBuilder:
+    """Builds a view's history from its journal entries."""
 
     def __init__(self, client: str, service: str, listed: set[str]) -> None:
-        self._view = View(client, service)
+        self._view = ViewHistory(client, service)
         self._listed = listed
         self._gone_s: dict[str, float] = {}
 
@@ -190,7 +197,7 @@ class _Watched:
             self._add(instance, self._gone_s.pop(instance, 0.0), at_s)
         self._listed = members
 
-    def until(self, end_s: float) -> View:
+    def until(self, end_s: float) -> ViewHistory:
         for instance, start_s in self._gone_s.items():
             self._add(instance, start_s, end_s)
         return self._view

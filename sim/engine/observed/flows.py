@@ -1,4 +1,4 @@
-"""Who called whom in a run, and how often."""
+"""The call graph of a run, with call counts."""
 
 from __future__ import annotations
 
@@ -14,20 +14,20 @@ KINDS = ("request", "call")
 
 @dataclass(slots=True)
 class Flow:
-    """All calls of a service, or `by_source`, to a service. A source may have the name of a service."""
+    """All calls from one service, or source if `by_source`, to a service. A source may have the name of a service."""
 
     caller: str
     callee: str
     by_source: bool
     calls: np.ndarray
-    """Those that began, a window each."""
+    """Number of calls started in each window."""
     failed: np.ndarray
     tries: float = 0.0
-    """Attempts of all these calls. They are not counted by window, so each call has the mean of its kind."""
+    """Total attempts of these calls, estimated from the mean attempts per call."""
 
 
 def flows_of(run: Run) -> list[Flow]:
-    """Probes are left out."""
+    """Return the flows of a run, without probes."""
     scopes = (scope for scope in run.scopes if scope.kind in KINDS)
     each = {scope.name: scope.attempts.get("started", 0) / max(scope.total.offered, 1) for scope in scopes}
     found: dict[tuple[str, str, bool], Flow] = {}

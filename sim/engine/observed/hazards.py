@@ -1,7 +1,6 @@
-"""What may go wrong with a model's connections, found without running it.
+"""Connection hazards of a model, found without simulating.
 
-`sim.scenario.analysis.connections.hazards` gives them of a model, and `sim.answer.connections` adds what the runs saw
-of them.
+`sim.scenario.analysis.connections.hazards` lists them for a model, and `sim.answer.connections` adds what runs showed.
 """
 
 from __future__ import annotations
@@ -38,9 +37,9 @@ class Hazard:
     cure: str
     clients: tuple[str, ...]
     connections: int = 0
-    """That the clients may have together, where it matters."""
+    """Number of connections that the clients may hold together, where it matters."""
     opens_on_demand: bool = False
-    """Of `too_many`: may the pools stay smaller than their bound?"""
+    """For `too_many`: whether the pools open connections on demand, and so may stay below their limit."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,7 +52,7 @@ class _Client:
 
 
 def hazards_of(model: Mapping[str, Any], steps: Steps) -> tuple[Hazard, ...]:
-    """Of a machine model as plain data. Results of older versions lack some keys."""
+    """Return the hazards of a model given as plain data. Results of older versions lack some keys."""
     callers: dict[str, list[_Client]] = {}
     for _, name, count, call in clients_calls(model, steps):
         policy, known = call["policy"], callers.setdefault(call["service"], [])
@@ -65,8 +64,8 @@ def hazards_of(model: Mapping[str, Any], steps: Steps) -> tuple[Hazard, ...]:
         clients = callers.get(service["name"], [])
         over_tcp = [client for client in clients if "streams" in client.tcp]
         if over_tcp and "accepting" in service:
-            found += [*_too_many(service, over_tcp), *_pinned(service, clients)]
-            found += [hazard for client in over_tcp for hazard in _of_client(service, client)]
+            found += [*_pool_size_hazards(service, over_tcp), *_imbalance_hazards(service, clients)]
+            found += [hazard for client in over_tcp for hazard in _client_hazards(service, client)]
     return tuple(dict.fromkeys(found))
 
 
@@ -74,22 +73,22 @@ def _names(clients: list[_Client]) -> tuple[str, ...]:
     return tuple(dict.fromkeys(client.name for client in clients))
 
 
-def _too_many(service: Mapping[str, Any], clients: list[_Client]) -> Iterator[Hazard]:
-    """Pools without a bound are left out: they have no size that could be wrong."""
+def _pool_size_hazards(service: Mapping[str, Any], clients: list[_Client]) -> Iterator[Hazard]:
+    """Yield a hazard if the clients' pools exceed a server's connection limit. Unbounded pools are ignored."""
     rules, pools = service["accepting"], [client for client in clients if client.tcp["max_connections"]]
     served = min(rules["max_connections"] or math.inf, rules["sessions"] or math.inf)
-    wanted, count = sum(of.count * of.tcp["max_connections"] for of in pools), sum(of.count for of in pools)
+    wanted, count = sum(pool.count * pool.tcp["max_connections"] for pool in pools), sum(pool.count for pool in pools)
     if wanted <= served:
         return
-    who = f"{count:,} clients" if count > 1 else "one client"
-    who += f" ({', '.join(_names(pools))})" if len(_names(pools)) <= 3 else ""
-    fact = f"An instance of {service['name']} serves {served:,} connections, and {who} may open {wanted:,}"
+    subject = f"{count:,} clients" if count > 1 else "one client"
+    subject += f" ({', '.join(_names(pools))})" if len(_names(pools)) <= 3 else ""
+    fact = f"An instance of {service['name']} serves {served:,} connections, and {subject} may open {wanted:,}"
     cure = f"Pools with max_connections: {served // count} would fit" if served >= count else "Not even one each fits"
-    is_lazy = any(of.tcp["min_connections"] < of.tcp["max_connections"] for of in pools)
+    is_lazy = any(pool.tcp["min_connections"] < pool.tcp["max_connections"] for pool in pools)
     yield Hazard("too_many", service["name"], fact, cure, _names(pools), wanted, is_lazy)
 
 
-def _pinned(service: Mapping[str, Any], clients: list[_Client]) -> Iterator[Hazard]:
+def _imbalance_hazards(service: Mapping[str, Any], clients: list[_Client]) -> Iterator[Hazard]:
     new = service["version"]["spare"] if service["version"] else ()
     name, servers = service["name"], len(service["instances"]) + len(service["spare"]) - len(new)
     servers -= service.get("standby") or 0
@@ -105,13 +104,13 @@ def _pinned(service: Mapping[str, Any], clients: list[_Client]) -> Iterator[Haza
             )
         yield Hazard("few", name, fact, "balance_by: request uses them all", _names(clients), count)
     policies = [POLICIES.get(client.balance) for client in clients]
-    is_counted = all(of and BY_COUNT in (of.name, of.by_connection) for of in policies)
+    is_counted = all(policy and BY_COUNT in (policy.name, policy.by_connection) for policy in policies)
     if count > 1 and not is_counted:
         fact = f"Several of the {count:,} connections to {name} may meet at one instance"
         yield Hazard("uneven", name, fact, f"balance: {BY_COUNT} spreads them evenly", _names(clients), count)
 
 
-def _of_client(service: Mapping[str, Any], client: _Client) -> Iterator[Hazard]:
+def _client_hazards(service: Mapping[str, Any], client: _Client) -> Iterator[Hazard]:
     name, tcp, idle_s = service["name"], client.tcp, service["accepting"]["keep_alive_s"]
     if tcp["streams"] != 1:
         if not (tcp["ping_s"] or tcp["user_timeout_s"]):
@@ -123,4 +122,4 @@ def _of_client(service: Mapping[str, Any], client: _Client) -> Iterator[Hazard]:
     elif idle_s is not None and idle_s <= tcp["idle_timeout_s"] and tcp["max_idle"] != 0:
         fact = f"{name} closes idle connections after {declared_time(idle_s)}, before {client.name} does"
         cure = f"Give {name} a keep_alive above {declared_time(tcp['idle_timeout_s'])}"
-        yield Hazard("closed_idle", name, f"{fact}: a request that is just on its way is reset", cure, (client.name,))
+        yield Hazard("closed_idle", name, f"{fact}: a request in flight at that moment is reset", cure, (client.name,))

@@ -1,34 +1,34 @@
-"""A line of the control plane's journal. Tables and stored files have its `detail` as a text, which is read here."""
+"""An entry of the control plane's journal, with accessors that parse its `detail` text."""
 
 from __future__ import annotations
 
 from typing import NamedTuple
 
 TRUTH = "truth"
-"""The component that says what became of instances."""
+"""The component that records the true state of instances."""
 VIEW = "view"
-"""The event that says what a client balances over from then on."""
+"""The event that records a client's new view."""
 
 RESTARTED = "restarted"
-"""The event that says that a probe has failed too often; its detail is the kind of probe."""
+"""The event for a restart after failed probes; its detail is the kind of probe."""
 KILLED = "killed"
-"""The event that says that a grace period is over; its detail is how many requests the instance still had."""
+"""The event for a kill after the grace period; its detail is the number of requests still in flight."""
 MOST_OPEN = "most_open"
-"""The event that says, at a run's end, how many connections an instance that has a bound had at most."""
+"""The event, at the end of a run, with the peak open connections of an instance that limits them."""
 
 DRAIN, DRAIN_BEGUN, DRAIN_ENDED = "drain", "drain_begun", "drain_ended"
-"""The component that empties nodes, and its events about a whole entry of `failures`."""
+"""The component that drains nodes, and its events for a whole entry of `failures`."""
 EVICTION, BLOCKED, UNBLOCKED, FORCED = "eviction", "blocked", "unblocked", "forced"
-"""Those about an instance. The detail of `blocked` says why."""
+"""The drain's events for one instance. The detail of `blocked` is the reason."""
 FOR_EVER = ", which blocks the drain for ever unless more are started"
-"""How it ends where no wait helps."""
+"""The suffix of that reason when waiting cannot help."""
 SCHEDULER, PENDING, SCHEDULED = "scheduler", "pending", "scheduled"
-"""A pod of a service has no node; its wait ends, as the instance in the detail, or without since it is not wanted."""
+"""The scheduler's events. The detail of `scheduled` is the instance, or empty if the pod is no longer needed."""
 NODE_SCALER, NODE_ADDED = "cluster autoscaler", "node_added"
 
 
-class Line(NamedTuple):
-    """docs/reference/registries.md says which components and events there are."""
+class JournalEntry(NamedTuple):
+    """One control-plane event. docs/reference/registries.md lists the components and events."""
 
     time_s: float
     component: str
@@ -38,18 +38,18 @@ class Line(NamedTuple):
 
     @property
     def number(self) -> int:
-        """Of an event that counts something, such as `lost_writes`: how many."""
+        """The count in the detail of an event such as `lost_writes`."""
         return int(self.detail)
 
     @property
     def is_of_lock(self) -> bool:
-        """Does its detail say a key and a token, such as `jobs 17`?"""
+        """Whether the detail is a lock's key and token, such as `jobs 17`."""
         key, _, token = self.detail.partition(" ")
         return bool(key) and token.isdecimal()
 
     @property
     def key(self) -> str:
-        """Of a line about a lock."""
+        """The key in an entry about a lock."""
         return next(iter(self.detail.split()), "").rstrip(",:")
 
     @property

@@ -1,4 +1,4 @@
-"""What results have to know of the models that were run: small enough to be stored beside the numbers."""
+"""The outline of a model: the facts that results need about it, small enough to store with them."""
 
 from __future__ import annotations
 
@@ -11,10 +11,17 @@ from typing import Any
 import numpy as np
 
 from sim.core.names import Backlog, Endpoint
-from sim.engine.observed.amplifiers import Cache, ClientCalls, Retry, caches_of, hottest_key_share, retries_of
+from sim.engine.observed.amplifiers import (
+    CacheOutline,
+    ClientCalls,
+    RetriedCall,
+    caches_of,
+    hottest_key_share,
+    retries_of,
+)
 from sim.engine.observed.demands import cpu_demands
 from sim.engine.observed.hazards import Hazard, hazards_of
-from sim.engine.observed.pools import Pool, clients_calls, pools_of, reached_of
+from sim.engine.observed.pools import ClientLimit, clients_calls, pools_of, reachable_instances
 from sim.model import RunPlan
 from sim.model.balancing import POLICIES
 from sim.model.limits import LIMITS
@@ -22,13 +29,13 @@ from sim.model.limits import LIMITS
 STATIONARY = frozenset({"poisson", "constant", "renewal", "mmpp", "closed"})
 """The arrival processes whose expected rate does not follow the clock."""
 DISK_STEP = "disk_operation"
-TOLD = ("registered", "services", "watches")
-"""What a component of the model has that tells clients of services: which services, or who probes whom."""
+DISCOVERY_FIELDS = ("registered", "services", "watches")
+"""The fields of a component which show that it informs clients about services."""
 
 
 @dataclass(frozen=True, slots=True)
-class Place:
-    """An instance, with the `node` that it runs on, or a node."""
+class PlacedName:
+    """The name of an instance with its `node`, or the name of a node."""
 
     name: str
     node: str = ""
@@ -37,31 +44,31 @@ class Place:
 @dataclass(frozen=True, slots=True)
 class ServiceOutline:
     name: str
-    instances: tuple[Place, ...]
-    spare: tuple[Place, ...] = ()
+    instances: tuple[PlacedName, ...]
+    spare: tuple[PlacedName, ...] = ()
     workers: int | None = None
-    """Threads of each instance, None where it has no pool of them."""
+    """Number of threads per instance, or None without a thread pool."""
     is_elastic: bool = False
-    """May its instances be started and stopped?"""
-    new: tuple[Place, ...] = ()
-    """Those of `spare` that run a new version."""
+    """Whether its instances can be started and stopped."""
+    new: tuple[PlacedName, ...] = ()
+    """The spare instances that run a new version."""
     channel_workers: tuple[tuple[str, int], ...] = ()
-    """Those that range over channels: their name, and how many each instance has."""
+    """The name and the count per instance of each pool of Go-channel workers."""
     rate_limit_per_s: float | None = None
-    """Requests that each instance takes for long; None: as many as it can serve."""
+    """The sustained rate limit of each instance, or None."""
     uses_disk: bool = False
-    """Do its handlers have disk steps, or does it write each message? Flushes of logs do not count: one commits all
-    that wait for it."""
+    """Whether its handlers have disk steps, or it writes each message. Log flushes do not count, because one flush
+    commits all waiting writes."""
     reached: float = math.inf
-    """So many instances at most get requests at one time, since its clients have no more connections."""
+    """Maximum number of instances that get requests at once, as limited by the clients' connections."""
     standby: int | None = None
-    """Where its nodes are drained or added: so many of `spare` are only further places to start in."""
+    """If its nodes are drained or added: the number of spare instances that are only slots for rescheduled pods."""
     carries: bool = False
-    """Is it a broker whose requests include the waits of their messages at links and disks (`Enqueue.copies`)?"""
+    """Whether it is a broker whose latency includes its messages' waits at links and disks (`Enqueue.copies`)."""
     consumes: Mapping[str, int] = field(default_factory=dict, hash=False)
     """The messages that each instance may have at once, by the name of the backlog."""
     slowdown_ratio: float = 1.0
-    """How many times as long work takes with many requests present as with one."""
+    """The factor by which work slows down at high concurrency, compared with a single request."""
     is_steered: bool = False
     """Whether all its callers choose an instance for each request by its load."""
     rate_limit_burst: float | None = None
@@ -70,36 +77,35 @@ class ServiceOutline:
     """The declared mean core seconds of a request, by endpoint (`api.main`); nan or missing where not known."""
 
     @property
-    def places(self) -> tuple[Place, ...]:
+    def places(self) -> tuple[PlacedName, ...]:
         """Return all instances that may ever run."""
         return self.instances + self.spare
 
     @property
     def most(self) -> int:
-        """How many instances may run at one time, without those of a new version."""
+        """Maximum number of instances that run at once, without those of a new version."""
         return len(self.all_instances) - len(self.new) - (self.standby or 0)
 
     @property
     def all_instances(self) -> tuple[str, ...]:
-        """Names of those that may ever run."""
+        """The names of all instances that may ever run."""
         return tuple(place.name for place in self.instances + self.spare)
 
     @property
     def changes(self) -> bool:
-        """Does an autoscaler, a roll-out or a drain start and stop its instances?"""
+        """Whether an autoscaler, a rollout or a drain starts and stops its instances."""
         return self.is_elastic or bool(self.new) or self.standby is not None
 
 
 @dataclass(frozen=True, slots=True)
 class SourceOutline:
-    """`slo_latency_s` is up to when an answer is good, None where every answer is; `slo_availability` is the share of
-    requests that has to be good, None where no such objective is declared."""
+    """The outline of a traffic source. `slo_latency_s` and `slo_availability` are its objectives, or None."""
 
     name: str
     slo_latency_s: float | None
     slo_availability: float | None = None
     is_closed: bool = False
-    """Do its users wait for an answer before they ask again?"""
+    """Whether it is a closed loop: users wait for a response before they send again."""
     varies: bool = False
     """Whether its rate follows the clock, as that of a ramp, a spike or a trace does."""
     burst_s: float | None = None
@@ -117,9 +123,11 @@ class SourceOutline:
 
 @dataclass(frozen=True, slots=True)
 class FaultOutline:
-    """`name` is that of its episodes, `cause` the entry of `failures`, `condition` what its target then is;
-    `takes_down` are the nodes and instances that serve nobody, as (kind, name); `at_random` is false of one on a
-    schedule."""
+    """The outline of a fault.
+
+    `name` names its episodes, `cause` is its entry in `failures`, and `condition` the state of its target. `takes_down`
+    lists the nodes and instances that it stops, as (kind, name). `at_random` is False for a scheduled fault.
+    """
 
     name: str
     cause: str
@@ -134,24 +142,24 @@ class FaultOutline:
 
 @dataclass(frozen=True, slots=True)
 class Outline:
-    """Of the machine model of one variant: what was measured, and by which plan."""
+    """The outline of one variant's model: what was measured, and the run plan."""
 
     scenario: str
     run: RunPlan
     sources: tuple[SourceOutline, ...]
     services: tuple[ServiceOutline, ...]
-    nodes: tuple[Place, ...]
+    nodes: tuple[PlacedName, ...]
     faults: tuple[FaultOutline, ...] = ()
     patience_s: float = 0.0
-    """After so long a request's callers have given up; failures of a fault may end this much after it."""
+    """The longest time that callers wait for a request; a fault's failures can end this much later than the fault."""
     tells_clients: bool = False
-    """Does anything tell clients where services are: a registry other than a static list, or health checks?"""
-    pools: tuple[Pool, ...] = ()
+    """Whether a dynamic registry or health checks update the clients' views."""
+    pools: tuple[ClientLimit, ...] = ()
     dispensable: frozenset[tuple[str, str]] = frozenset()
-    """Callers and services whose calls may all fail without failing a request, as those to a cache do."""
+    """The (caller, service) pairs whose calls can all fail without failing a request, such as calls to a cache."""
     hazards: tuple[Hazard, ...] = ()
-    caches: tuple[Cache, ...] = ()
-    retries: tuple[Retry, ...] = ()
+    caches: tuple[CacheOutline, ...] = ()
+    retries: tuple[RetriedCall, ...] = ()
 
     def service(self, name: str) -> ServiceOutline:
         return next(service for service in self.services if service.name == name)
@@ -167,9 +175,10 @@ class Outline:
 
 
 def outline(model: Mapping[str, Any]) -> Outline:
-    """Of a model as plain data (`sim.scenario.resolved.plain`). Raises: KeyError, TypeError for anything else."""
+    """Return the outline of a model as plain data (`sim.scenario.resolved.plain`). Raises KeyError or TypeError
+    otherwise."""
     calls = list(calls_of(model))  # looking for them takes longer than all the rest
-    reached, client_calls = reached_of(model, calls), clients_calls(model, calls)
+    reached, client_calls = reachable_instances(model, calls), clients_calls(model, calls)
     steered = _steered(client_calls)
     speeds = {node["name"]: node.get("speed", 1.0) for node in model["nodes"]}
     services = (_service(service, reached.get(service["name"], math.inf), speeds) for service in model["services"])
@@ -181,16 +190,21 @@ def outline(model: Mapping[str, Any]) -> Outline:
         _places(model["nodes"]),
         tuple(_fault(kind, fields) for fault in model["faults"] for kind, fields in fault.items()),
         patience_s(model),
-        any(fields.get(told) for component in model["components"] for fields in component.values() for told in TOLD),
+        any(
+            fields.get(key)
+            for component in model["components"]
+            for fields in component.values()
+            for key in DISCOVERY_FIELDS
+        ),
         pools_of(model, calls),
-        _dispensable(calls),
+        _optional_calls(calls),
         hazards_of(model, calls),
         caches_of(model, client_calls),
         retries_of(client_calls),
     )
 
 
-def _dispensable(steps: Iterable[tuple[str, Mapping[str, Any]]]) -> frozenset[tuple[str, str]]:
+def _optional_calls(steps: Iterable[tuple[str, Mapping[str, Any]]]) -> frozenset[tuple[str, str]]:
     calls = [((caller, call["service"]), call.get("optional")) for caller, call in steps]
     return frozenset({pair for pair, _ in calls} - {pair for pair, is_optional in calls if not is_optional})
 
@@ -247,17 +261,23 @@ def _service(fields: Mapping[str, Any], reached: float, speeds: Mapping[str, flo
     standby = fields.get("standby")
     is_elastic = len(fields["spare"]) > len(new) + (standby or 0) or bool(fields["stoppable"] and not new)
     places = _places(fields["instances"]), _places(fields["spare"])
-    of_channels = tuple((kind["name"], kind["count"]) for kind in fields["workers"])
-    rates = [LIMITS[of["name"]].rate_per_s(of["params"]) for of in fields.get("limits", ()) if of["name"] in LIMITS]
+    channel_workers = tuple((kind["name"], kind["count"]) for kind in fields["workers"])
+    rates = [
+        LIMITS[limit["name"]].rate_per_s(limit["params"])
+        for limit in fields.get("limits", ())
+        if limit["name"] in LIMITS
+    ]
     buckets = [limit for limit in fields.get("limits", ()) if limit["name"] == "token_bucket"]
-    carries = any(step.get("enqueue", {}).get("copies") for of in fields["endpoints"] for step in of["steps"])
+    carries = any(
+        step.get("enqueue", {}).get("copies") for endpoint in fields["endpoints"] for step in endpoint["steps"]
+    )
     return ServiceOutline(
         fields["name"],
         *places,
         workers,
         is_elastic,
         new,
-        of_channels,
+        channel_workers,
         min((rate for rate in rates if rate is not None), default=None),
         carries or any(map(_has_disk_step, (*fields["endpoints"], *fields["workers"]))),
         reached,
@@ -276,8 +296,8 @@ def _has_disk_step(fields: Any) -> bool:
     return isinstance(fields, list | tuple) and any(map(_has_disk_step, fields))
 
 
-def _places(found: Iterable[Mapping[str, Any]]) -> tuple[Place, ...]:
-    return tuple(Place(place["name"], place.get("node", "")) for place in found)
+def _places(found: Iterable[Mapping[str, Any]]) -> tuple[PlacedName, ...]:
+    return tuple(PlacedName(place["name"], place.get("node", "")) for place in found)
 
 
 def _fault(kind: str, fields: Mapping[str, Any]) -> FaultOutline:
@@ -288,15 +308,15 @@ def _fault(kind: str, fields: Mapping[str, Any]) -> FaultOutline:
 
 
 def patience_s(model: Mapping[str, Any]) -> float:
-    """Of a machine model as plain data: the longest of its clients' patience, all tries and back-offs together. A
-    client without a timeout waits as long as the most patient caller within the system that has one."""
-    clients = [_of_policy(source["policy"]) for source in model["sources"]]
-    inner = [s for _, call in calls_of(model) if math.isfinite(s := _of_policy(call["policy"]))]
+    """Return the longest time that a client of a plain-data model waits, over all attempts and back-offs. A client
+    without a timeout is taken to wait as long as the most patient internal caller that has one."""
+    clients = [_longest_call_s(source["policy"]) for source in model["sources"]]
+    inner = [s for _, call in calls_of(model) if math.isfinite(s := _longest_call_s(call["policy"]))]
     waiting = max(inner, default=0.0)
     return max((s if math.isfinite(s) else waiting for s in clients), default=0.0)
 
 
-def _of_policy(policy: Mapping[str, Any]) -> float:
+def _longest_call_s(policy: Mapping[str, Any]) -> float:
     timeout_s, retry = policy["timeout_s"], policy["retry"]
     deadline_s = math.inf if policy["deadline_s"] is None else float(policy["deadline_s"])
     if timeout_s is None:
@@ -308,7 +328,7 @@ def _of_policy(policy: Mapping[str, Any]) -> float:
 
 
 def calls_of(model: Mapping[str, Any]) -> Iterator[tuple[str, Mapping[str, Any]]]:
-    """The call steps of a machine model as plain data, each after the name of its service."""
+    """Yield (service name, step) for each call step of a model given as plain data."""
     return ((service["name"], call) for service in model["services"] for call in _calls(service))
 
 

@@ -1,8 +1,8 @@
-"""What callers may ask of a service (bulkheads, pools of connections, rate limiters), and how much of it a run used.
+"""Client-side limits (bulkheads, connection pools, rate limiters), and their utilization in a run.
 
-By Little's law the calls under way are their rate times their time. A call holds its place while it travels and while
-the server has it, but not while it waits for the place. Callers measure the sum of these times, so the waiting is taken
-out by Erlang's formula (Kleinrock, Queueing Systems 1, 1975, section 3.5). The time at the servers is a lower bound.
+By Little's law, the calls in flight are their rate times their duration. A call holds its slot in transit and at the
+server, but not while it waits for the slot. Callers measure the sum of these times, so the wait is removed with
+Erlang's formula (Kleinrock, Queueing Systems 1, 1975, section 3.5). The time at the servers is a lower bound.
 """
 
 from __future__ import annotations
@@ -17,20 +17,20 @@ from sim.model import RESOLVERS
 from sim.model.filters.filter import Bound, client_bounds
 
 MANY = 1000
-"""Places, with which hardly a call waits until all are taken."""
+"""The pool size above which calls rarely wait before the pool is full."""
 
 
 @dataclass(frozen=True, slots=True)
-class Pool:
-    """Of each instance of a client, for its calls to some endpoints of a service."""
+class ClientLimit:
+    """A limit of each instance of a client on its calls to some endpoints of a service."""
 
     scopes: Literal["request", "call"]
-    """Is the client a class of traffic, or a service? They may have the same name."""
+    """Whether the client is a traffic class (`request`) or a service (`call`); their names may be equal."""
     client: str
     service: str
     bound: Bound
     clients: int
-    """All that may run."""
+    """Maximum number of client instances."""
     endpoints: tuple[str, ...]
     servers: tuple[str, ...]
 
@@ -43,7 +43,7 @@ class Pool:
         return "rate limit" if self.bound.is_rate else "pool"
 
     def calls(self, run: Run) -> Iterator[tuple[Scope, float]]:
-        """Those that pass it, each with its answered attempts a second."""
+        """Yield the scopes of the calls that pass the limit, each with its answered attempts per second."""
         for scope in run.scopes:
             if scope.kind != self.scopes or not scope.latency.count:
                 continue
@@ -53,7 +53,8 @@ class Pool:
                 yield scope, (scope.attempts["ok"] + scope.attempts["error"]) / run.end_s
 
     def used(self, run: Run, clients: float) -> float:
-        """As a share of what so many clients may ask for; of the busiest server, where each has a pool."""
+        """Return the utilization of the limit by `clients` instances; for per-server pools, that of the busiest
+        server."""
         calls = list(self.calls(run))
         if not calls:
             return 0.0
@@ -61,20 +62,20 @@ class Pool:
             return min(sum(per_s for _, per_s in calls) / (clients * self.bound.most), 1.0)
         sizes = [run.scope("instance", name).total.offered for name in self.servers]
         share = (max(sizes) / sum(sizes) if self.bound.is_per_server else 1.0) / clients
-        at_servers = sum(per_s * run.scope("endpoint", str(of.call.to)).latency.mean_s for of, per_s in calls)
-        with_waiting = sum(of.throughput_per_s * of.latency.mean_s for of, _ in calls)
-        places = round(self.bound.most)
-        return min(max(share * at_servers, _in_service(share * with_waiting, places)) / places, 1.0)
+        at_servers = sum(per_s * run.scope("endpoint", str(scope.call.to)).latency.mean_s for scope, per_s in calls)
+        with_waiting = sum(scope.throughput_per_s * scope.latency.mean_s for scope, _ in calls)
+        slots = round(self.bound.most)
+        return min(max(share * at_servers, _in_service(share * with_waiting, slots)) / slots, 1.0)
 
 
-def _in_service(present: float, places: int) -> float:
-    """How many of so many calls have a place on average, in an M/M/c queue."""
-    low, high = 0.0, min(present, places)
-    for _ in range(20 if places < MANY else 0):
+def _in_service(present: float, slots: int) -> float:
+    """Return the mean number of calls in service in an M/M/c queue, given the mean number present."""
+    low, high = 0.0, min(present, slots)
+    for _ in range(20 if slots < MANY else 0):
         busy, lost = (low + high) / 2.0, 1.0
-        for number in range(1, places + 1):  # Erlang's B
+        for number in range(1, slots + 1):  # Erlang's B
             lost = busy * lost / (number + busy * lost)
-        waiting = lost * places / (places - busy * (1.0 - lost)) * busy / (places - busy)
+        waiting = lost * slots / (slots - busy * (1.0 - lost)) * busy / (slots - busy)
         low, high = (busy, high) if busy + waiting < present else (low, busy)
     return high
 
@@ -84,20 +85,24 @@ Steps = Iterable[tuple[str, Mapping[str, Any]]]
 
 
 def clients_calls(model: Mapping[str, Any], steps: Steps) -> list[tuple[Any, str, int, Mapping[str, Any]]]:
-    """Of services and of traffic: the kind of their scopes, the client, how many of it may run, and the call."""
+    """Return all calls of services and sources as (kind of scope, client, maximum client instances, call)."""
     counts = {
-        of["name"]: len(of["instances"]) + len(of["spare"]) - (of.get("standby") or 0) for of in model["services"]
+        service["name"]: len(service["instances"]) + len(service["spare"]) - (service.get("standby") or 0)
+        for service in model["services"]
     }
     calls = [("call", client, counts[client], call) for client, call in steps]
     for source in model["sources"]:
-        crowds = RESOLVERS * len(source["regions"]) or 1
-        calls += [("request", source["name"], crowds, to | {"policy": source["policy"]}) for to in source["targets"]]
+        groups = RESOLVERS * len(source["regions"]) or 1
+        calls += [("request", source["name"], groups, to | {"policy": source["policy"]}) for to in source["targets"]]
     return calls
 
 
-def pools_of(model: Mapping[str, Any], steps: Steps) -> tuple[Pool, ...]:
-    """Of a machine model as plain data."""
-    servers = {of["name"]: tuple(i["name"] for i in (*of["instances"], *of["spare"])) for of in model["services"]}
+def pools_of(model: Mapping[str, Any], steps: Steps) -> tuple[ClientLimit, ...]:
+    """Return the client-side limits of a model given as plain data."""
+    servers = {
+        service["name"]: tuple(i["name"] for i in (*service["instances"], *service["spare"]))
+        for service in model["services"]
+    }
     found: dict[tuple[Any, str, str, Bound, int], list[str]] = {}
     for scopes, client, clients, call in clients_calls(model, steps):
         policy, service = call["policy"], call["service"]
@@ -109,14 +114,14 @@ def pools_of(model: Mapping[str, Any], steps: Steps) -> tuple[Pool, ...]:
             limits, transport.get("max_connections"), transport.get("streams"), policy["by_connection"]
         ):
             found.setdefault((scopes, client, service, bound, clients), []).append(f"{service}.{call['endpoint']}")
-    return tuple(Pool(*key, tuple(called), servers[key[2]]) for key, called in found.items())
+    return tuple(ClientLimit(*key, tuple(called), servers[key[2]]) for key, called in found.items())
 
 
-def reached_of(model: Mapping[str, Any], steps: Steps) -> dict[str, float]:
-    """By service, how many of its instances the connections of all clients reach at one time; inf: all."""
+def reachable_instances(model: Mapping[str, Any], steps: Steps) -> dict[str, float]:
+    """Return, by service, how many instances its clients' connections can reach at once; inf for all."""
     found: dict[str, dict[tuple[str, str], float]] = {}
     for scopes, client, clients, call in clients_calls(model, steps):
         each = call["policy"]["transport"].get("max_connections") if call["policy"]["by_connection"] else None
-        of = found.setdefault(call["service"], {})
-        of[scopes, client] = max(of.get((scopes, client), 0.0), clients * (each or math.inf))
-    return {service: sum(of.values()) for service, of in found.items()}
+        by_client = found.setdefault(call["service"], {})
+        by_client[scopes, client] = max(by_client.get((scopes, client), 0.0), clients * (each or math.inf))
+    return {service: sum(by_client.values()) for service, by_client in found.items()}

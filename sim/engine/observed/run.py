@@ -1,4 +1,4 @@
-"""What one replication measured."""
+"""The measurements of one replication."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ import numpy as np
 
 from sim.core.compiled.histogram import BINS, quantile
 from sim.core.names import CallName
-from sim.engine.observed.journal import Line
+from sim.engine.observed.journal import JournalEntry
 from sim.engine.observed.series import Series
 
 if TYPE_CHECKING:
@@ -37,22 +37,23 @@ ScopeKind = Literal[
     "workers",
 ]
 CALLS = ("request", "call")
-"""The kinds that are named after a `CallName`: what callers see of a service."""
+"""The kinds of scope that are named by a `CallName`: a service as its callers see it."""
 
 
 @dataclass
 class Counts:
-    """offered = sum(outcomes) + unfinished, always. At a server: ok, error, shed, refused, lost, killed, cancelled."""
+    """Request counts; always offered = sum(outcomes) + unfinished. At a server the outcomes are ok, error, shed,
+    refused, lost, killed and cancelled."""
 
     offered: int
     outcomes: dict[str, int]
     unfinished: int
     good: int
-    """Of the ok ones, those within the class's SLO latency (all of them where none is declared)."""
+    """Number of successful requests within the class's SLO latency; all of them if none is declared."""
 
 
 @dataclass
-class Latency:
+class LatencyStats:
     """Latencies of the cohort's ok requests: exact moments, and a histogram for quantiles (its occupied bins)."""
 
     count: int
@@ -63,7 +64,7 @@ class Latency:
     bins: np.ndarray
     """Numbers of the occupied bins of `sim.core.compiled.histogram`, ascending, int32."""
     bin_counts: np.ndarray
-    """Latencies in each of them, int64."""
+    """The count of each occupied bin, int64."""
 
     @property
     def histogram(self) -> np.ndarray:
@@ -80,42 +81,40 @@ class Latency:
 
 @dataclass
 class Scope:
-    """One thing that is measured.
+    """The measurements of one traffic class, call, endpoint, service, instance or node.
 
-    kind and name: `source` "users" (a traffic class, all its endpoints); `request` "users → api.main" (one endpoint of
-    the mix); `call` "gateway.checkout → cart.read" (calls as the caller sees them, retries included); `endpoint`
-    "cart.read", `service` "cart", `instance` "cart-1", `node` "app-1" (tasks as the server sees them, sojourn from the
-    request's arrival there to its answer); `span` "users from 70 s to 90 s" (of a source, what ended in this part of
-    the run, see `span_name`).
+    Kinds, with examples of names: `source` "users" (a traffic class); `request` "users → api.main" (one endpoint of its
+    mix); `call` "gateway.checkout → cart.read" (as the caller sees it, including retries); `endpoint` "cart.read",
+    `service` "cart", `instance` "cart-1" and `node` "app-1" (as the server sees it, from arrival to response); `span`
+    "users from 70 s to 90 s" (what ended in that part of the run).
     """
 
     kind: ScopeKind
     name: str
     cohort: Counts
     total: Counts
-    latency: Latency
+    latency: LatencyStats
     throughput_per_s: float
     """ok completions in [warm-up, end] per second, whichever cohort they belong to."""
     goodput_per_s: float
     attempts: dict[str, int] = field(default_factory=dict)
-    """Calls, requests and sources only: attempts of the whole run by outcome, with `unfinished` and `started`. Of a
-    span the requests that were `sent` in it."""
+    """For calls, requests and sources: the attempts of the whole run by outcome, plus `unfinished` and `started`. For a
+    span: the requests `sent` in it."""
     cached: dict[str, int] = field(default_factory=dict)
-    """The same with a cache only: calls of the cohort that it answered (`hits`), and those that waited for the answer
-    to another call (`joined`)."""
+    """For calls with a cache: the cohort's cache `hits`, and the calls that `joined` another call's request."""
     unasked: float = 0.0
-    """Closed sources only: requests that users did not send because they waited for ever. They count as not good."""
+    """For closed sources: the requests that blocked users did not send. They count as not good."""
     causes: dict[str, int] = field(default_factory=dict)
-    """Of `attempts`, those that failed because of their connection, by `sim.kernel.state.codes.CAUSES`."""
+    """The attempts that failed because of their connection, by cause (`sim.kernel.state.codes.CAUSES`)."""
 
     @property
     def call(self) -> CallName:
-        """Of the kinds in `CALLS`: who calls what."""
+        """The caller and callee, for the kinds in `CALLS`."""
         return CallName.read(self.name)
 
     @property
     def wanted(self) -> int:
-        """Requests of the cohort, with those that would have been sent."""
+        """Number of requests in the cohort, including those that blocked users did not send."""
         return self.cohort.offered + round(self.unasked)
 
     @property
@@ -131,54 +130,53 @@ def span_name(source: str, span: tuple[float, float]) -> str:
 
 @dataclass
 class Gauge:
-    """Time averages over [warm-up, end] of an instance, a node or a disk; or of the workers of channels, one kind in an
-    instance."""
+    """Time averages over [warm-up, end] for an instance, node, disk, queue, link or pool of Go-channel workers."""
 
     kind: Literal["instance", "node", "disk", "queue", "workers", "link"]
     name: str
-    """Of a disk: the node's; of workers: `image-1 resizers`."""
+    """The name of the resource. A disk has its node's name; workers have one like `image-1 resizers`."""
     in_system_mean: float
-    """Tasks present, waiting or in service; operations, of a disk."""
+    """Mean number of tasks waiting or in service; for a disk, operations."""
     queue_mean: float
-    """Tasks waiting for a worker (threads), bursts waiting for their turn, operations for the disk."""
+    """Mean number of tasks waiting for a worker, bursts waiting for a core, or operations waiting for a disk."""
     busy_cores_mean: float
-    """Of workers: those that do their steps. Others are free, or wait until a channel takes what they send. Of a queue:
-    messages that consumers have."""
+    """Mean busy cores. For workers: those that are neither idle nor blocked on a channel. For a queue: the messages
+    that consumers hold."""
     utilization: float
-    """busy_cores_mean over the cores of the node, over what the instance may use of them, over the workers, or over
-    the messages that consumers may have at once; a disk counts as one."""
+    """`busy_cores_mean` divided by the capacity: the node's cores, the instance's usable cores, the workers, or the
+    consumers' total prefetch; a disk counts as one."""
     throttled_share: float = 0.0
-    """Of the time, in which an instance stood still at its CPU limit."""
+    """The share of time for which an instance was throttled by its CPU limit."""
 
 
 @dataclass
 class Blame:
-    """Some requests of a run that were followed to the same place (`sim.engine.observed.blame`).
+    """A group of traced requests that lost their time in the same place (`sim.engine.observed.blame`).
 
-    how: there they waited in a `queue` or were turned away, or its own `work` took long; it `fails` by itself,
-    is `dead` or `silent`; the `way` there took long; the caller kept them in `line`, or `barred` them.
+    `how` is the reason: they waited in its `queue` or were rejected; its own `work` was slow; it `fails`, is `dead` or
+    is `silent`; the network was slow (`way`); or the caller queued them (`line`) or rejected them (`barred`).
     """
 
     is_bad: bool
-    """They failed or were late; else they are the slowest of the others."""
+    """True if they failed or were late; False for the slowest of the other requests."""
     how: str
     path: list[str]
-    """Their class of traffic, then the services that they passed, up to that place."""
+    """Their traffic class, followed by the services on their path up to that place."""
     followed: int
     requests: float
-    """Of the whole run, for which these stand."""
+    """Estimated number of requests in the whole run that these represent."""
     first_s: float
     last_s: float
-    """When the first and the last of them came."""
+    """The arrival times of the first and the last of them."""
     spent_s: float
-    """There; their median."""
+    """The median time that they spent in that place."""
     timed_out: float
     turned_away: float
-    """The shares for which a caller gave up, and that were shed."""
+    """The shares that timed out, and that were shed."""
     held_by: str
-    """Of a `queue`: the service that its workers mostly wait for, if there is one."""
+    """For a `queue`: the service that its workers mostly wait for, if any."""
     instances: dict[str, int]
-    """How many of them each had, of those with the most."""
+    """The instances with the most of these requests, with their counts."""
 
 
 @dataclass
@@ -192,16 +190,15 @@ class Run:
     warmup_s: float
     duration_s: float
     stopped: str | None
-    """None, or the sentence that says what overflowed, where and when (results up to there are kept)."""
+    """The reason why the run stopped early, or None. Results up to that time are kept."""
     stopped_at_s: float
-    """Where the simulation ended, drain included."""
+    """The simulated time at which the run ended, including the drain."""
     scopes: list[Scope]
     gauges: list[Gauge]
     windows: Series
-    """What happened window by window: offered, ok, good (ok within the class's SLO latency), failed (neither ok nor
-    cancelled), cancelled, latency_mean_s, p50_s, p99_s (sources only; failures rank as infinitely slow), in_system,
-    queue, utilization (instances, nodes and disks only, at the mean); of queues in_system, queue, oldest_s (the age of
-    the oldest message that waits)."""
+    """The time series: offered, ok, good (ok within the SLO latency), failed (neither ok nor cancelled), cancelled,
+    latency_mean_s; p50_s and p99_s for sources, where failures rank as infinitely slow; mean in_system, queue and
+    utilization for instances, nodes and disks; in_system, queue and oldest_s (age of the oldest message) for queues."""
     requests: Path | None
     """Parquet file of recorded requests (record: sample | all): index, source, endpoint, intended_s, latency_s,
     outcome, attempts, instance, key, priority, size_bytes."""
@@ -209,36 +206,35 @@ class Run:
     wall_s: float
     faults: list[tuple[str, float, float]] = field(default_factory=list)
     """(name, start_s, end_s) of each fault episode."""
-    journal: Sequence[Line] = ()
-    """What the control plane did, a line an event, in order."""
+    journal: Sequence[JournalEntry] = ()
+    """The control plane's events, in time order."""
     violations: list[str] = field(default_factory=list)
-    """What the model's safety checkers found, a sentence each."""
+    """The violations that the safety checkers found, one sentence each."""
     traced: Traced | None = None
-    """Requests with all that they caused, where that was asked for."""
+    """The traced requests, if tracing was requested."""
     blame: list[Blame] = field(default_factory=list)
-    """Of the runs of experiments."""
+    """Where failed and slow requests lost their time; only in the runs of experiments."""
     sample: Sample | None = None
-    """What the page draws of `traced`, in its place."""
+    """In a brief run, the smaller sample of attempts that the page draws instead of `traced`."""
 
     @property
     def end_s(self) -> float:
-        """The end of what was offered: that of the run, or where it stopped."""
+        """The time at which arrivals ended: the run's duration, or the time of an early stop."""
         return min(self.duration_s, self.stopped_at_s)
 
     @property
     def measured_s(self) -> float:
-        """Seconds in which a cohort was offered: from the warm-up on."""
+        """The length of the measured interval in seconds."""
         return self.end_s - self.warmup_s
 
     @cached_property
     def all_work(self) -> ScopeKind:
-        """The scopes that count a source's requests until all that they caused is done. Without queues that is when
-        they are answered."""
+        """The kind of scope that counts a source's requests until all their work is done; `source` without queues."""
         return "done" if any(scope.kind == "done" for scope in self.scopes) else "source"
 
     @cached_property
     def series(self) -> pd.DataFrame:
-        """The windows as a table: a row a window and thing."""
+        """The time series as a table, with one row per window and scope."""
         return self.windows.frame()
 
     @cached_property
@@ -246,7 +242,7 @@ class Run:
         """The journal as a table."""
         import pandas as pd
 
-        return pd.DataFrame(self.journal, columns=list(Line._fields))
+        return pd.DataFrame(self.journal, columns=list(JournalEntry._fields))
 
     @cached_property
     def scope_of(self) -> dict[tuple[str, str], Scope]:
@@ -258,8 +254,8 @@ class Run:
         """The gauges by kind and name."""
         return {(gauge.kind, gauge.name): gauge for gauge in self.gauges}
 
-    def logged(self, event: str, component: str | None = None) -> list[Line]:
-        """The journal's lines of one event, of one component or of any."""
+    def logged(self, event: str, component: str | None = None) -> list[JournalEntry]:
+        """Return the journal entries of one event, optionally of one component only."""
         return [line for line in self.journal if line.event == event and component in (None, line.component)]
 
     def scope(self, kind: ScopeKind, name: str) -> Scope:
@@ -268,8 +264,8 @@ class Run:
         return self.scope_of[kind, name]
 
 
-def taken_together(scopes: Sequence[Scope]) -> Scope:
-    """Several classes of traffic as if they were one: counts, rates and histograms add up."""
+def combine_scopes(scopes: Sequence[Scope]) -> Scope:
+    """Combine several traffic classes into one scope by adding their counts, rates and histograms."""
     if len(scopes) == 1:
         return scopes[0]
     return Scope(
@@ -291,10 +287,10 @@ def _counts(parts: Sequence[Counts]) -> Counts:
     return Counts(offered, _sums(part.outcomes for part in parts), unfinished, good)
 
 
-def _latency(parts: Sequence[Latency]) -> Latency:
+def _latency(parts: Sequence[LatencyStats]) -> LatencyStats:
     """The moments of all requests together (Chan, Golub & LeVeque 1983), and the occupied bins of all histograms."""
     if not parts:
-        return Latency(0, np.nan, np.nan, np.nan, np.nan, np.empty(0, np.int32), np.empty(0, np.int64))
+        return LatencyStats(0, np.nan, np.nan, np.nan, np.nan, np.empty(0, np.int32), np.empty(0, np.int64))
     counts = np.array([part.count for part in parts])
     means, variances = (np.array([getattr(part, name) for part in parts]) for name in ("mean_s", "variance_s2"))
     total, mean = int(counts.sum()), float(np.average(means, weights=counts))
@@ -304,7 +300,7 @@ def _latency(parts: Sequence[Latency]) -> Latency:
     in_bins = np.bincount(place, np.concatenate([part.bin_counts for part in parts]))
     least, most = min(part.min_s for part in parts), max(part.max_s for part in parts)
     variance = squares / (total - 1) if total > 1 else np.nan
-    return Latency(total, mean, variance, least, most, bins, in_bins.astype(np.int64))
+    return LatencyStats(total, mean, variance, least, most, bins, in_bins.astype(np.int64))
 
 
 def _sums(parts: Iterable[dict[str, int]]) -> dict[str, int]:

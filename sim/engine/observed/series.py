@@ -1,4 +1,4 @@
-"""What happened in each window of a run, as arrays; a table is made of them when somebody asks."""
+"""The time series of a run, stored as arrays and converted to a table on demand."""
 
 from __future__ import annotations
 
@@ -14,13 +14,13 @@ if TYPE_CHECKING:
 
 
 @dataclass(frozen=True)
-class Block:
-    """Things of one kind, which have the same columns."""
+class SeriesBlock:
+    """The time series of the scopes of one kind, which have the same columns."""
 
     kind: str
     names: list[str]
     columns: dict[str, np.ndarray]
-    """Each of shape (windows, things)."""
+    """Each column has shape (windows, scopes)."""
 
 
 @dataclass(frozen=True)
@@ -28,35 +28,35 @@ class Series:
     """The windows of one run. Window i is [start i, start i+1), the last one ends with the run."""
 
     start_s: np.ndarray
-    blocks: list[Block]
+    blocks: list[SeriesBlock]
 
     def __len__(self) -> int:
         return len(self.start_s)
 
     def of(self, kind: str) -> Iterator[tuple[str, dict[str, np.ndarray]]]:
-        """The name and the columns, each of shape (windows,), of every thing of a kind."""
+        """Yield the name and the columns, each of shape (windows,), of every scope of a kind."""
         for block in self.blocks:
             if block.kind == kind:
-                for thing, name in enumerate(block.names):
-                    yield name, {column: values[:, thing] for column, values in block.columns.items()}
+                for index, name in enumerate(block.names):
+                    yield name, {column: values[:, index] for column, values in block.columns.items()}
 
     def some(self, kind: str, names: Iterable[str]) -> Iterator[tuple[str, dict[str, np.ndarray]]]:
-        """The same of these things alone, without a look at all others."""
+        """Like `found`, for the named scopes only."""
         places = self._places.get(kind, {})
-        for block, thing in sorted(places[name] for name in set(names) if name in places):
-            of = self.blocks[block]
-            yield of.names[thing], {column: values[:, thing] for column, values in of.columns.items()}
+        for block, index in sorted(places[name] for name in set(names) if name in places):
+            found = self.blocks[block]
+            yield found.names[index], {column: values[:, index] for column, values in found.columns.items()}
 
     @cached_property
     def _places(self) -> dict[str, dict[str, tuple[int, int]]]:
-        """By kind and name, the number of the block and of the thing in it."""
+        """The block and the column index of each scope, by kind and name."""
         places: dict[str, dict[str, tuple[int, int]]] = {}
         for number, block in enumerate(self.blocks):
-            places.setdefault(block.kind, {}).update({name: (number, thing) for thing, name in enumerate(block.names)})
+            places.setdefault(block.kind, {}).update({name: (number, index) for index, name in enumerate(block.names)})
         return places
 
     def frame(self) -> pd.DataFrame:
-        """A row a window and thing: window_start_s, kind, name and all columns."""
+        """Return a table with one row per window and scope: window_start_s, kind, name and all columns."""
         import pandas as pd
 
         frames = [
@@ -83,5 +83,5 @@ def series_of(frame: pd.DataFrame) -> Series:
         names = list(dict.fromkeys(rows["name"].tolist()))
         shape = (len(start_s), len(names))
         values = rows.drop(columns=["window_start_s", "kind", "name"])
-        blocks.append(Block(str(kind), names, {str(c): values[c].to_numpy().reshape(shape) for c in values}))
+        blocks.append(SeriesBlock(str(kind), names, {str(c): values[c].to_numpy().reshape(shape) for c in values}))
     return Series(start_s, blocks)

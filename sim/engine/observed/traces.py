@@ -1,4 +1,4 @@
-"""Traced requests: all that a few requests caused, attempt by attempt, made from the kernel's notes."""
+"""Traced requests: every attempt that a sample of requests caused, built from the kernel's trace records."""
 
 from __future__ import annotations
 
@@ -18,14 +18,16 @@ if TYPE_CHECKING:
 
 MOST_SHOWN = 8000
 OUTCOME = np.array([*OUTCOMES, ""], dtype=object)
-"""Names by code; of -1, which is none yet, nothing."""
+"""Outcome names by code; an empty string for -1, which means no outcome yet."""
 
 
 @dataclass(frozen=True, slots=True)
 class Tracing:
-    """Which requests of a run are traced: those that begin from `from_s` up to `to_s`; a tenth of them with
-    `one_in` 10. `until_s`: when the run ends, if nothing of it is wanted but the trace. With `thins` the sample is
-    halved whenever it has made many notes."""
+    """Selects the requests to trace: one in `one_in` of those that begin in [`from_s`, `to_s`).
+
+    `until_s` ends the run early, if only the trace is needed. With `thins`, the sample is halved whenever the trace
+    buffer fills.
+    """
 
     from_s: float = 0.0
     to_s: float = np.inf
@@ -35,13 +37,13 @@ class Tracing:
 
 
 def in_sample(index: np.ndarray, one_in: int) -> np.ndarray:
-    """Which requests, by their numbers, are chosen by `one_in`. A smaller sample is a part of a larger one."""
+    """Return a mask of the request numbers that `one_in` selects. A smaller sample is a subset of a larger one."""
     chosen: np.ndarray = index.astype(np.uint64) * GOLDEN <= MASK // one_in
     return chosen
 
 
 class Sample(NamedTuple):
-    """The attempts of one in so many requests, as in `Traced.spans`."""
+    """The attempts of one in `one_in` requests, with the columns of `Traced.spans`."""
 
     one_in: int
     sent_s: np.ndarray
@@ -49,12 +51,12 @@ class Sample(NamedTuple):
     instance: np.ndarray
     outcome: np.ndarray
     is_late: np.ndarray
-    """Its request was answered, but too late."""
+    """Whether the attempt's request succeeded, but too late."""
 
 
 @dataclass
 class Traced:
-    """The traced requests of a run, and all that they caused."""
+    """The traced requests of a run, with all their calls and attempts."""
 
     tracing: Tracing
     end_s: float
@@ -63,7 +65,7 @@ class Traced:
     instances: list[str] = field(repr=False)
     sources: list[str] = field(repr=False)
     endpoints: list[str] = field(repr=False)
-    """Of each edge, the one that is called."""
+    """The callee endpoint of each edge."""
     slo_s: np.ndarray = field(repr=False)
     faults: list[tuple[str, float, float]] = field(default_factory=list)
     """(name, start_s, end_s) of each fault episode."""
@@ -72,20 +74,19 @@ class Traced:
 
     @property
     def weights(self) -> np.ndarray:
-        """For how many requests each one stands."""
+        """Number of requests that each traced request represents."""
         halvings = np.searchsorted(self.halved_s, self.request_columns["intended_s"])
         return np.asarray(self.tracing.one_in * 2.0**halvings)
 
     @property
     def call_columns(self) -> tuple[np.ndarray, np.ndarray, np.ndarray]:
-        """By the number of a call: when it began, when it was over, and whether it was ok."""
+        """The start time, end time and success of each call."""
         return self._calls.begun["time"], self._calls.over_s, self._calls.outcome == OK
 
     @cached_property
     def requests(self) -> pd.DataFrame:
-        """A row a request, in the order in which they began: source, index, endpoint, intended_s, latency_s, outcome,
-        good (ok within the latency of its SLO), attempts. Without latency and outcome: it was still under way when the
-        run ended."""
+        """One row per request, in start order: source, index, endpoint, intended_s, latency_s, outcome, good (ok within
+        its SLO latency), attempts. Latency and outcome are empty if it was still in flight at the end."""
         import pandas as pd
 
         return pd.DataFrame(self.request_columns)
@@ -125,7 +126,7 @@ class Traced:
 
     @cached_property
     def span_columns(self) -> dict[str, np.ndarray]:
-        calls, tasks = self._calls, _Tasks(self._notes, self.end_s)
+        calls, tasks = self._calls, _TracedAttempts(self._notes, self.end_s)
         sent, unsent = self._notes.of(traces.SENT), self._notes.of(traces.UNSENT)
         moved, where = self._notes.of(traces.MOVED), sent["where"].copy()
         where[moved["mark"] - 1] = moved["what"]
@@ -162,7 +163,7 @@ class Traced:
         return {name: values[order] for name, values in columns.items()}
 
     def fewer(self, most: int = MOST_SHOWN) -> Sample:
-        """Requests with about so many attempts at most, equally many in all parts of the run."""
+        """Return a uniform sample of requests with at most about `most` attempts."""
         requests, spans, one_in = self.request_columns, self.span_columns, self.tracing.one_in
         attempts = float(self.weights[spans["request"]].sum())
         one_in *= max(math.ceil(attempts / one_in / most), 2 ** len(self.halved_s))
@@ -171,43 +172,43 @@ class Traced:
         return Sample(one_in, is_late=is_late, **{key: spans[key][kept] for key in Sample._fields[1:-1]})
 
     @cached_property
-    def _calls(self) -> _Calls:
-        return _Calls(self._notes)
+    def _calls(self) -> _TracedCalls:
+        return _TracedCalls(self._notes)
 
     @cached_property
-    def _notes(self) -> _Notes:
-        return _Notes(self.notes)
+    def _notes(self) -> _TraceRecords:
+        return _TraceRecords(self.notes)
 
 
-class _Notes:
-    def __init__(self, notes: np.ndarray) -> None:
-        self._all, self._kinds = notes, notes["kind"].astype(np.int8)
+class _TraceRecords:
+    def __init__(self, records: np.ndarray) -> None:
+        self._all, self._kinds = records, records["kind"].astype(np.int8)
 
     def of(self, kind: int, other: int = NONE) -> np.ndarray:
-        """Those of one kind or two, in their order."""
+        """Return the records of one or two kinds, in order."""
         return self._all.take(np.flatnonzero((self._kinds == kind) | (self._kinds == other)))
 
 
 def _named(names: list[str], rows: np.ndarray) -> np.ndarray:
-    """Names of rows; of -1, nothing."""
+    """Return the names of rows; an empty string for -1."""
     named: np.ndarray = np.array([*names, ""], dtype=object)[rows]
     return named
 
 
-class _Calls:
+class _TracedCalls:
     """The traced calls, in the order in which they began."""
 
-    def __init__(self, notes: _Notes) -> None:
-        self.begun = notes.of(traces.CALLED)
+    def __init__(self, records: _TraceRecords) -> None:
+        self.begun = records.of(traces.CALLED)
         n = len(self.begun)
         self.made_by = self.begun["mark"] - 1
-        """The attempt that made it, by number; -1: a source did, so it is a request."""
-        over = notes.of(traces.OVER)
+        """The attempt that made each call, or -1 if a source did."""
+        over = records.of(traces.OVER)
         self.over_s, self.outcome, self.attempts = np.full(n, np.nan), np.full(n, NONE), np.full(n, NONE)
         self.over_s[over["mark"] - 1] = over["time"]
         self.outcome[over["mark"] - 1] = over["what"]
         self.attempts[over["mark"] - 1] = over["where"]
-        self.request = self._requests(notes.of(traces.SENT)["mark"] - 1)
+        self.request = self._requests(records.of(traces.SENT)["mark"] - 1)
         """The number of the request that caused it."""
 
     def _requests(self, call_of: np.ndarray) -> np.ndarray:
@@ -218,16 +219,16 @@ class _Calls:
         return np.searchsorted(np.flatnonzero(self.made_by == NONE), top)
 
 
-class _Tasks:
-    """What became of the attempts that left, in their order."""
+class _TracedAttempts:
+    """The times and outcomes of the attempts that were sent, in order."""
 
-    def __init__(self, notes: _Notes, end_s: float) -> None:
-        self.notes = notes
-        self.count = len(notes.of(traces.SENT))
-        self.arrived_s, _ = self._noted(traces.ARRIVED)
-        self.ended_s, self.at_server = self._noted(traces.ENDED)
-        self.back_s, self.outcome = self._noted(traces.BACK)
-        stalled_s, _ = self._noted(traces.STALLED)
+    def __init__(self, records: _TraceRecords, end_s: float) -> None:
+        self.notes = records
+        self.count = len(records.of(traces.SENT))
+        self.arrived_s, _ = self._first_record(traces.ARRIVED)
+        self.ended_s, self.at_server = self._first_record(traces.ENDED)
+        self.back_s, self.outcome = self._first_record(traces.BACK)
+        stalled_s, _ = self._first_record(traces.STALLED)
         self.begun_s, self.waited_s = self._waits(np.where(np.isnan(self.ended_s), end_s, self.ended_s))
         self.waited_s += np.nan_to_num(self.arrived_s - stalled_s)
         self.arrived_s = np.fmin(stalled_s, self.arrived_s)
@@ -236,22 +237,22 @@ class _Tasks:
         for times_s in (self.arrived_s, self.ended_s):
             times_s[self.at_server == LOST] = np.nan
 
-    def _noted(self, kind: int) -> tuple[np.ndarray, np.ndarray]:
-        """Of each attempt, when this was first noted, and what."""
-        notes = self.notes.of(kind)[::-1]
-        task = notes["mark"] - 1
-        time_s, what = np.full(self.count, np.nan), np.full(self.count, NONE)
-        time_s[task], what[task] = notes["time"], notes["what"]
-        return time_s, what
+    def _first_record(self, kind: int) -> tuple[np.ndarray, np.ndarray]:
+        """Return the time and the value of each attempt's first record of this kind."""
+        records = self.notes.of(kind)[::-1]
+        task = records["mark"] - 1
+        time_s, value = np.full(self.count, np.nan), np.full(self.count, NONE)
+        time_s[task], value[task] = records["time"], records["what"]
+        return time_s, value
 
     def _waits(self, until_s: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
         """When each attempt's work began, and how long it waited in all. Its branches may wait at the same time."""
-        notes = self.notes.of(traces.WAITS, traces.GOES_ON)
+        records = self.notes.of(traces.WAITS, traces.GOES_ON)
         begun_s, waited_s = self.arrived_s.copy(), np.zeros(self.count)
-        if not len(notes):
+        if not len(records):
             return begun_s, waited_s
-        notes = notes[np.argsort(notes["mark"], kind="stable")]
-        task, time_s, by = notes["mark"] - 1, notes["time"], np.where(notes["kind"] == traces.WAITS, 1, -1)
+        records = records[np.argsort(records["mark"], kind="stable")]
+        task, time_s, by = records["mark"] - 1, records["time"], np.where(records["kind"] == traces.WAITS, 1, -1)
         is_first = np.append(True, task[1:] != task[:-1])
         first = np.flatnonzero(is_first)
         waiting = np.cumsum(by)

@@ -1,7 +1,7 @@
-"""The windows of a run's time series: what ended well and what did not in each, by what it happened to.
+"""Successes and failures per time window, for each source and service.
 
-A request counts in the window in which it ended. One that had no end counts as failed in the window in which it was
-sent. From then on somebody waits for its answer: if nobody else gets one, nothing is served.
+A request counts in the window in which it ended. One that never ended counts as failed in the window in which it was
+sent, and as waiting from then on: a later window without any responses is then unavailable.
 """
 
 from __future__ import annotations
@@ -16,13 +16,13 @@ from sim.engine.observed.run import CALLS, Run
 
 COLUMNS = ("offered", "ok", "good", "failed", "cancelled", "unanswered")
 
-Thing = tuple[str, str]
-"""Kind and name."""
+ScopeId = tuple[str, str]
+"""The kind and the name of a scope."""
 
 
 @dataclass(frozen=True, slots=True)
 class Windows:
-    """One thing's windows in order; float64 arrays of shape (windows,). Windows are [start, end)."""
+    """The time windows of one scope, as float64 arrays of shape (windows,). Windows are [start, end)."""
 
     start_s: np.ndarray
     end_s: np.ndarray
@@ -30,13 +30,13 @@ class Windows:
     cancelled: np.ndarray
     ok: np.ndarray
     good: np.ndarray
-    """Answered well, and within the class's latency objective where there is one."""
+    """Requests that succeeded, within the class's latency objective if it has one."""
     ended: np.ndarray
     """ok, failed, or never ended; what was cancelled is neither."""
     waiting: np.ndarray
     """Requests sent by then that never ended."""
     measured: np.ndarray
-    """Bool: it begins after the warm-up."""
+    """Whether each window begins after the warm-up."""
     slack_s: float
     """Times that differ by less are equal."""
 
@@ -47,7 +47,7 @@ class Windows:
 
     @property
     def over(self) -> np.ndarray:
-        """Without those that never ended."""
+        """Requests that actually ended in each window, without those that never did."""
         over: np.ndarray = self.ended - np.diff(self.waiting, prepend=0.0)
         return over
 
@@ -58,39 +58,41 @@ class Windows:
 
     @property
     def had_requests(self) -> np.ndarray:
-        """Some that ended, or some of which none did, or earlier ones that never will. Where callers cancelled and
-        nothing ended, nothing is known."""
+        """Whether each window can be judged: requests ended, arrived or were still waiting. A window with only
+        cancellations cannot."""
         return np.asarray((self.ended > 0.0) | self.hung | (self.waiting > 0.0))
 
     @property
     def hung(self) -> np.ndarray:
-        """Requests came, and none ended."""
+        """Whether requests arrived in each window and none ended."""
         return np.asarray((self.offered > 0.0) & (self.ended == 0.0) & (self.cancelled == 0.0))
 
     @property
     def good_share(self) -> np.ndarray:
-        """Of what ended. Where requests came and none ended, the next window in which some did decides; without one,
-        it is 0."""
+        """The share of good requests among those that ended. If none ended, the next window in which some did decides;
+        without one it is 0."""
         share = np.divide(self.good, self.ended, out=np.full(len(self.ended), np.nan), where=self.ended > 0.0)
         known = np.flatnonzero(~np.isnan(share))
         return np.append(share[known], 0.0)[np.searchsorted(known, np.arange(len(share)))]
 
 
 def windows_of(run: Run, kind: str, name: str) -> Windows:
-    """Of one thing as the time series name it; without windows where they do not."""
+    """Return the windows of one scope; empty if the time series does not have it."""
     found = (columns for _, columns in run.windows.some(kind, [name]))
     return _windows(run, next(found, None))
 
 
-def windows_by_thing(run: Run) -> dict[Thing, Windows]:
-    """Of every source, every endpoint of a mix (`request`), and every service as its callers see it: all calls to it
-    taken together, each with its retries."""
-    found = {(kind, name): _windows(run, of) for kind in ("source", "request") for name, of in run.windows.of(kind)}
+def windows_by_scope(run: Run) -> dict[ScopeId, Windows]:
+    """Return the windows of every source, every endpoint of a mix (`request`), and every service as its callers see it,
+    with all calls to it combined and their retries included."""
+    found = {
+        (kind, name): _windows(run, columns) for kind in ("source", "request") for name, columns in run.windows.of(kind)
+    }
     calls: dict[str, dict[str, np.ndarray]] = {}
-    for name, of in (call for kind in CALLS for call in run.windows.of(kind)):
+    for name, columns in (call for kind in CALLS for call in run.windows.of(kind)):
         service = calls.setdefault(CallName.read(name).to.service, dict.fromkeys(COLUMNS, np.zeros(len(run.windows))))
         for column in COLUMNS:
-            service[column] = service[column] + of.get(column, 0.0)
+            service[column] = service[column] + columns.get(column, 0.0)
     return found | {("service", name): _windows(run, calls[name]) for name in sorted(calls)}
 
 

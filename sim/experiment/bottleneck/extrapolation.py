@@ -9,7 +9,7 @@ import math
 from collections.abc import Iterator, Sequence
 from statistics import fmean
 
-from sim.engine.observed.amplifiers import Cache, Retry, downstream
+from sim.engine.observed.amplifiers import CacheOutline, RetriedCall, downstream
 from sim.engine.observed.outline import Outline
 from sim.engine.observed.run import CALLS, Run
 from sim.experiment.bottleneck.measure import finished_per_s
@@ -46,7 +46,9 @@ def _slowdown_reasons(outline: Outline, ranked: Sequence[Station]) -> Iterator[s
                     yield f"{service.name} slows down as its load grows"
 
 
-def _cache_reasons(runs: Sequence[Run], outline: Outline, cache: Cache, ranked: Sequence[Station]) -> Iterator[str]:
+def _cache_reasons(
+    runs: Sequence[Run], outline: Outline, cache: CacheOutline, ranked: Sequence[Station]
+) -> Iterator[str]:
     lookups, misses = (fmean(rates) for rates in zip(*map(cache.lookups, runs), strict=True))
     behind = downstream(runs[0], cache.service)
     backend = next((station for station in ranked if not behind.isdisjoint(station.services)), None)
@@ -64,7 +66,7 @@ def _cache_reasons(runs: Sequence[Run], outline: Outline, cache: Cache, ranked: 
         yield f"the hit ratio of the cache in front of {cache.service} changes with the load"
 
 
-def _retry_reasons(runs: Sequence[Run], retries: Sequence[Retry], bottleneck: Station) -> Iterator[str]:
+def _retry_reasons(runs: Sequence[Run], retries: Sequence[RetriedCall], bottleneck: Station) -> Iterator[str]:
     if bottleneck.in_calls or bottleneck.kind in ("queue", "rate limit"):
         return  # a limit in attempts a second holds with retries too; a queue absorbs what a timeout would repeat
     for retry in (retry for retry in retries if math.isfinite(retry.timeout_s)):
@@ -76,7 +78,7 @@ def _retry_reasons(runs: Sequence[Run], retries: Sequence[Retry], bottleneck: St
             yield f"timeouts and retries of {retry.client} add work as the load grows"
 
 
-def _timed_out_share(runs: Sequence[Run], retry: Retry) -> float:
+def _timed_out_share(runs: Sequence[Run], retry: RetriedCall) -> float:
     attempts = [
         scope.attempts
         for run in runs

@@ -10,7 +10,7 @@ from sim.core.distributions.plain import Constant, Uniform
 from sim.core.errors import DsimError
 from sim.core.traffic import Arrivals, Closed, ConstantRate, Cron, Every, Poisson
 from sim.engine import simulate
-from sim.engine.observed.run import Run, Scope, taken_together
+from sim.engine.observed.run import Run, Scope, combine_scopes
 from sim.importers.calibration.evidence import StageObservation, StageStatistics
 from sim.importers.loadtests.stage import QUANTILES, Stage, think_time_s
 from sim.model import Model, Source, Target
@@ -92,8 +92,8 @@ class ReplayWorkload:
         sources = [
             scope for run in runs for scope in run.scopes if scope.kind == "source" and scope.name in self.shares
         ]
-        clients = taken_together(sources)
-        latency = (taken_together(_endpoint_scopes(runs, stage)) if stage.endpoints else clients).latency
+        clients = combine_scopes(sources)
+        latency = (combine_scopes(_endpoint_scopes(runs, stage)) if stage.endpoints else clients).latency
         quantiles = sorted({*QUANTILES, *stage.quantiles_s}) if latency.count else []
         return StageStatistics(
             throughput_per_s=clients.throughput_per_s / len(runs),

@@ -305,7 +305,7 @@ class RaftMember(Daemon):
             self.raft.skip_to(self._ticker.tick(since_s * self._at.clock.rate, self._at.pauses))
             self.heard_s = dict.fromkeys(self.heard_s, since_s)
         self._armed_s, self._timer = self._ticker.due_s(self.raft.due_tick), Timer(self._wake)
-        self._call_at(self._at.clock.time_s(self._armed_s), self._timer.ring)
+        self._call_at(self._at.clock.time_s(self._armed_s), self._timer.fire)
 
     # What is told of it
 

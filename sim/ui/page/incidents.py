@@ -8,7 +8,7 @@ from typing import Any
 
 from sim.answer.releases import release_events
 from sim.core.names import cause_of
-from sim.engine.observed.control_plane import Span, common, merged, states
+from sim.engine.observed.control_plane import Span, intersect_spans, merge_spans, state_spans
 from sim.engine.observed.run import Run
 from sim.model import Fault, Model
 from sim.ui.page.structure import Structure
@@ -65,7 +65,7 @@ class Outages:
         self.machine_down: dict[str, list[Span]] = {}
         """The spans in which the instance's whole machine was down."""
         lines = [line for line in run.journal if line.time_s < run.end_s]
-        for instance, state, (start_s, end_s), detail in states(lines, BEGINS, ENDS, run.end_s):
+        for instance, state, (start_s, end_s), detail in state_spans(lines, BEGINS, ENDS, run.end_s):
             span = round(start_s, DECIMALS), round(end_s, DECIMALS)
             self.spans.setdefault(instance, []).append(span)
             if state == "off":
@@ -104,7 +104,7 @@ def _common_spans(names: Iterable[str], spans: Mapping[str, Sequence[Span]]) -> 
     """Return the spans in which all named instances were out at the same time."""
     if not all(name in spans for name in names):
         return []
-    return reduce(common, (merged(spans[name]) for name in names))
+    return reduce(intersect_spans, (merge_spans(spans[name]) for name in names))
 
 
 def degraded_rows(run: Run, system: Structure, faults: Iterable[Fault]) -> list[tuple[int, float, float]]:

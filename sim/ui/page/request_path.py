@@ -24,13 +24,15 @@ QUANTILES = {True: 0.99, False: 0.5}
 
 def sampling_ratio(model: Model, wanted: int) -> int:
     """Return the sampling ratio (one in N) that traces about `wanted` requests."""
-    return blame.one_in(model, model.run.duration_s, wanted)
+    return blame.sampling_interval(model, model.run.duration_s, wanted)
 
 
 def tracing_for_window(model: Model, at_s: float, window_s: float) -> Tracing:
     """Return the tracing settings for a request that finished in a window. It may have started long before."""
     end_s = at_s + window_s
-    return Tracing(to_s=end_s, one_in=blame.one_in(model, end_s, CANDIDATE_REQUESTS), until_s=end_s + window_s)
+    return Tracing(
+        to_s=end_s, one_in=blame.sampling_interval(model, end_s, CANDIDATE_REQUESTS), until_s=end_s + window_s
+    )
 
 
 # One request --------------------------------------------------------------------------------------------------------
@@ -116,7 +118,7 @@ def _active_faults(traced: Traced, from_s: float, to_s: float) -> list[str]:
 
 
 def animated_messages(sample: Sample | None, system: Structure) -> dict[str, Any]:
-    """Return the `messages` and `one_in` fields of a point: each message's send time, route and outcome.
+    """Return the `messages` and `sampling_interval` fields of a point: each message's send time, route and outcome.
 
     The outcome is 2 (failed) if it got no successful response, 1 (late) if the request that caused it missed its
     latency objective, and 0 otherwise.

@@ -19,7 +19,7 @@ from typing import Any
 
 from sim.core.errors import DsimError
 from sim.core.plugins import loaded_plugins
-from sim.engine.observed.blame import sample_of
+from sim.engine.observed.blame import default_tracing
 from sim.engine.observed.series import Series
 from sim.scenario import Scenario
 from sim.scenario.notes import MAX_PRINTED
@@ -246,7 +246,9 @@ class PageSession:
                 if not cached.runs:
                     loop = asyncio.get_running_loop()
                     loop.call_soon(loop.run_in_executor, None, lambda: cached.outline)  # once the job is sent
-                    cached.runs.append(await self._workers.first(cached.model, 0, tell_all, sample_of(cached.model)))
+                    cached.runs.append(
+                        await self._workers.first(cached.model, 0, tell_all, default_tracing(cached.model))
+                    )
         finally:
             busy.cancel()
             cached.watching.remove(grow)
@@ -306,7 +308,7 @@ class PageSession:
         async with cached.growing:
             missing = range(len(cached.runs), replications)
             tasks = [
-                asyncio.create_task(self._workers.more(cached.model, number, sample_of(cached.model)))
+                asyncio.create_task(self._workers.more(cached.model, number, default_tracing(cached.model)))
                 for number in missing
             ]
             try:

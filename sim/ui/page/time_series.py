@@ -12,7 +12,7 @@ from sim.core.names import Endpoint
 from sim.engine.observed.control_plane import Span
 from sim.engine.observed.flows import flows_of
 from sim.engine.observed.run import Run
-from sim.engine.observed.series import Block, Series
+from sim.engine.observed.series import Series, SeriesBlock
 from sim.ui.page.structure import Structure
 
 Figures = dict[str, Any]
@@ -102,7 +102,7 @@ def cell_series(run: Run, system: Structure, out: Mapping[str, Sequence[Span]]) 
     }
 
 
-def _add(found: Mapping[str, np.ndarray], block: Block, places: Sequence[int]) -> None:
+def _add(found: Mapping[str, np.ndarray], block: SeriesBlock, places: Sequence[int]) -> None:
     """Add a block's columns to the totals of their cells. A queue without consumers has no utilization."""
     for name, total in found.items():
         if name in block.columns:

@@ -9,7 +9,7 @@ import numpy as np
 from matplotlib.axes import Axes
 
 from sim.core.units import format_duration
-from sim.engine.observed.control_plane import Span, merged
+from sim.engine.observed.control_plane import Span, merge_spans
 from sim.engine.observed.outline import FaultOutline, Outline
 from sim.engine.observed.run import Run
 from sim.engine.observed.windows import windows_of
@@ -128,7 +128,7 @@ def _draw_shares(axes: Axes, run: Run, sources: Sequence[str], until_s: float) -
     axes.set_xlim(0, until_s)
     axes.axvspan(0, run.warmup_s, color=style.PALE, zorder=0.5)
     struck = [(start_s, min(end_s, until_s)) for _, start_s, end_s in run.faults if start_s < until_s]
-    for start_s, end_s in merged(struck, until_s / CLOSE):
+    for start_s, end_s in merge_spans(struck, until_s / CLOSE):
         axes.axvspan(start_s, end_s, color=style.FAULT, zorder=0.6)
 
 
@@ -136,7 +136,7 @@ def _draw_rows(axes: Axes, bars: Sequence[TimelineRow], until_s: float) -> None:
     for row, bar in enumerate(bars):
         draw_spans(axes, row - 0.36, 0.72, [(0.0, until_s)], UP)
         for kind in reversed(KINDS):
-            spans = merged(bar.spans.get(kind, ()), until_s / CLOSE)
+            spans = merge_spans(bar.spans.get(kind, ()), until_s / CLOSE)
             seen = [(start_s, max(end_s, start_s + until_s / 400)) for start_s, end_s in spans]
             draw_spans(axes, row - 0.36, 0.72, seen, KINDS[kind])
     name_rows(axes, [bar.label for bar in bars])

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from matplotlib.axes import Axes
 
 from sim.core.errors import DsimError
-from sim.engine.observed.control_plane import Journal, outside
+from sim.engine.observed.control_plane import Journal, complement_spans
 from sim.experiment import Results
 from sim.experiment.coordination import outages
 from sim.experiment.registry import journal_of
@@ -57,7 +57,7 @@ def elections(
     figure, axes = open_lanes(lanes, journal, from_s, end_s)
     for row, member in enumerate(lanes):
         history = journal.fate(member)
-        draw_spans(axes, row - 0.36, 0.72, outside(history.down, journal.end_s), style.PALE)
+        draw_spans(axes, row - 0.36, 0.72, complement_spans(history.down, journal.end_s), style.PALE)
         for kind, spans in (("paused", history.paused), ("down", history.down)):
             draw_spans(axes, row - 0.36, 0.72, spans, STATE_COLOURS[kind])
     for leadership in found:

@@ -17,8 +17,8 @@ from matplotlib.ticker import MaxNLocator, NullLocator
 from sim.core.names import cause_of
 from sim.core.numbers import declared_time, in_percent, write
 from sim.engine.measures import MEASURES
-from sim.engine.measures.instance_hours import lives
-from sim.engine.observed.control_plane import merged
+from sim.engine.measures.instance_hours import instance_lifetimes
+from sim.engine.observed.control_plane import merge_spans
 from sim.engine.observed.run import Run
 from sim.engine.observed.windows import windows_of
 from sim.experiment import Results
@@ -161,7 +161,7 @@ def _draw_instances(axes: Axes, group: PlotGroup, results: Results) -> None:
     """Draw the number of running instances in the group's first run."""
     run = group.runs[0]
     changes: Counter[float] = Counter({run.end_s: 0})
-    for start_s, end_s in lives(run, results.models[group.variant].services):
+    for start_s, end_s in instance_lifetimes(run, results.models[group.variant].services):
         changes.update({start_s: 1, end_s: -(end_s < run.end_s)})
     times_s = sorted(changes)
     axes.step(times_s, np.cumsum([changes[at_s] for at_s in times_s]), where="post", color=style.BLACK, linewidth=1.6)
@@ -188,7 +188,7 @@ def _latency_axis(axes: Axes, all_series: Sequence[GroupSeries], longest_s: floa
 def shade(axes: Axes, warmup_s: float, until_s: float, fault_episodes: Sequence[Episode]) -> None:
     """Shade the warm-up and the faults behind the data; an instantaneous fault is a thin line."""
     least_s = until_s / 400
-    faults = merged(
+    faults = merge_spans(
         [(episode.start_s, max(episode.end_s, episode.start_s + least_s)) for episode in fault_episodes], least_s
     )
     for colour, spans in ((style.PALE, [(0.0, warmup_s)]), (style.FAULT, faults)):

@@ -10,8 +10,8 @@ from matplotlib.axes import Axes
 from matplotlib.lines import Line2D
 
 from sim.core.errors import DsimError
-from sim.engine.observed.control_plane import IN, OUT, Fate, Journal, Span, common, outside
-from sim.engine.observed.journal import Line
+from sim.engine.observed.control_plane import IN, OUT, InstanceHistory, Journal, Span, complement_spans, intersect_spans
+from sim.engine.observed.journal import JournalEntry
 from sim.experiment import Results
 from sim.experiment.coordination import outages
 from sim.experiment.registry import has_discovery, journal_of, journals_of
@@ -55,7 +55,7 @@ def views(
     lanes, hidden = _lanes(journal, service)
     figure, axes = open_lanes(lanes, journal, from_s, end_s)
     for row, instance in enumerate(lanes):
-        _draw_truth(axes, row, journal.fate(instance), journal.end_s)
+        _draw_truth(axes, row, journal.history(instance), journal.end_s)
         _draw_views(axes, row, journal, service, instance)
         _draw_decisions(axes, row, journal, instance)
     title = style.title_of(results, variant, f"who is up, and what clients of {service} believe")
@@ -81,9 +81,9 @@ def listed_share(journal: Journal, service: str, instance: str) -> ListedShare:
     listed, up = [], []
     for view in journal.views:
         if view.service == service:
-            is_up = outside(journal.fate(view.client).down, journal.end_s)
+            is_up = complement_spans(journal.history(view.client).down, journal.end_s)
             up += is_up
-            listed += common(view.listed(instance, journal.end_s), is_up)
+            listed += intersect_spans(view.listed(instance, journal.end_s), is_up)
     edges_s = np.unique(np.array([0.0, journal.end_s, *(edge for span in (*listed, *up) for edge in span)]))
     counts = [_count_open(spans, edges_s[:-1]) for spans in (listed, up)]
     return ListedShare(edges_s, np.divide(counts[0], counts[1], out=np.zeros(len(edges_s) - 1), where=counts[1] > 0))
@@ -116,7 +116,7 @@ def _lanes(journal: Journal, service: str) -> tuple[list[str], int]:
     return chosen or instances[:LANES_SHOWN], len(instances) - len(chosen or instances[:LANES_SHOWN])
 
 
-def _draw_truth(axes: Axes, row: int, history: Fate, end_s: float) -> None:
+def _draw_truth(axes: Axes, row: int, history: InstanceHistory, end_s: float) -> None:
     for kind, spans in {
         "up": [(0.0, end_s)],
         "stopping": history.stopping,
@@ -128,7 +128,7 @@ def _draw_truth(axes: Axes, row: int, history: Fate, end_s: float) -> None:
 
 def _draw_views(axes: Axes, row: int, journal: Journal, service: str, instance: str) -> None:
     """Draw the clients' views: grey where correct, coloured where a dead instance is listed or a live one is not."""
-    history, seen = journal.fate(instance), listed_share(journal, service, instance)
+    history, seen = journal.history(instance), listed_share(journal, service, instance)
     bottom, room = row - BELIEF_BOTTOM, TRUTH_BOTTOM - BELIEF_BOTTOM - 0.06
     cuts = np.unique([*seen.edges_s, *(edge for span in history.down for edge in span)])
     share = seen.share[np.clip(np.searchsorted(seen.edges_s, cuts[:-1], side="right") - 1, 0, len(seen.share) - 1)]
@@ -153,7 +153,7 @@ def _draw_decisions(axes: Axes, row: int, journal: Journal, instance: str) -> No
         axes.plot(at_s, [height] * len(at_s), marker, color=style.BLACK, markersize=5, zorder=3)
 
 
-def _decision_entries(journal: Journal, words: Sequence[str]) -> list[Line]:
+def _decision_entries(journal: Journal, words: Sequence[str]) -> list[JournalEntry]:
     """Return the registries' journal entries with these events, after time 0."""
     return [line for line in journal.of_registries() if line.event in words and line.time_s > 0.0]
 

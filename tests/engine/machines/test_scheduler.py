@@ -191,7 +191,7 @@ def test_the_answer_explain_and_a_stored_result_tell_of_throttling(tmp_path) -> 
     results = sim.run(half, workers=1)
     save(results, tmp_path)
     told = answer(results, "baseline").lines["Throttled"]
-    assert told.startswith("api stood still at its CPU limit for ")
+    assert told.startswith("api was throttled by its CPU limit for ")
     assert answer(sim.load_results(tmp_path), "baseline").lines["Throttled"] == told
     explained = sim.explain(half)
     assert explained.sources[0].latency_s == pytest.approx(0.03)

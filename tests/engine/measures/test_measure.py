@@ -10,7 +10,7 @@ import sim
 from sim.answer import answer, verdicts
 from sim.answer.claims import claim_lines
 from sim.core.errors import DsimError
-from sim.engine.measures import CLAIMED, Measure, Seen, register
+from sim.engine.measures import CLAIMED, Measure, MeasureInput, register
 from sim.engine.observed.run import Run
 from sim.scenario import Scenario
 from sim.ui.page.difference import change_verdict
@@ -32,7 +32,7 @@ class Mishaps(Measure):
     name = claim = label = "mishaps"
     unit, better, limits_load, whole_run_only = "count", "less", True, True
 
-    def of_run(self, run: Run, seen: Seen) -> float:
+    def of_run(self, run: Run, seen: MeasureInput) -> float:
         return seen.scope(run).not_ok
 
 

@@ -9,13 +9,13 @@ import pytest
 from sim.core.distributions import Constant
 from sim.engine import Run
 from sim.engine.measures.instance_hours import instance_hours
-from sim.engine.observed.outline import Place, ServiceOutline
+from sim.engine.observed.outline import PlacedName, ServiceOutline
 from sim.model import Start
 from tests.engine.machines.told import with_acts
 from tests.engine.test_spares import pair
 from tests.validation.reference.build import crash
 
-API = (ServiceOutline("x", (Place("x-0"),), (Place("x-1"),)),)
+API = (ServiceOutline("x", (PlacedName("x-0"),), (PlacedName("x-1"),)),)
 
 
 def hours(run: Run, span: tuple[float, float] | None = None) -> float:
@@ -43,6 +43,6 @@ def test_instances_that_run_at_first_may_be_stopped_too() -> None:
     model = pair()
     service = replace(model.services[0], instances=model.services[0].all_instances, spare=(), stoppable=1)
     run = with_acts(replace(model, services=(service,)), (10.0, "stop_instance", ("x-1",)))
-    places = (ServiceOutline("x", (Place("x-0"), Place("x-1"))),)
+    places = (ServiceOutline("x", (PlacedName("x-0"), PlacedName("x-1"))),)
     assert 3600.0 * instance_hours(run, places) == pytest.approx(30.0 + 10.0)
     assert run.scope("source", "u").total.outcomes["ok"] == 20

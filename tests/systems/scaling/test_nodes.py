@@ -9,7 +9,7 @@ import pytest
 
 from sim.core.errors import DsimError
 from sim.engine import Run, simulate
-from sim.engine.measures import MEASURES, Seen
+from sim.engine.measures import MEASURES, MeasureInput
 from sim.engine.measures.nodes import blocked_drain
 from sim.model import Model
 from sim.model.machines import DisruptionBudget
@@ -55,7 +55,7 @@ def times(run: Run, event: str) -> list[float]:
 
 
 def measured(run: Run, name: str) -> float:
-    return MEASURES[name].of_run(run, Seen([run], ["users"]))
+    return MEASURES[name].of_run(run, MeasureInput([run], ["users"]))
 
 
 def failed(run: Run) -> int:

@@ -10,7 +10,7 @@ import pytest
 
 import sim
 from sim.engine import simulate
-from sim.engine.observed.blame import sample_of
+from sim.engine.observed.blame import default_tracing
 from sim.engine.observed.traces import MOST_SHOWN, Traced, Tracing
 from sim.experiment.live import follow
 from sim.scenario import load_text
@@ -128,7 +128,7 @@ def test_a_sample_is_about_a_thousand_requests() -> None:
     for arrivals in ("poisson(400/s)", "{closed: {users: 50, think: 1s}}", "constant(1/s)"):
         text = LINE.replace("constant(100/s)", arrivals).replace("20ms", "0.1ms")
         model = load_text(text, "line.yaml").resolve("baseline")
-        sample = simulate(model, tracing=sample_of(model)).traced
+        sample = simulate(model, tracing=default_tracing(model)).traced
         assert sample is not None
         assert len(sample.requests) <= 20 if "(1/s)" in arrivals else 900 < len(sample.requests) < 1100
 
@@ -136,14 +136,14 @@ def test_a_sample_is_about_a_thousand_requests() -> None:
 def test_a_sample_shows_every_machine() -> None:
     """Callers that take turns would send each 48th request to the same machine."""
     model = sim.load("quickstart").resolve("monolith")
-    run = simulate(replace(model, run=replace(model.run, duration_s=30.0)), tracing=sample_of(model))
+    run = simulate(replace(model, run=replace(model.run, duration_s=30.0)), tracing=default_tracing(model))
     shown = Counter(animated_messages(run.traced.fewer(), build_structure(model))["messages"]["route"])
     assert len(shown) == 4 and min(shown.values()) > 0.8 * max(shown.values())
 
 
 def test_messages_move_equally_densely_where_the_sample_was_halved() -> None:
     model = load_text(tree(200), "tree.yaml").resolve("baseline")
-    whole, brief = (follow(model, lambda _: None, tracing=sample_of(model), is_brief=of) for of in (False, True))
+    whole, brief = (follow(model, lambda _: None, tracing=default_tracing(model), is_brief=of) for of in (False, True))
     assert whole.traced.halved_s and brief.traced is None
     sent_s = brief.sample.sent_s
     assert 0.8 * MOST_SHOWN < len(sent_s) < 1.2 * MOST_SHOWN

@@ -9,7 +9,7 @@ from statistics import fmean
 
 import pytest
 
-from sim.engine.observed.series import Block, Series
+from sim.engine.observed.series import Series, SeriesBlock
 from sim.ui.page.incidents import Outages
 from sim.ui.page.structure import Cell
 from sim.ui.page.time_series import cell_series, traffic_series
@@ -121,7 +121,7 @@ def test_a_growing_run_has_the_same_course() -> None:
     windows = of.runs[0].windows
     sources = next(block for block in windows.blocks if block.kind == "source")
     columns = {name: values[:7] for name, values in sources.columns.items()}
-    part = Series(windows.start_s[:7], [Block("source", sources.names, columns)])
+    part = Series(windows.start_s[:7], [SeriesBlock("source", sources.names, columns)])
     whole = partial_run_json(of.model, windows)["course"]
     begun = {name: values[:7] if isinstance(values, list) else values for name, values in whole.items()}
     begun["each"] = {name: values[:7] for name, values in whole["each"].items()}

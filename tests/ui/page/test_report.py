@@ -14,7 +14,7 @@ import pytest
 
 from sim.core.errors import DsimError
 from sim.engine import simulate
-from sim.engine.observed.blame import sample_of
+from sim.engine.observed.blame import default_tracing
 from sim.experiment import Results, run_scenario
 from sim.experiment.execution import run_experiments
 from sim.experiment.origin import Origin
@@ -69,7 +69,7 @@ def test_every_position_is_what_a_fresh_run_says(tiny: tuple[PrecomputedReport, 
     for entry in states:
         state = entry["state"]
         model = for_page(of.scenario.resolve(state["variant"], state["set"]))
-        runs = [simulate(model, number, tracing=sample_of(model)) for number in range(6)]
+        runs = [simulate(model, number, tracing=default_tracing(model)) for number in range(6)]
         fresh = SimulatedState({**state, "acts": []}, model, runs, [])
         expected = json.loads(json.dumps(state_json(fresh, None, None, None, 6)))
         for name in ("answer", "cause", "squares", "lines", "course", "cells", "down", "shaded"):

@@ -12,7 +12,7 @@ from rich.console import Console
 from sim.answer import not_compared, verdicts
 from sim.core.grid import Grid, split_to_width, to_html
 from sim.engine.measures import MEASURES
-from sim.engine.observed.journal import Line
+from sim.engine.observed.journal import JournalEntry
 from sim.experiment import Results
 from sim.experiment.origin import Origin
 from sim.ui.report import print_comparison
@@ -137,7 +137,7 @@ def test_many_variants_have_a_column_of_the_writes_that_a_database_lost() -> Non
     found = results()
     assert "lost writes" not in printed(found, 140)
     for run in found.of("a_third_one"):
-        run.journal = [Line(1.0, "orders", "lost_writes", "orders", "17")]
+        run.journal = [JournalEntry(1.0, "orders", "lost_writes", "orders", "17")]
     lines = printed(found, 140).splitlines()
     end = next(line.index("lost writes") for line in lines if "lost writes" in line) + len("lost writes")
     lost = {line.split()[0]: line[end - 5 : end].strip() for line in lines if line.startswith(" ") and "CPU of" in line}

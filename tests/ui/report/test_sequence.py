@@ -10,7 +10,7 @@ from matplotlib.patches import Rectangle
 from sim.core.errors import DsimError
 from sim.engine.control_messages import MessageRecord
 from sim.engine.daemons import Answer
-from sim.engine.observed.journal import Line
+from sim.engine.observed.journal import JournalEntry
 from sim.systems.protocols.raft.messages import Heartbeat, VoteReply, VoteRequest
 from sim.ui.report.sequence import ROLES, kind_of, label_of, sequence
 
@@ -37,7 +37,7 @@ def said(sent_s: float, sender: str, receiver: str, message: object, lost: bool 
     return MessageRecord(sent_s, sender, receiver, message, None if lost else sent_s + 0.002)
 
 
-CONTROL_LOG = pd.DataFrame([(0.5, "truth", "down", "etcd-1", "")], columns=list(Line._fields))
+CONTROL_LOG = pd.DataFrame([(0.5, "truth", "down", "etcd-1", "")], columns=list(JournalEntry._fields))
 
 
 def bars(lane: int, **options: object) -> list[str]:

@@ -16,7 +16,7 @@ import pandas as pd
 import pytest
 
 from sim.engine import Run, simulate
-from sim.engine.observed.run import Latency
+from sim.engine.observed.run import LatencyStats
 from sim.model import Model
 from sim.scenario import load
 
@@ -39,7 +39,7 @@ def model_of(policy: str, overrides: Mapping[str, Any] | None = None) -> Model:
     return load(FOLDER / "haproxy.yaml", overrides or {}).resolve(policy)
 
 
-def latency_of(run: Run) -> Latency:
+def latency_of(run: Run) -> LatencyStats:
     scope = run.scope("source", "clients")
     assert scope.cohort.offered == scope.cohort.outcomes["ok"]
     return scope.latency

@@ -93,7 +93,9 @@ class Connection:
             is_answered = there.is_running and there.incarnation == self._life and self._silent <= 1
             if not is_answered:
                 return turn
-            return owner.cluster.messages.next_failed_tick(turn - 1, exchange.time_s, (here, there), size_bytes, limit_s)
+            return owner.cluster.messages.next_failed_tick(
+                turn - 1, exchange.time_s, (here, there), size_bytes, limit_s
+            )
 
         def resume(first: int, turn: int) -> int:
             """The last answer may still be under way."""
