@@ -80,7 +80,8 @@ def _candidate_sizes(replications: int) -> Iterator[int]:
 
 def holm(p_values: Sequence[float]) -> list[float]:
     """Adjusted p-values (Holm, Scandinavian Journal of Statistics 6, 1979): with m tests, the i-th smallest is
-    multiplied by m - i + 1, then made no smaller than those before it. nan is no test and stays nan."""
+    multiplied by m - i + 1, then made no smaller than those before it. nan means that there was no test, and stays
+    nan."""
     order = sorted((p, index) for index, p in enumerate(p_values) if not math.isnan(p))
     adjusted = [math.nan] * len(p_values)
     largest = 0.0

@@ -136,12 +136,12 @@ def _clients(run: Run, instances: Mapping[str, Sequence[str]]) -> list[tuple[str
 
 
 def _instance_histories(lines: Sequence[JournalEntry], end_s: float) -> dict[str, InstanceHistory]:
-    fates = {line.subject: InstanceHistory() for line in lines if line.component == TRUTH}
+    histories = {line.subject: InstanceHistory() for line in lines if line.component == TRUTH}
     begins = {"down": "down", "paused": "paused", "stopping": "stopping", "off": "stopping"}  # until started again
     ends = {"down": ("paused", "stopping"), "up": ("down", "stopping"), "resumed": ("paused",)}
     for instance, kind, span, _ in state_spans(lines, begins, ends, end_s):
-        getattr(fates[instance], kind).append(span)
-    return fates
+        getattr(histories[instance], kind).append(span)
+    return histories
 
 
 def state_spans(

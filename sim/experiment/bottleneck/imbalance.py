@@ -152,7 +152,7 @@ def typical_or_worst(busiest: Sequence[float], noise: float) -> float:
 
 
 def _is_ahead(uses: Uses, name: str, mean: float) -> bool:
-    """Return whether a member is busier than most others in every run, and by enough that this is no chance."""
+    """Return whether a member is busier than most others in every run, and by enough to rule out chance."""
     runs = len(uses[name])
     leads = all(max(uses, key=lambda other: uses[other][run]) == name for run in range(runs))
     is_among_first = (runs >= FEW_RUNS or len(uses) <= SMALL_GROUP) and min(uses[name]) > UNEVEN * mean

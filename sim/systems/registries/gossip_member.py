@@ -265,7 +265,7 @@ class GossipMember(Daemon):
             return False
         calm = self.cluster.quiescence
         self._pool.resting.add(self)
-        calm.resting[self] = self._go_on
+        calm.skipped[self] = self._go_on
         self._timer = self._set_timer(until_s, calm.wake, (self,)) if until_s < inf else None
         return True
 

@@ -199,7 +199,7 @@ class RaftGroup:
             return False
         for member in self.members.values():
             member.disarm()
-        calm.resting[self] = partial(self._live_again, leader)
+        calm.skipped[self] = partial(self._live_again, leader)
         if odd < inf:
             self.cluster.env.call_at(float(leader.time_s(next_beat + odd * beat)), 0, self.end_rest)
         return True

@@ -138,7 +138,7 @@ def test_a_member_that_begins_in_a_pause_does_not_keep_the_others_from_their_res
         61.0: lambda cluster: cluster.restore_instance("web-3"),
     }
     log = played(script, FILE.replace("latency: 5ms", "latency: exponential(5ms)"))
-    assert len(log.cluster.quiescence.resting) == 7
+    assert len(log.cluster.quiescence.skipped) == 7
 
 
 @pytest.mark.parametrize("seed", [4, 6])
@@ -151,7 +151,7 @@ def test_members_that_rest_learn_the_same_at_the_same_times(seed: int, monkeypat
         script[begin_s] = lambda cluster: cluster.pause_node("n-5")
         script[begin_s + 2.5] = lambda cluster: cluster.resume_node("n-5")
     rested = played(script, slow)
-    assert len(rested.cluster.quiescence.resting) == 7
+    assert len(rested.cluster.quiescence.skipped) == 7
     monkeypatch.setattr(quiescence, "ENABLED", False)
     awake = played(script, slow)
     assert rested.learned == awake.learned and len(awake.learned) > 20

@@ -176,7 +176,7 @@ class Member:
         """The questions of a quiet member in its next `turns` turns of probing. Each has its time, the member that is
         asked, and the bytes of the question and of the answer."""
         probing, exchanging = self._probing, self._exchanging
-        for turn, name in enumerate(self.roster.order.next_tick(turns), probing.turn):
+        for turn, name in enumerate(self.roster.order.upcoming(turns), probing.turn):
             yield probing.time_s(turn), name, SIZES_BYTES[Ping], SIZES_BYTES[Ack]
         size_bytes = RECORD_BYTES * len(self.roster.records())
         for turn in count(exchanging.turn):

@@ -97,7 +97,7 @@ class Order:
         """Go on as if so many members had been probed."""
         self._left_out += turns
 
-    def next_tick(self, turns: int) -> list[str]:
+    def upcoming(self, turns: int) -> list[str]:
         """The next members to probe, if none dies, comes back or is forgotten."""
         self._settle()
         ahead, names = copy(self), list[str]()

@@ -130,7 +130,7 @@ def take_office(S, K, p):
         cut_back(S, K, p, end)
     for r in range(partition.first_replica, partition.first_replica + partition.replicas):
         replica = K.replica[r]
-        replica.end = replica.next_tick = min(replica.end, end)
+        replica.end = replica.coming = min(replica.end, end)
         replica.flushed, replica.known = min(replica.flushed, end), min(replica.end, partition.high)
         replica.state, replica.stamp = STALLED, following(replica.stamp)
         replica.caught_up = replica.answered = S.now if replica.in_sync else -NEVER

@@ -101,7 +101,7 @@ def answer_fetch(S, K, r):
         replica.state, replica.caught_up = PARKED, S.now
         return
     if replica.left == 0:
-        replica.next_tick, replica.left, replica.answered = partition.end, partition.end - replica.known, S.now
+        replica.coming, replica.left, replica.answered = partition.end, partition.end - replica.known, S.now
     topic, here, there = K.topic[partition.topic], place_of(S, K, partition.serving), place_of(S, K, r)
     replica.piece = min(replica.left, max(int(FETCH_BYTES / topic.bytes), topic.batch_records))
     is_sent = ship(S, K, here, there, replica.piece * topic.bytes, tables.RECEIVED, r, replica.stamp)
@@ -139,7 +139,7 @@ def store(S, K, r):
     replica = K.replica[r]
     replica.left -= replica.piece
     if replica.left == 0:
-        replica.end = replica.next_tick
+        replica.end = replica.coming
     fetch(S, K, r)
 
 
@@ -151,7 +151,7 @@ def hear_fetch(S, K, r):
         replica.state = STALLED
         return
     replica.known = replica.end
-    if replica.end >= replica.next_tick:
+    if replica.end >= replica.coming:
         replica.caught_up = max(replica.caught_up, replica.answered)
     may_change = K.broker[K.replica[partition.serving].broker].in_touch and K.broker[replica.broker].fenced == 0
     if replica.in_sync == 0 and replica.known >= partition.high and may_change:

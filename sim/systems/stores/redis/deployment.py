@@ -77,7 +77,7 @@ class Running:
     def round_trip_s(self, one: Daemon, other: Daemon) -> float:
         """As the network is now; inf where no message arrives."""
         ends, total_s = [self.cluster.hosts.find(of.host) for of in (one, other)], 0.0
-        for way in (self.cluster.messages.way(*ends), self.cluster.messages.way(*reversed(ends))):
+        for way in (self.cluster.messages.route(*ends), self.cluster.messages.route(*reversed(ends))):
             times_s = [time_s for size in SAMPLED_BYTES if (time_s := way.latency_s(size)) >= 0.0]
             total_s += fmean(times_s) if times_s and way.receiver.node_up else inf
         return total_s
