@@ -190,4 +190,4 @@ def test_the_fullest_place_may_be_a_channel_or_a_queue() -> None:
     simulation = Simulation(load_text(text, "waiting.yaml").resolve("baseline"))
     stopped = simulation.run().stopped
     assert stopped is not None and "most of them at the workers api-1 resizers" in stopped
-    assert simulation._fullest().startswith("at the queue jobs.mail")
+    assert simulation._fullest_resource().startswith("at the queue jobs.mail")

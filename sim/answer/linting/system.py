@@ -23,7 +23,7 @@ from sim.scenario.tree import Map, Seq, locate, without
 
 
 @dataclass(frozen=True, eq=False)
-class CallEdge:
+class LintedCall:
     """The calls from a service or traffic class to one endpoint."""
 
     section: str
@@ -56,11 +56,11 @@ class LintedSystem:
         self.services = {service.name: service for service in self.model.services}
         self.endpoints = {endpoint.name: endpoint for endpoint in self.loads.endpoints}
         self.edges = [
-            CallEdge(*place, Endpoint(*callee), policy)
+            LintedCall(*place, Endpoint(*callee), policy)
             for place, callee, policy in calls_of(self.model.services, self.model.sources)
         ]
-        self.calls_to: dict[str, list[CallEdge]] = defaultdict(list)
-        self.calls_from: dict[str, list[CallEdge]] = defaultdict(list)
+        self.calls_to: dict[str, list[LintedCall]] = defaultdict(list)
+        self.calls_from: dict[str, list[LintedCall]] = defaultdict(list)
         for edge in self.edges:
             self.calls_to[edge.callee].append(edge)
             if not edge.is_source:
@@ -176,11 +176,11 @@ class LintedSystem:
             return {f"{key}.{name}": str(value) for name, value in values.items()}
         return {key: f"{{{there}: {{{', '.join(f'{name}: {value}' for name, value in values.items())}}}}}"}
 
-    def is_written(self, edge: CallEdge) -> bool:
+    def is_written(self, edge: LintedCall) -> bool:
         """Return whether the file can set this call's policy; it cannot for calls made by a store, such as a broker."""
         return edge.is_source or edge.caller in self.form.services
 
-    def defining_keys(self, edge: CallEdge, key: str) -> list[str]:
+    def defining_keys(self, edge: LintedCall, key: str) -> list[str]:
         """Return the dotted keys that set the policy field `key` of a call; empty if it has its default."""
         if edge.is_source:
             return [f"traffic.{edge.caller}.{key}"]
@@ -190,10 +190,10 @@ class LintedSystem:
         layers = [*(f"{own}.calls.{name}" for name in (edge.to, edge.callee, EVERY_CALLEE)), "defaults.calls"]
         return [f"{layer}.{key}" for layer in layers if self.written(f"{layer}.{key}") is not None][:1]
 
-    def line_of(self, edge: CallEdge, key: str) -> str:
+    def line_of(self, edge: LintedCall, key: str) -> str:
         return self.line(next(iter(self.defining_keys(edge, key)), f"services.{edge.caller}"))
 
-    def setting(self, edges: Iterable[CallEdge], key: str, value: str) -> dict[str, str]:
+    def setting(self, edges: Iterable[LintedCall], key: str, value: str) -> dict[str, str]:
         """Return overrides that set a policy field for these calls, without affecting calls to other services."""
         found: dict[str, str] = {}
         for edge in filter(self.is_written, edges):

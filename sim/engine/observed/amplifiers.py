@@ -46,7 +46,7 @@ class CacheOutline:
 
 
 @dataclass(frozen=True, slots=True)
-class RetriedCall:
+class RetryOutline:
     """Calls of a client to a service that are retried."""
 
     client: str
@@ -79,10 +79,10 @@ def _shared_cache_steps(part: Any) -> Iterator[Mapping[str, Any]]:
             yield from _shared_cache_steps(below)
 
 
-def retries_of(calls: ClientCalls) -> tuple[RetriedCall, ...]:
+def retries_of(calls: ClientCalls) -> tuple[RetryOutline, ...]:
     """Return the calls that have more than one attempt."""
     found = (
-        RetriedCall(client, call["service"], call["policy"]["timeout_s"] or math.inf)
+        RetryOutline(client, call["service"], call["policy"]["timeout_s"] or math.inf)
         for _, client, _, call in calls
         if call["policy"]["retry"] and call["policy"]["retry"]["attempts"] > 1
     )

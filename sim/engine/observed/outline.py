@@ -14,7 +14,7 @@ from sim.core.names import Backlog, Endpoint
 from sim.engine.observed.amplifiers import (
     CacheOutline,
     ClientCalls,
-    RetriedCall,
+    RetryOutline,
     caches_of,
     hottest_key_share,
     retries_of,
@@ -159,7 +159,7 @@ class Outline:
     """The (caller, service) pairs whose calls can all fail without failing a request, such as calls to a cache."""
     hazards: tuple[Hazard, ...] = ()
     caches: tuple[CacheOutline, ...] = ()
-    retries: tuple[RetriedCall, ...] = ()
+    retries: tuple[RetryOutline, ...] = ()
 
     def service(self, name: str) -> ServiceOutline:
         return next(service for service in self.services if service.name == name)

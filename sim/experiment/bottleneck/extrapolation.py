@@ -9,7 +9,7 @@ import math
 from collections.abc import Iterator, Sequence
 from statistics import fmean
 
-from sim.engine.observed.amplifiers import CacheOutline, RetriedCall, downstream
+from sim.engine.observed.amplifiers import CacheOutline, RetryOutline, downstream
 from sim.engine.observed.outline import Outline
 from sim.engine.observed.run import CALLS, Run
 from sim.experiment.bottleneck.measure import finished_per_s
@@ -66,7 +66,7 @@ def _cache_reasons(
         yield f"the hit ratio of the cache in front of {cache.service} changes with the load"
 
 
-def _retry_reasons(runs: Sequence[Run], retries: Sequence[RetriedCall], bottleneck: Station) -> Iterator[str]:
+def _retry_reasons(runs: Sequence[Run], retries: Sequence[RetryOutline], bottleneck: Station) -> Iterator[str]:
     if bottleneck.in_calls or bottleneck.kind in ("queue", "rate limit"):
         return  # a limit in attempts a second holds with retries too; a queue absorbs what a timeout would repeat
     for retry in (retry for retry in retries if math.isfinite(retry.timeout_s)):
@@ -78,7 +78,7 @@ def _retry_reasons(runs: Sequence[Run], retries: Sequence[RetriedCall], bottlene
             yield f"timeouts and retries of {retry.client} add work as the load grows"
 
 
-def _timed_out_share(runs: Sequence[Run], retry: RetriedCall) -> float:
+def _timed_out_share(runs: Sequence[Run], retry: RetryOutline) -> float:
     attempts = [
         scope.attempts
         for run in runs

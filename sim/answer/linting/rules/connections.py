@@ -6,14 +6,14 @@ from collections.abc import Iterator
 
 from sim.answer.linting.figures import RARE_FAILURES
 from sim.answer.linting.rule import Fix, LintSuspicion, LintTrial, Urgency, rule
-from sim.answer.linting.system import CallEdge, LintedSystem
+from sim.answer.linting.system import LintedCall, LintedSystem
 from sim.answer.linting.trials import LENGTH_S, as_written, baseline_changes, fault_changes, own_events_trial
 from sim.core.units import ascii_duration
 from sim.engine.observed.hazards import Hazard
 from sim.model import Tcp
 from sim.scenario.analysis.connections import hazards
 
-Pools = list[tuple[CallEdge, Tcp]]
+Pools = list[tuple[LintedCall, Tcp]]
 Plan = tuple[str, tuple[LintTrial, ...], Fix]
 """The explanation, the trials and the fix for one hazard."""
 
@@ -29,7 +29,7 @@ def connections(system: LintedSystem) -> Iterator[LintSuspicion]:
             yield LintSuspicion(hazard.service, title, why, place, trials, (cure,), system.share(hazard.service))
 
 
-def _transport_changes(system: LintedSystem, edge: CallEdge, **values: object) -> dict[str, str]:
+def _transport_changes(system: LintedSystem, edge: LintedCall, **values: object) -> dict[str, str]:
     """Return overrides that change a call's transport settings at the key that defines them."""
     keys = [key for key in system.defining_keys(edge, "transport") if system.written(key) is not None]
     return {

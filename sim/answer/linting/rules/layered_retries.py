@@ -10,7 +10,7 @@ from collections.abc import Iterator
 
 from sim.answer.linting.figures import AMPLIFICATION
 from sim.answer.linting.rule import Fix, LintSuspicion, LintTrial, Urgency, rule
-from sim.answer.linting.system import CallEdge, LintedSystem
+from sim.answer.linting.system import LintedCall, LintedSystem
 from sim.answer.linting.trials import (
     WARMUP_S,
     at_load,
@@ -25,7 +25,7 @@ from sim.core.words import listed
 HARMLESS = 4
 """Number of attempts per request that is still considered normal."""
 SLOW_S, DOWN_S, FEW_PER_S = 20.0, 30.0, 10.0
-Chain = tuple[CallEdge, ...]
+Chain = tuple[LintedCall, ...]
 
 
 @rule
@@ -45,7 +45,9 @@ def _total_attempts(chain: Chain) -> int:
 def _worst_chains(system: LintedSystem) -> dict[str, Chain]:
     """Return, for each service, the acyclic chain of retrying calls to it that has the largest amplification."""
     chains: dict[str, Chain] = {}
-    routes: list[tuple[CallEdge, Chain, tuple[str, ...]]] = [(edge, (), ()) for edge in system.edges if edge.is_source]
+    routes: list[tuple[LintedCall, Chain, tuple[str, ...]]] = [
+        (edge, (), ()) for edge in system.edges if edge.is_source
+    ]
     for edge, before, passed in routes:
         chain = (*before, edge) if edge.policy.retry else before
         if edge.callee not in passed and (

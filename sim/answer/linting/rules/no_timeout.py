@@ -7,7 +7,7 @@ from collections import defaultdict
 from collections.abc import Iterator
 
 from sim.answer.linting.rule import Fix, LintSuspicion, LintTrial, Urgency, rule
-from sim.answer.linting.system import CallEdge, LintedSystem
+from sim.answer.linting.system import LintedCall, LintedSystem
 from sim.answer.linting.trials import LENGTH_S, fault_changes, has_events, instance_targets, own_events_trial
 from sim.core.names import Endpoint
 from sim.core.numbers import declared_time
@@ -36,7 +36,7 @@ def no_timeout(system: LintedSystem) -> Iterator[LintSuspicion]:
             yield _suspicion(system, edges, timeout_s, has_other=has_other, holds=holds)
 
 
-def _waits_forever(system: LintedSystem, edge: CallEdge) -> bool:
+def _waits_forever(system: LintedSystem, edge: LintedCall) -> bool:
     """Return whether a service's call has no timeout, and no user deadline that would bound it."""
     policy = edge.policy
     is_bounded = policy.timeout_s or policy.deadline_s or "hedge" in policy.filters
@@ -46,13 +46,13 @@ def _waits_forever(system: LintedSystem, edge: CallEdge) -> bool:
     )
 
 
-def _holds_workers_of_others(system: LintedSystem, edge: CallEdge) -> bool:
+def _holds_workers_of_others(system: LintedSystem, edge: LintedCall) -> bool:
     has_workers = isinstance(system.services[edge.caller].concurrency, Threads)
     return has_workers and system.rates_per_s[edge.callee] < 0.99 * system.rates_per_s[edge.caller]
 
 
 def _suspicion(
-    system: LintedSystem, edges: list[CallEdge], timeout_s: float, *, has_other: bool, holds: bool
+    system: LintedSystem, edges: list[LintedCall], timeout_s: float, *, has_other: bool, holds: bool
 ) -> LintSuspicion:
     name, callers = edges[0].callee, list(dict.fromkeys(edge.caller for edge in edges))
     subject = f"{callers[0]} waits" if len(callers) == 1 else f"{callers[0]} and other callers wait"

@@ -11,7 +11,7 @@ from collections import defaultdict
 from collections.abc import Iterator
 
 from sim.answer.linting.rule import Changes, Fix, LintSuspicion, LintTrial, Urgency, rule
-from sim.answer.linting.system import CallEdge, LintedSystem
+from sim.answer.linting.system import LintedCall, LintedSystem
 from sim.answer.linting.trials import (
     BUSY_DAY_FACTOR,
     at_load,
@@ -32,7 +32,7 @@ RANDOM_COLLAPSE_RUNS = 8
 
 @rule
 def retry_collapse(system: LintedSystem) -> Iterator[LintSuspicion]:
-    by_bottleneck: dict[str, list[CallEdge]] = defaultdict(list)
+    by_bottleneck: dict[str, list[LintedCall]] = defaultdict(list)
     behind: dict[str, str] = {}
     for edge in system.edges:
         if edge.policy.timeout_s and edge.policy.retry and "timeout" in edge.policy.retry.on:
@@ -45,7 +45,7 @@ def retry_collapse(system: LintedSystem) -> Iterator[LintSuspicion]:
 
 
 def _suspicion(
-    system: LintedSystem, service: str, edges: list[CallEdge], trials: tuple[LintTrial, ...]
+    system: LintedSystem, service: str, edges: list[LintedCall], trials: tuple[LintTrial, ...]
 ) -> LintSuspicion:
     edge = max(edges, key=lambda call: (call.callee == service, call.attempts))
     others = sorted({call.caller for call in edges} - {edge.caller})
@@ -70,7 +70,7 @@ def _suspicion(
     )
 
 
-def _trials(system: LintedSystem, service: str, edges: list[CallEdge]) -> Iterator[LintTrial]:
+def _trials(system: LintedSystem, service: str, edges: list[LintedCall]) -> Iterator[LintTrial]:
     """Yield the trials, from the mildest to the most severe."""
     yield from own_events_trial(system, lasting=True)
     used, busiest = system.utilization(service), max(station.utilization for station in system.busiest.values())
@@ -92,7 +92,7 @@ def _trials(system: LintedSystem, service: str, edges: list[CallEdge]) -> Iterat
 
 
 def _stall_trial(
-    system: LintedSystem, service: str, edges: list[CallEdge], users: str, load: Changes, when: Urgency
+    system: LintedSystem, service: str, edges: list[LintedCall], users: str, load: Changes, when: Urgency
 ) -> LintTrial:
     for_s = min(max(5.0, 3.0 * min(edge.policy.timeout_s or 0.0 for edge in edges)), 45.0)
     pause = f"pause: {instance_targets(instance.name for instance in system.services[service].all_instances)}"

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 import numpy as np
 
 from sim.answer.linting.rule import Fix, LintSuspicion, rule
-from sim.answer.linting.system import CallEdge, LintedSystem
+from sim.answer.linting.system import LintedCall, LintedSystem
 from sim.answer.linting.trials import as_written
 from sim.core.names import Endpoint
 from sim.core.numbers import declared_time, write
@@ -26,7 +26,7 @@ def short_timeout(system: LintedSystem) -> Iterator[LintSuspicion]:
     if not bounded:
         return
     p99s_s = _estimate_p99s_s(system, {edge.to for edge in bounded})
-    pairs: dict[tuple[str, str], list[CallEdge]] = defaultdict(list)
+    pairs: dict[tuple[str, str], list[LintedCall]] = defaultdict(list)
     for edge in bounded:
         if _limit_s(edge) < p99s_s[edge.to] < math.inf:
             pairs[edge.caller, edge.callee].append(edge)
@@ -34,11 +34,11 @@ def short_timeout(system: LintedSystem) -> Iterator[LintSuspicion]:
         yield _suspicion(system, edges, max(p99s_s[edge.to] for edge in edges))
 
 
-def _limit_key(edge: CallEdge) -> str:
+def _limit_key(edge: LintedCall) -> str:
     return "timeout" if edge.policy.timeout_s == _limit_s(edge) else "deadline"
 
 
-def _limit_s(edge: CallEdge) -> float:
+def _limit_s(edge: LintedCall) -> float:
     return min(edge.policy.timeout_s or math.inf, edge.policy.deadline_s or math.inf)
 
 
@@ -65,7 +65,7 @@ def _queueing_factor(system: LintedSystem, service: str) -> float:
     return float(1.0 / (1.0 - min(station.utilization, MAX_UTILIZATION) ** max(station.capacity, 1.0) ** 0.5))
 
 
-def _suspicion(system: LintedSystem, edges: list[CallEdge], p99_s: float) -> LintSuspicion:
+def _suspicion(system: LintedSystem, edges: list[LintedCall], p99_s: float) -> LintSuspicion:
     edge = min(edges, key=_limit_s)
     key, longer_s = _limit_key(edge), float(f"{max(2.0 * p99_s, 3.0 * _limit_s(edge)):.1g}")
     return LintSuspicion(

@@ -6,7 +6,7 @@ import math
 from collections.abc import Iterator
 
 from sim.answer.linting.rule import Fix, LintSuspicion, LintTrial, Urgency, rule
-from sim.answer.linting.system import CallEdge, LintedSystem
+from sim.answer.linting.system import LintedCall, LintedSystem
 from sim.answer.linting.trials import fault_changes, instance_targets
 from sim.core.numbers import declared_time
 from sim.model import Service, Tcp, Threads
@@ -26,7 +26,7 @@ def unbounded_clients(system: LintedSystem) -> Iterator[LintSuspicion]:
                 yield _suspicion(system, service, edges, callers, stall_s)
 
 
-def _is_unbounded(system: LintedSystem, edge: CallEdge) -> bool:
+def _is_unbounded(system: LintedSystem, edge: LintedCall) -> bool:
     tcp, is_own = edge.policy.transport, not edge.is_source and edge.caller in system.form.services
     return is_own and "limit" not in edge.policy.filters and not (isinstance(tcp, Tcp) and tcp.max_connections)
 
@@ -36,7 +36,7 @@ def _may_open(caller: Service) -> float:
 
 
 def _suspicion(
-    system: LintedSystem, server: Service, edges: list[CallEdge], callers: list[Service], stall_s: float
+    system: LintedSystem, server: Service, edges: list[LintedCall], callers: list[Service], stall_s: float
 ) -> LintSuspicion:
     name, served, wanted = server.name, server.accepting.max_connections or 0, sum(map(_may_open, callers))
     each = max(served // sum(caller.most for caller in callers), 1)
