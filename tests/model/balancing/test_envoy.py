@@ -73,20 +73,25 @@ def test_rules(check: Callable[[], None]) -> None:
 MUTANTS = [
     ("EnvoyLeastRequest.pick", "seed, draw", "seed, 1 - draw % 1", check_it_draws_with_replacement),
     ("EnvoyLeastRequest.pick", "client.choices == 0", "False", check_a_full_scan_takes_one_of_the_least_loaded),
-    ("plan", "server.outstanding + 1.0", "server.outstanding + 2.0", check_weights_are_divided_by_the_requests),
     (
-        "plan_anew",
+        "schedule_server",
+        "server.outstanding + 1.0",
+        "server.outstanding + 2.0",
+        check_weights_are_divided_by_the_requests,
+    ),
+    (
+        "rebuild_schedule",
         "now - client.newest < client.slow_start",
         "client.slow_start > 0",
         check_nothing_is_new_after_the_window,
     ),
     (
-        "plan_anew",
+        "rebuild_schedule",
         "now if client.views > 1 else now",
         "now if client.views > 0 else now",
         check_servers_of_the_start_are_not_new,
     ),
-    ("plan_anew", "client.skip = 0.0, 1", "client.skip = 0.0, 0", check_clients_begin_with_different_servers),
+    ("rebuild_schedule", "client.skip = 0.0, 1", "client.skip = 0.0, 0", check_clients_begin_with_different_servers),
 ]
 
 

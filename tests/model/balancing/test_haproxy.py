@@ -100,17 +100,23 @@ def test_rules(check: Callable[[], None]) -> None:
 
 MUTANTS = [
     ("HaproxyRandom.pick", " * old.points - old", " - old", check_of_two_the_one_with_fewer_requests_for_its_weight),
-    ("HaproxyRandom.pick", "rate(new, now)", "0", check_of_equal_ones_that_with_fewer_requests_lately),
-    ("move", "server.outstanding + 1", "server.outstanding", check_idle_servers_come_first),
-    ("move", "client.changes += 1", "pass", check_of_equal_ones_that_which_changed_longest_ago),
+    ("HaproxyRandom.pick", "recent_request_rate(new, now)", "0", check_of_equal_ones_that_with_fewer_requests_lately),
+    ("requeue_server", "server.outstanding + 1", "server.outstanding", check_idle_servers_come_first),
+    ("requeue_server", "client.changes += 1", "pass", check_of_equal_ones_that_which_changed_longest_ago),
 ]
 
 
 OTHERS = [
     ("haproxy_roundrobin", "HaproxyRoundRobin.pick", "server.rest // points", "0", check_turns_by_weight),
     ("haproxy_roundrobin", "next_in_round", "servers[due].due <= client.place", "True", check_turns_by_weight),
-    ("haproxy_weights", "warm_up", "POINTS - 1 - ", "POINTS - ", check_slow_start),
-    ("haproxy_weights", "notice", "server.missing = POINTS", "pass", check_a_returning_server_is_not_flooded),
+    ("haproxy_weights", "advance_slow_starts", "POINTS - 1 - ", "POINTS - ", check_slow_start),
+    (
+        "haproxy_weights",
+        "begin_slow_starts",
+        "server.missing = POINTS",
+        "pass",
+        check_a_returning_server_is_not_flooded,
+    ),
 ]
 
 

@@ -96,18 +96,18 @@ def test_rules(check: Callable[[], None]) -> None:
 
 
 MUTANTS = [
-    ("choose", "-= total", "-= 1.0", check_the_order_of_turns),
+    ("record_pick", "-= total", "-= 1.0", check_the_order_of_turns),
     ("NginxLeastConn.pick", "* least.weights", "", check_the_fewest_requests_for_the_weight),
     ("NginxRoundRobin.on_response", "// client.max_fails", "", check_a_failure_costs_a_part_of_the_weight),
-    ("rests", "<= client.fail_timeout", "< client.fail_timeout", check_a_server_that_fails_pauses),
-    ("choose", "server.checked = int(now)", "pass", check_a_server_that_fails_pauses),
+    ("is_marked_failed", "<= client.fail_timeout", "< client.fail_timeout", check_a_server_that_fails_pauses),
+    ("record_pick", "server.checked = int(now)", "pass", check_a_server_that_fails_pauses),
     (
         "NginxRoundRobin.on_response",
         "server.failed = server.checked",
         "server.failed",
         check_a_failed_trial_begins_another_pause,
     ),
-    ("rests", "0 < client.max_fails", "client.max_fails", check_what_counts_as_a_failure),
+    ("is_marked_failed", "0 < client.max_fails", "client.max_fails", check_what_counts_as_a_failure),
 ]
 
 

@@ -69,7 +69,7 @@ MUTANTS = [
     ("PickFirst.on_response", "client.tries += 1 - client.connected", "pass", check_it_tries_the_others_in_order),
     ("PickFirst.pick", "rank = -1.0", "pass", check_it_stays_while_the_list_has_its_server),
     ("PickFirst.on_response", "elif outcome != TIMEOUT", "else", check_a_silent_connection_lasts_a_quarter_of_an_hour),
-    ("PickFirst.pick", "uniform(seed, place) if client.shuffle else ", "", check_each_client_has_an_order_of_its_own),
+    ("PickFirst.pick", "uniform(seed, index) if client.shuffle else ", "", check_each_client_has_an_order_of_its_own),
 ]
 
 

@@ -53,10 +53,10 @@ def test_old_answers_are_forgotten_and_a_few_say_nothing() -> None:
 @pytest.mark.parametrize(
     "function, right, wrong, check",
     [
-        ("time_of_share", "share * total", "0.5 * total", check_quantiles),
-        ("time_of_share", " * min(rank / count, 1.0)", "", check_quantiles),
-        ("remember", "client.times[place] = 0", "pass", check_what_it_forgets),
-        ("remember", "window - WINDOWS", "window - 1", check_what_it_forgets),
+        ("response_time_quantile", "share * total", "0.5 * total", check_quantiles),
+        ("response_time_quantile", " * min(rank / count, 1.0)", "", check_quantiles),
+        ("record_response_time", "client.times[index] = 0", "pass", check_what_it_forgets),
+        ("record_response_time", "window - WINDOWS", "window - 1", check_what_it_forgets),
     ],
 )
 def test_a_planted_mistake_is_noticed(function: str, right: str, wrong: str, check: Any) -> None:

@@ -150,22 +150,22 @@ def test_rules(check: Callable[[], None]) -> None:
 
 
 MUTANTS = [
-    ("learn", "client.calls < ", "client.calls <= ", check_it_judges_a_hundred_calls),
-    ("learn", "client.failed -= client.failed_in[slot]", "pass", check_the_window_slides),
-    ("learn", "> client.slow_after", ">= client.slow_after", check_only_slower_calls_are_slow),
+    ("record_outcome", "client.calls < ", "client.calls <= ", check_it_judges_a_hundred_calls),
+    ("record_outcome", "client.failed -= client.failed_in[slot]", "pass", check_the_window_slides),
+    ("record_outcome", "> client.slow_after", ">= client.slow_after", check_only_slower_calls_are_slow),
     ("Resilience4j.admit", "now > client.open_until", "now >= client.open_until", check_ten_trials_after_a_minute),
-    ("learn", ">= client.failures", "> client.failures", check_half_of_the_trials_open_it_again),
-    ("learn", "min(client.minimum, size)", "size", check_the_minimum_holds_for_trials_too),
+    ("record_outcome", ">= client.failures", "> client.failures", check_half_of_the_trials_open_it_again),
+    ("record_outcome", "min(client.minimum, size)", "size", check_the_minimum_holds_for_trials_too),
     (
-        "learn",
-        "clear(client, now)",
+        "record_outcome",
+        "clear_window(client, now)",
         "pass",
         check_it_forgets_the_trials_when_it_closes,
     ),
-    ("learn", "if client.state == OPEN:", "if client.state != CLOSED:", check_late_answers_count_as_trials),
-    ("learn", "client.permits += 1", "pass", check_a_cancelled_trial_gives_its_permission_back),
-    ("learn", "end_trials(client, now)", "pass", check_it_waits_for_trials_only_so_long),
-    ("learn", "newest - size", "newest", check_seconds_leave_as_a_whole),
+    ("record_outcome", "if client.state == OPEN:", "if client.state != CLOSED:", check_late_answers_count_as_trials),
+    ("record_outcome", "client.permits += 1", "pass", check_a_cancelled_trial_gives_its_permission_back),
+    ("record_outcome", "expire_half_open(client, now)", "pass", check_it_waits_for_trials_only_so_long),
+    ("record_outcome", "newest - size", "newest", check_seconds_leave_as_a_whole),
 ]
 
 

@@ -146,17 +146,17 @@ def test_rules(check: Callable[[], None]) -> None:
 
 
 MUTANTS = [
-    ("polly", "learn", "is_failed and calls >=", "is_failed and calls >", CHECKS[0]),
-    ("polly", "learn", "if is_failed and", "if", CHECKS[0]),
-    ("polly", "learn", "now - client.began[slot] < client.window", "True", CHECKS[1]),
-    ("polly", "Polly.admit", "now >= client.open_until", "now > client.open_until", CHECKS[2]),
-    ("polly", "learn", "(OK, CANCELLED)", "(OK,)", CHECKS[3]),
-    ("gobreaker", "learn", "client.in_a_row > client", "client.in_a_row >= client", CHECKS[4]),
-    ("gobreaker", "learn", "OPEN if is_failed else CLOSED", "CLOSED", CHECKS[5]),
-    ("gobreaker", "learn", "started < client.since or", "", CHECKS[6]),
-    ("hystrix", "look", "client.next <= now and", "", CHECKS[7]),
-    ("hystrix", "look", "- client.calls_in[slot]", "", CHECKS[8]),
-    ("hystrix", "learn", "client.calls = client.failed = ", "", CHECKS[9]),
+    ("polly", "record_outcome", "is_failed and calls >=", "is_failed and calls >", CHECKS[0]),
+    ("polly", "record_outcome", "if is_failed and", "if", CHECKS[0]),
+    ("polly", "record_outcome", "now - client.began[slot] < client.window", "True", CHECKS[1]),
+    ("polly", "PollyBreaker.admit", "now >= client.open_until", "now > client.open_until", CHECKS[2]),
+    ("polly", "record_outcome", "(OK, CANCELLED)", "(OK,)", CHECKS[3]),
+    ("gobreaker", "record_outcome", "client.in_a_row > client", "client.in_a_row >= client", CHECKS[4]),
+    ("gobreaker", "record_outcome", "OPEN if is_failed else CLOSED", "CLOSED", CHECKS[5]),
+    ("gobreaker", "record_outcome", "started < client.since or", "", CHECKS[6]),
+    ("hystrix", "run_health_checks", "client.next <= now and", "", CHECKS[7]),
+    ("hystrix", "run_health_checks", "- client.calls_in[slot]", "", CHECKS[8]),
+    ("hystrix", "record_outcome", "client.calls = client.failed = ", "", CHECKS[9]),
 ]
 
 

@@ -65,10 +65,10 @@ def test_there_is_a_reserve() -> None:
 @pytest.mark.parametrize(
     "function, right, wrong, check",
     [
-        ("pay", "PAYMENT / client.share", "PAYMENT", check_the_rule),
+        ("try_withdraw", "PAYMENT / client.share", "PAYMENT", check_the_rule),
         ("FinagleBudget.on_send", "attempt == 1 and ", "", check_the_rule),
-        ("settle_balance", "client.paid[client.newest % SLICES] = 0", "pass", check_the_reserve),
-        ("pay", "reserve < cost", "reserve <= cost", check_the_reserve),
+        ("current_balance", "client.paid[client.newest % SLICES] = 0", "pass", check_the_reserve),
+        ("try_withdraw", "reserve < cost", "reserve <= cost", check_the_reserve),
     ],
 )
 def test_a_planted_mistake_is_noticed(function: str, right: str, wrong: str, check: Any) -> None:

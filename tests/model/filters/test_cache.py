@@ -172,7 +172,7 @@ def test_the_rules_by_hand() -> None:
 @pytest.mark.parametrize(
     "function, right, wrong",
     [
-        ("lru.Lru.on_hit", " link(cache, entries, entry)", " pass"),
+        ("lru.Lru.on_hit", " link_entry(cache, entries, entry)", " pass"),
         ("lru.Lru.evict", "cache.oldest", "cache.newest"),
         ("fifo.Fifo.evict", "cache.oldest", "cache.newest"),
         ("sieve.Sieve.on_hit", "visited = 1", "visited = 0"),

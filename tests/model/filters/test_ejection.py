@@ -131,14 +131,14 @@ def test_rules(check: Callable[[], None]) -> None:
 
 
 MUTANTS = [
-    ("linkerd", "Linkerd.on_response", "server.state = server.failures = ", "server.state = ", CHECKS[0]),
-    ("linkerd", "Linkerd.on_send", "= TRIED", "= OUT", CHECKS[1]),
-    ("linkerd", "Linkerd.on_response", "or now < server.until", "", CHECKS[2]),
-    ("linkerd", "Linkerd.on_response", "if outcome == CANCELLED", "if False", CHECKS[3]),
-    ("linkerd", "Linkerd.on_response", "client.jitter * ", "", CHECKS[4]),
-    ("finagle", "Finagle.on_response", "server.failures = 0", "pass", CHECKS[5]),
-    ("finagle", "Finagle.on_response", "now - server.since >= client.window and", "", CHECKS[6]),
-    ("finagle", "Finagle.candidates", "count if count > 0 else len(view)", "count", CHECKS[7]),
+    ("linkerd", "LinkerdFailureAccrual.on_response", "server.state = server.failures = ", "server.state = ", CHECKS[0]),
+    ("linkerd", "LinkerdFailureAccrual.on_send", "= PROBING", "= OUT", CHECKS[1]),
+    ("linkerd", "LinkerdFailureAccrual.on_response", "or now < server.until", "", CHECKS[2]),
+    ("linkerd", "LinkerdFailureAccrual.on_response", "if outcome == CANCELLED", "if False", CHECKS[3]),
+    ("linkerd", "LinkerdFailureAccrual.on_response", "client.jitter * ", "", CHECKS[4]),
+    ("finagle", "FinagleFailureAccrual.on_response", "server.failures = 0", "pass", CHECKS[5]),
+    ("finagle", "FinagleFailureAccrual.on_response", "now - server.since >= client.window and", "", CHECKS[6]),
+    ("finagle", "FinagleFailureAccrual.candidates", "count if count > 0 else len(view)", "count", CHECKS[7]),
 ]
 
 

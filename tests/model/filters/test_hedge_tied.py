@@ -73,7 +73,9 @@ def test_the_rule() -> None:
     check_the_rule()
 
 
-@pytest.mark.parametrize("right, wrong", [(" or others", ""), ("sent == 1", "True"), ("sent >= MOST", "sent >= 2")])
+@pytest.mark.parametrize(
+    "right, wrong", [(" or others", ""), ("sent == 1", "True"), ("sent >= MAX_ATTEMPTS", "sent >= 2")]
+)
 def test_a_planted_mistake_is_noticed(right: str, wrong: str) -> None:
     with (
         planted(Mutant("sim.model.filters.hedge_tied", "TiedRequests.next_attempt", right, wrong)),

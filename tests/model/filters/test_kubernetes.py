@@ -74,10 +74,10 @@ def test_hints(check: Any) -> None:
 @pytest.mark.parametrize(
     "function, right, wrong",
     [
-        ("share_out", "math.ceil(desired / (1.0 + OVERLOAD))", "0"),
-        ("share_out", "zones >= 2 and", ""),
-        ("move_some", "min(spare, missing) < 0.5", "min(spare, missing) < 1.0"),
-        ("give_hints", "server.hint = zone", "pass"),
+        ("allocate_servers_to_zones", "math.ceil(desired / (1.0 + OVERLOAD))", "0"),
+        ("allocate_servers_to_zones", "zones >= 2 and", ""),
+        ("plan_transfers", "min(spare, missing) < 0.5", "min(spare, missing) < 1.0"),
+        ("assign_zone_hints", "server.hint = zone", "pass"),
     ],
 )
 def test_a_planted_mistake_is_noticed(function: str, right: str, wrong: str) -> None:

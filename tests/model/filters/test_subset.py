@@ -83,10 +83,10 @@ def test_subsets(check: Any) -> None:
 @pytest.mark.parametrize(
     "function, right, wrong",
     [
-        ("use_part", "first + client.size)", "first + client.size - 1)"),
+        ("choose_subset", "first + client.size)", "first + client.size - 1)"),
         ("DeterministicSubset.candidates", "client_number // parts", "client_number"),
         ("DeterministicSubset.candidates", "client_number % parts * client.size", "0"),
-        ("keep_part", "client.least <= ", "0 <= "),
+        ("filter_to_subset", "client.least <= ", "0 <= "),
     ],
 )
 def test_a_planted_mistake_is_noticed(function: str, right: str, wrong: str) -> None:

@@ -173,7 +173,12 @@ def test_a_client_with_many_requests_does_not_hold_up_others() -> None:
         (check_folly, "folly_codel.is_too_old", "min(", "max("),
         (check_dagor, "dagor.Dagor.on_arrival", "client.less * client.taken", "client.more * client.taken"),
         (check_dagor, "dagor.Dagor.on_arrival", "level < client.level", "level > client.level"),
-        (check_hands, "fair_queues.queue_of", "queue >= client.dealt[other]", "queue > client.dealt[other]"),
+        (
+            check_hands,
+            "fair_queues.shortest_queue_in_hand",
+            "queue >= client.dealt[other]",
+            "queue > client.dealt[other]",
+        ),
     ],
 )
 def test_a_planted_mistake_is_noticed(check: Any, where: str, right: str, wrong: str) -> None:
