@@ -78,7 +78,8 @@ def _read_mix(value: Any) -> FaultMix:
     weights = {}
     for kind, weight in value.items():
         if kind not in random_fault_kinds():
-            text = f"got {show(kind)}, which is not a kind of fault that chaos can generate; must be among {', '.join(random_fault_kinds())}"
+            allowed = ", ".join(random_fault_kinds())
+            text = f"got {show(kind)}, which is not a kind of fault that chaos can generate; must be among {allowed}"
             raise MistakesError([InputProblem((kind,), text + suggestion(str(kind), random_fault_kinds()))])
         with inside(kind):
             try:

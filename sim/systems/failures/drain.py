@@ -150,7 +150,7 @@ class DrainForm(FaultForm):
         affected = [
             service for service in system.services.values() if any(i.node in hosts for i in service.all_instances)
         ]
-        is_felt = any(self.for_ is not None or of.standby is not None for of in affected)
+        is_felt = any(self.for_ is not None or service.standby is not None for service in affected)
         return [
             ResolvedFault(
                 (self.kind,), drain, "" if is_felt else f"no service runs on {target}; name others, or remove it"

@@ -274,7 +274,8 @@ def _missing_kind_problem(value: Mapping[str, Any]) -> InputProblem:
     kinds = list(FAULT_FORMS)
     keys = {key for form in FAULT_FORMS.values() for key in keys_of(form)}
     if "spike" in value:
-        text = "a load spike is not a fault; write arrivals: {spike: {base: 400/s, peak: 2k/s, at: 1min, for: 10s}} in traffic"
+        example = "arrivals: {spike: {base: 400/s, peak: 2k/s, at: 1min, for: 10s}}"
+        text = f"a load spike is not a fault; write {example} in traffic"
         return InputProblem(("spike",), text)
     for key in value:
         if key not in keys and (meant := suggestion(str(key), kinds)):

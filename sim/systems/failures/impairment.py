@@ -112,7 +112,8 @@ def _group_label(group: Group) -> str:
 
 def _overlap_message(shared: frozenset[str], other: Group) -> str:
     member = min(shared).partition("@")[0].replace("source:", "the clients of ")
-    return f"got a group with {member} in it, which is in {_group_label(other)} too; must have no place in common; take it out"
+    label = _group_label(other)
+    return f"got a group with {member} in it, which is in {label} too; must have no place in common; take it out"
 
 
 class ImpairmentForm(RandomFaultForm):

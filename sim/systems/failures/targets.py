@@ -1,4 +1,4 @@
-"""How a fault names what it strikes: nodes and instances, areas that fail as one, and groups of places."""
+"""Parses the targets of faults: nodes, instances, failure domains and groups of network endpoints."""
 
 from __future__ import annotations
 
@@ -18,17 +18,17 @@ from sim.systems.failures.form import TargetsForm
 from sim.systems.failures.leader import AtLeader
 from sim.systems.failures.system import AREAS, GROUP_KINDS, Group, GroupName, LeaderName, System, TargetName
 
-MOST_GROUPS = 32
+MAX_GROUPS = 32
 
 
-def list_of(read: Callable[[Any], Any], what: str) -> Callable[[Any], tuple[Any, ...]]:
-    """One, or a list of at least one."""
+def list_of(read: Callable[[Any], Any], noun: str) -> Callable[[Any], tuple[Any, ...]]:
+    """Return a parser that accepts one value or a non-empty list of values."""
 
     def read_list(value: Any) -> tuple[Any, ...]:
         if not isinstance(value, list):
             return (read(value),)
         if not value:
-            raise MistakeError(f"got an empty list; must name at least one {what}")
+            raise MistakeError(f"got an empty list; must name at least one {noun}")
         return tuple(read_each(value, read))
 
     return read_list
@@ -37,8 +37,8 @@ def list_of(read: Callable[[Any], Any], what: str) -> Callable[[Any], tuple[Any,
 def _read_target(value: Any) -> TargetName | LeaderName:
     if isinstance(value, Mapping):
         if len(value) != 1 or next(iter(value)) not in ("node", "instance", "leader"):
-            way = f"outage: {{zone: {value['zone']}}} for a whole zone" if "zone" in value else "e.g. {node: app-2}"
-            raise MistakeError(not_one_kind_message(value, f"a node, an instance or a leader; write {way}"))
+            hint = f"outage: {{zone: {value['zone']}}} for a whole zone" if "zone" in value else "e.g. {node: app-2}"
+            raise MistakeError(not_one_kind_message(value, f"a node, an instance or a leader; write {hint}"))
         [(kind, name)] = value.items()
         with inside(kind):
             return LeaderName(read_identifier(name)) if kind == "leader" else TargetName(kind, read_identifier(name))
@@ -56,14 +56,14 @@ def _read_area(value: Any) -> GroupName:
 
 
 def _read_areas(value: Any) -> Any:
-    """`{zone: [a, b]}` is a list too."""
+    """Parse one or more zones, racks or regions; `{zone: [a, b]}` counts as a list."""
     if isinstance(value, Mapping) and len(value) == 1 and isinstance(names := next(iter(value.values())), list):
         value = [dict.fromkeys(value, name) for name in names]
     return list_of(_read_area, "zone, rack or region")(value)
 
 
 def read_group(value: Any) -> Group:
-    """One or several names of places, which stand together."""
+    """Parse one or more sets of network endpoints into a single group."""
     if isinstance(value, list) and value:
         return tuple(name for group in read_each(value, read_group) for name in group)
     if not isinstance(value, Mapping) or len(value) != 1 or next(iter(value)) not in GROUP_KINDS:
@@ -81,14 +81,14 @@ def read_group(value: Any) -> Group:
 
 
 def read_groups(value: Any) -> tuple[Group, ...]:
-    """At least two, which then are apart."""
+    """Parse a list of at least two groups."""
     if not isinstance(value, list) or len(value) < 2:
         got = "one group" if isinstance(value, list) and value else show(value)
         example = "[{zone: a}, {zone: b}]"
         raise MistakeError(f"got {got}; must be a list of two groups or more; write e.g. {example}")
-    if len(value) > MOST_GROUPS:
+    if len(value) > MAX_GROUPS:
         raise MistakeError(
-            f"got {len(value)} groups; must be at most {MOST_GROUPS}; put some into one: {{zone: [a, b]}}"
+            f"got {len(value)} groups; must be at most {MAX_GROUPS}; put some into one: {{zone: [a, b]}}"
         )
     return tuple(read_each(value, read_group))
 
@@ -99,13 +99,15 @@ def _targets_field(name: str, *kinds: str) -> Any:
 
 
 def _group_schema() -> Schema:
-    names = {str(of): one_or_several(VERTEX_SCHEMA if of == "vertex" else IDENTIFIER_SCHEMA) for of in GROUP_KINDS}
+    names = {
+        str(kind): one_or_several(VERTEX_SCHEMA if kind == "vertex" else IDENTIFIER_SCHEMA) for kind in GROUP_KINDS
+    }
     return any_of(one_key_schema(names), list_schema(_GROUP))
 
 
 _GROUP = shared_schema("Group", _group_schema)
 _AREAS = one_or_several(one_key_schema(dict.fromkeys(AREAS, IDENTIFIER_SCHEMA)))
-GROUPS_SCHEMA = list_schema(_GROUP, minItems=2, maxItems=MOST_GROUPS)
+GROUPS_SCHEMA = list_schema(_GROUP, minItems=2, maxItems=MAX_GROUPS)
 TargetsField = Annotated[tuple[TargetName | LeaderName, ...], *_targets_field("Targets", "node", "instance")]
 NodesField = Annotated[tuple[TargetName | LeaderName, ...], *_targets_field("Nodes", "node")]
 InstancesField = Annotated[tuple[TargetName | LeaderName, ...], *_targets_field("Instances", "instance")]
@@ -115,7 +117,7 @@ GroupsField = Annotated[tuple[Group, ...], *read_by(read_groups, GROUPS_SCHEMA)]
 
 
 class MachinesForm(TargetsForm):
-    """Strikes nodes or instances."""
+    """Form of a fault that targets nodes or instances."""
 
     target_kinds: ClassVar[tuple[TargetKind, ...]] = ("node", "instance")
     whom = TargetsField
@@ -134,11 +136,11 @@ class MachinesForm(TargetsForm):
 
     @abstractmethod
     def made(self, target_kind: TargetKind, target: str, system: System, cause: str) -> Fault:
-        """The machine form for a target that exists. Raises MistakeError for one that cannot feel it."""
+        """Return the fault for an existing target. Raises MistakeError if the fault cannot apply to it."""
 
 
 class NodesForm(MachinesForm):
-    """Strikes nodes."""
+    """Form of a fault that targets nodes."""
 
     target_kinds: ClassVar[tuple[TargetKind, ...]] = ("node",)
     whom = NodesField

@@ -1,5 +1,5 @@
-"""Protocols as pure state machines: a message in, messages out; no clock, no sockets, randomness handed in.
+"""Protocols as pure state machines: a message in, messages out; no clock, no sockets, and injected randomness.
 
-Nothing here knows what carries the messages. A test drives a machine by hand, `sim.systems.registries` runs it over the
-simulated network.
+They are independent of the transport. Tests drive them directly; `sim.systems.registries` runs them over the simulated
+network.
 """

@@ -1,4 +1,4 @@
-"""How clients learn where services are. A new registry is one file, and a name in the first import here."""
+"""Service discovery. To add a registry, write one file and add it to the first import here."""
 
 from __future__ import annotations
 

@@ -1,10 +1,10 @@
-"""An instance that campaigns: it leads while it has the lock of its service, as far as it knows.
+"""A candidate in a leader election: an instance that leads while it believes that it holds its service's lock.
 
-Source: etcd's `client/v3/concurrency` 3.5, election.go and session.go: `Campaign` creates a key under a session and
-waits until it is the first, as the package's mutex does, so here it takes the store's lock; the leader hears of the end
-of its session (`Session.Done`), stops leading and campaigns anew, as code does that heeds it; `Resign` gives the lead
-back. Campaigns begin with the process, also at time 0: who leads first is not decided before the run. How a campaign
-that failed is tried again is the application's affair, not etcd's: here after 1 s.
+Source: etcd's `client/v3/concurrency` 3.5, election.go and session.go. `Campaign` creates a key under a session and
+waits until it is the first, as the package's mutex does, so here it takes the store's lock. When its session ends
+(`Session.Done`), the leader steps down and campaigns again; `Resign` gives up leadership. Campaigns start with the
+process, also at time 0, so the first leader is not decided before the run. etcd leaves retrying a failed campaign to
+the application; here it is retried after 1 s.
 """
 
 from __future__ import annotations
@@ -37,7 +37,7 @@ class ElectionSettings(Protocol):
 
 
 class Candidate(Daemon):
-    """`holding`: by which it believes to lead; None: it stands by."""
+    """Campaigns for leadership. `holding` is its lock while it believes that it leads, and None on standby."""
 
     def __init__(self, cluster: Cluster, host: str, election: ElectionSettings) -> None:
         super().__init__(cluster, host, election.name)
@@ -58,7 +58,7 @@ class Candidate(Daemon):
             self._leaving.close()
 
     def stopping(self) -> None:
-        """Resign, or leave the queue: whoever stops wants to lead no more."""
+        """Resign, or leave the lock's queue, because the process is shutting down."""
         self._is_stopping = True
         self._give_up()
         if self.holding is not None:
@@ -66,7 +66,7 @@ class Candidate(Daemon):
             self._record("stepped_down", holding)
             self._leaving = holding.released()
             if (sent := next(self._leaving, None)) is not None:  # at once: the process may end in this moment
-                self.cluster.env.process(_go_on(self._leaving, sent))
+                self.cluster.env.process(_resume(self._leaving, sent))
 
     def _begin(self) -> None:
         if not self._is_stopping:
@@ -104,8 +104,8 @@ class Candidate(Daemon):
         self.cluster.record(self._election.service, event, self.host, f"token {holding.order}")
 
 
-def _go_on(steps: Steps, awaited: simpy.Event) -> Steps:
-    """The rest of steps that have begun."""
+def _resume(steps: Steps, awaited: simpy.Event) -> Steps:
+    """Run the rest of a generator that is already waiting for `awaited`."""
     while True:
         answer = yield awaited
         try:

@@ -1,7 +1,7 @@
-"""Registries: what a scenario may say of each kind, and what the kind adds to the model.
+"""Base class of registries: the scenario keys of each kind, and what it adds to the model.
 
-A kind is one class in a file of its own, which registers it: its fields are the keys of the language with their
-defaults, its daemons read them. `etcd` is the kind's default version, `etcd@3.4` another.
+A kind is one self-registering class in its own file. Its fields are its scenario keys with their defaults, and its
+daemons read them. `etcd` selects the kind's default version, `etcd@3.4` a specific one.
 """
 
 from __future__ import annotations
@@ -30,107 +30,108 @@ if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
 
 REGISTRIES: dict[str, type[Registry]] = {}
-"""What may stand under `registry`, by the name of the kind."""
+"""Kinds allowed under the scenario key `registry`, by name."""
 STORES: dict[str, type[Registry]] = {}
-"""What may stand under `stores`: the kinds of `sim.systems.stores`, and registries that keep locks."""
-MOST_SERVERS = 100
-"""Far more than any of these systems is run with; each server talks to all others."""
+"""Kinds allowed under the scenario key `stores`: those of `sim.systems.stores`, and registries with locks."""
+MAX_SERVERS = 100
+"""Limit on the servers of a registry, far above real deployments; each server talks to all others."""
 
 
 class RegistryScope(Protocol):
-    """What a kind may ask about the scenario while it is resolved (`sim.scenario.registries` answers)."""
+    """A registry's view of the scenario being resolved; implemented in `sim.scenario.registries`."""
 
     def health_endpoint(self, service: str) -> str:
-        """What checks of a registered service ask for: its endpoint `health` if it has one, else `main`, else its
-        first."""
+        """Return the endpoint that health checks call: `health` if the service has one, else `main`, else its first."""
 
     def readiness(self, service: str) -> ReadinessProbe | None:
-        """The probe of a registered service, if it has its own."""
+        """Return the readiness probe of a registered service, or None if it defines none."""
 
     def has_spare(self, service: str) -> bool:
-        """Has a registered service instances that an autoscaler starts?"""
+        """Return whether a registered service has spare instances that an autoscaler can start."""
 
     def servers(self, count: int, nodes: Sequence[str] | None, *, role: str = "", key: str = "nodes") -> Service:
-        """A service NAME, or NAME-ROLE, of so many instances NAME-1, NAME-2 …, placed on groups of nodes as the
-        services of the file are, after them; without `nodes`, which the registry has under a key, each on a host of its
-        own. Raises MistakesError."""
+        """Return a service NAME, or NAME-ROLE, with `count` instances NAME-1, NAME-2 …. Raises MistakesError.
+
+        They are placed on the node groups `nodes` (the registry's scenario key `key`) like the scenario's own services,
+        and after them. Without `nodes`, each gets its own host.
+        """
 
     def agents(self, role: str) -> Service:
-        """A service NAME-ROLE of one instance, NAME-ROLE-NODE, on each node where registered services or their clients
-        run, in the order of the file."""
+        """Return a service NAME-ROLE with one instance, NAME-ROLE-NODE, on each node that runs registered services or
+        their clients, in scenario order."""
 
 
-class Party(NamedTuple):
+class RegistryUser(NamedTuple):
     """A process that uses a registry: an instance, or the clients at one source."""
 
     host: str
     service: str | None
-    """What it is registered as, if it is."""
+    """The service that it is registered as, or None."""
     wanted: dict[str, tuple[str, ...]]
     """The instances of each service that it calls."""
 
 
 @dataclass(frozen=True)
 class Registry(Settings, Component):
-    """Base of the kinds. All keys may be left out."""
+    """Base class of all kinds of registries and stores. All keys are optional."""
 
     name: str = ""
-    """Its kind, or what it is called under `stores`."""
+    """The registry's kind, or its name under `stores`."""
     version: str = ""
     registered: tuple[str, ...] = ()
-    """Services that are found through it; none in a store."""
+    """Services that are discovered through this registry; empty for a store."""
     hosts: tuple[str, ...] = ()
     """The instances of the first service that it adds: its servers."""
     agents: tuple[str, ...] = ()
-    """Those of the second."""
+    """The instances of the second service that it adds: its agents."""
     members: int = 1
-    """How many instances the first service has, where the scenario may call it."""
+    """Number of servers, if the scenario can call them as a service."""
 
     @property
     def addresses(self) -> tuple[str, ...]:
-        """Of the daemons in its servers that are called as it is."""
+        """Addresses of the daemons, one per server, that have the registry's name."""
         return tuple(f"{host}/{self.name}" for host in self.hosts)
 
     @property
     def balance(self) -> str:
-        """The policy by which all calls to it find their server, whatever their own says; empty: theirs holds."""
+        """Load-balancing policy that overrides that of every call to these servers; empty for no override."""
         return ""
 
     kind: ClassVar[str]
     is_registry: ClassVar[bool] = True
-    """May it stand under `registry`?"""
+    """Whether the kind is allowed under `registry`."""
     is_store: ClassVar[bool] = False
-    """May it stand under `stores`?"""
+    """Whether the kind is allowed under `stores`."""
     is_cache: ClassVar[bool] = False
-    """Can calls keep their answers in it (`cache: {shared: {in: …}}`)? See `sim.systems.stores.CacheStore`."""
+    """Whether calls can cache responses in it (`cache: {shared: {in: …}}`). See `sim.systems.stores.CacheStore`."""
     of_discovery: ClassVar[tuple[str, ...]] = ()
-    """Keys that mean nothing in a store, in which nothing is found."""
+    """Keys that apply only to service discovery, and are rejected under `stores`."""
     has_locks: ClassVar[bool] = False
-    """Can steps have locks of it? Then what `start` puts into `cluster.components` has `locks`
+    """Whether steps can take locks in it. If so, the component that `start` puts into `cluster.components` has `locks`
     (`sim.systems.registries.locks`)."""
     keeps_alive: ClassVar[bool] = False
-    """Does a process keep its locks for as long as it lives, and hear when it has lost one (`Holding.lose`)?"""
+    """Whether a live process keeps renewing its locks, and is notified when it loses one (`Holding.lose`)."""
     shortest_lease_s: ClassVar[float] = 0.0
-    """Below which it refuses the lease of a lock."""
+    """Minimum lease of a lock, in seconds."""
     reads_wall_clocks: ClassVar[bool] = False
-    """Do its servers go by the wall clocks of their nodes, so that `clock_jump` strikes them?"""
+    """Whether its servers use their nodes' wall clocks, so that `clock_jump` affects them."""
     checks: ClassVar[tuple[str, ...]] = ()
-    """Which of the scenario's `invariants` can be held against it."""
+    """Names of the scenario's `invariants` that can be checked for this kind."""
     has_leader: ClassVar[bool] = False
-    """Do the instances of the first service that it adds elect a leader, whom faults may strike? Then what `start` puts
-    into `cluster.components` has a method `leader()`: the name of an instance, or None while nobody leads."""
+    """Whether its servers elect a leader that faults can target. If so, the component that `start` puts into
+    `cluster.components` has a method `leader()`, which returns an instance's name, or None while there is no leader."""
     looks_up_names: ClassVar[bool] = False
-    """Do clients ask it for addresses, so that `dns_outage` strikes it?"""
+    """Whether clients resolve addresses through it, so that `dns_outage` affects it."""
     uses_disk: ClassVar[bool] = False
-    """Do its servers flush to the disks of their nodes?"""
+    """Whether its servers flush to their nodes' disks."""
     keeps: ClassVar[str] = "keys"
-    """What its servers keep, for sentences."""
+    """Noun for the data that its servers store, used in messages."""
     has_queues: ClassVar[bool] = False
-    """Are its endpoints queues, to which steps publish? See `sim.systems.stores.BrokerStore`."""
+    """Whether its endpoints are queues to which steps publish. See `sim.systems.stores.BrokerStore`."""
     finds_its_servers: ClassVar[bool] = False
-    """Does its own client library choose the server, and connect to it? Then callers have no say in that."""
+    """Whether its own client library selects and connects to a server, so that callers cannot configure this."""
     probed_as: ClassVar[str] = ""
-    """Words between its name and a service's in the name of a probe."""
+    """Text between the registry's name and the service's name in the name of a probe."""
 
     def __init_subclass__(cls, **kwargs: Any) -> None:
         super().__init_subclass__(**kwargs)
@@ -140,29 +141,29 @@ class Registry(Settings, Component):
 
     @classmethod
     def names(cls) -> tuple[str, ...]:
-        """The kind, and each version of it, as a file names them."""
+        """Return the names by which a scenario can select this kind: `kind`, and `kind@version` for each version."""
         return (cls.kind, *(f"{cls.kind}@{version}" for version in cls.versions if version))
 
     def services(self, scope: RegistryScope) -> tuple[Service, ...]:
-        """The processes that it adds to the model: servers, agents. Raises MistakeError or MistakesError."""
+        """Return the services that it adds to the model: servers, then agents. Raises MistakeError or MistakesError."""
         return ()
 
     def endpoints(self) -> tuple[Endpoint, ...]:
-        """What the scenario may call of the first service that it adds, as any other service's."""
+        """Return the endpoints of its servers that the scenario can call."""
         return ()
 
     def serving(self, servers: Service) -> Service:
-        """The first service that it adds, once somebody calls it."""
+        """Return the service of its servers with their endpoints; used if the scenario calls them."""
         return replace(servers, endpoints=self.endpoints())
 
     def use(self) -> str:
-        """What a service writes to use it as a store."""
+        """Return an example of a step that uses it as a store."""
         if self.has_locks:
             return f"lock: {{store: {self.name}, key: orders, steps: [{{cpu: 5ms}}]}}"
         return f"call: {self.name}"
 
     def objections(self, services: Sequence[Service]) -> Iterator[str]:
-        """Mistakes in how the services of the file use it, a sentence each."""
+        """Yield an error message for each invalid use of it by the scenario's services."""
         for service in services:
             for lock in locks_in(service.steps):
                 if lock.store == self.name and lock.lease_s < self.shortest_lease_s:
@@ -172,56 +173,56 @@ class Registry(Settings, Component):
                     yield f"{text}; must be at least {least}, as {self.kind} demands"
 
     def start(self, cluster: Cluster) -> None:
-        """Start the daemons that it has, before time 0."""
+        """Start its daemons, before time 0."""
 
     def probes(self, scope: RegistryScope, services: tuple[Service, ...]) -> tuple[Probe, ...]:
-        """The requests that its daemons may send to instances (`Daemon.probe`), with the services that it added."""
+        """Return the health checks that its daemons may send (`Daemon.probe`). `services` are those that it added."""
         return ()
 
     def probes_from(
         self, scope: RegistryScope, client: Service, timeout_s: float, endpoint: str | None = None
     ) -> tuple[Probe, ...]:
-        """Requests from the instances of one service to those of all that are registered."""
+        """Return a probe from the instances of `client` to each registered service."""
         policy = CallPolicy(Balance("round_robin"), timeout_s)
         return tuple(
             Probe(self.probe_name(name), client.name, name, endpoint or scope.health_endpoint(name), policy)
             for name in self.registered
         )
 
-    def parties(self, cluster: Cluster) -> Iterator[Party]:
-        """Processes that are registered in it, or call services that are."""
+    def parties(self, cluster: Cluster) -> Iterator[RegistryUser]:
+        """Yield the processes that are registered, or that call registered services."""
         members = {service: tuple(cluster.instances_of(service)) for service in self.registered}
         callers = {service: dict.fromkeys(cluster.clients_of(service)) for service in self.registered}
         services = {instance: service for service, names in members.items() for instance in names}
         for host in dict.fromkeys([*services, *(host for names in callers.values() for host in names)]):
             called = {service: members[service] for service, names in callers.items() if host in names}
-            yield Party(host, services.get(host), called)
+            yield RegistryUser(host, services.get(host), called)
 
     def probe_name(self, service: str) -> str:
         return f"{self.name}: {self.probed_as}{service}"
 
 
-def too_short(key: str, lasts_s: float, renewal: str, every_s: float) -> Iterator[InputProblem]:
-    """Whatever has to be renewed must last longer than it takes until it is."""
+def check_outlasts_renewal(key: str, lasts_s: float, renewal: str, every_s: float) -> Iterator[InputProblem]:
+    """Yield an error if a TTL is not longer than its renewal interval."""
     if lasts_s <= every_s:
         text = f"got {format_duration(lasts_s)}; must be above {renewal}, which is {format_duration(every_s)}"
         yield InputProblem((key,), text)
 
 
 def read_registry(value: Any, info: ValidationInfo) -> Registry:
-    """A kind that says where services are, or a version of it: alone or as a mapping to its keys."""
+    """Parse the scenario key `registry`: a kind or a version of it, alone or with its settings."""
 
     def read(name: str, given: Mapping[str, Any]) -> Registry:
         kind = name.partition("@")[0]
         if kind in STORES and kind not in REGISTRIES:
-            raise MistakeError(f"got {kind}, which finds no services; write stores: {{mine: {kind}}}")
+            raise MistakeError(f"got {kind}, which does not provide service discovery; write stores: {{mine: {kind}}}")
         return _read(REGISTRIES, "registry", name, given, info)
 
     return read_named(value, "one kind of registry such as etcd", read)
 
 
 def read_store(value: Any, info: ValidationInfo) -> Registry:
-    """As `read_registry`, of a kind that keeps keys."""
+    """Parse an entry of `stores`, in the same syntax as `read_registry`."""
 
     def read(name: str, given: Mapping[str, Any]) -> Registry:
         registry = _read(STORES, "store", name, given, info)
@@ -256,7 +257,7 @@ def _read(
 
 
 def _schema(kinds: Mapping[str, type[Registry]]) -> Schema:
-    """A kind or a version of it, alone or with its keys."""
+    """Return the JSON schema for a kind or a version of it, alone or with its settings."""
     alone = [name for kind in kinds.values() if not kind.required() for name in kind.names()]
     named = {name: settings_part(kind) for kind in kinds.values() for name in kind.names()}
     return any_of(choices_schema(*alone), one_key_schema(named))

@@ -1,5 +1,4 @@
-"""Gossiping members as processes on hosts: datagrams and streams over the simulated network, timers on their nodes; and
-when they need not talk, because all agree."""
+"""Runs SWIM members as daemons on the simulated network, and fast-forwards them while they all agree."""
 
 from __future__ import annotations
 
@@ -18,42 +17,42 @@ from sim.engine.timers import Timer
 from sim.model.checks.events import MembershipState, ObserverRestarted
 from sim.systems.protocols.swim import Beginning, Config, Member, Packet, Record
 from sim.systems.protocols.swim.messages import Ack, Ping, PushPull, PushPullReply, StreamAck
-from sim.systems.protocols.swim.roster import View
+from sim.systems.protocols.swim.roster import MembershipDigest
 
 TCP_TIMEOUT_S = 10.0
 """memberlist 0.5, `DefaultLANConfig`."""
 RETRY_JOIN_S = 30.0
-"""Consul's `retry_interval`: who has found nobody tries again."""
+"""Consul's `retry_interval`: the delay before a failed join is retried."""
 
-TURNS_AHEAD = 128
-"""How many turns of each member are looked at in advance, where latencies or losses are random."""
-WORTH_S, SHORT_MOST = 10.0, 7
-"""Looking ahead does not pay for a rest shorter than this. After each such rest in a row, the next look ahead comes
-twice as late, up to 2^7 turns."""
-HARMLESS = {Ping, Ack, PushPull, PushPullReply}
-"""What members say to each other while all agree."""
+LOOKAHEAD_TICKS = 128
+"""Number of ticks per member that are examined in advance when latencies or losses are random."""
+MIN_SKIP_S, MAX_BACKOFF_EXPONENT = 10.0, 7
+"""Looking ahead does not pay for a skip shorter than `MIN_SKIP_S`. Each such skip in a row doubles the delay until the
+next lookahead, up to 2^7 ticks."""
+STEADY_STATE_MESSAGES = {Ping, Ack, PushPull, PushPullReply}
+"""Message types that members exchange while they all agree."""
 
 
-class Pool:
-    """Members that gossip with each other: one datacenter. At time 0 all know each other.
+class GossipPool:
+    """The members that gossip with each other: one datacenter. At time 0 all know each other.
 
-    Members are *quiet* while they have no news and no suspicions. While all running members are quiet and know exactly
-    who runs, their messages change nothing. So they rest, each until its next odd turn (a message is lost or late, or
-    the member has something to do), or until something disturbs the system.
+    A member is *quiet* while it has no broadcasts and no suspicions. While all running members are quiet and know
+    exactly who is running, their messages change nothing. Each is then fast-forwarded until a message is lost or late,
+    it has something else to do, or an event wakes the system.
     """
 
     def __init__(self, cluster: Cluster, name: str, names: Sequence[str], config: Config) -> None:
         self.name, self.names, self.config = name, tuple(names), config
         self.members: dict[str, GossipMember] = {}
-        self.quiet: Counter[View] = Counter()
-        """How many members are quiet, by what they believe."""
+        self.quiet: Counter[MembershipDigest] = Counter()
+        """Number of quiet members, by membership digest."""
         self.resting: set[GossipMember] = set()
         self.under_way_s = inf
-        """A turn that is answered in time is over after so long."""
+        """Upper bound on the duration of a probe that is answered in time, in seconds."""
         self._cluster = cluster
         self._running = 0
         self._looked_at = self._changes = -1
-        self._calm_until_s = self._look_again_s = -inf
+        self._quiescent_until_s = self._look_again_s = -inf
         self._short = 0
 
     @cached_property
@@ -67,65 +66,74 @@ class Pool:
     def address(self, name: str) -> str:
         return f"{name}/{self.name}"
 
-    def calm_until_s(self, view: View) -> float:
-        """When, in simulated time, a message is next lost or late; infinite if never. In the past if not all members
-        are quiet with this view."""
-        calm, now_s = self._cluster.quiescence, self._cluster.env.now
-        if not calm.may_skip:
+    def quiescent_until_s(self, view: MembershipDigest) -> float:
+        """Return the simulated time at which a message is next lost or late; infinite if never.
+
+        The result is in the past unless all members are quiet and share `view`.
+        """
+        quiescence, now_s = self._cluster.quiescence, self._cluster.env.now
+        if not quiescence.may_skip:
             return -inf
-        if self._looked_at != calm.wake_count:
-            self._looked_at = calm.wake_count
-            self._look()
+        if self._looked_at != quiescence.wake_count:
+            self._looked_at = quiescence.wake_count
+            self._refresh()
         if not self.quiet[view] == view.alive == self._running:
             return -inf
-        if now_s > self._calm_until_s and now_s >= self._look_again_s:
+        if now_s > self._quiescent_until_s and now_s >= self._look_again_s:
             self._look_ahead(now_s)
-        return self._calm_until_s
+        return self._quiescent_until_s
 
-    def _look(self) -> None:
-        """Find out what a disturbance may have changed."""
+    def _refresh(self) -> None:
+        """Recompute the cached state that a wake-up may have invalidated."""
         self._running = sum(host.is_running for host in self._hosts)
-        self._calm_until_s = self._look_again_s = -inf
-        mail = self._cluster.messages
-        if self._changes != mail.network.changes:
-            self._changes = mail.network.changes
-            both_ways_s = 2.001 * mail.longest_s(self._hosts)  # by clocks that drift
-            self.under_way_s = min(both_ways_s, self.config.probe_timeout_s)
+        self._quiescent_until_s = self._look_again_s = -inf
+        messages = self._cluster.messages
+        if self._changes != messages.network.changes:
+            self._changes = messages.network.changes
+            round_trip_s = 2.001 * messages.longest_s(self._hosts)  # margin for clock drift
+            self.under_way_s = min(round_trip_s, self.config.probe_timeout_s)
 
     def _look_ahead(self, now_s: float) -> None:
         limit_s, interval_s = self.config.probe_timeout_s, self.config.probe_interval_s
         if self.under_way_s < limit_s:
-            self._calm_until_s = inf
+            self._quiescent_until_s = inf
             return
-        asked = np.array(list(self._questions()))
-        asked = asked[asked[:, 0].argsort()]
-        ways = asked[:, [1, 2, 1]].astype(np.int64)
-        odd = self._cluster.messages.first_failed_tick(asked[:, 0], self._hosts, ways, asked[:, 3:], 0.999 * limit_s)
-        odd_s = float(asked[odd, 0]) if odd < len(asked) else inf
-        until_s = min(odd_s, now_s + (TURNS_AHEAD - 2) * interval_s)
-        self._short = min(self._short + 1, SHORT_MOST) if until_s < now_s + WORTH_S else 0
-        self._calm_until_s = -inf if self._short else until_s
+        requests = np.array(list(self._upcoming_requests()))
+        requests = requests[requests[:, 0].argsort()]
+        routes = requests[:, [1, 2, 1]].astype(np.int64)
+        failed = self._cluster.messages.first_failed_tick(
+            requests[:, 0], self._hosts, routes, requests[:, 3:], 0.999 * limit_s
+        )
+        failure_s = float(requests[failed, 0]) if failed < len(requests) else inf
+        until_s = min(failure_s, now_s + (LOOKAHEAD_TICKS - 2) * interval_s)
+        self._short = min(self._short + 1, MAX_BACKOFF_EXPONENT) if until_s < now_s + MIN_SKIP_S else 0
+        self._quiescent_until_s = -inf if self._short else until_s
         self._look_again_s = until_s + 2**self._short * interval_s
 
-    def _questions(self) -> Iterator[tuple[float, int, int, int, int]]:
-        """The questions that a rest leaves out: time, positions of asker and answerer, bytes of question and answer."""
+    def _upcoming_requests(self) -> Iterator[tuple[float, int, int, int, int]]:
+        """Yield the requests that a fast-forward skips: (time, sender index, receiver index, request bytes, reply
+        bytes)."""
         rows = {name: row for row, name in enumerate(self.names)}
         for row, host in enumerate(self._hosts):
             if host.is_running:
-                for time_s, asked, there, back in self.members[host.name].questions(TURNS_AHEAD):
-                    yield time_s, row, rows[asked], there, back
+                for time_s, asked, request_bytes, reply_bytes in self.members[host.name].upcoming_requests(
+                    LOOKAHEAD_TICKS
+                ):
+                    yield time_s, row, rows[asked], request_bytes, reply_bytes
 
 
 class GossipMember(Daemon):
-    """`learned(record)` is told each change of what this member believes. After a restart it joins by `seeds`.
-    `leaves`: says farewell when it is stopped, so that nobody takes it for dead (Consul's clients do, its servers do
-    not: `leave_on_terminate`)."""
+    """A daemon that runs one SWIM member and calls `learned(record)` for each membership change.
+
+    After a restart it rejoins through `seeds`. With `leaves`, it announces a graceful stop so that it is not declared
+    dead (Consul's clients do, its servers do not: `leave_on_terminate`).
+    """
 
     def __init__(
         self,
         cluster: Cluster,
         host: str,
-        pool: Pool,
+        pool: GossipPool,
         seeds: Sequence[str] = (),
         learned: Callable[[Record], None] | None = None,
         leaves: bool = True,
@@ -137,10 +145,10 @@ class GossipMember(Daemon):
         self._member: Member | None = None
         self._timer: Timer | None = None
         self._armed_s = inf
-        self._quiet_view: View | None = None
-        """What it believes, while it is quiet."""
-        self._is_old = False
-        """Whether it has run before: then nobody is known until it has joined."""
+        self._quiet_view: MembershipDigest | None = None
+        """Its membership digest while it is quiet, else None."""
+        self._has_run_before = False
+        """Whether it has been started before; if so, it knows no members until it rejoins."""
 
     @property
     def member(self) -> Member:
@@ -150,44 +158,44 @@ class GossipMember(Daemon):
     def started(self) -> None:
         self._armed_s = inf
         pool, key = self._pool, int(self._key) + self._at.incarnation
-        if self._is_old:
+        if self._has_run_before:
             self.cluster.observe(ObserverRestarted(self.now, pool.name, self.host))
             self._member = Member(self.host, self.clock_s, key, pool.config)
             self._join()
         else:
-            self._is_old = True
+            self._has_run_before = True
             self._member = Member(self.host, self.clock_s, key, pool.config, pool.shared)
             self._observe(pool.shared.records[self.host])
-        self._carry()
+        self._flush()
 
     def crashed(self) -> None:
         self._member = None
-        self._tell_pool(None)
+        self._report_to_pool(None)
 
     def stopping(self) -> None:
         if not self._leaves:
             return
         self.member.leave(self.clock_s)
-        self._carry()
+        self._flush()
 
     def received(self, sender: str, message: Any) -> None:
-        if self in self._pool.resting and not HARMLESS.issuperset(map(type, message)):
+        if self in self._pool.resting and not STEADY_STATE_MESSAGES.issuperset(map(type, message)):
             self.cluster.quiescence.wake_all()
         self.member.receive(sender.partition("/")[0], message, self.clock_s)
-        self._carry()
+        self._flush()
 
     def asked(self, sender: str, message: Any, reply: Callable[[Any], None]) -> None:
         self.member.receive(sender.partition("/")[0], message, self.clock_s)
-        self._carry(reply)
+        self._flush(reply)
 
     def _join(self) -> None:
         if len(self.member.roster) == 1 and self._seeds:
             self.member.join(self._seeds, self.clock_s)
-            self._carry()
+            self._flush()
             self.after(RETRY_JOIN_S, self._join)
 
     def _observe(self, record: Record) -> None:
-        """For the safety checks."""
+        """Report a membership change to the invariant checkers."""
         if self.cluster.checks:
             state = MembershipState(
                 self.now, self._pool.name, self.host, record.name, record.status, record.incarnation
@@ -204,16 +212,18 @@ class GossipMember(Daemon):
     def _wake(self) -> None:
         is_late = self.now > self._at.clock.time_s(self._armed_s)
         self._armed_s = inf
-        if not is_late and self._rest():
+        if not is_late and self._try_fast_forward():
             return
-        if self._quiet_view is None and self._pool.resting:  # it may have something to tell
+        if self._quiet_view is None and self._pool.resting:  # it may have something to broadcast
             self.cluster.quiescence.wake_all()
         self.member.wake(self.clock_s)
-        self._carry()
+        self._flush()
 
-    def _carry(self, reply: Callable[[Any], None] | None = None) -> None:
-        """Sends what is to be sent, tells what was learned, and arms the timer for what is due next. Each exchange over
-        a stream has a connection of its own: its answer goes back on it, by `reply`."""
+    def _flush(self, reply: Callable[[Any], None] | None = None) -> None:
+        """Send queued packets, report membership changes and arm the next timer.
+
+        Each stream exchange has its own connection, on which `reply` sends the response.
+        """
         member = self.member
         if member.outbox:
             for to, packet, size_bytes, reliable in member.outbox:
@@ -231,7 +241,7 @@ class GossipMember(Daemon):
                 self._observe(record)
                 if self._learned is not None:
                     self._learned(record)
-        self._tell_pool(member.roster.view if member.is_quiet else None)
+        self._report_to_pool(member.roster.view if member.is_quiet else None)
         if self not in self._pool.resting:
             self._arm()
 
@@ -243,9 +253,9 @@ class GossipMember(Daemon):
             self._armed_s = due_s
             self._timer = self.at_clock(due_s, self._wake)
 
-    # Rest
+    # Fast-forwarding
 
-    def _tell_pool(self, view: View | None) -> None:
+    def _report_to_pool(self, view: MembershipDigest | None) -> None:
         if view != self._quiet_view:
             quiet = self._pool.quiet
             if self._quiet_view is not None:
@@ -254,31 +264,31 @@ class GossipMember(Daemon):
                 quiet[view] += 1
             self._quiet_view = view
 
-    def _rest(self) -> bool:
-        """Rest until the next odd turn. False: that turn is now."""
+    def _try_fast_forward(self) -> bool:
+        """Fast-forward to the next tick that can change anything. Return False if that is the current one."""
         if self._quiet_view is None:
             return False
-        until_s = self._pool.calm_until_s(self._quiet_view)
+        until_s = self._pool.quiescent_until_s(self._quiet_view)
         if until_s > self.now:
-            until_s = min(until_s, self._at.clock.time_s(self.member.odd_s))
+            until_s = min(until_s, self._at.clock.time_s(self.member.next_change_s))
         if until_s <= self.now:
             return False
-        calm = self.cluster.quiescence
+        quiescence = self.cluster.quiescence
         self._pool.resting.add(self)
-        calm.skipped[self] = self._go_on
-        self._timer = self._set_timer(until_s, calm.wake, (self,)) if until_s < inf else None
+        quiescence.skipped[self] = self._resume
+        self._timer = self._set_timer(until_s, quiescence.wake, (self,)) if until_s < inf else None
         return True
 
-    def _go_on(self) -> None:
-        """Live through the last turns, whose messages may still be under way."""
+    def _resume(self) -> None:
+        """End the fast-forward, and replay the last ticks, whose messages may still be in flight."""
         self._pool.resting.remove(self)
         if self._timer is not None:
             self._timer.cancel()
-        self.member.leave_out(self.clock_s - self._pool.under_way_s)
+        self.member.fast_forward(self.clock_s - self._pool.under_way_s)
         self._armed_s = self.member.due_s
         self._timer = self._set_timer(self._at.clock.time_s(self._armed_s), self._wake, ())
 
-    def questions(self, turns: int) -> Iterator[tuple[float, str, int, int]]:
-        """As `Member.questions`, in simulated time."""
-        for clock_s, name, there, back in self.member.questions(turns):
-            yield self._at.clock.time_s(clock_s), name, there, back
+    def upcoming_requests(self, turns: int) -> Iterator[tuple[float, str, int, int]]:
+        """Yield `Member.upcoming_requests`, converted to simulated time."""
+        for clock_s, name, request_bytes, reply_bytes in self.member.upcoming_requests(turns):
+            yield self._at.clock.time_s(clock_s), name, request_bytes, reply_bytes

@@ -19,7 +19,7 @@ from sim.engine.cluster import Cluster
 from sim.engine.groups import LogSegment
 from sim.model.checks.events import LogEntry, MemberRestarted, MemberState
 from sim.systems.protocols.raft import Config, HashicorpRaft, Raft
-from sim.systems.protocols.raft.config import Rules
+from sim.systems.protocols.raft.config import ElectionRules
 
 if TYPE_CHECKING:
     from sim.systems.registries.raft_member import RaftMember
@@ -31,7 +31,7 @@ OLD_TIMEOUTS = 50
 
 
 @dataclass(frozen=True, slots=True)
-class Timers(Rules):
+class Timers(ElectionRules):
     """How a real system runs Raft. A tick takes `tick_s`.
 
     Every `snapshot_entries` commands a snapshot takes the place of all but the last `keep_entries`. `broken_after_s`: a
@@ -53,7 +53,7 @@ class Timers(Rules):
         return self.election_ticks * self.tick_s
 
     def config(self, host: str, members: Sequence[str]) -> Config:
-        return Config(host, members, **{rule.name: getattr(self, rule.name) for rule in fields(Rules)})
+        return Config(host, members, **{rule.name: getattr(self, rule.name) for rule in fields(ElectionRules)})
 
 
 def etcd_timers(heartbeat_s: float = 0.1, election_s: float = 1.0, pre_vote: bool = True) -> Timers:
@@ -191,7 +191,7 @@ class RaftGroup:
         if not calm.may_skip or not self._agrees(leader):
             return False
         beat = raft.config.heartbeat_ticks
-        next_beat = raft.last_beat(raft.now) + beat
+        next_beat = raft.last_heartbeat_tick(raft.now) + beat
         if leader.tick >= next_beat and leader.time_s(next_beat) < leader.now:
             return False  # the heartbeat is late, because the leader stood still when it was due
         odd = min((self._next_odd(leader, follower, next_beat) for follower in raft.progress), default=inf)
@@ -212,7 +212,7 @@ class RaftGroup:
         raft = leader.raft
         if self.is_unwritable or raft.transfer_target is not None or len(leader.heard_s) < len(raft.progress):
             return False
-        last = raft.last_beat(raft.now)
+        last = raft.last_heartbeat_tick(raft.now)
         return (
             self.settled_leader() == leader.host
             and all(member.is_running for member in self.members.values())
@@ -231,7 +231,7 @@ class RaftGroup:
         """Send the last two heartbeats again, because answers to them may be under way. All earlier ones count as
         answered."""
         raft = leader.raft
-        first = raft.last_beat(leader.tick) - raft.config.heartbeat_ticks
+        first = raft.last_heartbeat_tick(leader.tick) - raft.config.heartbeat_ticks
         since_s = float(leader.time_s(first - 0.5)) if first - 1 > raft.now else None
         for member in self.members.values():
             member.go_on(since_s)

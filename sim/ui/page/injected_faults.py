@@ -18,7 +18,7 @@ from sim.model.forms.scalar import to_inline_yaml
 from sim.scenario import Scenario
 from sim.scenario.analysis.words import several
 from sim.scenario.patch import OPTION
-from sim.systems.failures.targets import MOST_GROUPS
+from sim.systems.failures.targets import MAX_GROUPS
 from sim.ui.page.labels import AS_IT_IS, label_of
 
 MACHINE = {"crash": "dies", "pause": "stalls", "slow": "slows down"}
@@ -206,7 +206,7 @@ def _groups_to_separate(callers: Sequence[str], callees: Sequence[str], target: 
     nodes = list(dict.fromkeys([*ends[0], *ends[1]]))
     if len(nodes) == 1:
         raise DsimError(f"{target} stays within {nodes[0]}, where no network can fail; stop the machine instead.")
-    if len(nodes) > MOST_GROUPS:
+    if len(nodes) > MAX_GROUPS:
         raise DsimError(f"{target} goes between {len(nodes)} machines, too many to cut one by one; cut off a zone.")
     return [{"node": name} for name in nodes]
 

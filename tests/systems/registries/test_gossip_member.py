@@ -12,7 +12,7 @@ from sim.engine.cluster import Cluster
 from sim.model.checks.events import MembershipState, ObserverRestarted
 from sim.model.checks.swim import SwimCheck
 from sim.systems.protocols.swim import SERF, Record
-from sim.systems.registries.gossip_member import GossipMember, Pool
+from sim.systems.registries.gossip_member import GossipMember, GossipPool
 from tests.engine.small import run_with
 
 FILE = """
@@ -38,7 +38,7 @@ class Log:
         self.cluster, self.check = cluster, SwimCheck()
         self.learned: list[tuple[float, str, Record]] = []
         hosts = cluster.instances_of("web")
-        pool = Pool(cluster, "gossip", hosts, SERF)
+        pool = GossipPool(cluster, "gossip", hosts, SERF)
         for member in hosts:
             for observer in (member, *hosts):
                 self.check.observe(MembershipState(0.0, "gossip", observer, member, "alive", 1))

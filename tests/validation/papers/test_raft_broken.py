@@ -61,7 +61,7 @@ class SkipsTheConsistencyCheck(Raft):
 
 
 class ShieldsNobody(Raft):
-    def shields_leader_from(self, request: VoteRequest) -> bool:
+    def ignores_vote_request(self, request: VoteRequest) -> bool:
         return False
 
 

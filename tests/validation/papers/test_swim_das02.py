@@ -15,10 +15,10 @@ import pytest
 from sim.model.checks.events import MembershipState, ObserverRestarted
 from sim.model.checks.swim import SwimCheck
 from sim.systems.protocols.swim import LAN, SERF, Config, Member
-from sim.systems.protocols.swim.beliefs import Beliefs
+from sim.systems.protocols.swim.beliefs import MembershipTable
 from sim.systems.protocols.swim.config import (
     retransmit_limit,
-    spread_s,
+    scaled_interval_s,
     suspicion_timeout_s,
     suspicion_total_s,
 )
@@ -170,7 +170,7 @@ def test_memberlists_suspicion_timeout():
 
 def test_memberlists_retransmit_limit_and_push_pull_scale():
     assert [retransmit_limit(4, size) for size in (1, 9, 10, 99, 100, 1000)] == [4, 4, 8, 8, 12, 16]
-    assert [spread_s(30, size) for size in (2, 32, 33, 64, 65, 128, 1000, 1025)] == [
+    assert [scaled_interval_s(30, size) for size in (2, 32, 33, 64, 65, 128, 1000, 1025)] == [
         30,
         30,
         60,
@@ -332,7 +332,7 @@ def test_a_member_that_hears_nothing_doubts_itself_first():
 # Mutants
 
 
-class ForgivesTheDead(Beliefs):
+class ForgivesTheDead(MembershipTable):
     """Takes an alive of the same incarnation for news."""
 
     def alive(self, claim: Alive) -> None:
@@ -342,12 +342,12 @@ class ForgivesTheDead(Beliefs):
         super().alive(claim)
 
 
-class NeverRefutes(Beliefs):
+class NeverRefutes(MembershipTable):
     def _refute(self, accused: int) -> None:
         pass
 
 
-def with_beliefs(mutant: type[Beliefs]) -> type[Member]:
+def with_beliefs(mutant: type[MembershipTable]) -> type[Member]:
     return type(f"Member{mutant.__name__}", (Member,), {"beliefs_class": mutant})
 
 

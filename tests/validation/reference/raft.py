@@ -276,7 +276,7 @@ class Raft(raft.Raft):
 
     def received_append(self, append: Append) -> None:
         """New entries are taken only if the one before them is here, with the same term (the consistency check)."""
-        self.hear_leader(append.sender)
+        self.accept_leader(append.sender)
         if append.previous_index < self.commit_index:
             self.send(AppendReply(self.id, append.sender, self.term, self.commit_index))
         elif self.log.term_at(append.previous_index) == append.previous_term:
@@ -288,7 +288,7 @@ class Raft(raft.Raft):
             self.send(AppendReply(self.id, append.sender, self.term, append.previous_index, True, *hint))
 
     def received_heartbeat(self, heartbeat: Heartbeat) -> None:
-        self.hear_leader(heartbeat.sender)
+        self.accept_leader(heartbeat.sender)
         self.log.commit_to(heartbeat.commit_index)
         answer = HeartbeatReply(self.id, heartbeat.sender, self.term, heartbeat.sent_tick, heartbeat.read_count)
         self.send(answer)
@@ -390,7 +390,7 @@ class Raft(raft.Raft):
 
     def transfer_leadership(self, to: str) -> bool:
         began = super().transfer_leadership(to)
-        if began and not self.has_let_go:
+        if began and not self.has_sent_timeout_now:
             self.send_append(to)
         return began
 

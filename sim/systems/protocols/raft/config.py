@@ -1,4 +1,4 @@
-"""The settings of a member, and what a quorum of its group is."""
+"""Configuration of a Raft member, and quorum arithmetic."""
 
 from __future__ import annotations
 
@@ -10,16 +10,16 @@ Number = TypeVar("Number", int, float)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Rules:
-    """How a group elects. Times are ticks of the member's own clock.
+class ElectionRules:
+    """Election settings of a Raft group. Times are in ticks of the member's own clock.
 
-    A member stands for election when it has waited for a leader, or for votes, for `election_ticks` plus a random
-    0 … `election_spread_ticks` − 1 (as many as `election_ticks` by default: etcd's [E, 2E)). The spread must be well
-    above the time that one round of messages takes, and `heartbeat_ticks` well below `election_ticks` (section 5.6).
+    A member starts an election after waiting for a leader, or for votes, for `election_ticks` plus a random 0 …
+    `election_spread_ticks` − 1 (by default equal to `election_ticks`: etcd's [E, 2E)). The spread must be well above
+    one message round trip, and `heartbeat_ticks` well below `election_ticks` (section 5.6).
 
-    `pre_vote`: a member first asks whether it would be elected (thesis, section 9.6). `check_quorum`: a leader steps
-    down when it has not heard from a quorum for `quorum_ticks` (`election_ticks` by default), and members that hear a
-    leader do not vote (thesis, 6.2 and 4.2.3).
+    With `pre_vote`, a member first asks whether it would be elected (thesis, section 9.6). With `check_quorum`, a
+    leader steps down after no contact with a quorum for `quorum_ticks` (by default `election_ticks`), and members in
+    contact with a leader do not vote (thesis, 6.2 and 4.2.3).
     """
 
     election_ticks: int = 10
@@ -31,8 +31,8 @@ class Rules:
 
 
 @dataclass(frozen=True, slots=True)
-class Config(Rules):
-    """`members` are all who vote, the member `id` among them."""
+class Config(ElectionRules):
+    """Configuration of the Raft member `id`. `members` lists all voters, including `id`."""
 
     id: str
     members: Sequence[str]
@@ -49,6 +49,6 @@ class Config(Rules):
         return 2 * len(set(self.members).intersection(members)) > len(self.members)
 
     def reached_by_quorum(self, numbers: Mapping[str, Number]) -> Number:
-        """The highest number (an index, or a time) that a quorum has reached. Who is not in `numbers` is at 0."""
+        """Return the highest value (an index or a time) that a quorum has reached. Missing members count as 0."""
         ascending = sorted(numbers.get(member, 0) for member in self.members)
         return ascending[(len(ascending) - 1) // 2]

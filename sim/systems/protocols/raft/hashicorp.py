@@ -1,8 +1,8 @@
-"""Where hashicorp/raft differs from etcd: when a member stands, whom it refuses, when a leader gives up.
+"""How hashicorp/raft differs from etcd: election timeouts, vote rejection and the leader lease.
 
 Source: hashicorp/raft 1.3 to 1.7, raft.go (`runFollower`, `requestVote`, `checkLeaderLease`), util.go
-(`randomTimeout`). Not taken over: heartbeats of a random period for each follower; a leader here looks at its lease
-with each of its heartbeats, there when it may have run out.
+(`randomTimeout`). Not modelled: a random heartbeat period per follower. A leader here checks its lease at each
+heartbeat; the original checks when the lease may have expired.
 """
 
 from __future__ import annotations
@@ -12,8 +12,11 @@ from sim.systems.protocols.raft.raft import Raft
 
 
 class HashicorpRaft(Raft):
-    """A follower looks at random intervals of one to two timeouts whether its last contact is a timeout old. So it
-    stands one to three timeouts after its leader's last word, where etcd's stands after one to two."""
+    """Raft as in hashicorp/raft: at random intervals of one to two timeouts, a follower checks its last contact.
+
+    It starts an election if that is at least a timeout old, so one to three timeouts after the leader's last message
+    (etcd: one to two).
+    """
 
     contact_tick = 0
 
@@ -29,13 +32,14 @@ class HashicorpRaft(Raft):
         else:
             super().stand_for_election()
 
-    def shields_leader_from(self, request: VoteRequest) -> bool:
-        """Until it stands itself (`requestVote`: "rejecting vote request since we have a leader")."""
+    def ignores_vote_request(self, request: VoteRequest) -> bool:
+        """Reject candidates while a leader is known (`requestVote`: "rejecting vote request since we have a
+        leader")."""
         return not request.transfer and self.leader not in (None, request.sender)
 
     def send_heartbeats(self) -> None:
-        """Each member of a quorum must have answered within the leader lease, `quorum_ticks`."""
-        if self.hears_quorum():
+        """Send heartbeats, or step down if no quorum has replied within the leader lease, `quorum_ticks`."""
+        if self.has_quorum_contact():
             super().send_heartbeats()
         else:
             self.become_follower(self.term, None)

@@ -1,4 +1,4 @@
-"""What members say to each other, and what each hands to its host.
+"""Raft messages, and the output that a member hands to its host.
 
 Source: the RPCs of Ongaro & Ousterhout, figure 2, as one-way messages (etcd-io/raft does the same), and those of the
 thesis for PreVote (9.6) and leadership transfer (3.10). `term` is the sender's, except that a pre-vote asks for the
@@ -19,18 +19,20 @@ class Message:
 
 @dataclass(frozen=True, slots=True)
 class FromLeader(Message):
-    """Only the leader of a term sends these: they name it."""
+    """Base class of messages that only a term's leader sends, and that therefore identify it."""
 
 
 @dataclass(frozen=True, slots=True)
 class Promise(Message):
-    """What it tells has to survive a crash, so it waits until that is on the disk (figure 2)."""
+    """Base class of messages that are sent only after the sender's state is persisted (figure 2)."""
 
 
 @dataclass(frozen=True, slots=True)
 class VoteRequest(Promise):
-    """`pre`: would you vote for me? `transfer`: the leader itself asked me to stand, so do not shield it. It waits
-    for the disk, as in etcd: it tells of a log that a crash could still shorten."""
+    """Raft's RequestVote. `pre` marks a pre-vote; `transfer` marks a leadership transfer, which voters do not ignore.
+
+    As in etcd, it is sent only after persisting, because it describes a log that a crash could still truncate.
+    """
 
     last_index: int
     last_term: int
@@ -46,7 +48,7 @@ class VoteReply(Promise):
 
 @dataclass(frozen=True, slots=True)
 class Heartbeat(FromLeader):
-    """`sent_tick`, by the leader's clock, comes back in the reply."""
+    """A leader's heartbeat. The reply echoes `sent_tick`, which is by the leader's clock."""
 
     sent_tick: int = 0
 
@@ -58,12 +60,12 @@ class HeartbeatReply(Promise):
 
 @dataclass(frozen=True, slots=True)
 class TimeoutNow(Message):
-    """Stand for election at once (thesis, section 3.10)."""
+    """Tells a follower to start an election immediately (thesis, section 3.10)."""
 
 
 @dataclass(frozen=True, slots=True)
 class HardState:
-    """What a member has on its disk. `vote`: the candidate that got its vote in `term`, or None."""
+    """A member's persistent state. `vote` is the candidate that it voted for in `term`, or None."""
 
     term: int = 0
     vote: str | None = None
@@ -71,7 +73,7 @@ class HardState:
 
 @dataclass(frozen=True, slots=True)
 class Ready:
-    """What the host has to do now, in the shape of etcd-io/raft's `Ready`: send `messages` at once, write
+    """Pending work for the host, as in etcd-io/raft's `Ready`: send `messages` at once, write
     `hard_state` (None: it is on the disk already), then send `messages_after_persist` and call `Raft.advance`."""
 
     messages: tuple[Message, ...] = ()
@@ -80,16 +82,16 @@ class Ready:
 
 
 class Outbox:
-    """What a member has to say, until its host takes it."""
+    """Buffers a member's outgoing messages until its host takes them."""
 
     def __init__(self, member: str, on_disk: HardState) -> None:
         self._member, self._handed_state = member, on_disk
         self._at_once: list[Message] = []
         self._promises: list[Message] = []
         self._to_itself: list[Message] = []
-        """What the member says to itself, and hears once it is on the disk: its own vote."""
+        """Messages to the member itself (its own vote), delivered once its state is persisted."""
         self._waiting: list[Message] | None = None
-        """The same of the last `Ready`, until that is advanced."""
+        """Messages to itself from the last `Ready`, held until `advance`; None if no `Ready` is outstanding."""
 
     def put(self, message: Message, at_once: bool) -> None:
         if message.receiver == self._member:
@@ -99,7 +101,7 @@ class Outbox:
 
     @property
     def is_waiting(self) -> bool:
-        """The host has not yet done what the last `Ready` says."""
+        """Whether the host has yet to process the last `Ready`."""
         return self._waiting is not None
 
     def has_news(self, state: HardState) -> bool:

@@ -1,4 +1,4 @@
-"""How Raft elects a leader and keeps it, in the order in which its paper tells it.
+"""Raft's leader election and heartbeats, in the order of the paper.
 
 Numbers are sections and figures of Ongaro & Ousterhout, "In Search of an Understandable Consensus Algorithm", USENIX
 ATC 2014; with a T, sections of Ongaro's thesis, "Consensus: Bridging Theory and Practice", Stanford 2014. The shape is
@@ -29,19 +29,19 @@ from sim.systems.protocols.raft.messages import (
 
 
 class Entries(Protocol):
-    """The logs of a group."""
+    """Read access to the logs of a Raft group."""
 
     def last_entry(self, member: str) -> tuple[int, int]:
-        """(term, index) of the last entry in a member's log."""
+        """Return (term, index) of the last entry in a member's log."""
 
     def match_of(self, leader: str, follower: str) -> int:
-        """The last entry that a leader knows a follower to hold."""
+        """Return the follower's match index: the last entry that the leader knows it to hold."""
 
 
 @dataclass(slots=True)
-class Progress:
-    """What a leader has heard of a follower: when its last message came, and when the last heartbeat that it answered
-    had left."""
+class FollowerProgress:
+    """A leader's record of a follower: when its last message arrived, and when its last acknowledged heartbeat was
+    sent."""
 
     heard_tick: int
     acknowledged_tick: int = -1
@@ -55,9 +55,9 @@ class Raft:
     """
 
     def __init__(self, config: Config, on_disk: HardState, random: Callable[[int], int], entries: Entries) -> None:
-        """Begin as a follower with what the disk holds. `random(n)` draws a number of 0 … n − 1."""
+        """Start as a follower with the persisted state. `random(n)` returns a random integer in 0 … n − 1."""
         self.config, self.id, self.random, self.entries = config, config.id, random, entries
-        self.now = 0  # the tick that it is, by the member's own clock
+        self.now = 0  # current tick of the member's own clock
         self.term, self.vote = on_disk.term, on_disk.vote
         self.outbox = Outbox(self.id, on_disk)
         self.role: Literal["follower", "precandidate", "candidate", "leader"] = "follower"
@@ -79,9 +79,9 @@ class Raft:
     # --- 5.1 Terms ---------------------------------------------------------------------------------------------------
 
     def step(self, message: Message) -> None:
-        """Take a message. A newer term makes any member a follower in it; but a pre-vote only asks about one."""
+        """Process a message. A newer term makes any member a follower in that term, unless it comes in a pre-vote."""
         if message.term > self.term:
-            if isinstance(message, VoteRequest) and self.shields_leader_from(message):
+            if isinstance(message, VoteRequest) and self.ignores_vote_request(message):
                 return
             if not (isinstance(message, (VoteRequest, VoteReply)) and message.pre):
                 self.become_follower(message.term, message.sender if isinstance(message, FromLeader) else None)
@@ -93,7 +93,7 @@ class Raft:
             self.send(HeartbeatReply(self.id, message.sender, self.term))
 
     def become_follower(self, term: int, leader: str | None) -> None:
-        """A follower that only hears of a newer term goes on waiting (figure 2; etcd begins its timeout anew)."""
+        """Become a follower. An existing follower keeps its election timer (figure 2; etcd restarts it)."""
         if self.role != "follower":
             self.role = "follower"
             self.restart_timeout()
@@ -101,19 +101,19 @@ class Raft:
         self.leader = leader
 
     def reset(self, term: int) -> None:
-        """Begin a term, or another role in it, and forget what only a candidate or a leader knows."""
+        """Enter a term, or a new role in it, and clear the candidate and leader state."""
         assert term >= self.term, f"term {term} after term {self.term}: terms never go back"
         if term != self.term:
             self.term, self.vote = term, None
         self.leader = None
         self.granted: set[str] = set()
-        self.progress: dict[str, Progress] = {}
+        self.progress: dict[str, FollowerProgress] = {}
         self.transfer_target: str | None = None
 
     # --- 5.2 Leader election ------------------------------------------------------------------------------------------
 
     def tick(self, now: int) -> None:
-        """Let time pass up to tick `now` of the member's own clock, and do what falls due meanwhile."""
+        """Advance the member's clock to tick `now`, and fire the timers that are due."""
         while (due := self.due_tick) <= now:
             self.now = due
             if not self.is_leader:
@@ -121,38 +121,38 @@ class Raft:
                 continue
             if (due - self.checks_since_tick) % self.config.quorum_ticks == 0:
                 self.end_quorum_period()
-            if self.is_leader and self.last_beat(due) == due:
+            if self.is_leader and self.last_heartbeat_tick(due) == due:
                 self.send_heartbeats()
         self.now = now
 
     @property
     def due_tick(self) -> int:
-        """When something happens unless a message comes before; always later than `now`."""
+        """Tick of the next timeout or heartbeat, unless a message arrives first; always later than `now`."""
         if self.is_leader:
-            next_beat = self.last_beat(self.now) + self.config.heartbeat_ticks
+            next_heartbeat = self.last_heartbeat_tick(self.now) + self.config.heartbeat_ticks
             to_check = (self.checks_since_tick - self.now) % self.config.quorum_ticks or self.config.quorum_ticks
-            return min(next_beat, self.now + to_check)
+            return min(next_heartbeat, self.now + to_check)
         return max(self.waits_since_tick + self.timeout_ticks, self.now + 1)
 
     def restart_timeout(self) -> None:
-        """Timeouts are drawn anew each time, so that split votes are rare."""
+        """Restart the election timer with a new random timeout, so that split votes are rare."""
         self.timeout_ticks = self.config.election_ticks + self.random(self.config.election_spread_ticks)
         self.waits_since_tick = self.now
 
     def note_contact(self, tick: int) -> None:
-        """The present leader was heard (figure 2, followers)."""
+        """Record contact with the current leader (figure 2, followers)."""
         self.waits_since_tick = tick
 
     def note_vote(self) -> None:
-        """A vote was given away (figure 2, followers)."""
+        """Restart the election timer after granting a vote (figure 2, followers)."""
         self.restart_timeout()
 
-    def last_beat(self, now: int) -> int:
-        """The tick at which a leader last sent heartbeats, up to tick `now`."""
+    def last_heartbeat_tick(self, now: int) -> int:
+        """Return the tick of the leader's latest heartbeat at or before tick `now`."""
         return now - (now - self.leads_since_tick) % self.config.heartbeat_ticks
 
     def skip_to(self, now: int) -> None:
-        """Let quiet time pass at once: until `now` all of the leader's heartbeats were heard and answered."""
+        """Fast-forward to tick `now`, assuming that all heartbeats until then were delivered and acknowledged."""
         if not self.is_leader:
             self.note_contact(now)
             self.tick(now)
@@ -165,7 +165,7 @@ class Raft:
         self.ask_for_votes(pre=self.config.pre_vote)
 
     def ask_for_votes(self, pre: bool = False, transfer: bool = False) -> None:
-        """Become a candidate. One that cannot win any more waits for its timeout; etcd makes it a follower."""
+        """Become a candidate. One that can no longer win waits for its timeout; etcd makes it a follower."""
         assert not self.is_leader, "a leader does not stand for election"
         term = self.term + 1
         self.role = "precandidate" if pre else "candidate"
@@ -196,11 +196,13 @@ class Raft:
         self.reset(self.term)
         self.leader = self.id
         self.leads_since_tick = self.checks_since_tick = self.now
-        self.progress = {member: Progress(self.now - 1) for member in sorted(self.config.members) if member != self.id}
+        self.progress = {
+            member: FollowerProgress(self.now - 1) for member in sorted(self.config.members) if member != self.id
+        }
         self.assert_leadership()
 
     def assert_leadership(self) -> None:
-        """A new leader speaks to all at once. The entry with which it begins its term is the log's affair (8)."""
+        """Announce a new leader with immediate heartbeats. The log appends the term's first entry (8)."""
         self.send_heartbeats()
 
     def received_vote_request(self, request: VoteRequest) -> None:
@@ -212,16 +214,19 @@ class Raft:
         self.send(VoteReply(self.id, request.sender, term, granted, granted and request.pre))
 
     def vote_is_free_for(self, request: VoteRequest) -> bool:
-        """One vote a term, first come. A pre-vote for a later term takes nothing away from anybody."""
+        """Return whether the vote is available: one per term, first come, first served; always for a later pre-vote."""
         return self.vote in (None, request.sender) or (request.pre and request.term > self.term)
 
     def candidate_is_current(self, request: VoteRequest) -> bool:
-        """Its last entry has a later term than the voter's, or the same term and no lower index (5.4.1)."""
+        """Return whether the candidate's log is at least as up to date as this member's (5.4.1)."""
         return (request.last_term, request.last_index) >= self.entries.last_entry(self.id)
 
-    def shields_leader_from(self, request: VoteRequest) -> bool:
-        """A member that heard its leader within the least election timeout ignores candidates, terms and all (T4.2.3;
-        pre-votes: T9.6), unless the leader asked them to stand."""
+    def ignores_vote_request(self, request: VoteRequest) -> bool:
+        """Return whether to ignore a vote request, including its term, because the leader is alive (T4.2.3, T9.6).
+
+        It counts as alive for the minimum election timeout after its last message. Leadership transfers are never
+        ignored.
+        """
         if request.transfer or not (self.config.check_quorum or (self.config.pre_vote and request.pre)):
             return False
         heard_lately = self.now - self.waits_since_tick < self.config.election_ticks
@@ -234,11 +239,11 @@ class Raft:
             self.send(Heartbeat(self.id, follower, self.term, self.now))
 
     def received_heartbeat(self, heartbeat: Heartbeat) -> None:
-        self.hear_leader(heartbeat.sender)
+        self.accept_leader(heartbeat.sender)
         self.send(HeartbeatReply(self.id, heartbeat.sender, self.term, heartbeat.sent_tick))
 
-    def hear_leader(self, leader: str) -> None:
-        """A message of this term's leader: a candidate gives up, a follower starts its timeout anew."""
+    def accept_leader(self, leader: str) -> None:
+        """Handle a message from this term's leader: a candidate steps down, a follower restarts its timeout."""
         assert not self.is_leader, f"two leaders in term {self.term}: {self.id} and {leader}"
         if self.role != "follower":
             self.become_follower(self.term, leader)
@@ -256,34 +261,34 @@ class Raft:
     # --- T6.2 and T3.10 How leadership ends --------------------------------------------------------------------------
 
     def end_quorum_period(self) -> None:
-        """Every `quorum_ticks`: check the quorum, and give up what has waited too long."""
+        """Check the quorum and abort a pending leadership transfer; runs every `quorum_ticks`."""
         self.transfer_target = None
-        if self.config.check_quorum and not self.hears_quorum():
+        if self.config.check_quorum and not self.has_quorum_contact():
             self.become_follower(self.term, None)
 
-    def hears_quorum(self) -> bool:
-        """Whether a quorum has said anything within `quorum_ticks`."""
+    def has_quorum_contact(self) -> bool:
+        """Return whether a quorum has replied within `quorum_ticks`."""
         heard = {follower: progress.heard_tick for follower, progress in self.progress.items()}
         return self.now - self.config.reached_by_quorum(heard | {self.id: self.now}) <= self.config.quorum_ticks
 
     def transfer_leadership(self, to: str) -> bool:
-        """Let `to` stand as soon as it holds all. Meanwhile, for a quorum period at most, no proposals are taken."""
+        """Transfer leadership to `to` once its log has caught up. Proposals are refused for at most a quorum period."""
         if to not in self.progress:
             return False
-        self.transfer_target, self.has_let_go = to, False
+        self.transfer_target, self.has_sent_timeout_now = to, False
         self.checks_since_tick = self.now
         self.continue_transfer(to)
         return True
 
     def continue_transfer(self, follower: str) -> None:
-        if follower != self.transfer_target or self.has_let_go:
+        if follower != self.transfer_target or self.has_sent_timeout_now:
             return
         if self.entries.match_of(self.id, follower) == self.entries.last_entry(self.id)[1]:
-            self.has_let_go = True
+            self.has_sent_timeout_now = True
             self.send(TimeoutNow(self.id, follower, self.term))
 
     def received_timeout_now(self, message: TimeoutNow) -> None:
-        """Stand at once and without PreVote: the leader itself lets go."""
+        """Start an election immediately, without PreVote, because the leader is handing over."""
         if self.role == "follower":
             self.ask_for_votes(transfer=True)
 
@@ -293,7 +298,8 @@ class Raft:
         self.outbox.put(message, at_once=not isinstance(message, Promise))
 
     def ready(self) -> Ready | None:
-        """What the host has to do, if anything. The next one waits for `advance`: a slow disk holds up heartbeats."""
+        """Return the host's pending work, or None. The next batch waits for `advance`, so a slow disk delays
+        heartbeats."""
         return None if self.outbox.is_waiting or not self.has_news() else self.outbox.take(self.hard_state)
 
     def has_news(self) -> bool:
@@ -304,6 +310,6 @@ class Raft:
         return HardState(self.term, self.vote)
 
     def advance(self) -> None:
-        """The last `Ready` is on the disk and its messages have been sent."""
+        """Acknowledge that the last `Ready` has been persisted and its messages sent."""
         for message in self.outbox.advance():
             self.step(message)

@@ -1,4 +1,4 @@
-"""The timers of a member: a heap of deadlines, by the time that its owner tells it."""
+"""Timers of a SWIM member: a heap of deadlines, driven by the time that the caller passes in."""
 
 from __future__ import annotations
 
@@ -11,14 +11,14 @@ Entry = list[Any]
 """[due, count, action or None when cancelled]"""
 
 
-class Agenda:
+class TimerQueue:
     def __init__(self, now_s: float) -> None:
         self.now_s = now_s
         self._heap: list[Entry] = []
         self._count = 0
 
     def at(self, due_s: float, action: Callable[[], None]) -> Entry:
-        """At equal times, in the order in which it was asked for."""
+        """Schedule an action. Actions with equal deadlines run in the order of scheduling."""
         self._count += 1
         entry = [due_s, self._count, action]
         heappush(self._heap, entry)
@@ -37,7 +37,7 @@ class Agenda:
         return heap[0][0] if heap else inf
 
     def run(self, now_s: float) -> None:
-        """Do what is due by now. An action sees the present time, not that of its deadline."""
+        """Run all actions due by `now_s`. An action sees the current time, not its deadline."""
         self.now_s = now_s
         heap = self._heap
         while heap and heap[0][0] <= now_s:
@@ -46,29 +46,32 @@ class Agenda:
                 action()
 
 
-class Ticker:
-    """Acts at turn 0, 1, 2 …, an interval apart, each time after `plan` was called. Missed turns are dropped, as by
-    Go's ticker. When a turn comes does not depend, to the last bit, on those before it."""
+class SwimTicker:
+    """A periodic timer that fires at tick 0, 1, 2 …, each of which must be armed with `plan`.
 
-    def __init__(self, agenda: Agenda, first_s: float, interval_s: float, act: Callable[[], None]) -> None:
-        self.turn = 0
-        """The next one."""
+    Missed ticks are dropped, as by Go's ticker. A tick's time is computed from its index, so no rounding error
+    accumulates.
+    """
+
+    def __init__(self, agenda: TimerQueue, first_s: float, interval_s: float, act: Callable[[], None]) -> None:
+        self.tick_index = 0
+        """Index of the next tick."""
         self._agenda, self._first_s, self.interval_s, self._act = agenda, first_s, interval_s, act
         self._entry: Entry | None = None
 
-    def time_s(self, turn: int) -> float:
-        return self._first_s + turn * self.interval_s
+    def time_s(self, tick: int) -> float:
+        return self._first_s + tick * self.interval_s
 
     def plan(self) -> None:
         if self._entry is None:
             self.skip(self._agenda.now_s)
-            self._entry = self._agenda.at(self.time_s(self.turn), self._ring)
+            self._entry = self._agenda.at(self.time_s(self.tick_index), self._fire)
 
     def skip(self, to_s: float) -> int:
-        """Leaves out the turns before a time; returns how many."""
-        skipped = max(0, ceil((to_s - self._first_s) / self.interval_s) - self.turn)
+        """Skip the ticks before `to_s` and return their number."""
+        skipped = max(0, ceil((to_s - self._first_s) / self.interval_s) - self.tick_index)
         if skipped:
-            self.turn += skipped
+            self.tick_index += skipped
             if self._entry is not None:
                 self._agenda.cancel(self._entry)
                 self._entry = None
@@ -76,11 +79,11 @@ class Ticker:
         return skipped
 
     def stretch(self, interval_s: float) -> None:
-        """Change the interval, beginning after the turn that has just been."""
-        self._first_s += (self.turn - 1) * (self.interval_s - interval_s)
+        """Change the interval, starting after the tick that just fired."""
+        self._first_s += (self.tick_index - 1) * (self.interval_s - interval_s)
         self.interval_s = interval_s
 
-    def _ring(self) -> None:
+    def _fire(self) -> None:
         self._entry = None
-        self.turn += 1
+        self.tick_index += 1
         self._act()

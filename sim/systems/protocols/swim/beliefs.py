@@ -1,15 +1,15 @@
-"""What a claim about a member changes: the rules for alive, suspect and dead (SWIM §4.2; memberlist's `state.go`, 0.5).
+"""SWIM's membership state: how alive, suspect and dead messages change it (SWIM §4.2; memberlist's `state.go`, 0.5).
 
-A claim of a lower incarnation than the one believed is old news. At equal incarnations suspect overrides alive, and
-dead overrides both; only the member itself raises its incarnation, to refute. So what is dead comes back with a higher
-incarnation or not at all, for as long as its death is remembered (`gossip_to_the_dead_s`, and the rest of a pass).
+A message with a lower incarnation than the known one is stale. At equal incarnations suspect overrides alive, and dead
+overrides both; only the member itself raises its incarnation, to refute. So a dead member can return only with a higher
+incarnation, as long as its death is remembered (`gossip_to_the_dead_s`, plus the rest of a probe round).
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable
 
-from sim.systems.protocols.swim.agenda import Agenda
+from sim.systems.protocols.swim.agenda import TimerQueue
 from sim.systems.protocols.swim.config import Config, suspicion_timeout_s, suspicion_total_s
 from sim.systems.protocols.swim.messages import Alive, Broadcasts, Dead, Record, Suspect
 from sim.systems.protocols.swim.roster import Roster
@@ -19,7 +19,7 @@ class Suspicion:
     """A suspect's timer, shortened by independent confirmations (Lifeguard; memberlist's `suspicion.go`, 0.5)."""
 
     def __init__(
-        self, agenda: Agenda, first: str, wanted: int, min_s: float, max_s: float, expired: Callable[[], None]
+        self, agenda: TimerQueue, first: str, wanted: int, min_s: float, max_s: float, expired: Callable[[], None]
     ) -> None:
         self._agenda, self._expired = agenda, expired
         self._wanted, self._min_s, self._max_s = wanted, min_s, max_s
@@ -37,7 +37,7 @@ class Suspicion:
         return self._started_s + total_s
 
     def confirm(self, by: str) -> bool:
-        """Counts a member that suspects too; whether that was news."""
+        """Count another member's suspicion as a confirmation. Return whether it was new."""
         if self.confirmations >= self._wanted or by in self._from:
             return False
         self._from.add(by)
@@ -50,7 +50,7 @@ class Suspicion:
 
 
 class Awareness:
-    """Lifeguard's local health: 0 is well; timeouts are stretched by one more than the score."""
+    """Lifeguard's local health score: 0 is healthy; timeouts are multiplied by the score plus 1."""
 
     def __init__(self, max_multiplier: int) -> None:
         self._worst = max_multiplier - 1
@@ -63,29 +63,35 @@ class Awareness:
         return timeout_s * (self.score + 1)
 
 
-class Beliefs:
+class MembershipTable:
     def __init__(
-        self, name: str, config: Config, roster: Roster, broadcasts: Broadcasts, agenda: Agenda, awareness: Awareness
+        self,
+        name: str,
+        config: Config,
+        roster: Roster,
+        broadcasts: Broadcasts,
+        agenda: TimerQueue,
+        awareness: Awareness,
     ) -> None:
         self.name = name
         self.incarnation = 0
         self.leaving = False
         self.changes: list[Record] = []
-        """Each change of what it believes, of itself too, in order; for the owner to take."""
+        """State changes of all members, including this one, in order; the caller consumes them."""
         self.failed: dict[str, Record] = {}
-        """Dead and not come back, forgotten by memberlist or not: whom Serf tries again."""
+        """Members that died and have not returned, even if memberlist forgot them; Serf tries to reconnect to these."""
         self._config, self._roster, self._broadcasts = config, roster, broadcasts
         self._agenda, self._awareness = agenda, awareness
         self.suspicions: dict[str, Suspicion] = {}
 
     def announce(self) -> None:
-        """Says that this member is there, with its first or next incarnation."""
+        """Broadcast that this member is alive, with its next incarnation."""
         self.incarnation += 1
-        self._become(Record(self.name, self.incarnation, "alive", self._agenda.now_s))
+        self._set_record(Record(self.name, self.incarnation, "alive", self._agenda.now_s))
         self._broadcasts.put(Alive(self.name, self.incarnation))
 
     def forget(self, names: Collection[str]) -> None:
-        """Knows these no longer, as if it had never heard of them."""
+        """Remove the named dead or departed members from the membership list."""
         for name in names:
             record = self._roster.get(name)
             assert record is not None and record.status in ("dead", "left"), f"{name} is {record}"
@@ -104,7 +110,7 @@ class Beliefs:
         self._end_suspicion(node)
         self._broadcasts.put(claim)
         since_s = before.changed_s if before is not None and before.status == "alive" else self._agenda.now_s
-        self._become(Record(node, incarnation, "alive", since_s))
+        self._set_record(Record(node, incarnation, "alive", since_s))
 
     def suspect(self, claim: Suspect) -> None:
         node, incarnation, by = claim
@@ -122,7 +128,7 @@ class Beliefs:
             self._refute(incarnation)
             return
         self._broadcasts.put(claim)
-        self._become(Record(node, incarnation, "suspect", self._agenda.now_s))
+        self._set_record(Record(node, incarnation, "suspect", self._agenda.now_s))
         self.suspicions[node] = self._begin_suspicion(claim)
 
     def dead(self, claim: Dead) -> None:
@@ -137,10 +143,10 @@ class Beliefs:
             self._refute(incarnation)
             return
         self._broadcasts.put(claim)
-        self._become(Record(node, incarnation, "left" if node == by else "dead", self._agenda.now_s))
+        self._set_record(Record(node, incarnation, "left" if node == by else "dead", self._agenda.now_s))
 
     def merge(self, records: Iterable[Record]) -> None:
-        """What another member believes. Its dead are only suspects here, so that they may refute."""
+        """Merge another member's records. Its dead members become only suspects here, so that they can refute."""
         get = self._roster.get
         for record in records:
             mine = get(record.name)
@@ -155,7 +161,7 @@ class Beliefs:
             else:
                 self.suspect(Suspect(record.name, record.incarnation, self.name))
 
-    def _become(self, record: Record) -> None:
+    def _set_record(self, record: Record) -> None:
         self._roster.put(record)
         self.changes.append(record)
         if record.status == "dead":
@@ -166,12 +172,14 @@ class Beliefs:
     def _refute(self, accused: int) -> None:
         self.incarnation = max(self.incarnation, accused) + 1
         self._awareness.add(1)
-        self._become(Record(self.name, self.incarnation, "alive", self._agenda.now_s))
+        self._set_record(Record(self.name, self.incarnation, "alive", self._agenda.now_s))
         self._broadcasts.put(Alive(self.name, self.incarnation))
 
     def _begin_suspicion(self, claim: Suspect) -> Suspicion:
-        """Two fewer confirmations are wanted than the multiplier, since probes have no phase in common; none where the
-        group is too small to give them."""
+        """Start a suspicion timer that expects `suspicion_mult` − 2 confirmations, since probes are not synchronized.
+
+        It expects none if the group is too small to provide them.
+        """
         config, size = self._config, len(self._roster)
         wanted = config.suspicion_mult - 2
         if size - 2 < wanted:

@@ -1,5 +1,7 @@
-"""What a member is told: memberlist's configuration, with its defaults and those of Serf; and how timeouts and
-repetitions grow with the size of the group (memberlist 0.5, `util.go`). Logarithms are decimal, but for push-pull's."""
+"""SWIM settings with the defaults of memberlist and Serf, and how timeouts and retransmissions scale with group size.
+
+Source: memberlist 0.5, `util.go`. Logarithms are base 10, except for the push-pull interval.
+"""
 
 from __future__ import annotations
 
@@ -39,21 +41,23 @@ SERF = Config(reconnect_interval_s=30.0)
 
 @cache
 def suspicion_timeout_s(mult: int, size: int, probe_interval_s: float) -> float:
-    """How long a suspect may at least take to refute: mult · max(1, log₁₀ n) · interval; the scale has three decimals,
-    cut off, as in memberlist's arithmetic of whole numbers."""
+    """Return the minimum suspicion timeout: mult · max(1, log₁₀ n) · interval.
+
+    The scale is truncated to three decimals, as in memberlist's integer arithmetic.
+    """
     scale = max(1.0, log10(max(1.0, size)))
     return mult * floor(scale * 1000) / 1000 * probe_interval_s
 
 
 @cache
 def retransmit_limit(mult: int, size: int) -> int:
-    """How often a member passes one broadcast on: mult · ⌈log₁₀(n + 1)⌉."""
+    """Return how many times a member retransmits a broadcast: mult · ⌈log₁₀(n + 1)⌉."""
     return mult * ceil(log10(size + 1))
 
 
 @cache
-def spread_s(interval_s: float, size: int, threshold: int = PUSH_PULL_SCALE_THRESHOLD) -> float:
-    """The time between full exchanges: longer by one interval for each doubling beyond so many members."""
+def scaled_interval_s(interval_s: float, size: int, threshold: int = PUSH_PULL_SCALE_THRESHOLD) -> float:
+    """Return the push-pull interval, which grows by `interval_s` for each doubling of the group beyond `threshold`."""
     return interval_s if size <= threshold else (ceil(log2(size) - log2(threshold)) + 1) * interval_s
 
 

@@ -1,5 +1,4 @@
-"""What members say to each other, and what waits to be passed on. A datagram carries a tuple of messages: a first one,
-and gossip behind it."""
+"""SWIM messages and the broadcast queue. A datagram is a tuple: one message, followed by piggybacked gossip."""
 
 from __future__ import annotations
 
@@ -9,11 +8,11 @@ from typing import Any, Literal, NamedTuple
 from sim.systems.protocols.swim.config import retransmit_limit
 
 Status = Literal["alive", "suspect", "dead", "left", "forgotten"]
-"""`forgotten` is said of what is no longer believed at all; no record that is held or sent has it."""
+"""A member's status. `forgotten` only reports a removal; no stored or sent record has it."""
 
 
 class Record(NamedTuple):
-    """What a member believes of another one. Never changed in place: members that agree share it."""
+    """The known state of one member. Immutable, so members that agree can share it."""
 
     name: str
     incarnation: int
@@ -27,7 +26,7 @@ class Ping(NamedTuple):
 
 
 class IndirectPing(NamedTuple):
-    """Please ping `target`, and tell me."""
+    """Asks the receiver to ping `target` and relay the acknowledgement."""
 
     sequence: int
     target: str
@@ -38,7 +37,7 @@ class Ack(NamedTuple):
 
 
 class Nack(NamedTuple):
-    """Lifeguard: I am well, but your target has not answered me either."""
+    """Lifeguard's negative acknowledgement: the relay is healthy, but the target did not answer it either."""
 
     sequence: int
 
@@ -55,7 +54,7 @@ class Suspect(NamedTuple):
 
 
 class Dead(NamedTuple):
-    """Said by the node itself it means that it leaves."""
+    """Declares `node` dead. If `by` is the node itself, it is leaving gracefully."""
 
     node: str
     incarnation: int
@@ -63,7 +62,7 @@ class Dead(NamedTuple):
 
 
 class PushPull(NamedTuple):
-    """Over a stream: all that I believe; answer with all that you believe."""
+    """Full state sync over a stream: carries all of the sender's records and requests the receiver's."""
 
     records: tuple[Record, ...]
 
@@ -106,13 +105,13 @@ SIZES_BYTES: dict[type, int] = {
     StreamPing: 90,
     StreamAck: 20,
 }
-"""About what memberlist's MessagePack takes for names of a dozen letters."""
+"""Approximate sizes of memberlist's MessagePack encoding, for names of 12 characters."""
 
 COMPOUND_BYTES = 2
-"""What each further part of a datagram costs."""
+"""Overhead of each additional message in a datagram."""
 
 RECORD_BYTES = 130
-"""What a member costs in a push-pull."""
+"""Size of one member's record in a push-pull."""
 
 
 class Broadcasts:
@@ -139,7 +138,8 @@ class Broadcasts:
         heappush(self._heap, (0, -SIZES_BYTES[type(claim)], -self._count, claim))
 
     def take(self, room_bytes: int, size: int) -> tuple[tuple[Claim, ...], int]:
-        """What fits into `room_bytes` in a group of `size`, with the bytes that it takes; each is counted as sent."""
+        """Return the broadcasts that fit into `room_bytes`, and their bytes; count each as sent. `size` is the
+        group's."""
         if not self._newest:
             return (), 0
         limit, heap, newest = retransmit_limit(self._mult, size), self._heap, self._newest

@@ -1,9 +1,10 @@
-"""One member's probing: a ping, then others asked to ping, then a suspicion (SWIM §3.1; memberlist's `probeNode`, 0.5).
+"""SWIM's failure detector: a direct ping, indirect pings, then suspicion (SWIM §3.1; memberlist's `probeNode`, 0.5).
 
-One probe at a time. A tick that comes meanwhile is remembered, once, as Go's ticker does: the next probe follows at
-once. Lifeguard: the health score stretches the probe's time, not the first timeout; peers that could not reach the
-target either say so, and silence of theirs is taken for one's own fault. With the LAN defaults a peer's no leaves it
-0.5 s after the request, which is after the 1 s of an unstretched probe: it counts from the second failure on.
+One probe runs at a time. One tick that fires meanwhile is buffered, as by Go's ticker, and starts the next probe
+immediately afterwards. Lifeguard: the health score scales the probe's deadline, not the first timeout; relays that
+cannot reach the target send a nack, and a missing nack counts against the prober's own health. With the LAN defaults a
+nack leaves 0.5 s after the request, which is after the 1 s deadline of an unscaled probe, so nacks count from the
+second failure on.
 """
 
 from __future__ import annotations
@@ -12,16 +13,16 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any
 
-from sim.systems.protocols.swim.agenda import Agenda, Entry
-from sim.systems.protocols.swim.beliefs import Awareness, Beliefs
+from sim.systems.protocols.swim.agenda import Entry, TimerQueue
+from sim.systems.protocols.swim.beliefs import Awareness, MembershipTable
 from sim.systems.protocols.swim.config import Config
 from sim.systems.protocols.swim.messages import Ack, IndirectPing, Nack, Ping, Record, StreamAck, StreamPing, Suspect
 from sim.systems.protocols.swim.roster import Roster
 
 
 @dataclass(eq=False, slots=True)
-class Probe:
-    """The one under way."""
+class ActiveProbe:
+    """The state of the probe in progress."""
 
     sequence: int
     target: Record
@@ -34,16 +35,16 @@ class Probe:
 
 
 @dataclass(eq=False, slots=True)
-class Prober:
+class SwimProber:
     name: str
     config: Config
     roster: Roster
-    beliefs: Beliefs
-    agenda: Agenda
+    beliefs: MembershipTable
+    agenda: TimerQueue
     awareness: Awareness
     send: Callable[..., None]
     uniform: Callable[[], float]
-    _probe: Probe | None = None
+    _probe: ActiveProbe | None = None
     _tick_waits: bool = False
     _sequence: int = 0
     _relayed: dict[int, tuple[str, int, Entry]] = field(default_factory=dict)
@@ -53,8 +54,8 @@ class Prober:
         return self._probe is None
 
     @property
-    def needs_help(self) -> bool:
-        """Or does somebody need it from this member?"""
+    def has_indirect_probe(self) -> bool:
+        """Whether an indirect probe is in progress, either this member's own or one that it relays."""
         return bool(self._relayed) or (self._probe is not None and self._probe.is_late)
 
     def tick(self) -> None:
@@ -70,8 +71,8 @@ class Prober:
         now_s = self.agenda.now_s
         self._sequence += 1
         deadline_s = now_s + self.awareness.stretch(self.config.probe_interval_s)
-        timer = self.agenda.at(now_s + self.config.probe_timeout_s, self._ask_others)
-        self._probe = Probe(self._sequence, target, deadline_s, timer)
+        timer = self.agenda.at(now_s + self.config.probe_timeout_s, self._probe_indirectly)
+        self._probe = ActiveProbe(self._sequence, target, deadline_s, timer)
         ping = Ping(self._sequence, target.name)
         if target.status == "alive":
             self.send(target.name, (ping,))
@@ -86,12 +87,12 @@ class Prober:
         return None if name is None else self.roster.get(name)
 
     def _begin_pass(self) -> None:
-        """Those who died or left long enough ago are forgotten between two passes."""
+        """Start a probe round, forgetting members that died or left long enough ago."""
         oldest_s = self.agenda.now_s - self.config.gossip_to_the_dead_s
         gone = [name for name, record in self.roster.departed.items() if record.changed_s < oldest_s]
         self.beliefs.forget(gone)
 
-    def _ask_others(self) -> None:
+    def _probe_indirectly(self) -> None:
         probe = self._probe
         assert probe is not None
         others = self.roster.pick(
@@ -103,9 +104,9 @@ class Prober:
         for other in others:
             self.send(other, (IndirectPing(probe.sequence, probe.target.name),))
         self.send(probe.target.name, (StreamPing(probe.sequence),), reliable=True)
-        probe.timer = self.agenda.at(probe.deadline_s, self._verdict)
+        probe.timer = self.agenda.at(probe.deadline_s, self._on_deadline)
 
-    def _verdict(self) -> None:
+    def _on_deadline(self) -> None:
         probe = self._probe
         assert probe is not None
         if probe.answered_by_stream:
@@ -121,10 +122,10 @@ class Prober:
             self._tick_waits = False
             self._begin()
 
-    def pinged(self, sender: str, ping: Ping) -> None:
+    def on_ping(self, sender: str, ping: Ping) -> None:
         self.send(sender, (Ack(ping.sequence),))
 
-    def asked(self, sender: str, request: IndirectPing) -> None:
+    def on_indirect_ping(self, sender: str, request: IndirectPing) -> None:
         self._sequence += 1
         number = self._sequence
 
@@ -136,7 +137,7 @@ class Prober:
         self._relayed[number] = (sender, request.sequence, timer)
         self.send(request.target, (Ping(number, request.target),))
 
-    def acknowledged(self, _: str, ack: Ack) -> None:
+    def on_ack(self, _: str, ack: Ack) -> None:
         probe = self._probe
         if probe is not None and probe.sequence == ack.sequence:
             self.agenda.cancel(probe.timer)
@@ -149,23 +150,23 @@ class Prober:
             self.agenda.cancel(timer)
             self.send(asker, (Ack(sequence),))
 
-    def denied(self, _: str, nack: Nack) -> None:
+    def on_nack(self, _: str, nack: Nack) -> None:
         if self._probe is not None and self._probe.sequence == nack.sequence:
             self._probe.nacks += 1
 
-    def pinged_by_stream(self, sender: str, ping: StreamPing) -> None:
+    def on_stream_ping(self, sender: str, ping: StreamPing) -> None:
         self.send(sender, (StreamAck(ping.sequence),), reliable=True)
 
-    def acknowledged_by_stream(self, _: str, ack: StreamAck) -> None:
+    def on_stream_ack(self, _: str, ack: StreamAck) -> None:
         if self._probe is not None and self._probe.sequence == ack.sequence:
             self._probe.answered_by_stream = True
 
     def handlers(self) -> dict[type, Callable[[str, Any], None]]:
         return {
-            Ping: self.pinged,
-            IndirectPing: self.asked,
-            Ack: self.acknowledged,
-            Nack: self.denied,
-            StreamPing: self.pinged_by_stream,
-            StreamAck: self.acknowledged_by_stream,
+            Ping: self.on_ping,
+            IndirectPing: self.on_indirect_ping,
+            Ack: self.on_ack,
+            Nack: self.on_nack,
+            StreamPing: self.on_stream_ping,
+            StreamAck: self.on_stream_ack,
         }

@@ -1,9 +1,9 @@
-"""What one member believes of all others.
+"""A SWIM member's membership list and probe order.
 
-Members of a large group agree on nearly everything: each holds what differs from a shared beginning, so that a thousand
-members do not take a million records. They are probed one after the other, from a list that is shuffled for each pass
-(SWIM §4.3). The shuffle is a function of the pass. So turns can be left out, and a list is made only when somebody is
-probed.
+Members of a large group agree on nearly everything, so each stores only its differences from a shared initial
+membership; a thousand members do not need a million records. Members are probed in turn, from a list that is shuffled
+for each round (SWIM §4.3). The shuffle depends only on the round's number, so ticks can be skipped and the list is
+built lazily.
 """
 
 from __future__ import annotations
@@ -19,121 +19,126 @@ from sim.systems.protocols.swim.messages import Record
 
 ATTEMPTS = 3
 """`kRandomNodes` gives up after three tries for each member of the list."""
-PASS = 1 << 32
-"""How many draws belong to a pass."""
+DRAWS_PER_ROUND = 1 << 32
+"""Number of random draws reserved for each probe round."""
 
 
-class View(NamedTuple):
-    """Who is alive, in short: equal for members that believe the same, and for no others."""
+class MembershipDigest(NamedTuple):
+    """Count and hash of the alive members; equal exactly for members that agree on them."""
 
     alive: int = 0
     mark: int = 0
 
-    def changed(self, before: Record | None, after: Record | None) -> View:
+    def changed(self, before: Record | None, after: Record | None) -> MembershipDigest:
         alive, mark = self
         for record, one in ((before, -1), (after, 1)):
             if record is not None and record.status == "alive":
                 alive, mark = alive + one, mark ^ hash(record[:2])
-        return View(alive, mark)
+        return MembershipDigest(alive, mark)
 
 
 class Beginning:
-    """A group in which all are alive and know each other: what its rosters share."""
+    """The initial membership shared by all members of a group: all are alive and know each other."""
 
     def __init__(self, names: Iterable[str] = ()) -> None:
         self.names = tuple(names)
         self.records = {name: Record(name, 1, "alive", 0.0) for name in self.names}
-        self.view = View()
+        self.view = MembershipDigest()
         for record in self.records.values():
             self.view = self.view.changed(None, record)
 
 
-class Order:
-    """Oneself and the dead take no turn. `first`: the number of the first of its draws, of the stream `key`; `uniform`
-    gives the next number of (0, 1), for the places of newcomers."""
+class ProbeOrder:
+    """The shuffled round-robin order in which a member probes the others, skipping dead ones.
+
+    Shuffles use the random stream `key` from index `first`. `uniform` supplies the random positions of new members.
+    """
 
     def __init__(self, me: str, names: tuple[str, ...], key: int, first: int, uniform: Callable[[], float]) -> None:
         self.names = names
         self._key, self._first, self._uniform = np.uint64(key), first, uniform
         self._idle = {me}
-        self._pass = self._place = self._left_out = 0
+        self._pass = self._position = self._skipped = 0
         self._shuffled: list[str] = []
 
     def next(self) -> str | None:
-        """The next member to probe; None at the end of a pass."""
-        self._settle()
+        """Return the next member to probe, or None at the end of a round."""
+        self._apply_skips()
         shuffled = self._list()
-        while self._place < len(shuffled):
-            self._place += 1
-            if shuffled[self._place - 1] not in self._idle:
-                return shuffled[self._place - 1]
+        while self._position < len(shuffled):
+            self._position += 1
+            if shuffled[self._position - 1] not in self._idle:
+                return shuffled[self._position - 1]
         return None
 
     def new_pass(self, gone: Collection[str] = ()) -> None:
-        """Shuffles again, without those who are forgotten."""
-        self._pass, self._place, self._shuffled = self._pass + 1, 0, []
+        """Start a new round with a new shuffle, dropping the members in `gone`."""
+        self._pass, self._position, self._shuffled = self._pass + 1, 0, []
         if gone:
             self.names = tuple(name for name in self.names if name not in gone)
             self._idle.difference_update(gone)
 
     def insert(self, name: str) -> None:
-        """Put a newcomer at a random place, and the member that was there at the end, as memberlist does."""
-        self._settle()
+        """Insert a new member at a random position and move the displaced one to the end, as memberlist does."""
+        self._apply_skips()
         shuffled = self._list()
         self.names = *self.names, name
         shuffled.append(name)
-        place = int(self._uniform() * len(shuffled))
-        shuffled[place], shuffled[-1] = shuffled[-1], shuffled[place]
+        position = int(self._uniform() * len(shuffled))
+        shuffled[position], shuffled[-1] = shuffled[-1], shuffled[position]
 
-    def bury(self, name: str) -> None:
-        self._settle()
+    def exclude(self, name: str) -> None:
+        self._apply_skips()
         self._idle.add(name)
 
-    def revive(self, name: str) -> None:
-        self._settle()
+    def include(self, name: str) -> None:
+        self._apply_skips()
         self._idle.remove(name)
 
-    def leave_out(self, turns: int) -> None:
-        """Go on as if so many members had been probed."""
-        self._left_out += turns
+    def fast_forward(self, probes: int) -> None:
+        """Advance as if `probes` more members had been probed."""
+        self._skipped += probes
 
-    def upcoming(self, turns: int) -> list[str]:
-        """The next members to probe, if none dies, comes back or is forgotten."""
-        self._settle()
+    def upcoming(self, probes: int) -> list[str]:
+        """Return the next members to probe, assuming that the membership does not change."""
+        self._apply_skips()
         ahead, names = copy(self), list[str]()
-        while len(names) < turns:
-            names += [ahead._list()[place] for place in ahead._waiting()]
+        while len(names) < probes:
+            names += [ahead._list()[position] for position in ahead._remaining_positions()]
             ahead.new_pass()
-        return names[:turns]
+        return names[:probes]
 
-    def turns_left(self) -> int:
-        """How many members are still to be probed in this pass."""
-        self._settle()
-        return len(self._waiting())
+    def probes_left(self) -> int:
+        """Return the number of members still to be probed in this round."""
+        self._apply_skips()
+        return len(self._remaining_positions())
 
-    def _settle(self) -> None:
-        """Find the place after the turns that were left out. The same members were idle then as are now."""
-        if not self._left_out:
+    def _apply_skips(self) -> None:
+        """Move the position past the skipped probes. The set of excluded members has not changed since they were
+        skipped."""
+        if not self._skipped:
             return
-        turns, self._left_out = self._left_out, 0
+        probes, self._skipped = self._skipped, 0
         busy = len(set(self.names) - self._idle)
-        left = len(self._waiting()) if self._place else busy
-        if turns > left:
-            passes, turns = divmod(turns - left - 1, busy)
-            turns += 1
+        left = len(self._remaining_positions()) if self._position else busy
+        if probes > left:
+            passes, probes = divmod(probes - left - 1, busy)
+            probes += 1
             self.new_pass()
             self._pass += passes
-        self._place = self._waiting()[turns - 1] + 1
+        self._position = self._remaining_positions()[probes - 1] + 1
 
-    def _waiting(self) -> list[int]:
-        """Places of those whose turn is still to come."""
+    def _remaining_positions(self) -> list[int]:
+        """Return the positions of the members still to be probed in this round."""
         shuffled, idle = self._list(), self._idle
-        return [place for place in range(self._place, len(shuffled)) if shuffled[place] not in idle]
+        return [position for position in range(self._position, len(shuffled)) if shuffled[position] not in idle]
 
     def _list(self) -> list[str]:
         if not self._shuffled:
-            numbers = np.arange(len(self.names), dtype=np.uint64) + np.uint64(self._first + self._pass * PASS)
-            self._shuffled = [self.names[place] for place in np.argsort(word(self._key, numbers)).tolist()]
+            numbers = np.arange(len(self.names), dtype=np.uint64) + np.uint64(
+                self._first + self._pass * DRAWS_PER_ROUND
+            )
+            self._shuffled = [self.names[position] for position in np.argsort(word(self._key, numbers)).tolist()]
         return self._shuffled
 
 
@@ -142,13 +147,13 @@ class Roster:
         self._shared = shared.records
         self._changed: dict[str, Record | None] = {}
         self.view = shared.view
-        self.order = Order(me, shared.names, key, first, uniform)
+        self.order = ProbeOrder(me, shared.names, key, first, uniform)
         self.departed: dict[str, Record] = {}
-        """Dead or left, and not forgotten yet."""
+        """Members that died or left, and are not forgotten yet."""
 
     def __len__(self) -> int:
-        """All that are known, dead ones that are not forgotten yet and oneself among them: memberlist's estimate of
-        the size of the group."""
+        """Return memberlist's estimate of the group's size: all known members, including itself and unforgotten dead
+        ones."""
         return len(self.order.names)
 
     def get(self, name: str) -> Record | None:
@@ -162,7 +167,7 @@ class Roster:
         return tuple(record for record in kept.values() if record is not None)
 
     def put(self, record: Record) -> None:
-        """Believes `record` from now on."""
+        """Store `record` as the current state of its member."""
         before = self.get(record.name)
         if before is None:
             self.order.insert(record.name)
@@ -170,19 +175,19 @@ class Roster:
         self.view = self.view.changed(before, record)
         if record.status in ("dead", "left"):
             self.departed[record.name] = record
-            self.order.bury(record.name)
+            self.order.exclude(record.name)
         elif self.departed.pop(record.name, None) is not None:
-            self.order.revive(record.name)
+            self.order.include(record.name)
 
     def forget(self, names: Collection[str]) -> None:
-        """Knows these no longer, as if it had never heard of them; a pass begins."""
+        """Remove the named members and start a new probe round."""
         self.order.new_pass(names)
         for name in names:
             del self.departed[name]
             self._changed[name] = None
 
     def pick(self, count: int, wanted: Callable[[Record], bool], uniform: Callable[[], float]) -> list[str]:
-        """Up to `count` different random members that are wanted."""
+        """Return up to `count` distinct random members that satisfy `wanted`."""
         names = self.order.names
         found: list[str] = []
         for _ in range(ATTEMPTS * len(names)):

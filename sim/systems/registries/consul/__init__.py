@@ -23,7 +23,7 @@ from sim.core.units import format_duration
 from sim.model import Probe, ReplicatedLog, Service
 from sim.model.forms.base import InputProblem
 from sim.systems.registries.consul.consistency import Consistency
-from sim.systems.registries.form import MOST_SERVERS, Registry, RegistryScope
+from sim.systems.registries.form import MAX_SERVERS, Registry, RegistryScope
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
@@ -53,7 +53,7 @@ class Consul(Registry):
     uses_disk = True
     probed_as = "check of "
 
-    servers: int = setting("integer", "members of the Raft group", 3, at_least=1, at_most=MOST_SERVERS)
+    servers: int = setting("integer", "members of the Raft group", 3, at_least=1, at_most=MAX_SERVERS)
     nodes: tuple[str, ...] | None = setting("names", "groups of nodes that they run on", None)
     check: bool = setting("flag", "agents check the instances on their nodes", True)
     interval_s: float = setting("duration", "from the end of one check to the next", 10.0, above=0)

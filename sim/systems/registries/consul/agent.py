@@ -17,11 +17,11 @@ from typing import TYPE_CHECKING, Any
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Daemon
 from sim.engine.timers import Timer
-from sim.systems.protocols.swim.config import spread_s
+from sim.systems.protocols.swim.config import scaled_interval_s
 from sim.systems.registries.consul.calls import Failed, Servers
 from sim.systems.registries.consul.catalog import Deregister, Entry, Register, Status
 from sim.systems.registries.consul.server import KeyQuery, Listing, Query, RenewSession, Write
-from sim.systems.registries.gossip_member import GossipMember, Pool
+from sim.systems.registries.gossip_member import GossipMember, GossipPool
 from sim.systems.registries.probing import Verdict
 
 if TYPE_CHECKING:
@@ -51,7 +51,7 @@ class Agent(Daemon):
     """`old`: what is registered here at time 0."""
 
     def __init__(
-        self, cluster: Cluster, host: str, node: str, settings: Consul, pool: Pool, old: Sequence[Entry]
+        self, cluster: Cluster, host: str, node: str, settings: Consul, pool: GossipPool, old: Sequence[Entry]
     ) -> None:
         self.gossip = GossipMember(cluster, host, pool, settings.hosts)  # which starts first
         super().__init__(cluster, host, f"{settings.name}.agent")
@@ -207,4 +207,4 @@ class Agent(Daemon):
         self._sync_full()
 
     def _stagger(self, interval_s: float) -> float:
-        return self.uniform() * spread_s(interval_s, len(self.gossip.member.roster), SYNC_SCALE_THRESHOLD)
+        return self.uniform() * scaled_interval_s(interval_s, len(self.gossip.member.roster), SYNC_SCALE_THRESHOLD)

@@ -19,7 +19,7 @@ from sim.systems.registries.consul.calls import JITTER_FRACTION, Failed, Servers
 from sim.systems.registries.consul.catalog import Catalog, Command, Deregister, Entry, NodeHealth, Register
 from sim.systems.registries.consul.locks import ConsulLocks
 from sim.systems.registries.consul.server import Found, Query, Server
-from sim.systems.registries.gossip_member import Pool
+from sim.systems.registries.gossip_member import GossipPool
 from sim.systems.registries.locks import users_of
 from sim.systems.registries.raft_group import RaftGroup, hashicorp_timers
 
@@ -41,7 +41,7 @@ class Datacenter:
     def __init__(self, cluster: Cluster, consul: Consul) -> None:
         self.cluster, self.consul = cluster, consul
         nodes = {cluster.node_of(agent): agent for agent in consul.agents}
-        pool = Pool(cluster, f"{consul.name}.serf", (*consul.hosts, *nodes.values()), SERF)
+        pool = GossipPool(cluster, f"{consul.name}.serf", (*consul.hosts, *nodes.values()), SERF)
         self.raft = RaftGroup(cluster, consul.name, consul.hosts, hashicorp_timers(consul.raft_multiplier))
         self.leader = self.raft.leader
         by_agent = {agent: node for node, agent in nodes.items()}

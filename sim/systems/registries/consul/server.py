@@ -27,7 +27,7 @@ from sim.systems.registries.consul.catalog import (
     Status,
 )
 from sim.systems.registries.consul.consistency import Consistency
-from sim.systems.registries.gossip_member import GossipMember, Pool
+from sim.systems.registries.gossip_member import GossipMember, GossipPool
 from sim.systems.registries.raft_group import Done, RaftGroup
 from sim.systems.registries.raft_member import RaftMember, StateMachine
 
@@ -103,7 +103,7 @@ class Server(Daemon, StateMachine):
         cluster: Cluster,
         host: str,
         group: RaftGroup,
-        pool: Pool,
+        pool: GossipPool,
         settings: Consul,
         nodes: Mapping[str, str],
         applied: Callable[[int, Command, Catalog], None],

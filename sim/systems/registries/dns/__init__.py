@@ -23,7 +23,7 @@ from typing import TYPE_CHECKING, ClassVar, Literal
 from sim.core.parameters import choice, setting, words
 from sim.model import HealthCheck, Probe, Service
 from sim.systems.registries.dns.constants import DOTS, FOR_EVER_S, SEARCH_DOMAINS
-from sim.systems.registries.form import MOST_SERVERS, Registry, RegistryScope
+from sim.systems.registries.form import MAX_SERVERS, Registry, RegistryScope
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
@@ -42,7 +42,7 @@ class Dns(Registry):
     }
     looks_up_names = True
 
-    members: int = setting("integer", "authoritative servers", 1, at_least=1, at_most=MOST_SERVERS)
+    members: int = setting("integer", "authoritative servers", 1, at_least=1, at_most=MAX_SERVERS)
     nodes: tuple[str, ...] | None = setting("names", "where they and a shared resolver run", None)
     ttl_s: float = setting("duration", "time to live of a record", 60.0, above=0)
     negative_ttl_s: float = setting("duration", "time to live of an empty answer (RFC 2308)", 60.0, at_least=0)

@@ -28,7 +28,7 @@ from sim.model import Endpoint, ReplicatedLog, Service
 from sim.model.forms.base import InputProblem
 from sim.model.steps.replicate import Replicate
 from sim.systems.registries.etcd.state import minimum_ttl_s
-from sim.systems.registries.form import MOST_SERVERS, Registry, RegistryScope
+from sim.systems.registries.form import MAX_SERVERS, Registry, RegistryScope
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
@@ -52,7 +52,7 @@ class Etcd(Registry):
     has_leader = True
     uses_disk = True
 
-    members: int = setting("integer", "members of the Raft group", 3, at_least=1, at_most=MOST_SERVERS)
+    members: int = setting("integer", "members of the Raft group", 3, at_least=1, at_most=MAX_SERVERS)
     nodes: tuple[str, ...] | None = setting("names", "groups of nodes that they run on", None)
     lease_s: float = setting("duration", "time to live of an instance's key", 10.0, above=0)
     heartbeat_s: float = setting("duration", "the leader's period", 0.1, above=0)

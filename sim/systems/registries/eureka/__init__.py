@@ -21,7 +21,7 @@ from typing import TYPE_CHECKING, Any, ClassVar
 from sim.core.parameters import NEVER, setting
 from sim.model import Service
 from sim.model.forms.base import InputProblem
-from sim.systems.registries.form import MOST_SERVERS, Registry, RegistryScope, too_short
+from sim.systems.registries.form import MAX_SERVERS, Registry, RegistryScope, check_outlasts_renewal
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
@@ -38,7 +38,7 @@ class Eureka(Registry):
     versions: ClassVar = {"1.10": {}, "spring-4.1": SPRING}
     reads_wall_clocks = True
 
-    servers: int = setting("integer", "equal servers that inform each other", 3, at_least=1, at_most=MOST_SERVERS)
+    servers: int = setting("integer", "equal servers that inform each other", 3, at_least=1, at_most=MAX_SERVERS)
     nodes: tuple[str, ...] | None = setting("names", "groups of nodes that they run on", None)
     renew_s: float = setting("duration", "how often an instance renews its lease", 30.0, above=0)
     lease_s: float = setting("duration", "how long a renewal is said to hold", 90.0, above=0)
@@ -62,7 +62,7 @@ class Eureka(Registry):
     """How many clients a server that starts alone and empty expects."""
 
     def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
-        yield from too_short("lease", self.lease_s, "renew", self.renew_s)
+        yield from check_outlasts_renewal("lease", self.lease_s, "renew", self.renew_s)
 
     def services(self, scope: RegistryScope) -> tuple[Service, ...]:
         return (scope.servers(self.servers, self.nodes),)

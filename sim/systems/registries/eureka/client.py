@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Answer, Daemon
 from sim.systems.registries.eureka.server import READ_TIMEOUT_S, Act, Fetch, Members, Status
-from sim.systems.registries.form import Party
+from sim.systems.registries.form import RegistryUser
 
 if TYPE_CHECKING:
     from sim.systems.registries.eureka import Eureka
@@ -67,7 +67,7 @@ class Transport:
 class Client(Daemon):
     """A process that is registered, or that calls services that are."""
 
-    def __init__(self, cluster: Cluster, settings: Eureka, servers: Sequence[str], party: Party) -> None:
+    def __init__(self, cluster: Cluster, settings: Eureka, servers: Sequence[str], party: RegistryUser) -> None:
         super().__init__(cluster, party.host, NAME)
         self.settings, self.registers, self.wanted = settings, party.service is not None, party.wanted
         self.servers = self._shuffled(servers)

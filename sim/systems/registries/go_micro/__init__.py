@@ -19,7 +19,7 @@ from typing import TYPE_CHECKING, Any, ClassVar
 from sim.core.parameters import setting
 from sim.model import Service
 from sim.model.forms.base import InputProblem
-from sim.systems.registries.form import Registry, RegistryScope, too_short
+from sim.systems.registries.form import Registry, RegistryScope, check_outlasts_renewal
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
@@ -43,7 +43,7 @@ class GoMicro(Registry):
     """Does each node in a cache have a time to live of its own, as since v5? In v2 any event renews the whole list."""
 
     def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
-        yield from too_short("ttl", self.ttl_s, "interval", self.interval_s)
+        yield from check_outlasts_renewal("ttl", self.ttl_s, "interval", self.interval_s)
 
     def services(self, scope: RegistryScope) -> tuple[Service, ...]:
         return (scope.servers(1, self.nodes),)

@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Any, Literal, NamedTuple
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Answer, Daemon
 from sim.engine.timers import Timer
-from sim.systems.registries.form import Party
+from sim.systems.registries.form import RegistryUser
 
 if TYPE_CHECKING:
     from sim.systems.registries.go_micro import GoMicro
@@ -133,7 +133,7 @@ class Cached:
 class Client(Daemon):
     """A process that is registered, or that calls services that are."""
 
-    def __init__(self, cluster: Cluster, settings: GoMicro, party: Party) -> None:
+    def __init__(self, cluster: Cluster, settings: GoMicro, party: RegistryUser) -> None:
         super().__init__(cluster, party.host, CLIENT)
         self.settings, self.service, self.wanted = settings, party.service, party.wanted
         self._server = f"{settings.hosts[0]}/{REGISTRY}"

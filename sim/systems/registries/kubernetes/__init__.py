@@ -32,7 +32,7 @@ from sim.core.parameters import NEVER, setting
 from sim.model import Probe, ReplicatedLog, Service
 from sim.model.forms.base import InputProblem
 from sim.model.machines import ReadinessProbe
-from sim.systems.registries.form import MOST_SERVERS, Registry, RegistryScope, too_short
+from sim.systems.registries.form import MAX_SERVERS, Registry, RegistryScope, check_outlasts_renewal
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
@@ -50,7 +50,7 @@ class Kubernetes(Registry):
     uses_disk = True
     probed_as = "readiness of "
 
-    servers: int = setting("integer", "API servers", 3, at_least=1, at_most=MOST_SERVERS)
+    servers: int = setting("integer", "API servers", 3, at_least=1, at_most=MAX_SERVERS)
     nodes: tuple[str, ...] | None = setting("names", "groups of nodes that they run on", None)
     period_s: float = setting("duration", "from one readiness probe to the next", 10.0, above=0)
     timeout_s: float = setting("duration", "how long a probe waits for an answer", 1.0, above=0)
@@ -69,7 +69,7 @@ class Kubernetes(Registry):
     )
 
     def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
-        yield from too_short("grace", self.grace_s, "lease", self.lease_s)
+        yield from check_outlasts_renewal("grace", self.grace_s, "lease", self.lease_s)
 
     def services(self, scope: RegistryScope) -> tuple[Service, ...]:
         servers = replace(scope.servers(self.servers, self.nodes), log=ReplicatedLog())

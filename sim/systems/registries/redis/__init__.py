@@ -19,7 +19,7 @@ from typing import TYPE_CHECKING, Any, ClassVar, Literal
 from sim.core.parameters import choice, setting
 from sim.model import Service
 from sim.model.forms.base import InputProblem
-from sim.systems.registries.form import MOST_SERVERS, Registry, RegistryScope, too_short
+from sim.systems.registries.form import MAX_SERVERS, Registry, RegistryScope, check_outlasts_renewal
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
@@ -37,9 +37,9 @@ class Redis(Registry):
     has_leader = True
     uses_disk = True
 
-    servers: int = setting("integer", "the primary and its replicas", 3, at_least=1, at_most=MOST_SERVERS)
+    servers: int = setting("integer", "the primary and its replicas", 3, at_least=1, at_most=MAX_SERVERS)
     nodes: tuple[str, ...] | None = setting("names", "groups of nodes that they run on", None)
-    sentinels: int = setting("integer", "the sentinels that watch them", 3, at_least=1, at_most=MOST_SERVERS)
+    sentinels: int = setting("integer", "the sentinels that watch them", 3, at_least=1, at_most=MAX_SERVERS)
     sentinel_nodes: tuple[str, ...] | None = setting("names", "where these run", None, left_out="`nodes`")
     quorum: int = setting("integer", "sentinels that must agree that the primary is down", 2, at_least=1)
     down_after_s: float = setting("duration", "silence after which a sentinel considers it down", 30.0, above=0)
@@ -67,7 +67,7 @@ class Redis(Registry):
         for key in ("read_from", "parallel_syncs") if self.servers == 1 else ():
             if given.get(key, "primary") != "primary":
                 yield InputProblem((key,), alone, is_idle=True)
-        yield from too_short("ttl", self.ttl_s, "refresh", self.refresh_s)
+        yield from check_outlasts_renewal("ttl", self.ttl_s, "refresh", self.refresh_s)
 
     def services(self, scope: RegistryScope) -> tuple[Service, ...]:
         servers = scope.servers(self.servers, self.nodes)

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Answer, Daemon
-from sim.systems.registries.form import Party
+from sim.systems.registries.form import RegistryUser
 from sim.systems.registries.redis import sentinel, server
 from sim.systems.registries.redis.server import Command, Delete, Put, Scan, Value
 
@@ -31,7 +31,7 @@ def key_of(service: str, instance: str) -> str:
 class Client(Daemon):
     """A process that is registered, or that calls such. `key`: the one that it sets again and again, if registered."""
 
-    def __init__(self, cluster: Cluster, settings: Redis, party: Party) -> None:
+    def __init__(self, cluster: Cluster, settings: Redis, party: RegistryUser) -> None:
         super().__init__(cluster, party.host, NAME)
         self.settings, self.wanted = settings, party.wanted
         self.key = None if party.service is None else key_of(party.service, party.host)

@@ -19,7 +19,7 @@ from sim.model import Endpoint, Service
 from sim.model.forms.base import InputProblem
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.enqueue import Enqueue
-from sim.systems.registries.form import MOST_SERVERS, RegistryScope
+from sim.systems.registries.form import MAX_SERVERS, RegistryScope
 from sim.systems.stores.kafka import properties
 from sim.systems.stores.kafka.lowering import Leaders, Logs
 from sim.systems.stores.kafka.settings import DELIVERY_S, Poll, Topic
@@ -48,7 +48,7 @@ class Kafka(BrokerStore):
     consuming = Poll
 
     nodes: tuple[str, ...] | None = setting("names", "groups of nodes that its brokers run on", None, left_out=OWN)
-    brokers: int = setting("integer", "how many brokers it has", 3, at_least=1, at_most=MOST_SERVERS)
+    brokers: int = setting("integer", "how many brokers it has", 3, at_least=1, at_most=MAX_SERVERS)
     topics: Mapping[str, Topic] = needed("named", "its topics", of=Topic, example="{orders: {partitions: 6}}")
     controller_nodes: tuple[str, ...] | None = setting("names", "where its three controllers run", None, left_out=OWN)
     cpu_s: float = setting("duration", "CPU time of each message at each replica", 2e-6, above=0, example="2us")

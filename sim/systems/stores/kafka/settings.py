@@ -14,7 +14,7 @@ from typing import Any, Literal
 from sim.core.parameters import NEVER, SIZE, Settings, choice, needed, setting, words
 from sim.model.forms.base import InputProblem
 from sim.model.messaging import Consuming
-from sim.systems.registries.form import MOST_SERVERS, too_short
+from sim.systems.registries.form import MAX_SERVERS, check_outlasts_renewal
 from sim.systems.stores.kafka import properties
 
 ALL = -1
@@ -51,7 +51,7 @@ class Topic(Settings):
         "brokers that have each partition",
         None,
         at_least=1,
-        at_most=MOST_SERVERS,
+        at_most=MAX_SERVERS,
         example="3",
         left_out="3, or all brokers",
         also=("replication.factor", "default.replication.factor", "replication factor"),
@@ -238,7 +238,7 @@ class Poll(Consuming):
         return properties.adopt(given, properties.CONSUMER)
 
     def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
-        for mistake in too_short("session_timeout", self.session_timeout_s, "heartbeat", self.beat_s):
+        for mistake in check_outlasts_renewal("session_timeout", self.session_timeout_s, "heartbeat", self.beat_s):
             yield (
                 mistake if "session_timeout" in given else InputProblem(("heartbeat",), "must be below session_timeout")
             )

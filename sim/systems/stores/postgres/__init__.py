@@ -29,7 +29,7 @@ from sim.model.forms.base import InputProblem
 from sim.model.machines import Threads
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.replicate import Replicate
-from sim.systems.registries.form import MOST_SERVERS, RegistryScope
+from sim.systems.registries.form import MAX_SERVERS, RegistryScope
 from sim.systems.stores.postgres import wal
 from sim.systems.stores.postgres.pgbouncer import PgBouncer
 from sim.systems.stores.postgres.roles import REPLICA
@@ -72,7 +72,7 @@ class Postgres(Store):
     keeps = "rows"
 
     nodes: tuple[str, ...] | None = setting("names", "groups of nodes that its servers run on", None)
-    replicas: int = setting("integer", "servers that follow the primary", 1, at_least=0, at_most=MOST_SERVERS - 1)
+    replicas: int = setting("integer", "servers that follow the primary", 1, at_least=0, at_most=MAX_SERVERS - 1)
     synchronous: Literal["off", "remote_write", "on", "remote_apply"] = choice(
         "what commits wait for at replicas", "off", "remote_write", "on", "remote_apply"
     )

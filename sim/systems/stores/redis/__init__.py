@@ -25,7 +25,7 @@ from sim.model.machines import EventLoop, Threads
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.hooked import Hooked
 from sim.model.steps.step import Step
-from sim.systems.registries.form import MOST_SERVERS, RegistryScope
+from sim.systems.registries.form import MAX_SERVERS, RegistryScope
 from sim.systems.stores.redis.commands import LFU, LRU, NEVER, RANDOM, Confirm, Get, Set
 from sim.systems.stores.store import CacheStore
 
@@ -69,7 +69,7 @@ class RedisCache(CacheStore):
     wait: Wait | None = setting("settings", "WAIT after each write", None, of=Wait, example="{replicas: 1}")
     min_replicas_to_write: int = setting("integer", "with fewer replicas, a primary refuses writes", 0, at_least=0)
     min_replicas_max_lag_s: float = setting("duration", "silence after which a replica does not count", 10.0, above=0)
-    sentinels: int = setting("integer", "they replace a dead primary", 3, at_least=0, at_most=MOST_SERVERS)
+    sentinels: int = setting("integer", "they replace a dead primary", 3, at_least=0, at_most=MAX_SERVERS)
     sentinel_nodes: tuple[str, ...] | None = setting("names", "where these run", None, left_out="`nodes`")
     quorum: int = setting("integer", "sentinels that must agree that the primary is down", 2, at_least=1)
     down_after_s: float = setting(
@@ -84,7 +84,7 @@ class RedisCache(CacheStore):
         "duration", "when somebody says SENTINEL FAILOVER", None, at_least=0, example="30s"
     )
     shards: int = setting(
-        "integer", "primaries of a Redis Cluster; 1 is no cluster", 1, at_least=1, at_most=MOST_SERVERS
+        "integer", "primaries of a Redis Cluster; 1 is no cluster", 1, at_least=1, at_most=MAX_SERVERS
     )
     node_timeout_s: float = setting(
         "duration",
@@ -129,9 +129,9 @@ class RedisCache(CacheStore):
                 yield InputProblem((key,), f"{text}; write replicas: {count}, or remove it")
         if self.shards == 2:
             yield InputProblem(("shards",), "got 2; must be 1, or at least 3, as Redis Cluster demands")
-        if self.members > MOST_SERVERS:
+        if self.members > MAX_SERVERS:
             yield InputProblem(
-                ("shards",), f"makes {self.members} servers with their replicas; must be at most {MOST_SERVERS}"
+                ("shards",), f"makes {self.members} servers with their replicas; must be at most {MAX_SERVERS}"
             )
         if self.is_watched and self.quorum > self.sentinels:
             text = f"got {self.quorum} of {self.sentinels} sentinels; must be at most {self.sentinels}"

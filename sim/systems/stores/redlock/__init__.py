@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Any, ClassVar
 from sim.core.parameters import setting
 from sim.model import Service
 from sim.model.forms.base import InputProblem
-from sim.systems.registries.form import MOST_SERVERS, RegistryScope
+from sim.systems.registries.form import MAX_SERVERS, RegistryScope
 from sim.systems.stores.store import Store
 
 if TYPE_CHECKING:
@@ -41,7 +41,7 @@ class Redlock(Store):
     reads_wall_clocks = True
     checks = ("fencing",)
 
-    members: int = setting("integer", "independent servers", 5, at_least=1, at_most=MOST_SERVERS)
+    members: int = setting("integer", "independent servers", 5, at_least=1, at_most=MAX_SERVERS)
     nodes: tuple[str, ...] | None = setting("names", "where they run", None)
     request_timeout_s: float = setting("duration", "how long clients wait for one server", 0.1, above=0)
     drift: float = setting("percentage", "share of a lease by which clocks may differ", 0.01, at_least=0, at_most=1)

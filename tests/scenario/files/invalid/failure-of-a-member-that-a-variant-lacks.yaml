@@ -1,4 +1,4 @@
-# expect: 9: failures.x.crash: got dns-1, but this scenario, or this variant of it, has no such member; to strike whoever leads the registry, whichever it is, write {leader: registry} (in variant other)
+# expect: 9: failures.x.crash: got dns-1, but this scenario, or this variant of it, has no such member; to target the current leader of the registry, write {leader: registry} (in variant other)
 scenario: s
 registry: dns
 services:

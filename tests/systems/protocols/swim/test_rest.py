@@ -27,8 +27,8 @@ def after_a_death(size: int, seed: int) -> Group:
 def rest(member: Member, until_s: float) -> set[str]:
     """Returns to whom it spoke in the turns that it had to take. A little later it was pinged, before it went on."""
     spoken_to = set()
-    while (odd_s := member.odd_s) < until_s:
-        member.leave_out(odd_s)
+    while (odd_s := member.next_change_s) < until_s:
+        member.fast_forward(odd_s)
         member.wake(odd_s)
         for to, (first, *_), *_ in member.outbox[:]:
             spoken_to.add(to)
@@ -37,7 +37,7 @@ def rest(member: Member, until_s: float) -> set[str]:
         member.outbox.clear()
     member.receive("m2", (Ping(1, member.name),), until_s + 0.5)
     member.outbox.clear()
-    member.leave_out(until_s)
+    member.fast_forward(until_s)
     return spoken_to
 
 
