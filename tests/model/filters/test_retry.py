@@ -124,9 +124,9 @@ def test_explain_says_how_long_they_are(jitter: str) -> None:
 @pytest.mark.parametrize(
     "function, right, wrong, check",
     [
-        ("Retry.next_attempt", "(sent - 1)", "sent", check_ranges),
-        ("Retry.next_attempt", "client.least + ", "", check_ranges),
-        ("Retry.next_attempt", "sent >= ", "sent > ", check_ranges),
+        ("RetryFilter.next_attempt", "(sent - 1)", "sent", check_ranges),
+        ("RetryFilter.next_attempt", "client.least + ", "", check_ranges),
+        ("RetryFilter.next_attempt", "sent >= ", "sent > ", check_ranges),
         ("decorrelated_wait", "client.factor * wait", "client.factor * client.initial_s", check_decorrelated),
         ("decorrelated_wait", "np.uint64(attempt)", "np.uint64(0)", check_decorrelated),
     ],

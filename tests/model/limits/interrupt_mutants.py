@@ -12,10 +12,14 @@ from tests.model.limits.test_orders import test_important_requests_interrupt_oth
 from tests.validation.reference.kernel_mutants import Mutant, planted
 
 MUTANTS = {
-    "important requests are interrupted too": ("interrupt", "rank_of(S, row) >= -S.task[first].finish", "False"),
-    "the others go first": ("interrupt", "-np.float64(left).view(np.int64)", "S.sequence"),
-    "work that is done is done again": ("interrupt", " - S.instance[host].clock", ""),
-    "the most important one is interrupted": ("least_important", "rank < lowest", "rank > lowest"),
+    "important requests are interrupted too": (
+        "preempt_lower_rank",
+        "rank_of(S, row) >= -S.task[first].finish",
+        "False",
+    ),
+    "the others go first": ("preempt_lower_rank", "-np.float64(left).view(np.int64)", "S.sequence"),
+    "work that is done is done again": ("preempt_lower_rank", " - S.instance[host].clock", ""),
+    "the most important one is interrupted": ("lowest_ranked_running", "rank < lowest", "rank > lowest"),
 }
 
 
