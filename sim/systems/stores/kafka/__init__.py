@@ -21,7 +21,7 @@ from sim.model.steps.cpu import Cpu
 from sim.model.steps.enqueue import Enqueue
 from sim.systems.registries.form import MAX_SERVERS, RegistryScope
 from sim.systems.stores.kafka import properties
-from sim.systems.stores.kafka.lowering import Leaders, Logs
+from sim.systems.stores.kafka.lowering import KafkaRules, LeaderFinder
 from sim.systems.stores.kafka.settings import DELIVERY_S, Poll, Topic
 from sim.systems.stores.store import BrokerStore
 
@@ -123,7 +123,7 @@ class Kafka(BrokerStore):
         topics = {name: self._complete(topic) for name, topic in self.topics.items()}
         times = self.cpu_s, self.batch_cpu_s, self.session_timeout_s, self.replica_lag_s, self.flush_s
         checks = self.retention_check_s, self.fence_check_share * self.session_timeout_s
-        return replace(super().serving(servers), broker=Logs(topics, *times, *checks, self.has_eligible))
+        return replace(super().serving(servers), broker=KafkaRules(topics, *times, *checks, self.has_eligible))
 
     def objections(self, services: Sequence[Service]) -> Iterator[str]:
         assignors: dict[str, str] = {}
@@ -138,7 +138,7 @@ class Kafka(BrokerStore):
                     yield f"{service.name} has assignor: consumer, which came with 4.0; write {self.kind}@4.0"
 
     def start(self, cluster: Cluster) -> None:
-        cluster.components[self.name] = Leaders(cluster, self.name)
+        cluster.components[self.name] = LeaderFinder(cluster, self.name)
 
     @classmethod
     def stand_in(cls, queues: Sequence[str], is_busy: bool) -> dict[str, Any]:

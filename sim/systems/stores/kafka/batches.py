@@ -12,7 +12,7 @@ from sim.kernel.state.codes import NONE, OK
 from sim.kernel.state.lists import fifo_list
 from sim.kernel.state.tables import STATE
 from sim.systems.stores.kafka import log, tables
-from sim.systems.stores.kafka.environment import at, following, tell
+from sim.systems.stores.kafka.environment import next_stamp, record_in_journal, schedule_event
 from sim.systems.stores.kafka.tables import KAFKA, UNSENT
 
 BACKOFF_S, MOST_BACKOFF_S = 0.1, 1.0
@@ -71,13 +71,13 @@ def end_batch(S, K, n, outcome):
         lane.unsent = batch.next
     else:
         lane.flying -= 1 if topic_of(K, lane).acks else batch.count
-    batch.stamp = following(batch.stamp)
+    batch.stamp = next_stamp(batch.stamp)
     K.lane[buffer_of(K, n)].batches -= 1
     if K.lane[buffer_of(K, n)].first_blocked != NONE:
-        at(S, K, S.now, tables.ROOM, buffer_of(K, n), 0)
+        schedule_event(S, K, S.now, tables.ROOM, buffer_of(K, n), 0)
     is_lost = batch.end == NONE and (outcome == OK or S.message[b].task == NONE)
     if is_lost:
-        tell(S, K, tables.LOST, lane.partition, batch.count)
+        record_in_journal(S, K, tables.LOST, lane.partition, batch.count)
     elif outcome != OK:
         disown(K, b)
     confirm(S, K, b, outcome)
@@ -97,7 +97,7 @@ def back_off(S, K, n):
         leader = K.partition[lane.partition].leader
         has_moved = leader != NONE and leader != lane.leader
         wait_s = 0.0 if has_moved else min(BACKOFF_S * (1 << min(lane.failures, 8)), MOST_BACKOFF_S)
-        at(S, K, S.now + wait_s, tables.BACKED_OFF, n, 0)
+        schedule_event(S, K, S.now + wait_s, tables.BACKED_OFF, n, 0)
         lane.failures += 1
 
 
@@ -121,7 +121,7 @@ def break_off(S, K, n):
         batch = K.batch[b]
         if batch.state == tables.COMMITTING:
             log.remove_waiting(K.partition[lane.partition], K.batch, b)
-        batch.state, batch.stamp, b = UNSENT, following(batch.stamp), batch.next
+        batch.state, batch.stamp, b = UNSENT, next_stamp(batch.stamp), batch.next
     lane.unsent, lane.served = lane.first, NONE
     lane.flying = lane.stalled = 0
     lane.returns = 0.0

@@ -22,8 +22,8 @@ from sim.kernel.state.requests import key_of
 from sim.kernel.state.tables import ATTEMPTS, STATE
 from sim.systems.stores.kafka import tables
 from sim.systems.stores.kafka.batches import append_batch, buffer_of, confirm, topic_of
-from sim.systems.stores.kafka.environment import at, chance
-from sim.systems.stores.kafka.producers import append_lingering, send_ready, watch_time
+from sim.systems.stores.kafka.environment import draw_uniform, schedule_event
+from sim.systems.stores.kafka.producers import append_lingering, check_timeouts, send_ready
 from sim.systems.stores.kafka.tables import KAFKA, UNSENT
 
 append_blocked, take_blocked = fifo_list("first_blocked", "last_blocked", "next")
@@ -41,7 +41,7 @@ def choose_lane(S, K, m, producer):
         return first + np.int64(hashed % np.uint64(topic.partitions))
     lane = K.lane[first]
     if lane.stuck_for == 0:
-        lane.stuck_to, lane.stuck_for = int(chance(K) * topic.partitions), topic.batch_records
+        lane.stuck_to, lane.stuck_for = int(draw_uniform(K) * topic.partitions), topic.batch_records
         for _ in range(topic.partitions):
             if K.partition[topic.first_partition + lane.stuck_to].leader == NONE:
                 lane.stuck_to = (lane.stuck_to + 1) % topic.partitions
@@ -88,12 +88,12 @@ def gather(S, K, m, n):
     K.lane[buffer_of(K, n)].batches += 1
     lane.unsent = m if lane.unsent == NONE else lane.unsent
     if topic.linger > 0.0:
-        at(S, K, S.now + topic.linger, tables.LINGERED, n, 0)
+        schedule_event(S, K, S.now + topic.linger, tables.LINGERED, n, 0)
         if lane.lingers == 0:
             lane.lingers = 1
             append_lingering(K.producer[lane.producer], K.lane, n)
     if lane.timed == 0:
-        watch_time(S, K, n)
+        check_timeouts(S, K, n)
 
 
 @kernel(void, STATE, KAFKA, i8, i8)
@@ -123,7 +123,7 @@ def make_room(S, K, first):
         else:
             if lane.block_ends <= S.now:
                 lane.block_ends = ends
-                at(S, K, ends, tables.ROOM, first, 0)
+                schedule_event(S, K, ends, tables.ROOM, first, 0)
             break
     for n in range(first, first + topic.partitions * has_gone_on):
         send_ready(S, K, n)

@@ -1,13 +1,13 @@
-"""A consumer's loop: poll, run the handler for each record in turn, commit, and poll again (`KafkaConsumer`).
+"""The Kafka consumer loop: poll, run the handler for each record in order, commit, and poll again (`KafkaConsumer`).
 
 A consumer that does not poll within `max_poll_interval` leaves its group (`AbstractCoordinator.HeartbeatThread`). It
-still works through what it has polled, but cannot commit that. So the next owner of its partitions does it again.
+still processes the records it has polled but cannot commit them, so the next owner of its partitions repeats them.
 
-A consumer that is told to stop ends its present record, commits what it has done, and leaves its group. It does that
-even if its process ends before the record does. With `on_sigterm: exit` it is not told, and dies as in a crash.
+On graceful shutdown, a consumer finishes its current record, commits its progress and leaves its group, even if its
+process ends before the record does. With `on_sigterm: exit` it dies as in a crash.
 
-Departures: a busy consumer has fetched its next records ahead of time. So at links with a bandwidth, a poll waits only
-for the bytes of the poll before. A consumer learns of a new leader at once.
+Departures from Kafka: a busy consumer has always prefetched its next records, so on links with a bandwidth limit a poll
+waits only for the bytes of the previous poll. A consumer learns of a new leader immediately.
 """
 
 from __future__ import annotations
@@ -25,8 +25,16 @@ from sim.kernel.state.rows import crash_count, is_up, new_call
 from sim.kernel.state.tables import STATE
 from sim.kernel.state.traces import DELIVERED
 from sim.systems.stores.kafka import groups, tables
-from sim.systems.stores.kafka.environment import NEVER, at, following, place_of, runs, serves, travel
-from sim.systems.stores.kafka.records import count, drop_before, finish, let_go, observe_order
+from sim.systems.stores.kafka.environment import (
+    NEVER,
+    is_leader_reachable,
+    is_running,
+    message_delay,
+    next_stamp,
+    replica_node,
+    schedule_event,
+)
+from sim.systems.stores.kafka.records import adjust_counts, drop_before, finish, observe_order, release_record
 from sim.systems.stores.kafka.tables import AFTER, AUTO, BEFORE, BUSY, IDLE, KAFKA, OFF, WOKEN
 from sim.systems.stores.kafka.transfers import carry, first_link
 from sim.systems.stores.kafka.windows import put_in_window
@@ -34,7 +42,7 @@ from sim.systems.stores.kafka.windows import put_in_window
 
 @kernel(void, STATE, KAFKA, i8)
 def deliver(S, K, u):
-    """Let the handler run for the member's next record."""
+    """Start the handler for the next polled record of member `u`."""
     member = K.member[u]
     m, consumer = K.polled[member.slots + member.done], S.consumer[member.consumer]
     message = S.message[m]
@@ -48,19 +56,19 @@ def deliver(S, K, u):
     message.calls += 1
     message.deliveries += 1
     K.record[m].member = u
-    count(S, K, member.group, 0, 1)
+    adjust_counts(S, K, member.group, 0, 1)
     call_unit(S, S.tracer, DELIVERED, row, m)
     start_call(S, row)
 
 
 @kernel(void, STATE, KAFKA, i8, i8)
-def take_from(S, K, u, c):
-    """Add the records of a partition to a poll, as far as all replicas in sync have them."""
+def fetch_partition(S, K, u, c):
+    """Add a partition's records, up to the high watermark, to the current poll of member `u`."""
     member, cursor = K.member[u], K.cursor[c]
     high = K.partition[cursor.partition].high
     if cursor.position == NONE and cursor.fell_off == 0:
         return
-    if not serves(S, K, cursor.partition, S.instance[member.instance].node):
+    if not is_leader_reachable(S, K, cursor.partition, S.instance[member.instance].node):
         return
     if cursor.fell_off and member.skips:
         drop_before(S, K, c, high)
@@ -72,7 +80,7 @@ def take_from(S, K, u, c):
         S.message[m].calls += 1
         cursor.position, cursor.read = S.message[m].next, K.record[m].offset + 1
     partition = K.partition[cursor.partition]
-    here, there = place_of(S, K, partition.serving), S.instance[member.instance].node
+    here, there = replica_node(S, K, partition.serving), S.instance[member.instance].node
     if member.count > before and first_link(S, here, there) != NONE:
         member.cargos += 1
         size_bytes = (member.count - before) * K.topic[partition.topic].bytes
@@ -81,24 +89,24 @@ def take_from(S, K, u, c):
 
 @kernel(void, STATE, KAFKA, i8)
 def fetch(S, K, u):
-    """A member's partitions take turns, each with all that it has."""
+    """Fill a poll from the member's partitions in round-robin order, draining each before the next."""
     member = K.member[u]
     member.count = member.done = 0
     for _ in range(member.cursors):
         c = member.first
         groups.remove_cursor(member, K.cursor, c)
         groups.append_cursor(member, K.cursor, c)
-        take_from(S, K, u, c)
+        fetch_partition(S, K, u, c)
         if member.count == member.max_records:
             return
 
 
 @kernel(f8, STATE, KAFKA, i8)
 def talk_to_coordinator(S, K, u):
-    """What a poll does before it fetches; returns the seconds for which that blocks."""
+    """Commit offsets and rejoin the group if needed, before a fetch. Return the seconds for which this blocks."""
     member, blocked_s = K.member[u], 0.0
     if member.ghost:
-        groups.succeed(S, K, u)
+        groups.replace_predecessor(S, K, u)
     if member.commit == AFTER and member.uncommitted:
         groups.commit(S, K, u)
         blocked_s = groups.round_trip(S, K, u)
@@ -106,39 +114,42 @@ def talk_to_coordinator(S, K, u):
         groups.commit(S, K, u)
         member.commit_due += member.commit_interval * (1.0 + (S.now - member.commit_due) // member.commit_interval)
     if member.ghost == 0 and (member.told or member.listed == 0):
-        groups.take_part(S, K, u)
+        groups.join_group(S, K, u)
     return blocked_s
 
 
 @kernel(f8, KAFKA, i8)
-def poll_due(K, u):
-    """A static member does not leave: its heartbeats end, and its session expires."""
+def poll_deadline(K, u):
+    """Return the time by which a member must poll again to keep its partitions.
+
+    A static member does not leave the group: its heartbeats stop and its session expires.
+    """
     member = K.member[u]
     return member.polled + member.max_poll + member.static * member.session
 
 
 @kernel(void, STATE, KAFKA, i8)
-def watch_poll(S, K, u):
-    """A member that is still busy when its next poll is due loses its partitions."""
+def check_poll_deadline(S, K, u):
+    """Remove a member from its group if it is still busy at its poll deadline; otherwise schedule the next check."""
     member = K.member[u]
     member.watched = 0
     if member.state != BUSY or member.listed == 0:
         return
-    if poll_due(K, u) <= S.now:
-        groups.expel(S, K, u, tables.SLOW)
+    if poll_deadline(K, u) <= S.now:
+        groups.remove_member(S, K, u, tables.SLOW)
     else:
         member.watched = 1
-        at(S, K, poll_due(K, u), tables.OVERDUE, u, 0)
+        schedule_event(S, K, poll_deadline(K, u), tables.OVERDUE, u, 0)
 
 
 @kernel(void, STATE, KAFKA, i8)
 def poll(S, K, u):
-    """A member begins a poll, or something has changed for one that waits in it."""
+    """Start a poll, or re-evaluate a blocked poll after a change."""
     member = K.member[u]
     if member.state == BUSY and member.commit_due <= S.now:
         member.commit_due = S.now  # the next interval begins with this commit (`maybeAutoCommitOffsetsAsync`)
     member.state = IDLE
-    if not runs(S, member.instance):
+    if not is_running(S, member.instance):
         return
     blocked_s = talk_to_coordinator(S, K, u) if member.heard else 0.0
     if member.ghost or member.state != IDLE or (member.heard == 0 and member.commit != AUTO):
@@ -148,7 +159,7 @@ def poll(S, K, u):
     if member.count == 0:
         if member.commit == AUTO and member.uncommitted == 1 and member.commit_due > S.now:
             member.uncommitted = 2
-            at(S, K, member.commit_due, tables.POLLED, u, 0)
+            schedule_event(S, K, member.commit_due, tables.POLLED, u, 0)
         return
     member.state, member.polled, member.uncommitted = BUSY, S.now, max(member.uncommitted, 1)
     member.owed = member.awaited = earlier
@@ -156,59 +167,62 @@ def poll(S, K, u):
         groups.commit(S, K, u)
         blocked_s = groups.round_trip(S, K, u)
     if member.watched == 0:
-        watch_poll(S, K, u)
+        check_poll_deadline(S, K, u)
     if blocked_s > 0.0:
         member.awaited += 1
-        at(S, K, S.now + blocked_s, tables.RESUMED, u, member.deaths)
+        schedule_event(S, K, S.now + blocked_s, tables.RESUMED, u, member.deaths)
     if member.awaited == 0:
         deliver(S, K, u)
 
 
 @kernel(void, STATE, KAFKA, i8)
 def wake_reader(S, K, c):
-    """A partition has more to read: the fetch that waits at its leader is answered."""
+    """Complete the fetch that waits at a partition's leader, because new records are readable."""
     cursor = K.cursor[c]
     if cursor.owner == NONE or K.member[cursor.owner].state != IDLE:
         return
     member, partition = K.member[cursor.owner], K.partition[cursor.partition]
-    here, there = place_of(S, K, partition.serving), S.instance[member.instance].node
-    time_s = travel(S, K, here, there, K.topic[partition.topic].bytes)
+    here, there = replica_node(S, K, partition.serving), S.instance[member.instance].node
+    time_s = message_delay(S, K, here, there, K.topic[partition.topic].bytes)
     if time_s < NEVER:
         member.state = WOKEN
-        at(S, K, S.now + time_s, tables.POLLED, cursor.owner, 0)
+        schedule_event(S, K, S.now + time_s, tables.POLLED, cursor.owner, 0)
 
 
 @kernel(void, STATE, KAFKA, i8)
-def put_down(S, K, u):
-    """A member ends, and will not do the rest of its poll."""
+def stop_member(S, K, u):
+    """Stop a member and abandon the unprocessed records of its poll."""
     member = K.member[u]
     if member.call != NONE:
         S.message[K.polled[member.slots + member.done]].calls -= 1
         cancel_call(S, member.call, 0)
-        count(S, K, member.group, 0, -1)
+        adjust_counts(S, K, member.group, 0, -1)
     for slot in range(member.slots + member.done, member.slots + member.count):
         record = K.record[K.polled[slot]]
         if K.cursor[record.cursor].owner == u:
             K.cursor[record.cursor].read = min(K.cursor[record.cursor].read, record.offset)
-        let_go(S, K, K.polled[slot])
+        release_record(S, K, K.polled[slot])
     member.state, member.call = OFF, NONE
     member.count = member.done = member.failures = 0
 
 
 @kernel(void, STATE, KAFKA, i8)
 def leave(S, K, u):
-    """`close()`."""
+    """Stop a member, commit its offsets and leave the group (`KafkaConsumer.close`)."""
     member = K.member[u]
-    put_down(S, K, u)
+    stop_member(S, K, u)
     if member.heard and member.listed and member.ghost == 0:
         groups.commit(S, K, u)
         if member.static == 0:
-            groups.expel(S, K, u, tables.LEFT)
+            groups.remove_member(S, K, u, tables.LEFT)
 
 
 @kernel(void, STATE, KAFKA, i8)
-def go_on(S, K, u):
-    """With the next record, or the next poll. What was committed before its work is done even by one that stops."""
+def continue_consuming(S, K, u):
+    """Process the next record or start the next poll.
+
+    A member that is shutting down still processes the records that it committed in advance.
+    """
     member = K.member[u]
     has_more = member.done < member.count
     if member.static and not has_more and member.polled + member.max_poll < S.now:
@@ -225,11 +239,11 @@ def go_on(S, K, u):
 def resume(S, K, u):
     K.member[u].awaited -= 1
     if K.member[u].awaited == 0:
-        go_on(S, K, u)
+        continue_consuming(S, K, u)
 
 
 @kernel(void, STATE, KAFKA, i8)
-def take_cargo(S, K, u):
+def receive_prefetched(S, K, u):
     member = K.member[u]
     member.cargos -= 1
     if member.owed > 0:
@@ -239,7 +253,7 @@ def take_cargo(S, K, u):
 
 @kernel(void, STATE, KAFKA, i8, i8)
 def end_delivery(S, K, call_row, outcome):
-    """A handler has ended. A record that fails is tried again at once, and all behind it wait."""
+    """Handle the end of a record's handler. A failed record is retried immediately and blocks those behind it."""
     m = -2 - S.call[call_row].ticket
     u, group = K.record[m].member, K.group[S.message[m].queue - K.first_queue]
     if K.member[u].call != call_row:  # two members have the record
@@ -248,7 +262,7 @@ def end_delivery(S, K, call_row, outcome):
             u += 1
     member = K.member[u]
     member.call = NONE
-    count(S, K, member.group, 0, -1)
+    adjust_counts(S, K, member.group, 0, -1)
     member.failures += 1
     if outcome == OK:
         observe_order(S, K, m)
@@ -256,18 +270,18 @@ def end_delivery(S, K, call_row, outcome):
             put_in_window(S, K, group.join, m)
     if outcome == OK or outcome == codes.TOO_DEEP or member.failures >= member.tries:
         finish(S, K, m, OK if outcome == OK else codes.ERROR)
-        let_go(S, K, m)
+        release_record(S, K, m)
         member.done += 1
         member.failures = 0
     if outcome == OK:
-        go_on(S, K, u)
+        continue_consuming(S, K, u)
     else:  # a call may fail as it starts, and handlers do not call handlers
         member.awaited = 1
-        at(S, K, S.now, tables.RESUMED, u, member.deaths)
+        schedule_event(S, K, S.now, tables.RESUMED, u, member.deaths)
 
 
 @kernel(void, STATE, KAFKA, i8)
-def sign_off(S, K, u):
+def begin_shutdown(S, K, u):
     member = K.member[u]
     if member.state != OFF:
         member.closing = 1
@@ -276,31 +290,34 @@ def sign_off(S, K, u):
 
 
 @kernel(void, STATE, KAFKA, i8)
-def bury(S, K, u):
-    """A member's process has died."""
+def handle_member_crash(S, K, u):
+    """Reset a member whose process has died."""
     member = K.member[u]
     if member.closing and member.state != OFF and S.node[S.instance[member.instance].node].down == 0:
         leave(S, K, u)
-    put_down(S, K, u)
+    stop_member(S, K, u)
     member.deaths, member.ghost = crash_count(S, member.instance), member.listed
     member.closing = member.joined = member.uncommitted = member.cargos = member.owed = 0
     groups.rewind_all(K, u)
 
 
 @kernel(void, STATE, KAFKA, i8)
-def review_member(S, K, u):
-    """Something has died, come back, been cut off, or elected. A new coordinator starts all sessions anew."""
+def reconcile_member(S, K, u):
+    """Update a member after a crash, restart, network partition or election. A new coordinator restarts all
+    sessions."""
     member, p = K.member[u], K.group[K.member[u].group].coordinator
     if member.deaths != crash_count(S, member.instance):
-        bury(S, K, u)
+        handle_member_crash(S, K, u)
     if member.state == OFF and member.closing == 0 and is_up(S, member.instance):
         member.state, member.commit_due = IDLE, S.now + member.commit_interval
-    member.heard = runs(S, member.instance) and serves(S, K, p, S.instance[member.instance].node)
+    member.heard = is_running(S, member.instance) and is_leader_reachable(S, K, p, S.instance[member.instance].node)
     is_missed = member.listed == 1 and (member.ghost > 0 or member.heard == 0)
-    is_missed = is_missed and serves(S, K, p, place_of(S, K, K.partition[p].serving))
+    is_missed = is_missed and is_leader_reachable(S, K, p, replica_node(S, K, K.partition[p].serving))
     if is_missed != (member.timed == 1):
-        member.timed, member.stamp = is_missed, following(member.stamp)
+        member.timed, member.stamp = is_missed, next_stamp(member.stamp)
         if is_missed:
-            at(S, K, max(groups.last_beat(S, K, u) + member.session, S.now), tables.EXPIRED, u, member.stamp)
+            schedule_event(
+                S, K, max(groups.last_heartbeat(S, K, u) + member.session, S.now), tables.EXPIRED, u, member.stamp
+            )
     if member.state == IDLE:
-        at(S, K, S.now, tables.POLLED, u, 0)
+        schedule_event(S, K, S.now, tables.POLLED, u, 0)

@@ -1,7 +1,7 @@
-"""What Kafka's processes have of the world: time, the network, their CPU and disk, and the journal.
+"""Access of Kafka's processes to timers, the network, CPU, disk and the journal.
 
-Their messages cross the network with its latencies, losses and faults, as those of daemons do. What is lost is sent
-again, as TCP would. Only records queue at links (`cargo.py`).
+Their messages are subject to network latency, loss and faults, like those of daemons. Lost messages are retransmitted,
+as in TCP. Only records queue at links (`transfers.py`).
 """
 
 from __future__ import annotations
@@ -22,78 +22,79 @@ from sim.kernel.transport.packets import is_reachable, transit_time
 from sim.systems.stores.kafka.tables import KAFKA
 
 KINDS = 32
-"""An event carries its kind, and so many times a stamp."""
+"""Maximum number of event kinds. An event is encoded as `kind + KINDS * stamp`."""
 STAMPS = 1 << 26
 NEVER = np.inf
-SHORT = 100.0
+CONTROL_MESSAGE_BYTES = 100.0
 """Bytes of a message without records."""
 RESEND_S, RESENDS = 0.2, 12
-"""Linux's least timeout of TCP, which doubles."""
+"""Minimum TCP retransmission timeout of Linux, which doubles with each loss, and the number of attempts."""
 
 
 @kernel(i8, i8, inline=True)
-def following(stamp):
+def next_stamp(stamp):
     return (stamp + 1) % STAMPS
 
 
 @kernel(void, STATE, KAFKA, f8, i8, i8, i8)
-def at(S, K, time, what, row, stamp):
-    """Let something happen at a time."""
-    set_alarm(S, time, K.row, row, what + KINDS * stamp)
+def schedule_event(S, K, time, event, row, stamp):
+    """Schedule an event at an absolute time."""
+    set_alarm(S, time, K.row, row, event + KINDS * stamp)
 
 
 @kernel(void, STATE, KAFKA, i8, f8, i8, i8, i8)
-def queue_at(S, K, station, amount, what, row, stamp):
-    """Let something happen when a process, a disk or a link has done so much. If that dies first, it never does."""
-    start_io_job(S, broker_slot(K.row, row), what + KINDS * stamp, station, codes.QUEUE_PC, amount)
+def schedule_after_work(S, K, station, amount, event, row, stamp):
+    """Schedule an event for when a process, disk or link has done `amount` of work. It is lost if that dies first."""
+    start_io_job(S, broker_slot(K.row, row), event + KINDS * stamp, station, codes.QUEUE_PC, amount)
 
 
 @kernel(b1, STATE, KAFKA, i8, f8, i8, i8, i8)
-def save(S, K, b, size_bytes, what, row, stamp):
-    """Let something happen when a broker's disk has taken bytes. False: they take no time, and nothing happens."""
+def schedule_after_disk_write(S, K, b, size_bytes, event, row, stamp):
+    """Schedule an event for when a broker's disk has written the bytes. Return False, with no event, if that is
+    free."""
     node = S.node[S.instance[K.broker[b].instance].node]
     if node.disk == NONE or node.disk_byte == 0.0:
         return False
-    queue_at(S, K, node.disk, size_bytes * node.disk_byte, what, row, stamp)
+    schedule_after_work(S, K, node.disk, size_bytes * node.disk_byte, event, row, stamp)
     return True
 
 
 @kernel(void, STATE, KAFKA, i8, i8, i8, i8, i8)
-def work(S, K, b, records, what, row, stamp):
-    """Let something happen when a broker has worked on a batch, if it lives until then."""
+def schedule_after_cpu(S, K, b, records, event, row, stamp):
+    """Schedule an event for when a broker has spent the CPU time of a batch, unless it dies first."""
     if is_up(S, K.broker[b].instance):
-        queue_at(S, K, K.broker[b].instance, K.batch_cpu + records * K.cpu, what, row, stamp)
+        schedule_after_work(S, K, K.broker[b].instance, K.batch_cpu + records * K.cpu, event, row, stamp)
 
 
 @kernel(void, STATE, KAFKA, i8, i8, i8)
-def tell(S, K, what, subject, detail):
-    signal_control(S, codes.SIGNAL_NEWS, K.row, what, subject, detail)
+def record_in_journal(S, K, event, subject, detail):
+    signal_control(S, codes.SIGNAL_NEWS, K.row, event, subject, detail)
 
 
 @kernel(f8, KAFKA)
-def chance(K):
-    """Between 0 and 1."""
+def draw_uniform(K):
+    """Draw a uniform random number between 0 and 1."""
     K.draws += 1
     return uniform(derive(K.key, np.uint64(K.draws)), 0)
 
 
 @kernel(b1, STATE, i8)
-def runs(S, instance):
-    """Does a process live, and not stand still? A source (-1) does."""
+def is_running(S, instance):
+    """Return whether a process is up and not paused. A traffic source (-1) always is."""
     return instance == NONE or (is_up(S, instance) == 1 and not (S.paused > 0 and is_paused(S, instance)))
 
 
 @kernel(b1, STATE, i8, i8)
 def are_linked(S, one, other):
-    """Do messages pass both ways between two places?"""
+    """Return whether two network locations can reach each other in both directions."""
     if S.transport_unit == 0 or site_of(S, one) == NONE or site_of(S, other) == NONE:
         return True
     return is_reachable(S, one, other) and is_reachable(S, other, one)
 
 
 @kernel(f8, STATE, KAFKA, i8, i8, f8)
-def travel(S, K, sender, receiver, size_bytes):
-    """Seconds that a message takes from one place to another; infinite if it does not get there."""
+def message_delay(S, K, sender, receiver, size_bytes):
+    """Return a message's transit time in seconds, including retransmissions; infinite if it never arrives."""
     waited_s = 0.0
     for lost in range(RESENDS if are_linked(S, sender, receiver) else 0):
         K.draws += 1
@@ -106,15 +107,15 @@ def travel(S, K, sender, receiver, size_bytes):
 
 
 @kernel(i8, STATE, KAFKA, i8, inline=True)
-def place_of(S, K, r):
-    """Of a replica."""
+def replica_node(S, K, r):
+    """Return the node that hosts replica `r`."""
     return S.instance[K.broker[K.replica[r].broker].instance].node
 
 
 @kernel(b1, STATE, KAFKA, i8, i8)
-def serves(S, K, p, place):
-    """Does the leader of a partition answer somebody at a place?"""
+def is_leader_reachable(S, K, p, place):
+    """Return whether the leader of partition `p` is running and reachable from a network location."""
     r = K.partition[p].serving
-    if K.replica[r].leads == 0 or not runs(S, K.broker[K.replica[r].broker].instance):
+    if K.replica[r].leads == 0 or not is_running(S, K.broker[K.replica[r].broker].instance):
         return False
-    return are_linked(S, place, place_of(S, K, r))
+    return are_linked(S, place, replica_node(S, K, r))

@@ -22,7 +22,15 @@ from sim.kernel.state.codes import NONE
 from sim.kernel.state.lists import doubly_linked_list
 from sim.kernel.state.tables import STATE
 from sim.systems.stores.kafka import tables
-from sim.systems.stores.kafka.environment import NEVER, SHORT, at, following, place_of, tell, travel
+from sim.systems.stores.kafka.environment import (
+    CONTROL_MESSAGE_BYTES,
+    NEVER,
+    message_delay,
+    next_stamp,
+    record_in_journal,
+    replica_node,
+    schedule_event,
+)
 from sim.systems.stores.kafka.records import drop_before
 from sim.systems.stores.kafka.tables import AUTO, BY_BROKER, COOPERATIVE, IDLE, KAFKA, RANGE
 
@@ -35,7 +43,7 @@ append_cursor, remove_cursor = doubly_linked_list("first", "last", "after", "bef
 
 @kernel(void, KAFKA, i8)
 def rewind(K, c):
-    """Reading goes on at the committed offset."""
+    """Reset a cursor to the committed offset."""
     K.cursor[c].position = K.cursor[c].head
     K.cursor[c].read = 0
 
@@ -49,8 +57,8 @@ def rewind_all(K, u):
 
 
 @kernel(void, KAFKA, i8, i8)
-def hand_to(K, c, u):
-    """A partition gets another owner, or none."""
+def set_owner(K, c, u):
+    """Assign a partition's cursor to member `u`, or to no member if `u` is NONE."""
     cursor = K.cursor[c]
     if cursor.owner != NONE:
         remove_cursor(K.member[cursor.owner], K.cursor, c)
@@ -64,7 +72,7 @@ def hand_to(K, c, u):
 
 @kernel(void, STATE, KAFKA, i8)
 def commit(S, K, u):
-    """A member commits what it has polled of the partitions that are still its own."""
+    """Commit the polled offsets of the partitions that a member still owns."""
     K.member[u].uncommitted = 0
     c = K.member[u].first
     while c != NONE:
@@ -76,7 +84,7 @@ def commit(S, K, u):
 
 
 @kernel(i8, KAFKA, i8)
-def count_listed(K, g):
+def count_members(K, g):
     group, listed = K.group[g], 0
     for u in range(group.first_member, group.first_member + group.members):
         listed += K.member[u].listed
@@ -85,8 +93,8 @@ def count_listed(K, g):
 
 
 @kernel(void, KAFKA, i8, i8)
-def deal(K, g, most):
-    """Free partitions go round the members that have fewer than so many (`AbstractStickyAssignor.assignRoundRobin`)."""
+def assign_round_robin(K, g, most):
+    """Assign free partitions in turn to members with fewer than `most` (`AbstractStickyAssignor.assignRoundRobin`)."""
     group, turn = K.group[g], 0
     for c in range(group.first_cursor, group.first_cursor + K.topic[group.topic].partitions):
         for _ in range(group.members if K.cursor[c].target == NONE else 0):
@@ -99,9 +107,11 @@ def deal(K, g, most):
 
 @kernel(void, KAFKA, i8)
 def assign(K, g):
-    """Give each partition its `target`, evenly. `range` goes by the order of members (`RangeAssignor`); the others
-    move as few as can be."""
-    group, listed = K.group[g], count_listed(K, g)
+    """Set each partition's `target` member, spreading the partitions evenly.
+
+    `range` assigns in member order (`RangeAssignor`); the other assignors move as few partitions as possible.
+    """
+    group, listed = K.group[g], count_members(K, g)
     partitions = K.topic[group.topic].partitions
     each, more = partitions // max(listed, 1), partitions % max(listed, 1)
     for c in range(group.first_cursor, group.first_cursor + partitions):
@@ -111,8 +121,8 @@ def assign(K, g):
             K.member[u].share += 1
             K.cursor[c].target = u
     if group.assignor == COOPERATIVE:
-        deal(K, g, each)
-        deal(K, g, each + 1)
+        assign_round_robin(K, g, each)
+        assign_round_robin(K, g, each + 1)
         return
     c = group.first_cursor
     for u in range(group.first_member, group.first_member + group.members):
@@ -129,37 +139,41 @@ def assign(K, g):
 
 
 @kernel(f8, STATE, KAFKA, i8)
-def last_beat(S, K, u):
+def last_heartbeat(S, K, u):
     member = K.member[u]
     return member.beat + np.floor((S.now - member.beat) / member.heartbeat) * member.heartbeat
 
 
 @kernel(void, STATE, KAFKA, i8)
 def notify(S, K, u):
-    """A member hears of a change with its next heartbeat."""
+    """Schedule a member to learn of a rebalance at its next heartbeat."""
     member = K.member[u]
-    at(S, K, max(last_beat(S, K, u) + member.heartbeat, S.now), tables.TOLD, u, K.group[member.group].stamp)
+    schedule_event(
+        S, K, max(last_heartbeat(S, K, u) + member.heartbeat, S.now), tables.TOLD, u, K.group[member.group].stamp
+    )
 
 
 @kernel(void, STATE, KAFKA, i8, i8)
-def hear(S, K, u, stamp):
+def receive_rebalance_notice(S, K, u, stamp):
     member, group = K.member[u], K.group[K.member[u].group]
     if member.listed and not member.joined and (group.assignor == BY_BROKER or stamp == group.stamp):
         member.told = 1
-        at(S, K, S.now, tables.POLLED, u, 0)
+        schedule_event(S, K, S.now, tables.POLLED, u, 0)
 
 
 @kernel(f8, STATE, KAFKA, i8)
 def round_trip(S, K, u):
-    """Seconds from a member to its coordinator and back."""
+    """Return the round-trip time between a member and its group coordinator, in seconds."""
     here = S.instance[K.member[u].instance].node
-    there = place_of(S, K, K.partition[K.group[K.member[u].group].coordinator].serving)
-    time_s = travel(S, K, here, there, SHORT) + travel(S, K, there, here, SHORT)
+    there = replica_node(S, K, K.partition[K.group[K.member[u].group].coordinator].serving)
+    time_s = message_delay(S, K, here, there, CONTROL_MESSAGE_BYTES) + message_delay(
+        S, K, there, here, CONTROL_MESSAGE_BYTES
+    )
     return time_s if time_s < NEVER else 0.0
 
 
 @kernel(void, STATE, KAFKA, i8)
-def complete(S, K, g):
+def complete_rebalance(S, K, g):
     """End a classic rebalance, if all members have joined."""
     group = K.group[g]
     for u in range(group.first_member, group.first_member + group.members):
@@ -167,12 +181,12 @@ def complete(S, K, g):
             return
     if group.gathering == 0 or S.now < group.not_before:
         return
-    group.gathering, group.stamp = 0, following(group.stamp)
+    group.gathering, group.stamp = 0, next_stamp(group.stamp)
     assign(K, g)
     for c in range(group.first_cursor, group.first_cursor + K.topic[group.topic].partitions):
         cursor = K.cursor[c]
         if cursor.owner == NONE:
-            hand_to(K, c, cursor.target)
+            set_owner(K, c, cursor.target)
         elif cursor.owner != cursor.target:
             K.member[cursor.owner].told = 1
     for u in range(group.first_member, group.first_member + group.members):
@@ -182,17 +196,17 @@ def complete(S, K, g):
             member.commit_due = S.now + member.commit_interval  # `ConsumerCoordinator.onJoinComplete`
             member.uncommitted = min(member.uncommitted, 1)
             member.state = tables.WOKEN if member.state == IDLE else member.state
-            at(S, K, S.now + 2.0 * round_trip(S, K, u), tables.POLLED, u, 0)  # JoinGroup, SyncGroup
-    tell(S, K, tables.REBALANCED, g, count_listed(K, g))
+            schedule_event(S, K, S.now + 2.0 * round_trip(S, K, u), tables.POLLED, u, 0)  # JoinGroup, SyncGroup
+    record_in_journal(S, K, tables.REBALANCED, g, count_members(K, g))
 
 
 @kernel(void, STATE, KAFKA, i8)
 def rebalance(S, K, g):
-    """The members of a group have changed."""
+    """Start or continue a rebalance after the membership of a group has changed."""
     group = K.group[g]
     if group.gathering == 0:
         group.rebalances += 1
-        tell(S, K, tables.REBALANCING, g, 0)
+        record_in_journal(S, K, tables.REBALANCING, g, 0)
         for u in range(group.first_member, group.first_member + group.members):
             if K.member[u].listed:
                 notify(S, K, u)
@@ -200,26 +214,26 @@ def rebalance(S, K, g):
         assign(K, g)
     else:
         group.gathering = 1
-        complete(S, K, g)
+        complete_rebalance(S, K, g)
 
 
 @kernel(void, STATE, KAFKA, i8, i8)
-def expel(S, K, u, why):
-    """A member is out of its group, and its partitions are nobody's. A successor that waits takes its place."""
+def remove_member(S, K, u, reason):
+    """Remove a member from its group and release its partitions. A waiting successor replaces it."""
     member = K.member[u]
     while member.first != NONE:
-        hand_to(K, member.first, NONE)
+        set_owner(K, member.first, NONE)
     member.listed = member.ghost == 2
     member.joined = member.listed and K.group[member.group].assignor != BY_BROKER
     member.ghost = member.told = member.timed = 0
-    member.stamp = following(member.stamp)
-    tell(S, K, why, member.group, member.instance)
+    member.stamp = next_stamp(member.stamp)
+    record_in_journal(S, K, reason, member.group, member.instance)
     rebalance(S, K, member.group)
 
 
 @kernel(void, STATE, KAFKA, i8)
 def revoke(S, K, u):
-    """A member commits, and gives up the partitions that it has to."""
+    """Commit a member's offsets and release the partitions that it must give up."""
     member, assignor = K.member[u], K.group[K.member[u].group].assignor
     if member.commit == AUTO:
         commit(S, K, u)
@@ -227,34 +241,34 @@ def revoke(S, K, u):
     while c != NONE:
         cursor, given_up, c = K.cursor[c], c, K.cursor[c].after
         if assignor == RANGE or cursor.target != u:
-            hand_to(K, given_up, NONE)
+            set_owner(K, given_up, NONE)
             if assignor == BY_BROKER and cursor.target != NONE:
                 notify(S, K, cursor.target)
 
 
 @kernel(void, STATE, KAFKA, i8)
-def wait_for_others(S, K, u):
-    """A new member prolongs the first rebalance of a group (`tryCompleteInitialRebalanceElseSchedule`)."""
+def extend_initial_delay(S, K, u):
+    """Extend a group's initial rebalance delay for a new member (`tryCompleteInitialRebalanceElseSchedule`)."""
     g = K.member[u].group
     group = K.group[g]
-    if count_listed(K, g) == 0:
+    if count_members(K, g) == 0:
         group.opened, delays = S.now, 1.0
     elif S.now < group.not_before:
         delays = 2.0 + (S.now - group.opened) // INITIAL_DELAY_S
     else:
         return
     group.not_before = group.opened + min(delays * INITIAL_DELAY_S, max(K.member[u].max_poll, INITIAL_DELAY_S))
-    at(S, K, max(group.not_before, S.now), tables.GATHERED, g, 0)
+    schedule_event(S, K, max(group.not_before, S.now), tables.GATHERED, g, 0)
 
 
 @kernel(void, STATE, KAFKA, i8)
-def take_part(S, K, u):
-    """A member that polls is not in its group, or has heard of a change."""
+def join_group(S, K, u):
+    """Join or rejoin the group when a polling member is not in it or has learned of a rebalance."""
     member, g = K.member[u], K.member[u].group
     group, is_new = K.group[g], member.listed == 0
     revoke(S, K, u)
     if group.assignor != BY_BROKER and is_new:
-        wait_for_others(S, K, u)
+        extend_initial_delay(S, K, u)
     member.listed, member.told, member.joined = 1, 0, group.assignor != BY_BROKER
     if is_new:
         member.beat = S.now
@@ -263,15 +277,15 @@ def take_part(S, K, u):
     if group.assignor == BY_BROKER:
         for c in range(group.first_cursor, group.first_cursor + K.topic[group.topic].partitions):
             if K.cursor[c].target == u and K.cursor[c].owner == NONE:
-                hand_to(K, c, u)
+                set_owner(K, c, u)
 
 
 @kernel(void, STATE, KAFKA, i8)
-def succeed(S, K, u):
-    """A new process asks to join while its predecessor is still a member."""
+def replace_predecessor(S, K, u):
+    """Handle a restarted process that joins while its predecessor is still a group member."""
     member = K.member[u]
     if member.static:
-        member.ghost, member.timed, member.stamp = 0, 0, following(member.stamp)
+        member.ghost, member.timed, member.stamp = 0, 0, next_stamp(member.stamp)
         group = K.group[member.group]
         member.told = member.told or group.gathering or group.assignor == BY_BROKER
     elif member.ghost == 1:

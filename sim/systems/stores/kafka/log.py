@@ -1,12 +1,12 @@
-"""A partition's log: its leader appends, followers fetch, and consumers see what all replicas in sync have.
+"""A partition's log: the leader appends, followers fetch, and consumers read up to the high watermark.
 
-Read in Kafka 4.0, `Partition.scala`. The high watermark is the least end of the replicas in sync, and stands still
-while they are fewer than `min_insync` (`maybeIncrementLeaderHW`). A follower is out of sync when it has not been at the
-leader's end for `replica_lag` (`isFollowerOutOfSync`), and in sync again when it reaches the high watermark. Both
-changes need the controller. Nothing is flushed before it is confirmed.
+Follows Kafka 4.0, `Partition.scala`. The high watermark is the lowest end offset of the in-sync replicas, and does not
+advance while they are fewer than `min_insync` (`maybeIncrementLeaderHW`). A follower is out of sync when it has not
+caught up with the leader for `replica_lag` (`isFollowerOutOfSync`), and in sync again when it reaches the high
+watermark. Both changes need the controller. Writes are acknowledged without a flush.
 
-Departures: each partition has its own fetches; what a new leader lacks is cut off all replicas at once; the page cache
-takes bytes no faster than the disk does.
+Departures from Kafka: each partition has its own fetches; records that a new leader lacks are truncated from all
+replicas at once; the page cache accepts bytes no faster than the disk does.
 """
 
 from __future__ import annotations
@@ -19,24 +19,24 @@ from sim.kernel.state.tables import STATE
 from sim.systems.stores.kafka import tables
 from sim.systems.stores.kafka.consumers import wake_reader
 from sim.systems.stores.kafka.environment import (
+    CONTROL_MESSAGE_BYTES,
     NEVER,
-    SHORT,
-    at,
-    following,
-    place_of,
-    runs,
-    save,
-    serves,
-    tell,
-    travel,
-    work,
+    is_leader_reachable,
+    is_running,
+    message_delay,
+    next_stamp,
+    record_in_journal,
+    replica_node,
+    schedule_after_cpu,
+    schedule_after_disk_write,
+    schedule_event,
 )
 from sim.systems.stores.kafka.records import add_record
 from sim.systems.stores.kafka.tables import COPYING, KAFKA, PARKED, STALLED
 from sim.systems.stores.kafka.transfers import ship
 
 FETCH_BYTES = 2**20
-"""`replica.fetch.max.bytes`."""
+"""Maximum bytes per follower fetch (`replica.fetch.max.bytes`)."""
 append_waiting, remove_waiting = doubly_linked_list("first", "last", "after", "before")
 
 
@@ -47,7 +47,8 @@ def cursor_of(K, g, p):
 
 @kernel(b1, STATE, KAFKA, i8)
 def is_joining(S, K, r):
-    """Does the high watermark wait for a replica that is not in sync? Otherwise steady writes would keep it out."""
+    """Return whether the high watermark waits for an out-of-sync replica, which steady writes would otherwise keep
+    out."""
     replica = K.replica[r]
     return (
         replica.state != STALLED and K.broker[replica.broker].fenced == 0 and S.now <= replica.caught_up + K.replica_lag
@@ -55,8 +56,8 @@ def is_joining(S, K, r):
 
 
 @kernel(void, STATE, KAFKA, i8)
-def advance(S, K, p):
-    """Move the high watermark. Tell the consumers, and the producers that wait for it."""
+def advance_high_watermark(S, K, p):
+    """Advance the high watermark, wake the consumers, and acknowledge the batches that wait for it."""
     partition, topic = K.partition[p], K.topic[K.partition[p].topic]
     high = partition.end
     for r in range(partition.first_replica, partition.first_replica + partition.replicas):
@@ -72,7 +73,7 @@ def advance(S, K, p):
         if K.batch[b].end <= partition.high:
             remove_waiting(partition, K.batch, b)
             K.batch[b].state = tables.IN_WORK
-            at(S, K, S.now, tables.COMMITTED, b, K.batch[b].stamp)
+            schedule_event(S, K, S.now, tables.COMMITTED, b, K.batch[b].stamp)
 
 
 @kernel(void, STATE, KAFKA, i8, i8)
@@ -87,7 +88,9 @@ def set_in_sync(S, K, r, in_sync):
             for other in range(partition.first_replica, partition.first_replica + partition.replicas):
                 K.replica[other].eligible &= partition.in_sync < K.topic[partition.topic].min_insync
         if replica.partition < K.lanes_each:
-            tell(S, K, tables.GROWN if in_sync else tables.SHRUNK, replica.partition, K.broker[replica.broker].instance)
+            record_in_journal(
+                S, K, tables.GROWN if in_sync else tables.SHRUNK, replica.partition, K.broker[replica.broker].instance
+            )
 
 
 # Followers ------------------------------------------------------------------------------------------------------------
@@ -95,22 +98,22 @@ def set_in_sync(S, K, r, in_sync):
 
 @kernel(void, STATE, KAFKA, i8)
 def answer_fetch(S, K, r):
-    """The leader sends a follower what it lacks. If that is nothing, the fetch waits."""
+    """Send a follower the records it lacks, or park its fetch if it has them all."""
     replica, partition = K.replica[r], K.partition[K.replica[r].partition]
     if replica.known == partition.end:
         replica.state, replica.caught_up = PARKED, S.now
         return
     if replica.left == 0:
         replica.coming, replica.left, replica.answered = partition.end, partition.end - replica.known, S.now
-    topic, here, there = K.topic[partition.topic], place_of(S, K, partition.serving), place_of(S, K, r)
+    topic, here, there = K.topic[partition.topic], replica_node(S, K, partition.serving), replica_node(S, K, r)
     replica.piece = min(replica.left, max(int(FETCH_BYTES / topic.bytes), topic.batch_records))
     is_sent = ship(S, K, here, there, replica.piece * topic.bytes, tables.RECEIVED, r, replica.stamp)
     replica.state = COPYING if is_sent else STALLED
 
 
 @kernel(void, STATE, KAFKA, i8)
-def work_on(S, K, r):
-    work(S, K, K.replica[r].broker, K.replica[r].piece, tables.STORED, r, K.replica[r].stamp)
+def process_fetched_records(S, K, r):
+    schedule_after_cpu(S, K, K.replica[r].broker, K.replica[r].piece, tables.STORED, r, K.replica[r].stamp)
 
 
 @kernel(void, STATE, KAFKA, i8)
@@ -119,23 +122,25 @@ def receive(S, K, r):
     size_bytes = replica.piece * K.topic[K.partition[replica.partition].topic].bytes
     if not is_up(S, K.broker[replica.broker].instance):
         replica.state = STALLED
-    elif not save(S, K, replica.broker, size_bytes, tables.COPIED, r, replica.stamp):
-        work_on(S, K, r)
+    elif not schedule_after_disk_write(S, K, replica.broker, size_bytes, tables.COPIED, r, replica.stamp):
+        process_fetched_records(S, K, r)
 
 
 @kernel(void, STATE, KAFKA, i8)
 def fetch(S, K, r):
-    """A follower asks its leader for more, and so tells how much it has."""
+    """Send a follower's next fetch request, which also reports its end offset to the leader."""
     replica = K.replica[r]
-    time_s = travel(S, K, place_of(S, K, r), place_of(S, K, K.partition[replica.partition].serving), SHORT)
+    time_s = message_delay(
+        S, K, replica_node(S, K, r), replica_node(S, K, K.partition[replica.partition].serving), CONTROL_MESSAGE_BYTES
+    )
     replica.state = COPYING if time_s < NEVER else STALLED
     if time_s < NEVER:
-        at(S, K, S.now + time_s, tables.FETCHED, r, replica.stamp)
+        schedule_event(S, K, S.now + time_s, tables.FETCHED, r, replica.stamp)
 
 
 @kernel(void, STATE, KAFKA, i8)
-def store(S, K, r):
-    """A follower has written what a fetch brought. That counts with the last piece, so that no log ends in a batch."""
+def finish_follower_write(S, K, r):
+    """Record that a follower has written fetched data. Its end offset moves with the last piece, never in mid-batch."""
     replica = K.replica[r]
     replica.left -= replica.piece
     if replica.left == 0:
@@ -144,10 +149,10 @@ def store(S, K, r):
 
 
 @kernel(void, STATE, KAFKA, i8)
-def hear_fetch(S, K, r):
+def handle_fetch_request(S, K, r):
     replica, p = K.replica[r], K.replica[r].partition
     partition = K.partition[p]
-    if not serves(S, K, p, place_of(S, K, r)):
+    if not is_leader_reachable(S, K, p, replica_node(S, K, r)):
         replica.state = STALLED
         return
     replica.known = replica.end
@@ -157,24 +162,25 @@ def hear_fetch(S, K, r):
     if replica.in_sync == 0 and replica.known >= partition.high and may_change:
         replica.caught_up = S.now
         set_in_sync(S, K, r, 1)
-    advance(S, K, p)
+    advance_high_watermark(S, K, p)
     answer_fetch(S, K, r)
 
 
 @kernel(void, STATE, KAFKA, i8)
-def review_follower(S, K, r):
-    """One whose fetch has failed tries again, if it can; so does one that waits to be in sync."""
+def reconcile_follower(S, K, r):
+    """Restart the fetch of a follower that is stalled or waits to rejoin the in-sync set, if its leader is
+    reachable."""
     replica, broker = K.replica[r], K.broker[K.replica[r].broker]
     is_stuck = replica.state == STALLED or (replica.state == PARKED and replica.in_sync == 0)
-    can_follow = replica.leads == 0 and broker.unregistered == 0 and runs(S, broker.instance)
-    if is_stuck and can_follow and serves(S, K, replica.partition, place_of(S, K, r)):
-        replica.stamp, replica.left = following(replica.stamp), 0
+    can_follow = replica.leads == 0 and broker.unregistered == 0 and is_running(S, broker.instance)
+    if is_stuck and can_follow and is_leader_reachable(S, K, replica.partition, replica_node(S, K, r)):
+        replica.stamp, replica.left = next_stamp(replica.stamp), 0
         fetch(S, K, r)
 
 
 @kernel(void, STATE, KAFKA, i8)
-def shrink(S, K, p):
-    """The leader looks for followers that are behind (`maybeShrinkIsr`)."""
+def shrink_isr(S, K, p):
+    """Remove lagging followers from a partition's in-sync replica set (`maybeShrinkIsr`)."""
     partition = K.partition[p]
     if K.replica[partition.serving].leads == 0 or K.broker[K.replica[partition.serving].broker].in_touch == 0:
         return
@@ -182,7 +188,7 @@ def shrink(S, K, p):
         replica = K.replica[r]
         if r != partition.serving and replica.known != partition.end and replica.caught_up + K.replica_lag < S.now:
             set_in_sync(S, K, r, 0)
-    advance(S, K, p)
+    advance_high_watermark(S, K, p)
 
 
 # The leader -----------------------------------------------------------------------------------------------------------

@@ -1,6 +1,6 @@
-"""From a scenario's topics and consumers to Kafka's tables, and from these to what a run tells.
+"""Build Kafka's compiled tables from a scenario's topics and consumers, and read a run's results from them.
 
-At time 0 all replicas are in sync, the preferred ones lead, and each group has given out its partitions.
+At time 0 all replicas are in sync, the preferred replicas lead, and each group has assigned its partitions.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from sim.kernel.state.tables import ATTEMPTS, NODES
 from sim.model.messaging import BrokerRules, Consumption
 from sim.systems.stores.kafka import groups, tables
 from sim.systems.stores.kafka.controller import BALANCE_S
-from sim.systems.stores.kafka.environment import at, chance
+from sim.systems.stores.kafka.environment import draw_uniform, schedule_event
 from sim.systems.stores.kafka.rules import RULES, rules
 from sim.systems.stores.kafka.settings import Poll, Topic
 from sim.systems.stores.kafka.tables import KAFKA, TABLES
@@ -30,19 +30,19 @@ if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
 
 SOCKET_BYTES = 128 * 1024
-"""`send.buffer.bytes`: with `acks: 0`, so much may have left a producer that the broker has not read."""
+"""Socket buffer size (`send.buffer.bytes`): with `acks: 0`, the most bytes sent but not yet read by the broker."""
 OFFSETS_REPLICAS = 3
 """`offsets.topic.replication.factor`."""
 EVENTS = (
     *("lost_writes", "partition_leader", "out_of_sync", "in_sync"),
     *("rebalancing", "rebalanced", "member_silent", "member_slow", "member_left"),
 )
-"""Of the journal, by `tables.LOST` …"""
+"""Journal event names, indexed by the codes that start at `tables.LOST`."""
 
 
 @dataclass(frozen=True, slots=True)
-class Group:
-    """The services that share the messages of a topic, each with its settings."""
+class ConsumerGroup:
+    """A consumer group: the services that share the messages of a topic, each with its settings."""
 
     topic: str
     name: str
@@ -50,7 +50,7 @@ class Group:
 
 
 @dataclass(frozen=True, slots=True)
-class Logs(BrokerRules):
+class KafkaRules(BrokerRules):
     queues: Mapping[str, Topic]
     cpu_s: float
     batch_cpu_s: float
@@ -60,19 +60,19 @@ class Logs(BrokerRules):
     retention_check_s: float
     fence_check_s: float
     has_eligible: bool
-    groups: tuple[Group, ...] = ()
-    """Those of a topic stand together."""
+    groups: tuple[ConsumerGroup, ...] = ()
+    """Consumer groups, ordered so that the groups of one topic are adjacent."""
 
     has_library = True
 
-    def read_by(self, consumers: Sequence[tuple[str, Consumption]]) -> Logs:
-        found: list[Group] = []
+    def read_by(self, consumers: Sequence[tuple[str, Consumption]]) -> KafkaRules:
+        found: list[ConsumerGroup] = []
         for topic in self.queues:
             named: dict[str, dict[str, Poll]] = {}
             for service, one in consumers:
                 if one.queue == topic and isinstance(one.how, Poll):
                     named.setdefault(one.how.group_of(service), {})[service] = one.how
-            found += [Group(topic, name, services) for name, services in (named or {"": {}}).items()]
+            found += [ConsumerGroup(topic, name, services) for name, services in (named or {"": {}}).items()]
         return replace(self, groups=tuple(found))
 
     def backlogs(self, broker: str) -> list[str]:
@@ -82,11 +82,14 @@ class Logs(BrokerRules):
         return self.queues[queue].partitions
 
     def deliveries(self, queue: str, consumers: Sequence[tuple[int, Poll]]) -> list[tuple[float, int]]:
-        """Each group gets all messages."""
+        """Return each consumer's share of its group's messages and its number of attempts. Every group gets all
+        messages."""
         counts = [count * how.consumers for count, how in consumers]
         named = [how.group or number for number, (_, how) in enumerate(consumers)]
-        everybody = [sum(count for count, other in zip(counts, named, strict=True) if other == of) for of in named]
-        return [(counts[n] / everybody[n], how.tries) for n, (_, how) in enumerate(consumers)]
+        group_sizes = [
+            sum(count for count, other in zip(counts, named, strict=True) if other == group) for group in named
+        ]
+        return [(counts[n] / group_sizes[n], how.tries) for n, (_, how) in enumerate(consumers)]
 
     def lower(self, S: Any, row: int, queues: Mapping[str, int], key: Any) -> Any:
         from sim.engine.devices import store_in_arena  # reading a scenario needs no engine
@@ -99,7 +102,7 @@ class Logs(BrokerRules):
         S.broker[row].own = store_in_arena(S, np.array([address_in_python(K)], np.int64))
         S.broker[row].rules = RULES.address(rules)
         S.reserve = max(S.reserve, len(self.groups) * max(topic.batch_records for topic in self.queues.values()))
-        _Lowering(S, K, self).fill()
+        _TableBuilder(S, K, self).fill()
         return K
 
     def lag(self, own: Any, row: int) -> int:
@@ -135,33 +138,33 @@ class Logs(BrokerRules):
         return EVENTS[what], name, "" if what == tables.REBALANCING or detail == NONE else instances[detail]
 
 
-class Leaders:
-    """For `crash: {leader: …}`."""
+class LeaderFinder:
+    """Finds the current leader for the fault `crash: {leader: …}`."""
 
     def __init__(self, cluster: Cluster, name: str) -> None:
         self._cluster, self._name = cluster, name
 
     def leader(self) -> str | None:
-        """Of the first partition of the first topic."""
+        """Return the instance that leads the first partition of the first topic, or None."""
         K = self._cluster.env.tables.broker_tables.get(self._name)
         if K is None or not K.replica[K.partition[0].serving].leads:
             return None
         return self._cluster.instances_of(self._name)[int(K.replica[K.partition[0].serving].broker)]
 
 
-def _put(row: Any, **fields: Any) -> None:
+def _set_fields(row: Any, **fields: Any) -> None:
     for name, value in fields.items():
         row[name] = value
 
 
-def _check(table: str, count: int) -> None:
+def _check_table_size(table: str, count: int) -> None:
     if count > TABLES[table][1]:
         most = f"{count:,} rows of its table `{table}`; at most {TABLES[table][1]:,}"
         raise DsimError(f"Kafka needs {most}. Give it fewer partitions, clients or max_poll_records")
 
 
-class _Lowering:
-    def __init__(self, S: Any, K: Any, logs: Logs) -> None:
+class _TableBuilder:
+    def __init__(self, S: Any, K: Any, logs: KafkaRules) -> None:
         self.S, self.K, self.logs = S, K, logs
         self.service = int(S.instance[S.broker[K.row].instance].service)
         self.cursors = self.slots = 0
@@ -173,12 +176,12 @@ class _Lowering:
         K.brokers, K.first_controller = brokers.instance_count, S.service[self.service + 1].first_instance
         K.controller = K.first_controller
         for b in range(K.brokers):
-            _put(K.broker[b], instance=brokers.first_instance + b, in_touch=1)
-            at(S, K, self._phases(1)[0] * K.flush, tables.FLUSHING, b, 0)
-        at(S, K, self._phases(1)[0] * K.replica_lag / 2.0, tables.CHECKED, 0, 0)
-        at(S, K, K.retention_check, tables.CLEANED, 0, 0)
-        at(S, K, BALANCE_S, tables.BALANCED, 0, 0)
-        _check("topic", len(self.logs.queues) + 1)
+            _set_fields(K.broker[b], instance=brokers.first_instance + b, in_touch=1)
+            schedule_event(S, K, self._phases(1)[0] * K.flush, tables.FLUSHING, b, 0)
+        schedule_event(S, K, self._phases(1)[0] * K.replica_lag / 2.0, tables.CHECKED, 0, 0)
+        schedule_event(S, K, K.retention_check, tables.CLEANED, 0, 0)
+        schedule_event(S, K, BALANCE_S, tables.BALANCED, 0, 0)
+        _check_table_size("topic", len(self.logs.queues) + 1)
         for t, (name, topic) in enumerate(self.logs.queues.items()):
             self._topic(t, name, topic)
         K.lanes_each = K.partitions
@@ -187,13 +190,13 @@ class _Lowering:
             self._group(g, group)
 
     def _phases(self, count: int) -> np.ndarray:
-        """Where some periodic things are in their period at time 0."""
+        """Draw the initial phases of `count` periodic timers, between 0 and 1."""
         with np.errstate(over="ignore"):
-            return np.array([chance(self.K) for _ in range(count)])
+            return np.array([draw_uniform(self.K) for _ in range(count)])
 
     def _topic(self, t: int, name: str, topic: Topic) -> None:
         own = [g for g, group in enumerate(self.logs.groups) if group.topic == name]
-        _put(
+        _set_fields(
             self.K.topic[t],
             first_partition=self.K.partitions,
             partitions=topic.partitions,
@@ -221,21 +224,22 @@ class _Lowering:
             self._partition(t, topic.replicas or 1)
 
     def _partition(self, t: int, replicas: int) -> int:
-        """Leaders go round the brokers, and so do the first followers of each (`StripedReplicaPlacer`)."""
+        """Add a partition and return its row. Replicas are placed round-robin on the brokers
+        (`StripedReplicaPlacer`)."""
         K = self.K
         p, first, brokers = int(K.partitions), int(K.replicas), int(K.brokers)
-        _check("partition", p + 1)
-        _check("replica", first + replicas)
+        _check_table_size("partition", p + 1)
+        _check_table_size("replica", first + replicas)
         K.partitions, K.replicas = p + 1, first + replicas
-        _put(K.partition[p], topic=t, first_replica=first, replicas=replicas, in_sync=replicas)
-        _put(K.partition[p], leader=first, serving=first, first=NONE, last=NONE)
+        _set_fields(K.partition[p], topic=t, first_replica=first, replicas=replicas, in_sync=replicas)
+        _set_fields(K.partition[p], leader=first, serving=first, first=NONE, last=NONE)
         for n in range(replicas):
             shift = 1 + (p // brokers + n - 1) % (brokers - 1) if n else 0
-            _put(K.replica[first + n], partition=p, broker=(p + shift) % brokers, in_sync=1, leads=n == 0)
+            _set_fields(K.replica[first + n], partition=p, broker=(p + shift) % brokers, in_sync=1, leads=n == 0)
         return p
 
     def _producers(self) -> None:
-        """One for each process that calls the brokers, and for the clients of each source that do."""
+        """Create a producer for each process and each traffic source that calls the brokers."""
         S, K = self.S, self.K
         clients = []
         for row in range(S.instances):
@@ -247,29 +251,35 @@ class _Lowering:
             targets = S.branch["pc"][S.source[row].targets :][: S.source[row].target_count]
             if self.service in S.edge["service"][targets]:
                 clients.append((ATTEMPTS + row, NONE, NODES + row))
-        _check("producer", len(clients))
-        _check("lane", len(clients) * K.lanes_each)
+        _check_table_size("producer", len(clients))
+        _check_table_size("lane", len(clients) * K.lanes_each)
         K.producers = len(clients)
         for number, (client, row, place) in enumerate(clients):
             K.producer_of[client] = number
-            _put(K.producer[number], instance=row, place=place, first=NONE, last=NONE)
+            _set_fields(K.producer[number], instance=row, place=place, first=NONE, last=NONE)
             lanes = K.lane[number * K.lanes_each : (number + 1) * K.lanes_each]
-            _put(lanes, producer=number, partition=np.arange(len(lanes)), leader=K.partition["leader"][: len(lanes)])
-            _put(lanes, first=NONE, last=NONE, unsent=NONE, served=NONE, first_blocked=NONE)
+            _set_fields(
+                lanes, producer=number, partition=np.arange(len(lanes)), leader=K.partition["leader"][: len(lanes)]
+            )
+            _set_fields(lanes, first=NONE, last=NONE, unsent=NONE, served=NONE, first_blocked=NONE)
 
-    def _group(self, g: int, group: Group) -> None:
+    def _group(self, g: int, group: ConsumerGroup) -> None:
         S, K = self.S, self.K
         t, q = list(self.logs.queues).index(group.topic), K.first_queue + g
         partitions = K.topic[t].first_partition + np.arange(K.topic[t].partitions)
         coordinator = self._partition(len(self.logs.queues), min(OFFSETS_REPLICAS, K.brokers))
         K.groups = g + 1
-        _put(S.queue[q], ready_head=NONE, ready_tail=NONE, returned_head=NONE, dead_letters=NONE)
-        _put(K.group[g], topic=t, coordinator=coordinator, first_cursor=self.cursors, first_member=K.members, join=NONE)
-        _check("cursor", self.cursors + len(partitions))
+        _set_fields(S.queue[q], ready_head=NONE, ready_tail=NONE, returned_head=NONE, dead_letters=NONE)
+        _set_fields(
+            K.group[g], topic=t, coordinator=coordinator, first_cursor=self.cursors, first_member=K.members, join=NONE
+        )
+        _check_table_size("cursor", self.cursors + len(partitions))
         cursors = range(self.cursors, self.cursors + len(partitions))
         self.cursors = cursors.stop
-        _put(K.cursor[cursors.start : cursors.stop], group=g, partition=partitions)
-        _put(K.cursor[cursors.start : cursors.stop], head=NONE, tail=NONE, position=NONE, owner=NONE, target=NONE)
+        _set_fields(K.cursor[cursors.start : cursors.stop], group=g, partition=partitions)
+        _set_fields(
+            K.cursor[cursors.start : cursors.stop], head=NONE, tail=NONE, position=NONE, owner=NONE, target=NONE
+        )
         rows = np.flatnonzero(S.consumer["queue"][: S.consumers] == q)
         edges = S.consumer["edge"][rows]
         for edge, (service, how) in zip(dict.fromkeys(edges), group.services.items(), strict=True):
@@ -280,27 +290,27 @@ class _Lowering:
         K.group[g].members = K.members - K.group[g].first_member
         groups.assign(K, g)
         for c in cursors:
-            groups.hand_to(K, c, K.cursor[c].target)
+            groups.set_owner(K, c, K.cursor[c].target)
 
     def _join(self, g: int, service: str, how: Poll) -> None:
         if (window := how.window) is not None:
             self.K.group[g].join = j = self.joins.setdefault(service, len(self.joins))
-            _put(self.K.join[j], head=NONE, size=window.size_s, grace=window.grace_s, idle=window.idle_s or inf)
+            _set_fields(self.K.join[j], head=NONE, size=window.size_s, grace=window.grace_s, idle=window.idle_s or inf)
 
     def _members(self, g: int, c: int, how: Poll) -> None:
-        """The consumers of one instance."""
+        """Create the group members of one consumer instance."""
         K, consumer = self.K, self.S.consumer[c]
         consumer.first, consumer.last = K.members, K.members + how.consumers - 1
-        _check("member", K.members + how.consumers)
-        _check("polled", self.slots + how.consumers * how.max_poll_records)
+        _check_table_size("member", K.members + how.consumers)
+        _check_table_size("polled", self.slots + how.consumers * how.max_poll_records)
         members = K.member[K.members : K.members + how.consumers]
-        _put(members, group=g, consumer=c, instance=consumer.instance, first=NONE, last=NONE, call=NONE)
-        _put(members, state=tables.IDLE if consumer.up else tables.OFF, heard=consumer.up, listed=consumer.up)
-        _put(members, slots=self.slots + how.max_poll_records * np.arange(len(members)))
-        _put(members, max_records=how.max_poll_records, max_poll=how.max_poll_interval_s, tries=how.tries)
-        _put(members, session=how.session_timeout_s, heartbeat=how.beat_s, static=how.static)
-        _put(members, commit=("auto", "after", "before").index(how.commit), skips=how.reset == "latest")
-        _put(members, commit_interval=how.commit_interval_s, beat=-how.beat_s * self._phases(len(members)))
-        _put(members, commit_due=how.commit_interval_s * self._phases(len(members)))
+        _set_fields(members, group=g, consumer=c, instance=consumer.instance, first=NONE, last=NONE, call=NONE)
+        _set_fields(members, state=tables.IDLE if consumer.up else tables.OFF, heard=consumer.up, listed=consumer.up)
+        _set_fields(members, slots=self.slots + how.max_poll_records * np.arange(len(members)))
+        _set_fields(members, max_records=how.max_poll_records, max_poll=how.max_poll_interval_s, tries=how.tries)
+        _set_fields(members, session=how.session_timeout_s, heartbeat=how.beat_s, static=how.static)
+        _set_fields(members, commit=("auto", "after", "before").index(how.commit), skips=how.reset == "latest")
+        _set_fields(members, commit_interval=how.commit_interval_s, beat=-how.beat_s * self._phases(len(members)))
+        _set_fields(members, commit_due=how.commit_interval_s * self._phases(len(members)))
         K.members += how.consumers
         self.slots += how.consumers * how.max_poll_records

@@ -1,16 +1,15 @@
-"""Producers, and what a leader does with their requests.
+"""Kafka producers, and the leader's handling of produce requests.
 
-Read in Kafka 4.0, `RecordAccumulator.java` and `Sender.java`. Each publishing process has a producer. It gathers
-records in a batch for each partition, which leaves when it is full, has lingered or memory is short, and a request may
-be sent. The other batches for the same broker leave with it. A broker works on one request of a connection at a time.
+Follows Kafka 4.0, `RecordAccumulator.java` and `Sender.java`. Each publishing process has a producer, which collects
+records in one batch per partition. A batch is sent when it is full, its linger time is over or memory is short, and the
+in-flight limit allows a request. Other batches for the same broker are sent with it. A broker handles one request per
+connection at a time. After an error or `request_timeout`, the producer refreshes its metadata and resends all in-flight
+batches, until `delivery_timeout`. Otherwise it refreshes only every 5 min, so it may keep writing to a stale leader.
+With `acks: 0` the publisher continues once the batch is sent, and nothing is resent. A producer that dies loses its
+buffered records.
 
-After an error or `request_timeout` the producer asks who leads, and sends all that was under way again, until
-`delivery_timeout`. Without an error it asks only every 5 min, so it may go on writing to a broker that believes it
-still leads. With `acks: 0` the publisher goes on when the batch has left, and nothing is sent again. A producer that
-dies loses what it has.
-
-Departures: each partition has its own requests and connection, so a retry never overtakes; a batch that expires on its
-way ends its connection, so those behind it are sent again.
+Departures from Kafka: each partition has its own requests and connection (a "lane"), so retries never reorder records;
+a batch that expires in flight closes its connection, so the batches behind it are resent.
 """
 
 from __future__ import annotations
@@ -34,13 +33,23 @@ from sim.systems.stores.kafka.batches import (
     take_answers,
     topic_of,
 )
-from sim.systems.stores.kafka.environment import NEVER, SHORT, are_linked, at, place_of, runs, save, travel, work
+from sim.systems.stores.kafka.environment import (
+    CONTROL_MESSAGE_BYTES,
+    NEVER,
+    are_linked,
+    is_running,
+    message_delay,
+    replica_node,
+    schedule_after_cpu,
+    schedule_after_disk_write,
+    schedule_event,
+)
 from sim.systems.stores.kafka.settings import ALL
 from sim.systems.stores.kafka.tables import KAFKA
 from sim.systems.stores.kafka.transfers import ship
 
 METADATA_S = 300.0
-"""`metadata.max.age.ms`."""
+"""Seconds between a producer's metadata refreshes (`metadata.max.age.ms`)."""
 append_lingering, remove_lingering = doubly_linked_list("first", "last", "after", "before")
 
 
@@ -48,16 +57,18 @@ append_lingering, remove_lingering = doubly_linked_list("first", "last", "after"
 
 
 @kernel(b1, STATE, KAFKA, i8)
-def is_answered(S, K, n):
-    """Does anything come back from the host of the broker that a lane leads to, if only a reset?"""
+def is_host_responding(S, K, n):
+    """Return whether the host of a lane's broker responds at all, even if only with a TCP reset."""
     lane = K.lane[n]
-    node = S.node[place_of(S, K, lane.leader)]
-    return node.down + node.paused == 0 and are_linked(S, K.producer[lane.producer].place, place_of(S, K, lane.leader))
+    node = S.node[replica_node(S, K, lane.leader)]
+    return node.down + node.paused == 0 and are_linked(
+        S, K.producer[lane.producer].place, replica_node(S, K, lane.leader)
+    )
 
 
 @kernel(b1, STATE, KAFKA, i8)
 def connect(S, K, n):
-    """Has a lane with nothing under way a broker to send to? One whose process is dead refuses."""
+    """Refresh an idle lane's leader and return whether it can send. A dead broker process refuses the connection."""
     lane, producer = K.lane[n], K.producer[K.lane[n].producer]
     if producer.refreshed + METADATA_S <= S.now:
         producer.refreshed = S.now
@@ -67,12 +78,12 @@ def connect(S, K, n):
         return False
     broker = K.broker[K.replica[lane.leader].broker]
     lane.deaths = broker.deaths
-    return (is_up(S, broker.instance) == 1 and broker.unregistered == 0) or not is_answered(S, K, n)
+    return (is_up(S, broker.instance) == 1 and broker.unregistered == 0) or not is_host_responding(S, K, n)
 
 
 @kernel(void, STATE, KAFKA, i8)
 def send(S, K, n):
-    """The next batch of a lane leaves."""
+    """Send the next batch of a lane (one producer's connection for one partition)."""
     lane, b = K.lane[n], K.lane[n].unsent
     batch, topic = K.batch[b], topic_of(K, lane)
     batch.state, batch.sent, batch.tries = tables.FLYING, S.now, batch.tries + 1
@@ -80,7 +91,7 @@ def send(S, K, n):
     lane.flying += 1 if topic.acks else batch.count
     if lane.served == NONE:
         lane.served = b
-    here, there = K.producer[lane.producer].place, place_of(S, K, lane.leader)
+    here, there = K.producer[lane.producer].place, replica_node(S, K, lane.leader)
     if not ship(S, K, here, there, batch.count * topic.bytes, tables.ARRIVED, b, batch.stamp):
         lane.stalled = 1
     if topic.acks == 0:
@@ -88,8 +99,8 @@ def send(S, K, n):
 
 
 @kernel(void, STATE, KAFKA, i8)
-def take_along(S, K, n):
-    """A request has a batch of each partition that its broker leads, ready or not (`drainBatchesForOneNode`)."""
+def send_batches_for_same_broker(S, K, n):
+    """Add to a request one batch of every other partition that its broker leads (`drainBatchesForOneNode`)."""
     producer, broker = K.producer[K.lane[n].producer], K.replica[K.lane[n].leader].broker
     following = producer.first
     while following != NONE:
@@ -107,25 +118,25 @@ def take_along(S, K, n):
 
 @kernel(void, STATE, KAFKA, i8)
 def send_ready(S, K, n):
-    """Send the batches of a lane that are ready (`batchReady`), as far as there may be more under way."""
+    """Send the ready batches of a lane (`batchReady`), up to the in-flight limit."""
     lane = K.lane[n]
     topic = topic_of(K, lane)
     while lane.unsent != NONE and lane.backs_off == 0 and lane.flying < topic.most_flying:
         batch = K.batch[lane.unsent]
         is_ready = batch.count == topic.batch_records or batch.born + topic.linger <= S.now
         is_ready = is_ready or K.lane[buffer_of(K, n)].first_blocked != NONE
-        if not is_ready or not runs(S, K.producer[lane.producer].instance):
+        if not is_ready or not is_running(S, K.producer[lane.producer].instance):
             return
         if lane.flying > 0 or connect(S, K, n):
             send(S, K, n)
-            take_along(S, K, n)
+            send_batches_for_same_broker(S, K, n)
         else:
             back_off(S, K, n)
 
 
 @kernel(void, STATE, KAFKA, i8)
-def watch_time(S, K, n):
-    """Act on the timeouts of a lane that are over, and look again when the next one may be."""
+def check_timeouts(S, K, n):
+    """Handle a lane's expired request and delivery timeouts, and schedule the next check."""
     lane = K.lane[n]
     topic = topic_of(K, lane)
     while lane.first != NONE:
@@ -134,7 +145,7 @@ def watch_time(S, K, n):
         due = min(expires, (batch.sent if lane.flying else S.now) + topic.request_timeout)
         if due > S.now:
             lane.timed = 1
-            at(S, K, due, tables.TIME_UP, n, 0)
+            schedule_event(S, K, due, tables.TIME_UP, n, 0)
             return
         if lane.flying:
             break_off(S, K, n)
@@ -147,45 +158,49 @@ def watch_time(S, K, n):
 
 
 @kernel(void, STATE, KAFKA, i8)
-def work_on(S, K, b):
+def process_batch(S, K, b):
     batch = K.batch[b]
-    work(S, K, K.replica[K.lane[batch.lane].leader].broker, batch.count, tables.WRITTEN, b, batch.stamp)
+    schedule_after_cpu(S, K, K.replica[K.lane[batch.lane].leader].broker, batch.count, tables.WRITTEN, b, batch.stamp)
 
 
 @kernel(void, STATE, KAFKA, i8)
 def serve(S, K, n):
-    """The broker begins the next request of a connection, if that has come."""
+    """Start the broker's work on the next request of a connection, if it has arrived."""
     lane, b = K.lane[n], K.lane[n].served
     if b == NONE or K.batch[b].state != tables.AT_BROKER:
         return
     broker = K.replica[lane.leader].broker
     if is_up(S, K.broker[broker].instance):
         K.batch[b].state = tables.IN_WORK
-        if not save(S, K, broker, K.batch[b].count * topic_of(K, lane).bytes, tables.SAVED, b, K.batch[b].stamp):
-            work_on(S, K, b)
+        if not schedule_after_disk_write(
+            S, K, broker, K.batch[b].count * topic_of(K, lane).bytes, tables.SAVED, b, K.batch[b].stamp
+        ):
+            process_batch(S, K, b)
 
 
 @kernel(void, STATE, KAFKA, i8)
 def respond(S, K, b):
-    """The broker is through with a request. With `acks: 0` that only makes room in the producer's socket."""
+    """Send the response to a produce request. With `acks: 0`, only free space in the producer's socket buffer."""
     batch, n = K.batch[b], K.batch[b].lane
     lane = K.lane[n]
     batch.state = tables.ANSWERING
     lane.served = NONE if batch.next == lane.unsent else batch.next
     if topic_of(K, lane).acks == 0:
-        take_answer(S, K, b)
+        receive_ack(S, K, b)
     else:
-        time_s = travel(S, K, place_of(S, K, lane.leader), K.producer[lane.producer].place, SHORT)
+        time_s = message_delay(
+            S, K, replica_node(S, K, lane.leader), K.producer[lane.producer].place, CONTROL_MESSAGE_BYTES
+        )
         if time_s < NEVER:
             lane.returns = max(lane.returns, S.now + time_s)
-            at(S, K, lane.returns, tables.ANSWERED, b, batch.stamp)
+            schedule_event(S, K, lane.returns, tables.ANSWERED, b, batch.stamp)
         else:
             lane.stalled, batch.state = 1, tables.IN_WORK
     serve(S, K, n)
 
 
 @kernel(void, STATE, KAFKA, i8)
-def take_answer(S, K, b):
+def receive_ack(S, K, b):
     n = K.batch[b].lane
     if K.lane[n].first == b:
         K.lane[n].failures = 0
@@ -195,7 +210,7 @@ def take_answer(S, K, b):
 
 @kernel(void, STATE, KAFKA, i8)
 def write(S, K, b):
-    """The broker has read a batch. What a deposed leader writes is lost: nobody follows it."""
+    """Append a received batch to the log. A stale leader's writes are lost, because no replica follows it."""
     batch, n = K.batch[b], K.batch[b].lane
     lane = K.lane[n]
     partition, topic = K.partition[lane.partition], topic_of(K, lane)
@@ -211,15 +226,16 @@ def write(S, K, b):
     elif counts:
         batch.state = tables.COMMITTING
         log.append_waiting(partition, K.batch, b)
-    log.advance(S, K, lane.partition)
+    log.advance_high_watermark(S, K, lane.partition)
 
 
 # Changes --------------------------------------------------------------------------------------------------------------
 
 
 @kernel(i8, STATE, KAFKA, i8, i8)
-def take_back(S, K, p, end):
-    """A log is cut back to an offset; returns how many of the records behind it were never confirmed."""
+def revert_unacknowledged(S, K, p, end):
+    """Mark the batches beyond a truncation offset as unwritten. Return how many of their records were
+    unacknowledged."""
     records = 0
     for row in range(min(K.orphans, ORPHANS)):
         orphan = K.orphan[row]
@@ -238,8 +254,8 @@ def take_back(S, K, p, end):
 
 
 @kernel(void, STATE, KAFKA, i8)
-def review_producer(S, K, producer):
-    """Something has died, come back, been cut off, or elected."""
+def reconcile_producer(S, K, producer):
+    """Update a producer's connections after a crash, restart, network partition or election."""
     deaths = crash_count(S, K.producer[producer].instance)
     has_died, K.producer[producer].deaths = deaths != K.producer[producer].deaths, deaths
     for n in range(producer * K.lanes_each, (producer + 1) * K.lanes_each):
@@ -250,7 +266,7 @@ def review_producer(S, K, producer):
                 break_off(S, K, n)
             while lane.first != NONE:
                 end_batch(S, K, n, codes.RESET)
-        elif lane.flying and is_answered(S, K, n):
+        elif lane.flying and is_host_responding(S, K, n):
             broker = K.broker[K.replica[lane.leader].broker]
             is_deposed = K.replica[lane.leader].leads == 0 and not is_paused(S, broker.instance)
             if lane.stalled or broker.deaths != lane.deaths or is_deposed:

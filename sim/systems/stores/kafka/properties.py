@@ -1,4 +1,4 @@
-"""Lines of Kafka's own configuration files that are no key here under another name: what each comes to."""
+"""Handling of native Kafka configuration properties that are not simple aliases of dsim keys."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from sim.model.forms.base import InputProblem, show
 BROKER = "a broker; put it beside topics"
 TOPIC = "a topic or its producers; put it into each topic: topics: {orders: {…}}"
 CONSUMER = "a consumer; put it under consume in its service"
-PLACES = {
+PROPERTIES_BY_COMPONENT = {
     BROKER: r"broker\.session\.timeout\.ms|replica\.lag\.time\.max\.ms|flush\.ms|log\.retention\.check\.interval\.ms",
     TOPIC: r"acks|num\.partitions|(default\.)?replication\.factor|min\.insync\.replicas|enable\.idempotence"
     r"|unclean\.leader\.election\.enable|(log\.)?(retention|roll|segment)\.(ms|minutes|hours)|(log\.)?segment\.bytes"
@@ -21,9 +21,9 @@ PLACES = {
     r"|(group\.consumer\.)?(session\.timeout|heartbeat\.interval)\.ms|enable\.auto\.commit|auto\.commit\.interval\.ms"
     r"|auto\.offset\.reset",
 }
-"""Whose setting each is that has an effect."""
+"""Patterns of the supported properties, by the component that they configure."""
 UNITS = {"hours": "h", "minutes": "min"}
-IDLE = {
+IGNORED_PROPERTIES = {
     r"bootstrap\.servers|(advertised\.)?listeners|.*listener\..*|(client|broker|node|cluster)\.id|log\.dirs?"
     r"|process\.roles|controller\.quorum\.(voters|bootstrap\.servers)|zookeeper\..*|client\.dns\.lookup"
     r"|schema\.registry\.url": "dsim needs no addresses and names",
@@ -58,14 +58,14 @@ IDLE = {
     r"controller\.quorum\..*\.ms": "controllers always elect a new one after 2 s",
     r"replica\.fetch\..*": "a follower always fetches up to 1 MiB, as soon as there is a message",
 }
-"""Why each changes nothing."""
+"""Patterns of the properties that have no effect in dsim, each with the reason."""
 STRATEGY = "partition.assignment.strategy"
 
 
 def adopt(given: MutableMapping[str, Any], here: str) -> Iterator[InputProblem]:
-    """Of the keys of a broker, a topic or a consumer."""
+    """Convert the native Kafka properties of a broker, topic or consumer in place; yield the problems found."""
     for key, value in list(given.items()):
-        place = next((place for place, keys in PLACES.items() if re.fullmatch(keys, key)), None)
+        place = next((place for place, keys in PROPERTIES_BY_COMPONENT.items() if re.fullmatch(keys, key)), None)
         if key == "request.timeout.ms" and here == CONSUMER:
             yield InputProblem((key,), "a consumer learns of a new leader at once", is_idle=True)
         elif place not in (None, here):
@@ -77,13 +77,13 @@ def adopt(given: MutableMapping[str, Any], here: str) -> Iterator[InputProblem]:
         elif key == "group.protocol" and value == "classic" and given.keys() & {STRATEGY, "assignor"}:
             yield InputProblem((key,), "range and cooperative are the classic protocol", is_idle=True)
         elif key == STRATEGY:
-            yield from _strategy(given, value)
-        elif reason := next((reason for keys, reason in IDLE.items() if re.fullmatch(keys, key)), ""):
+            yield from _adopt_assignment_strategy(given, value)
+        elif reason := next((reason for keys, reason in IGNORED_PROPERTIES.items() if re.fullmatch(keys, key)), ""):
             yield InputProblem((key,), reason, is_idle=True)
 
 
-def _strategy(given: MutableMapping[str, Any], value: Any) -> Iterator[InputProblem]:
-    """Of several assignors, a group takes the first."""
+def _adopt_assignment_strategy(given: MutableMapping[str, Any], value: Any) -> Iterator[InputProblem]:
+    """Keep the first of the listed assignors, or yield a problem if it is not modelled."""
     first = str(value[0] if isinstance(value, list) and value else value).split(",")[0].strip()
     if re.fullmatch(r"(.*\.)?(roundrobin|sticky)(assignor)?", first.lower()):
         text = f"got {show(first.rpartition('.')[2])}, which is not modelled; write range, which stops the group too"

@@ -1,6 +1,7 @@
-"""Records as each group has them: from the log's end until their offset is committed, or they are deleted.
+"""Each consumer group's copy of the records, from their append until they are committed or deleted.
 
-A record that leaves before a handler has done it is given up, unless its producer is going to send it again, or has.
+A record that is removed before a handler has processed it counts as failed, unless its producer resends or has resent
+it.
 """
 
 from __future__ import annotations
@@ -27,8 +28,8 @@ append_open, remove_open = doubly_linked_list("ready_head", "ready_tail", "after
 
 
 @kernel(void, STATE, i8)
-def add_up_age(S, q):
-    """Add the age of the oldest open record, from the last time on, to the area of its queue's place."""
+def integrate_oldest_age(S, q):
+    """Integrate the age of a queue's oldest unprocessed record over the time since the last update."""
     queue = S.queue[q]
     if queue.ready_head != NONE:
         since = S.message[queue.ready_head].since
@@ -38,8 +39,8 @@ def add_up_age(S, q):
 
 
 @kernel(void, STATE, KAFKA, i8, i8, i8)
-def count(S, K, g, more_open, more_busy):
-    """A group has more or fewer open records, or handlers at work."""
+def adjust_counts(S, K, g, more_open, more_busy):
+    """Adjust a group's counts of unprocessed records and running handlers, and its gauges."""
     group, place = K.group[g], S.queue[K.first_queue + g].place
     group.open += more_open
     group.busy += more_busy
@@ -50,7 +51,7 @@ def count(S, K, g, more_open, more_busy):
 
 @kernel(void, STATE, KAFKA, i8, i8, i8)
 def add_record(S, K, original, c, offset):
-    """A producer's message is in the log, and a group will come to it."""
+    """Add a copy of an appended message to a consumer group's cursor."""
     cursor = K.cursor[c]
     q = K.first_queue + cursor.group
     m = copy_message(S, original, q)
@@ -64,34 +65,34 @@ def add_record(S, K, original, c, offset):
         cursor.position = m
     K.group[cursor.group].lag += 1
     count_offered(S, S.queue[q].stat, message.measured)
-    add_up_age(S, q)
+    integrate_oldest_age(S, q)
     append_open(S.queue[q], S.message, m)
-    count(S, K, cursor.group, 1, 0)
+    adjust_counts(S, K, cursor.group, 1, 0)
 
 
 @kernel(void, STATE, KAFKA, i8, i8)
 def close(S, K, m, outcome):
-    """A record waits no more: it is handled (OK), given up (ERROR), or replaced by its twin (CANCELLED)."""
+    """Record the outcome of a record: handled (OK), given up (ERROR), or replaced by a duplicate (CANCELLED)."""
     message = S.message[m]
     q = message.queue
     K.record[m].open = 0
     count_outcome(S, S.queue[q].stat, outcome, message.measured, S.now - message.since, NO_SLO, -1)
-    add_up_age(S, q)
+    integrate_oldest_age(S, q)
     remove_open(S.queue[q], S.message, m)
-    count(S, K, q - K.first_queue, -1, 0)
+    adjust_counts(S, K, q - K.first_queue, -1, 0)
 
 
 @kernel(void, STATE, KAFKA, i8, i8)
 def finish(S, K, m, outcome):
-    """Close a record, if it is open, and tell its request. The caller holds it."""
+    """Close a record if it is open, and notify its originating request. The caller must hold a reference."""
     if K.record[m].open:
         close(S, K, m, outcome)
         release_origin(S, m, outcome != codes.ERROR)
 
 
 @kernel(b1, STATE, KAFKA, i8)
-def has_twin(S, K, m):
-    """Will its producer write the message again, or has its group another copy of it?"""
+def has_duplicate(S, K, m):
+    """Return whether the producer will resend the message, or the group has another copy of it."""
     message = S.message[m]
     other, left = NONE if message.origin == NONE else S.origin[message.origin].messages, DUPLICATE_SEARCH_LIMIT
     while other != NONE and left > 0:
@@ -104,27 +105,27 @@ def has_twin(S, K, m):
 
 
 @kernel(void, STATE, KAFKA, i8)
-def let_go(S, K, m):
-    """Somebody no longer holds a record (`calls`). If nobody does, and it has left its cursor, it is gone."""
+def release_record(S, K, m):
+    """Release a reference to a record (`calls`). Free the record if none remains and it has left its cursor."""
     message = S.message[m]
     if message.calls == 1 and message.present == 0 and K.record[m].open:
-        finish(S, K, m, codes.CANCELLED if has_twin(S, K, m) else codes.ERROR)
+        finish(S, K, m, codes.CANCELLED if has_duplicate(S, K, m) else codes.ERROR)
     message.calls -= 1
     free_message(S, m)
 
 
 @kernel(void, STATE, KAFKA, i8)
 def drop(S, K, m):
-    """A record has been taken out of its cursor's list."""
+    """Release a record that was removed from its cursor's list."""
     K.group[S.message[m].queue - K.first_queue].lag -= 1
     S.message[m].present = 0
     S.message[m].calls += 1
-    let_go(S, K, m)
+    release_record(S, K, m)
 
 
 @kernel(void, STATE, KAFKA, i8, i8)
 def drop_before(S, K, c, offset):
-    """A group will never again read what lies before an offset."""
+    """Drop a cursor's records before an offset, which the group will never read again."""
     cursor = K.cursor[c]
     while cursor.head != NONE and K.record[cursor.head].offset < offset:
         m = take_record(cursor, S.message)
@@ -135,7 +136,7 @@ def drop_before(S, K, c, offset):
 
 @kernel(void, STATE, KAFKA, i8, i8)
 def drop_from(S, K, c, offset):
-    """The log is cut back to an offset. A consumer that was further goes on there (KIP-320)."""
+    """Drop a cursor's records from a truncation offset on. A consumer that was ahead resumes there (KIP-320)."""
     cursor = K.cursor[c]
     cursor.read = min(cursor.read, offset)
     if cursor.position != NONE and K.record[cursor.position].offset >= offset:
@@ -155,8 +156,8 @@ def drop_from(S, K, c, offset):
 
 
 @kernel(void, STATE, KAFKA, i8)
-def drop_old(S, K, c):
-    """A segment is deleted when its newest record is older than the retention, whether it was read or not
+def drop_expired(S, K, c):
+    """Delete segments whose newest record is past the retention, read or not
     (`UnifiedLog.deleteRetentionMsBreachedSegments`)."""
     cursor = K.cursor[c]
     retention_s = K.topic[K.partition[cursor.partition].topic].retention
@@ -171,7 +172,7 @@ def drop_old(S, K, c):
 
 @kernel(void, STATE, KAFKA, i8)
 def observe_order(S, K, m):
-    """A handler has done a record: had one done a later record of the same key?"""
+    """Count a handled record as out of order if a later record with the same key was handled before it."""
     message = S.message[m]
     if message.source == NONE or S.source[message.source].key_count == 0:
         return

@@ -1,4 +1,4 @@
-"""Kafka as the kernel asks for it (`sim.kernel.messaging.queues`): each question, event and errand goes to its part."""
+"""Kafka's entry point for the kernel (`sim.kernel.messaging.queues`): dispatches hooks, timers and I/O completions."""
 
 from __future__ import annotations
 
@@ -32,89 +32,89 @@ from sim.systems.stores.kafka.tables import KAFKA, kafka_at
 
 
 @kernel(void, STATE, KAFKA, i8, i8, i8)
-def of_producers(S, K, what, row, stamp):
-    if what == tables.TIME_UP:
-        producers.watch_time(S, K, row)
-    elif what == tables.ROOM:
+def handle_producer_event(S, K, event, row, stamp):
+    if event == tables.TIME_UP:
+        producers.check_timeouts(S, K, row)
+    elif event == tables.ROOM:
         buffer.make_room(S, K, row)
-    elif what <= tables.BACKED_OFF:
-        K.lane[row].backs_off &= what == tables.LINGERED
+    elif event <= tables.BACKED_OFF:
+        K.lane[row].backs_off &= event == tables.LINGERED
         producers.send_ready(S, K, row)
     elif K.batch[row].stamp != stamp:
         return
-    elif what == tables.ARRIVED:
+    elif event == tables.ARRIVED:
         K.batch[row].state = tables.AT_BROKER
         producers.serve(S, K, K.batch[row].lane)
-    elif what == tables.SAVED:
-        producers.work_on(S, K, row)
-    elif what == tables.WRITTEN:
+    elif event == tables.SAVED:
+        producers.process_batch(S, K, row)
+    elif event == tables.WRITTEN:
         producers.write(S, K, row)
-    elif what == tables.COMMITTED:
+    elif event == tables.COMMITTED:
         producers.respond(S, K, row)
     else:
-        producers.take_answer(S, K, row)
+        producers.receive_ack(S, K, row)
 
 
 @kernel(void, STATE, KAFKA, i8, i8, i8)
-def of_brokers(S, K, what, row, stamp):
-    if what <= tables.FETCHED and K.replica[row].stamp != stamp:
+def handle_broker_event(S, K, event, row, stamp):
+    if event <= tables.FETCHED and K.replica[row].stamp != stamp:
         return
-    if what == tables.RECEIVED:
+    if event == tables.RECEIVED:
         log.receive(S, K, row)
-    elif what == tables.COPIED:
-        log.work_on(S, K, row)
-    elif what == tables.STORED:
-        log.store(S, K, row)
-    elif what == tables.FETCHED:
-        log.hear_fetch(S, K, row)
-    elif what == tables.FENCED and K.broker[row].stamp == stamp:
+    elif event == tables.COPIED:
+        log.process_fetched_records(S, K, row)
+    elif event == tables.STORED:
+        log.finish_follower_write(S, K, row)
+    elif event == tables.FETCHED:
+        log.handle_fetch_request(S, K, row)
+    elif event == tables.FENCED and K.broker[row].stamp == stamp:
         K.broker[row].unregistered = 0
         controller.fence(S, K, row)
-        controller.review(S, K)
-    elif what == tables.FLUSHING:
+        controller.reconcile_cluster(S, K)
+    elif event == tables.FLUSHING:
         controller.begin_flush(S, K, row)
-    elif what == tables.FLUSHED:
+    elif event == tables.FLUSHED:
         controller.flush(S, K, row)
-    elif what == tables.CARRIED:
+    elif event == tables.CARRIED:
         transfers.go_on(S, K, row)
-    elif what == tables.VOTED and K.stamp == stamp:
-        K.controller = controller.candidate(S, K)
-        controller.review(S, K)
-    elif what == tables.CHECKED:
-        controller.check(S, K)
-    elif what == tables.CLEANED:
-        controller.clean(S, K)
-    elif what == tables.BALANCED:
-        controller.balance(S, K)
+    elif event == tables.VOTED and K.stamp == stamp:
+        K.controller = controller.election_winner(S, K)
+        controller.reconcile_cluster(S, K)
+    elif event == tables.CHECKED:
+        controller.check_replica_lag(S, K)
+    elif event == tables.CLEANED:
+        controller.apply_retention(S, K)
+    elif event == tables.BALANCED:
+        controller.restore_preferred_leaders(S, K)
 
 
 @kernel(void, STATE, KAFKA, i8, i8, i8)
-def of_consumers(S, K, what, row, stamp):
-    if what == tables.POLLED:
+def handle_consumer_event(S, K, event, row, stamp):
+    if event == tables.POLLED:
         if K.member[row].state in (tables.IDLE, tables.WOKEN):
             consumers.poll(S, K, row)
-    elif what == tables.SUPPLIED:
+    elif event == tables.SUPPLIED:
         if K.member[row].deaths == stamp:
-            consumers.take_cargo(S, K, row)
-    elif what == tables.RESUMED:
+            consumers.receive_prefetched(S, K, row)
+    elif event == tables.RESUMED:
         if K.member[row].deaths == stamp:
             consumers.resume(S, K, row)
-    elif what == tables.OVERDUE:
-        consumers.watch_poll(S, K, row)
-    elif what == tables.TOLD:
-        groups.hear(S, K, row, stamp)
-    elif what == tables.EXPIRED:
+    elif event == tables.OVERDUE:
+        consumers.check_poll_deadline(S, K, row)
+    elif event == tables.TOLD:
+        groups.receive_rebalance_notice(S, K, row, stamp)
+    elif event == tables.EXPIRED:
         if K.member[row].stamp == stamp:
-            groups.expel(S, K, row, tables.SILENT)
-    elif what == tables.GATHERED:
-        groups.complete(S, K, row)
+            groups.remove_member(S, K, row, tables.SILENT)
+    elif event == tables.GATHERED:
+        groups.complete_rebalance(S, K, row)
     else:
         windows.close_windows(S, K, row)
 
 
 @kernel(void, STATE, KAFKA, i8)
-def send_off(S, K, call_row):
-    """Nobody waits for the call, and it lasts for as long as the producer tries."""
+def publish_async(S, K, call_row):
+    """Start an asynchronous publish. It has no call timeout and lasts as long as the producer retries."""
     start_call(S, call_row)
     K.sending = NONE
     row = S.call[call_row].first_attempt
@@ -129,43 +129,43 @@ def cluster_of(S, b):
 
 @kernel(void, STATE, KAFKA, i8)
 def shut_down(S, K, instance):
-    """A broker asks the controller to move its partitions (`controlled.shutdown.enable`), and flushes."""
+    """Flush a broker and ask the controller to move its partitions (`controlled.shutdown.enable`)."""
     b = instance - K.broker[0].instance
     K.broker[b].leaving = 1
     controller.flush(S, K, b)
-    controller.review(S, K)
+    controller.reconcile_cluster(S, K)
 
 
 RULES = Unit("kafka", Path(__file__).read_bytes())
 
 
 @RULES.entry(*HOOK)
-def rules(address, row, key, value, unused, what):
+def rules(address, row, key, value, unused, event):
     S = state_at(address)
-    if what == codes.ALARM or what == codes.WRITTEN:
+    if event == codes.ALARM or event == codes.WRITTEN:
         K, kind = cluster_of(S, row % BROKERS), value % KINDS
         if kind <= tables.ANSWERED:
-            of_producers(S, K, kind, row // BROKERS, value // KINDS)
+            handle_producer_event(S, K, kind, row // BROKERS, value // KINDS)
         elif kind <= tables.BALANCED:
-            of_brokers(S, K, kind, row // BROKERS, value // KINDS)
+            handle_broker_event(S, K, kind, row // BROKERS, value // KINDS)
         else:
-            of_consumers(S, K, kind, row // BROKERS, value // KINDS)
-    elif what == codes.PUBLISH:
+            handle_consumer_event(S, K, kind, row // BROKERS, value // KINDS)
+    elif event == codes.PUBLISH:
         buffer.produce(S, cluster_of(S, S.queue[S.message[row].queue].broker), row)
-    elif what == codes.HANDLED:
+    elif event == codes.HANDLED:
         consumers.end_delivery(S, cluster_of(S, S.queue[S.message[-2 - S.call[row].ticket].queue].broker), row, value)
-    elif what == codes.PUBLISH_ASYNC and value:
+    elif event == codes.PUBLISH_ASYNC and value:
         cluster_of(S, value - 1).sending = row
-    elif what == codes.PUBLISH_ASYNC:
-        send_off(S, cluster_of(S, broker_of(S, S.call[row].edge)), row)
-    elif what == codes.SIGN_OFF:
+    elif event == codes.PUBLISH_ASYNC:
+        publish_async(S, cluster_of(S, broker_of(S, S.call[row].edge)), row)
+    elif event == codes.SIGN_OFF:
         consumer = S.consumer[row]
         for u in range(consumer.first, consumer.last + 1):
-            consumers.sign_off(S, cluster_of(S, S.queue[consumer.queue].broker), u)
-    elif what == codes.SHUT_DOWN:
+            consumers.begin_shutdown(S, cluster_of(S, S.queue[consumer.queue].broker), u)
+    elif event == codes.SHUT_DOWN:
         shut_down(S, cluster_of(S, row), value)
-    elif what == codes.CHECK_LIVENESS:
-        controller.review(S, cluster_of(S, row))
-    elif what == codes.UPDATE_AGES:
-        records.add_up_age(S, row)
+    elif event == codes.CHECK_LIVENESS:
+        controller.reconcile_cluster(S, cluster_of(S, row))
+    elif event == codes.UPDATE_AGES:
+        records.integrate_oldest_age(S, row)
     return 0

@@ -10,7 +10,7 @@ from sim.kernel.rpc.latency import site_of
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.tables import STATE, annex
 from sim.systems.stores.kafka import tables
-from sim.systems.stores.kafka.environment import NEVER, at, queue_at, travel
+from sim.systems.stores.kafka.environment import NEVER, message_delay, schedule_after_work, schedule_event
 from sim.systems.stores.kafka.tables import KAFKA
 
 CARGOS = tables.TABLES["cargo"][1]
@@ -49,7 +49,7 @@ def first_link(S, sender, receiver):
 def carry(S, K, time, sender, receiver, size_bytes, what, row, stamp):
     """Let something happen when bytes, which set out at a time, have passed the links between two places."""
     if first_link(S, sender, receiver) == NONE or (K.spare == NONE and K.cargos == CARGOS):
-        at(S, K, time, what, row, stamp)
+        schedule_event(S, K, time, what, row, stamp)
         return
     c = K.spare
     if c == NONE:
@@ -59,7 +59,7 @@ def carry(S, K, time, sender, receiver, size_bytes, what, row, stamp):
     cargo = K.cargo[c]
     cargo.site, cargo.goal, cargo.bytes = site_of(S, sender), site_of(S, receiver), size_bytes
     cargo.what, cargo.row, cargo.stamp = what, row, stamp
-    at(S, K, time, tables.CARRIED, c, 0)
+    schedule_event(S, K, time, tables.CARRIED, c, 0)
 
 
 @kernel(void, STATE, KAFKA, i8)
@@ -68,17 +68,17 @@ def go_on(S, K, c):
     cargo = K.cargo[c]
     link = narrow_link(S, cargo.site, cargo.goal)
     if link == NONE:
-        at(S, K, S.now, cargo.what, cargo.row, cargo.stamp)
+        schedule_event(S, K, S.now, cargo.what, cargo.row, cargo.stamp)
         cargo.row, K.spare = K.spare, c
     else:
         cargo.site = beyond(S, link, cargo.goal)
-        queue_at(S, K, S.link[link].station, cargo.bytes, tables.CARRIED, c, 0)
+        schedule_after_work(S, K, S.link[link].station, cargo.bytes, tables.CARRIED, c, 0)
 
 
 @kernel(b1, STATE, KAFKA, i8, i8, f8, i8, i8, i8)
 def ship(S, K, sender, receiver, size_bytes, what, row, stamp):
     """Let something happen when bytes have got from one place to another. Returns whether they will."""
-    time_s = travel(S, K, sender, receiver, size_bytes)
+    time_s = message_delay(S, K, sender, receiver, size_bytes)
     if time_s == NEVER:
         return False
     link, goal = first_link(S, sender, receiver), site_of(S, receiver)

@@ -18,8 +18,8 @@ from sim.kernel.state import codes
 from sim.kernel.state.codes import NONE, OK
 from sim.kernel.state.lists import fifo_list
 from sim.kernel.state.tables import STATE
-from sim.systems.stores.kafka.environment import NEVER, at
-from sim.systems.stores.kafka.records import close, finish, let_go
+from sim.systems.stores.kafka.environment import NEVER, schedule_event
+from sim.systems.stores.kafka.records import close, finish, release_record
 from sim.systems.stores.kafka.tables import KAFKA, MARKED
 
 WATERMARK_S = 0.2
@@ -47,7 +47,7 @@ def put_in_window(S, K, j, m):
     append_held(join, S.message, m)
     if join.timed == 0:
         join.timed = 1
-        at(S, K, S.now + WATERMARK_S, MARKED, j, 0)
+        schedule_event(S, K, S.now + WATERMARK_S, MARKED, j, 0)
 
 
 @kernel(f8, STATE, KAFKA, i8)
@@ -74,9 +74,9 @@ def close_windows(S, K, j):
             held, m = m, S.message[m].log_next
             if event_time(S, K, held) < closed:
                 release_origin(S, held, 1)
-                let_go(S, K, held)
+                release_record(S, K, held)
             else:
                 append_held(join, S.message, held)
     join.timed = join.head != NONE
     if join.timed:
-        at(S, K, S.now + WATERMARK_S, MARKED, j, 0)
+        schedule_event(S, K, S.now + WATERMARK_S, MARKED, j, 0)
