@@ -21,7 +21,7 @@ from sim.scenario.placement import Placement
 from sim.systems.registries import REGISTRIES, Registry
 from sim.systems.registries.dns import Dns
 from sim.systems.registries.health import HealthChecks
-from sim.systems.registries.health_watch import Watch
+from sim.systems.registries.health_watch import HealthCheckTarget
 from sim.systems.registries.kubernetes.kubelets import Kubelets, requests_of
 from sim.systems.registries.kubernetes.names import KUBELETS
 
@@ -240,7 +240,7 @@ def health_checks(
         if any(other != check for other in others):
             text = f"calls {service} with different health checks, but has one list of its instances; make them alike"
             findings.add(form, (section, caller), text)
-    found = tuple(Watch(*pair, check) for pair, check in watches.items() if check is not None)
+    found = tuple(HealthCheckTarget(*pair, check) for pair, check in watches.items() if check is not None)
     return (HealthChecks(found),) if found else ()
 
 

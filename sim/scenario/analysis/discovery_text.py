@@ -10,7 +10,7 @@ from sim.core.words import listed
 from sim.model import Directory, Model
 from sim.scenario.analysis import words
 from sim.systems.registries.health import HealthChecks
-from sim.systems.registries.health_watch import Watch
+from sim.systems.registries.health_watch import HealthCheckTarget
 
 
 def describe_discovery(model: Model) -> Iterator[str]:
@@ -41,7 +41,7 @@ def _describe_directory(directory: Directory, node_of: dict[str, str]) -> str:
     return f"{name}: {listed(directory.services)} {verb} found through {through}."
 
 
-def _describe_health_check(watch: Watch) -> str:
+def _describe_health_check(watch: HealthCheckTarget) -> str:
     check = watch.check
     client = client_of(watch.client)
     how = f"requests {watch.service}.{check.endpoint}" if check.endpoint else f"connects to {watch.service}"

@@ -1,4 +1,4 @@
-"""Health checks by balancers as a part of a model; `sim.systems.registries.probing` has their rules."""
+"""The model component for active health checks by load balancers; `sim.systems.registries.probing` has the rules."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from sim.model import Balance, CallPolicy, Component, Probe
-from sim.systems.registries.health_watch import NAME, Watch
+from sim.systems.registries.health_watch import NAME, HealthCheckTarget
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
@@ -16,12 +16,12 @@ if TYPE_CHECKING:
 class HealthChecks(Component):
     """All health checks of a model."""
 
-    watches: tuple[Watch, ...]
+    watches: tuple[HealthCheckTarget, ...]
     name: str = NAME
 
     @property
     def probes(self) -> tuple[Probe, ...]:
-        """The requests that they send, where they do not only connect."""
+        """The requests that the health checks send. TCP-only checks send none."""
         return tuple(
             Probe(w.probe, w.client, w.service, w.check.endpoint, CallPolicy(Balance("round_robin"), w.check.timeout_s))
             for w in self.watches
@@ -29,16 +29,16 @@ class HealthChecks(Component):
         )
 
     def start(self, cluster: Cluster) -> None:
-        from sim.systems.registries.probing import Checker
+        from sim.systems.registries.probing import BalancerHealthChecker
 
         model = cluster.env.tables.model
         services, sources = {service.name: service for service in model.services}, model.sources
         checkers = []
         for watch in self.watches:
             clients = services[watch.client].all_instances if watch.client in services else ()
-            crowds = [
-                of for source in sources for of in source.client_groups if watch.client == f"source:{source.name}"
+            groups = [
+                group for source in sources for group in source.client_groups if watch.client == f"source:{source.name}"
             ]
-            hosts = [*(client.name for client in clients), *(crowd.name for crowd in crowds)]
-            checkers += [Checker(cluster, host, watch) for host in hosts]
+            hosts = [*(client.name for client in clients), *(group.name for group in groups)]
+            checkers += [BalancerHealthChecker(cluster, host, watch) for host in hosts]
         cluster.components[self.name] = checkers

@@ -10,7 +10,7 @@ NAME = "health"
 
 
 @dataclass(frozen=True, slots=True)
-class Watch:
+class HealthCheckTarget:
     """The clients at `client` (a service, or `source:NAME`) probe the instances of `service`."""
 
     client: str
@@ -19,5 +19,5 @@ class Watch:
 
     @property
     def probe(self) -> str:
-        """The name of its requests."""
+        """The name of this health check's requests."""
         return f"{NAME}: {self.client} → {self.service}"

@@ -1,8 +1,8 @@
-"""What a store offers to the application: locks that are held under leases, and elections by them.
+"""Distributed locks with leases, which stores offer to applications for mutual exclusion and leader election.
 
-A store is a component whose runtime object (`cluster.component(name)`) has an attribute `locks`. The task that wants a
-lock takes it by a generator of SimPy events (`sim.model.steps.lock`). It learns only what the store's client in its
-process has heard.
+A store's runtime object (`cluster.component(name)`) has an attribute `locks`. A task acquires a lock through a
+generator of SimPy events (`sim.model.steps.lock`), and knows only what the store's client in its own process has
+received.
 """
 
 from __future__ import annotations
@@ -36,30 +36,29 @@ class Holding(ABC):
     order: int
     token: int | None
     is_over: bool = field(default=False, init=False)
-    """True once the process has begun to give it back."""
+    """True once the process has begun to release the lock."""
     _is_lost: bool = field(default=False, init=False)
-    _told: Callable[[], object] | None = field(default=None, init=False)
+    _on_lost: Callable[[], object] | None = field(default=None, init=False)
 
     def when_lost(self, then: Callable[[], object]) -> None:
-        """Call a function when the process learns that it has lost the lock; at once, if it knows already."""
-        self._told = then
+        """Call `then` when the process learns that it has lost the lock; immediately if it already knows."""
+        self._on_lost = then
         if self._is_lost:
             then()
 
     def lose(self) -> None:
-        """The process has learned that it has lost the lock (with stores that keep locks alive)."""
+        """Notify the process that it has lost the lock (only in stores with keep-alives)."""
         self._is_lost = True
-        if self._told is not None:
-            self._told()
+        if self._on_lost is not None:
+            self._on_lost()
 
     @abstractmethod
     def released(self) -> Steps:
-        """Give the lock back. Ends when the store has answered, or has taken too long."""
+        """Release the lock. The generator ends when the store replies or the request times out."""
 
     @abstractmethod
     def abandon(self) -> None:
-        """The task that held the lock has ended early: give it back without waiting, if the process lives and has
-        it."""
+        """Release the lock without waiting, because its task ended early; only if the process is alive and holds it."""
 
 
 class Locks(ABC):
@@ -70,14 +69,14 @@ class Locks(ABC):
 
 
 class SessionLocks(Locks):
-    """Locks of stores whose keys end with the session of their owner. `store`: its name in the journal."""
+    """Locks that are released when their owner's session ends. `store` is the store's name in the journal."""
 
     def __init__(self, cluster: Cluster, store: str) -> None:
         self.cluster, self.store = cluster, store
 
     @abstractmethod
     def attempt(self, host: str, name: str, lease_s: float) -> Attempt:
-        """Make an attempt of a process to take a lock."""
+        """Create an attempt by the process `host` to acquire the lock `name`."""
 
     def acquire(self, host: str, key: str, lease_s: float, wait_s: float | None) -> Steps:
         attempt = self.attempt(host, key, lease_s)
@@ -101,7 +100,7 @@ class Attempt(ABC):
         self.holding: SessionHolding | None = None
         self.is_over = False
         self.called_s = host.now
-        """When the request that may give it the lock was sent. For the safety checks."""
+        """Send time of the request that may acquire the lock; used by the invariant checkers."""
         self._locks, self._host = locks, host
 
     @abstractmethod
@@ -110,15 +109,15 @@ class Attempt(ABC):
 
     @abstractmethod
     def close(self) -> None:
-        """End the session, if the process lives that made it: the key goes with it."""
+        """End the session, which deletes its key, if the process that created it is still alive."""
 
     @abstractmethod
     def release(self, then: Callable[[Any], object]) -> None:
-        """Give the key back. `then` gets whether it had it, or UNKNOWN."""
+        """Release the key. `then` receives whether the session held it, or UNKNOWN."""
 
     @abstractmethod
     def lease(self) -> LockLease:
-        """The lease of the session, as far as its holder knows."""
+        """Return the session's lease, as known to its holder."""
 
     def begin(self, wait_s: float | None) -> None:
         if wait_s is not None:
@@ -140,7 +139,8 @@ class Attempt(ABC):
         self.close()
 
     def lose(self) -> None:
-        """The session is over. The holder learns it if it asks; nothing stops the steps of a `lock`."""
+        """Handle the end of the session. The holder finds out only if it asks; the steps inside a `lock` keep
+        running."""
         if self.holding is None:
             self.fail()
         elif not self.holding.is_over:
@@ -171,13 +171,13 @@ class Attempt(ABC):
         try:
             outcome = yield released
         finally:
-            self.observe("release", outcome, called_s)  # who dies meanwhile may have given it back
+            self.observe("release", outcome, called_s)  # a process that dies meanwhile may still have released it
         self.close()
 
 
 @dataclass(slots=True)
 class SessionHolding(Holding):
-    """By a key that goes with its session."""
+    """A held lock whose key is deleted when its session ends."""
 
     attempt: Attempt
 
@@ -192,10 +192,12 @@ class SessionHolding(Holding):
 
 
 def users_of(store: str, cluster: Cluster) -> list[str]:
-    """The instances whose handlers or workers take locks of a store, in any version, or that elect a leader by it."""
+    """Return the instances that take locks in `store` (in any version of their service) or elect a leader with it."""
     return [
         instance.name
         for service in cluster.env.tables.model.services
-        if any(lock.store == store for of in (service, service.version) if of for lock in locks_in(of.steps))
+        if any(
+            lock.store == store for version in (service, service.version) if version for lock in locks_in(version.steps)
+        )
         for instance in service.all_instances
     ]

@@ -1,10 +1,10 @@
-"""What the members of a Raft group share: timers, the state at time 0, heartbeats at rest, lines of the journal.
+"""State shared by the members of a Raft group: timers, bootstrap, skipped heartbeats and journal entries.
 
-From `unwritable` to `writable` in the journal, the group (component and subject of both lines) cannot commit writes.
-This time begins when a quorum last answered the leader. The line is written, for that time, once the leader dies, steps
-down, is superseded, or has heard from no quorum for an election timeout. The time ends with the first commit of the
-next leader, or when a quorum answers the old one again. It is too long by at most one heartbeat interval, because some
-writes of the leader's last interval may still have been committed.
+Between the journal events `unwritable` and `writable` (whose component and subject are the group), the group cannot
+commit writes. That interval starts when a quorum last answered the leader; the event is backdated to that time once the
+leader dies, steps down, is superseded, or has had no quorum for an election timeout. It ends with the next leader's
+first commit, or when a quorum answers the old leader again. It is too long by at most one heartbeat interval, because
+some writes of the leader's last interval may still have been committed.
 """
 
 from __future__ import annotations
@@ -25,17 +25,17 @@ if TYPE_CHECKING:
     from sim.systems.registries.raft_member import RaftMember
 
 MESSAGE_BYTES = 100.0
-"""Of a heartbeat, and of whatever else members tell each other."""
-OLD_TIMEOUTS = 50
-"""After so many election timeouts, the looks of a follower have a random phase (hashicorp/raft has such looks)."""
+"""Size of a heartbeat, and of any other election message."""
+WARMUP_TIMEOUTS = 50
+"""Election timeouts to skip at bootstrap, so that hashicorp/raft's follower checks have a random phase."""
 
 
 @dataclass(frozen=True, slots=True)
-class Timers(ElectionRules):
-    """How a real system runs Raft. A tick takes `tick_s`.
+class RaftTimers(ElectionRules):
+    """The Raft settings of a real system. A tick lasts `tick_s`.
 
-    Every `snapshot_entries` commands a snapshot takes the place of all but the last `keep_entries`. `broken_after_s`: a
-    connection on which nothing gets through is given up. `machine` is what members run.
+    Every `snapshot_entries` commands, a snapshot replaces all but the last `keep_entries`. A connection without
+    progress is closed after `broken_after_s`. `machine` is the Raft implementation that the members run.
     """
 
     tick_s: float
@@ -56,24 +56,27 @@ class Timers(ElectionRules):
         return Config(host, members, **{rule.name: getattr(self, rule.name) for rule in fields(ElectionRules)})
 
 
-def etcd_timers(heartbeat_s: float = 0.1, election_s: float = 1.0, pre_vote: bool = True) -> Timers:
-    """etcd 3.4 to 3.6: a tick is a heartbeat; CheckQuorum is always on, PreVote by default since 3.5 (`--pre-vote`,
+def etcd_timers(heartbeat_s: float = 0.1, election_s: float = 1.0, pre_vote: bool = True) -> RaftTimers:
+    """Return the Raft settings of etcd 3.4 to 3.6.
+
+        A tick is a heartbeat; CheckQuorum is always on, PreVote by default since 3.5 (`--pre-vote`,
     off in 3.4); peers' connections are given up after 5 s (`rafthttp`: ConnReadTimeout); a snapshot every 100,000
     entries (10,000 since 3.6), of which 5,000 stay (`SnapshotCatchUpEntries`)."""
-    return Timers(
+    return RaftTimers(
         heartbeat_s, election_ticks=int(election_s / heartbeat_s + 1e-9), check_quorum=True, pre_vote=pre_vote
     )
 
 
-def hashicorp_timers(multiplier: int = 5) -> Timers:
-    """hashicorp/raft 1.x under Consul: HeartbeatTimeout and ElectionTimeout 1 s, LeaderLeaseTimeout 0.5 s, each times
-    `raft_multiplier`; a leader beats every random 1/10 … 2/10 of HeartbeatTimeout; PreVote since 1.7, in Consul since
-    1.20; snapshots every 8,192 entries, of which 10,240 stay.
+def hashicorp_timers(multiplier: int = 5) -> RaftTimers:
+    """Return the Raft settings of hashicorp/raft 1.x as Consul configures it.
 
-    Approximated: the beat is 0.15 of HeartbeatTimeout, always. The machine says what else is.
+    HeartbeatTimeout and ElectionTimeout are 1 s and LeaderLeaseTimeout 0.5 s, each times `raft_multiplier`. A leader
+    sends heartbeats every random 1/10 … 2/10 of HeartbeatTimeout (here always 0.15). PreVote exists since 1.7, in
+    Consul since 1.20. A snapshot is taken every 8,192 entries, and 10,240 entries are kept. `HashicorpRaft` lists the
+    other approximations.
     """
     tick_s = 0.05 * multiplier
-    return Timers(
+    return RaftTimers(
         tick_s,
         election_ticks=20,
         heartbeat_ticks=3,
@@ -87,23 +90,33 @@ def hashicorp_timers(multiplier: int = 5) -> Timers:
 
 
 @dataclass(frozen=True, slots=True)
-class Done:
-    """How a proposal or a read ended at the member that was asked. `timeout`: it may still happen. `dropped`: it will
-    not. `leader changed`: a read that has to be asked again. `result`: what applying it returned."""
+class RaftResult:
+    """The outcome of a proposal or read at the member that received it. `result` is what applying it returned.
+
+    After `timeout` it may still be committed; after `dropped` it will not; after `leader changed` a read must be
+    retried.
+    """
 
     outcome: Literal["ok", "timeout", "dropped", "leader changed"]
     result: Any = None
 
 
-ENDS = {"ok": Done("ok"), "timeout": Done("timeout"), "refused": Done("dropped"), "reset": Done("leader changed")}
-"""By what the kernel says (`sim.kernel.replication.replicas`)."""
-Then = Callable[[Done], None]
+RESULT_BY_OUTCOME = {
+    "ok": RaftResult("ok"),
+    "timeout": RaftResult("timeout"),
+    "refused": RaftResult("dropped"),
+    "reset": RaftResult("leader changed"),
+}
+"""Raft result for each outcome that the kernel reports (`sim.kernel.replication.replicas`)."""
+Then = Callable[[RaftResult], None]
 
 
-class Ticker:
-    """A Go `time.Ticker`, as etcd's members have one: it ticks at start_s + k · tick_s of the node's monotonic clock,
-    and of those that fall into a pause all but one are dropped. So a member that stood still for a minute does not
-    believe that it has heard nothing for a minute."""
+class RaftTicker:
+    """A Go `time.Ticker`, as in etcd: it ticks at start_s + k · tick_s of the node's monotonic clock.
+
+    All but one of the ticks within a pause are dropped, so a member that was paused for a minute does not count a
+    minute without heartbeats.
+    """
 
     def __init__(self, start_s: float, tick_s: float, first: int = 0) -> None:
         """The tick at `start_s` is number `first`."""
@@ -111,7 +124,7 @@ class Ticker:
         self._pauses_seen = 0
 
     def tick(self, clock_s: float, pauses: Sequence[tuple[float, float]]) -> int:
-        """The latest. `pauses`: all of the process's so far, from and to."""
+        """Return the number of the latest tick. `pauses` lists all (start, end) pauses of the process so far."""
         for from_s, to_s in pauses[self._pauses_seen :]:
             missed = self._passed(to_s) - max(self._passed(from_s), 0)
             self._first -= max(missed - 1, 0)
@@ -119,7 +132,7 @@ class Ticker:
         return self._first + self._passed(clock_s)
 
     def due_s(self, tick: float) -> Any:
-        """When a later one comes, or an array of them, on the same clock."""
+        """Return the clock time of a future tick, or of an array of ticks."""
         return self._start_s + (tick - self._first) * self._tick_s
 
     def _passed(self, clock_s: float) -> int:
@@ -127,9 +140,9 @@ class Ticker:
 
 
 class RaftGroup:
-    """`name` is the registry's, or the store's; `hosts` are its servers, instances of the model."""
+    """A Raft cluster. `name` is that of its registry or store; `hosts` are its server instances."""
 
-    def __init__(self, cluster: Cluster, name: str, hosts: Sequence[str], timers: Timers) -> None:
+    def __init__(self, cluster: Cluster, name: str, hosts: Sequence[str], timers: RaftTimers) -> None:
         self.cluster, self.name, self.hosts, self.timers = cluster, name, tuple(hosts), timers
         self.members: dict[str, RaftMember] = {}
         self._leader: RaftMember | None = None
@@ -138,12 +151,12 @@ class RaftGroup:
         self._applied_index = 0
 
     def leader(self) -> str | None:
-        """The host whose member leads; None while none does. Of two that believe it, the one of the later term."""
+        """Return the leader's host, or None. If two members believe that they lead, the later term wins."""
         leading = [member for member in self.members.values() if member.is_leader]
         return max(leading, key=lambda member: member.raft.term).host if leading else None
 
     def settled_leader(self) -> str | None:
-        """The leader, once it has committed in its term, if all members that live follow it."""
+        """Return the leader if it has committed in its term and all live members follow it, else None."""
         followed = {member.leader for member in self.members.values() if member.is_up}
         leader = followed.pop() if len(followed) == 1 else None
         return leader if leader is not None and self.members[leader].is_ready else None
@@ -152,9 +165,11 @@ class RaftGroup:
         return f"{host}/{self.name}.raft"
 
     def found(self, initial: Sequence[Any] = ()) -> None:
-        """Begin as a group that has run for long: the first of `hosts` has been elected, `initial` has been committed,
-        and timers have random phases. Messages take no time. Call this once all members are made, or their start
-        does."""
+        """Bootstrap the group in steady state: the first of `hosts` leads, `initial` is committed, timers have random
+        phases.
+
+        Messages take no time. Call this after creating all members; otherwise the first member to start does.
+        """
         if self._is_founded:
             return
         self._is_founded = True
@@ -169,46 +184,52 @@ class RaftGroup:
         first.raft.checks_since_tick -= first.raft.random(first.raft.config.quorum_ticks)
         for member in self.members.values():
             if member is not first:
-                member.raft.skip_to(member.raft.now + OLD_TIMEOUTS * self.timers.election_ticks)
+                member.raft.skip_to(member.raft.now + WARMUP_TIMEOUTS * self.timers.election_ticks)
             member.raft.tick(member.raft.now + since_heartbeat)
             member.founded()
 
     def _exchange(self) -> None:
-        wire = [message for member in self.members.values() for message in member.work_at_once()]
-        while wire:
-            message = wire.pop(0)
+        in_flight = [message for member in self.members.values() for message in member.process_instantly()]
+        while in_flight:
+            message = in_flight.pop(0)
             member = self.members[message.receiver]
             member.raft.step(message)
-            wire += member.work_at_once()
+            in_flight += member.process_instantly()
 
-    # Heartbeats at rest: while all members follow one leader, a heartbeat changes only the time of the last one. Then
-    # no heartbeat is sent and no follower's timeout passes, until something disturbs the system
+    # Skipping heartbeats: while all members follow one leader, a heartbeat changes only the time of the last contact.
+    # Then no heartbeat is sent and no follower times out, until an event wakes the system
     # (`sim.engine.quiescence`).
 
-    def begins_rest(self, leader: RaftMember) -> bool:
-        """A heartbeat is due at the leader. True: the group rests from now on, and the heartbeat is left out."""
-        raft, calm = leader.raft, self.cluster.quiescence
-        if not calm.may_skip or not self._agrees(leader):
+    def try_skip_heartbeats(self, leader: RaftMember) -> bool:
+        """Start skipping heartbeats, beginning with the one that is due, if the group is quiescent. Return whether it
+        is."""
+        raft, quiescence = leader.raft, self.cluster.quiescence
+        if not quiescence.may_skip or not self._is_steady(leader):
             return False
-        beat = raft.config.heartbeat_ticks
-        next_beat = raft.last_heartbeat_tick(raft.now) + beat
-        if leader.tick >= next_beat and leader.time_s(next_beat) < leader.now:
-            return False  # the heartbeat is late, because the leader stood still when it was due
-        odd = min((self._next_odd(leader, follower, next_beat) for follower in raft.progress), default=inf)
-        if odd <= 0:
+        period = raft.config.heartbeat_ticks
+        next_heartbeat = raft.last_heartbeat_tick(raft.now) + period
+        if leader.tick >= next_heartbeat and leader.time_s(next_heartbeat) < leader.now:
+            return False  # the heartbeat is late, because the leader was paused when it was due
+        skippable = min(
+            (self._heartbeats_until_failure(leader, follower, next_heartbeat) for follower in raft.progress),
+            default=inf,
+        )
+        if skippable <= 0:
             return False
         for member in self.members.values():
             member.disarm()
-        calm.skipped[self] = partial(self._live_again, leader)
-        if odd < inf:
-            self.cluster.env.call_at(float(leader.time_s(next_beat + odd * beat)), 0, self.end_rest)
+        quiescence.skipped[self] = partial(self._replay_heartbeats, leader)
+        if skippable < inf:
+            self.cluster.env.call_at(
+                float(leader.time_s(next_heartbeat + skippable * period)), 0, self.resume_heartbeats
+            )
         return True
 
-    def end_rest(self) -> None:
+    def resume_heartbeats(self) -> None:
         self.cluster.quiescence.wake(self)
 
-    def _agrees(self, leader: RaftMember) -> bool:
-        """Do all members run and follow the leader, and has each answered its last heartbeat?"""
+    def _is_steady(self, leader: RaftMember) -> bool:
+        """Return whether all members are running, follow the leader and have acknowledged its last heartbeat."""
         raft = leader.raft
         if self.is_unwritable or raft.transfer_target is not None or len(leader.heard_s) < len(raft.progress):
             return False
@@ -219,27 +240,26 @@ class RaftGroup:
             and all(progress.acknowledged_tick == last for progress in raft.progress.values())
         )
 
-    def _next_odd(self, leader: RaftMember, follower: str, first: int) -> float:
-        """How many heartbeats to a follower are answered in time before the first that is not."""
-        beat, find = leader.raft.config.heartbeat_ticks, self.cluster.hosts.find
+    def _heartbeats_until_failure(self, leader: RaftMember, follower: str, first: int) -> float:
+        """Return the number of heartbeats that a follower acknowledges in time before the first that it does not."""
+        period, find = leader.raft.config.heartbeat_ticks, self.cluster.hosts.find
         stops, limit_s = (find(leader.host), find(follower)), self.timers.heartbeat_s
         return self.cluster.messages.next_failed_tick(
-            0, lambda k: leader.time_s(first + k * beat), stops, MESSAGE_BYTES, limit_s
+            0, lambda k: leader.time_s(first + k * period), stops, MESSAGE_BYTES, limit_s
         )
 
-    def _live_again(self, leader: RaftMember) -> None:
-        """Send the last two heartbeats again, because answers to them may be under way. All earlier ones count as
-        answered."""
+    def _replay_heartbeats(self, leader: RaftMember) -> None:
+        """Replay the last two heartbeats, whose replies may be in flight. All earlier ones count as acknowledged."""
         raft = leader.raft
         first = raft.last_heartbeat_tick(leader.tick) - raft.config.heartbeat_ticks
         since_s = float(leader.time_s(first - 0.5)) if first - 1 > raft.now else None
         for member in self.members.values():
-            member.go_on(since_s)
+            member.resume_timers(since_s)
 
-    # What members tell for the record
+    # Journal entries
 
     def is_first_to_apply(self, index: int) -> bool:
-        """Is this the first member that applies an entry? Only then the entry is written into the journal."""
+        """Return whether this is the first member to apply the entry, so that it is journaled only once."""
         before, self._applied_index = self._applied_index, max(index, self._applied_index)
         return index > before
 
@@ -253,26 +273,25 @@ class RaftGroup:
         self.record("elected", member.host, term)
 
     def lost(self, member: RaftMember) -> None:
-        """The group's leader died, stepped down, was superseded, or has heard from no quorum for too long."""
+        """Mark the group unwritable: its leader died, stepped down, was superseded, or lost its quorum."""
         if member is self._leader and not self.is_unwritable:
             self.is_unwritable = True
             self.cluster.record(self.name, "unwritable", self.name, f"led by {member.host}", at_s=member.served_until_s)
 
     def served(self, member: RaftMember) -> None:
-        """A quorum answers the leader, which has committed in its term."""
+        """Mark the group writable: a quorum answers the leader, which has committed in its term."""
         if member is self._leader and self.is_unwritable:
             self.is_unwritable = False
             self.cluster.record(self.name, "writable", self.name, f"led by {member.host}")
 
 
-class Record:
-    """Shows a member's log, as the kernel has it, to the safety checkers. Called whenever the member has applied more,
-    or its role has changed."""
+class RaftLogReporter:
+    """Reports a member's log to the invariant checkers whenever it applies entries or changes its role."""
 
     def __init__(self, member: RaftMember) -> None:
         self._member, self._groups = member, member.cluster.groups
         self._ends: dict[int, int] = {}
-        """Of the log that was last shown: its last index by epoch."""
+        """Last index of each epoch in the log as last reported."""
         self._applied = 0
 
     def restarted(self) -> None:
@@ -296,7 +315,7 @@ class Record:
         member.cluster.observe(event)
 
     def _appended(self, parts: Sequence[LogSegment], known: int) -> list[LogEntry]:
-        """All entries of the log behind those that were shown, and behind index `known`."""
+        """Return the log entries after index `known` that have not been reported yet."""
         for part in parts:
             if part.epoch in self._ends:
                 known = max(known, min(part.last, self._ends[part.epoch]))
@@ -306,8 +325,7 @@ class Record:
 
 
 def _entries(parts: Sequence[LogSegment], known: int, last: float = inf) -> list[LogEntry]:
-    """The entries of a log behind index `known`. What they hold is told by the election in which their leader was made:
-    no two leaders share one."""
+    """Return the log entries after index `known`. An entry's content is identified by its leader's unique epoch."""
     return [
         LogEntry(part.term, index, part.epoch)
         for part in reversed(parts)

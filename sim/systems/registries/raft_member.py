@@ -1,7 +1,7 @@
-"""A Raft member as a process on a host. It elects; its entries are in the kernel's log (`sim.kernel.replication.log`).
+"""A Raft member as a daemon. It runs elections; its entries are in the kernel's log (`sim.kernel.replication.log`).
 
-Source: etcd 3.5, `server/etcdserver/raft.go` and `v3_server.go` (3.4: `etcdserver/`). Terms and votes are on the node's
-disk before they are told. Peers talk over streams (TCP).
+Source: etcd 3.5, `server/etcdserver/raft.go` and `v3_server.go` (3.4: `etcdserver/`). Terms and votes are persisted to
+the node's disk before they are sent. Peers communicate over streams (TCP).
 """
 
 from __future__ import annotations
@@ -18,43 +18,52 @@ from sim.engine.daemons import Daemon
 from sim.engine.timers import Timer
 from sim.systems.protocols.raft import HardState, Message, Raft, Ready
 from sim.systems.protocols.raft.messages import HeartbeatReply
-from sim.systems.registries.raft_group import ENDS, MESSAGE_BYTES, Done, RaftGroup, Record, Then, Ticker
+from sim.systems.registries.raft_group import (
+    MESSAGE_BYTES,
+    RESULT_BY_OUTCOME,
+    RaftGroup,
+    RaftLogReporter,
+    RaftResult,
+    RaftTicker,
+    Then,
+)
 
 ENTRY_BYTES = 256.0
-"""Of an entry, where `StateMachine.size_bytes` does not say otherwise."""
+"""Default size of a log entry; `StateMachine.size_bytes` may override it."""
 
 
 class StateMachine(ABC):
-    """What a group replicates. The same entries in the same order give the same state and results everywhere."""
+    """A replicated state machine: the same entries in the same order give the same state and results on every
+    member."""
 
     @abstractmethod
     def apply(self, index: int, data: Any) -> Any:
-        """Take in a committed entry; the result goes to who proposed it."""
+        """Apply a committed entry and return the result for its proposer."""
 
     @abstractmethod
     def snapshot(self) -> Any:
-        """All of the state, as a value that later entries do not change."""
+        """Return a copy of the whole state that later entries do not change."""
 
     @abstractmethod
     def restore(self, snapshot: Any) -> None:
-        """Be what a snapshot says; of None: empty, as a process is that begins."""
+        """Restore the state from a snapshot, or reset it to empty if `snapshot` is None."""
 
     def leads(self) -> None:  # noqa: B027
-        """This member leads, and has applied all of earlier terms."""
+        """Hook called when this member leads and has applied all entries of earlier terms."""
 
     def deposed(self) -> None:  # noqa: B027
-        """This member leads no more. (A crash is no deposition: the process is gone.)"""
+        """Hook called when this member stops leading. It is not called on a crash."""
 
     def size_bytes(self, data: Any) -> float:
-        """Of an entry's data."""
+        """Return the size of an entry's data, in bytes."""
         return ENTRY_BYTES
 
 
 class RaftMember(Daemon):
     """One member of `group` at `host`, at the address `HOST/GROUP.raft`.
 
-    Other daemons of the same process call `propose` and `read`, which end after the patience of the group's log at the
-    latest.
+    Other daemons of the same process call `propose` and `read`, which complete within the request timeout of the
+    group's log at the latest.
     """
 
     def __init__(self, cluster: Cluster, host: str, group: RaftGroup, state_machine: StateMachine) -> None:
@@ -66,9 +75,9 @@ class RaftMember(Daemon):
         """How many of the group's commands the state machine has applied."""
         self.kept["raft"] = HardState()
         self._raft: Raft | None = None
-        self._is_old = False
-        self._record = Record(self) if cluster.checks else None
-        self._forget()
+        self._has_started = False
+        self._record = RaftLogReporter(self) if cluster.checks else None
+        self._reset_volatile_state()
         group.members[host] = self
 
     @property
@@ -83,34 +92,34 @@ class RaftMember(Daemon):
 
     @property
     def leader(self) -> str | None:
-        """The host of the leader that this member follows, its own if it leads; None while it knows no leader."""
+        """The host of the leader that this member follows (its own if it leads), or None if it knows no leader."""
         return None if self._raft is None else self._follows
 
-    # Life
+    # Lifecycle
 
     def begin(self) -> None:
-        """Make the Raft machine from what the disk holds."""
+        """Create the Raft state machine from the persisted state."""
         config = self.group.timers.config(self.host, self.group.hosts)
         machine = self.group.timers.machine
         self._raft = machine(config, self.kept["raft"], lambda n: int(self.uniform() * n), self.cluster.groups)
 
     def founded(self) -> None:
-        """Begin as a member of a group that has run for long."""
+        """Initialize this member as part of a group that was bootstrapped in steady state."""
         self.state_machine.restore(None)
         self.applied(self.cluster.groups.committed(self.host)[1])
         tick_s = self.group.timers.tick_s
-        self._ticker = Ticker(self.clock_s - self.uniform() * tick_s, tick_s, self.raft.now)
+        self._ticker = RaftTicker(self.clock_s - self.uniform() * tick_s, tick_s, self.raft.now)
 
     def started(self) -> None:
         self.group.found()
         groups = self.cluster.groups
-        if self._is_old:
-            self._forget()
+        if self._has_started:
+            self._reset_volatile_state()
             self.begin()
-            self._ticker = Ticker(self.clock_s, self.group.timers.tick_s)
+            self._ticker = RaftTicker(self.clock_s, self.group.timers.tick_s)
             self.state_machine.restore(self.state_machine.snapshot())
             groups.follows(self.host, None, self.raft.term)
-        self._is_old = True
+        self._has_started = True
         if self._record is not None:
             self._record.restarted()
         self.heard_term(groups.term(self.host), None)
@@ -121,7 +130,7 @@ class RaftMember(Daemon):
             self.group.lost(self)
         self._raft = None
 
-    def _forget(self) -> None:
+    def _reset_volatile_state(self) -> None:
         self._timer: Timer | None = None
         self._armed_s = inf
         self._waiting: dict[int, Then] = {}
@@ -129,40 +138,43 @@ class RaftMember(Daemon):
         self._term = 0
         self._follows: str | None = None
         self.leader_lost_s = self.clock_s
-        """Since when it has known no leader, if it knows none."""
+        """Clock time since which this member has known no leader; meaningful only while it knows none."""
         self._hands_over = self._hangs = False
         self.is_ready = self._woke = False
-        """`is_ready`: it leads, and has applied an entry of its term: all that its predecessors committed."""
+        """`is_ready`: this member leads and has applied an entry of its term, and so all that earlier leaders
+        committed."""
         self.heard_s: dict[str, float] = {}
 
     # Clients, in the same process
 
     def propose(self, data: Any, then: Then) -> None:
-        """Have `data` committed. `then` is called once this member has applied it. While no leader is known, the
-        command waits. A command that was passed on to a leader that dies is lost, and times out."""
+        """Propose `data`, and call `then` once this member has applied it.
+
+        The command waits while no leader is known. If it was forwarded to a leader that dies, it is lost and times out.
+        """
         if self.is_up:
-            number = self._wait(then)
+            number = self._register_callback(then)
             self.cluster.groups.propose(self.host, number, data, self.state_machine.size_bytes(data))
 
     def read(self, then: Then) -> None:
-        """`then` is called once this member has applied all that was committed before (a linearizable read)."""
+        """Do a linearizable read: call `then` once this member has applied everything committed before the call."""
         if self.is_up:
-            self.cluster.groups.read(self.host, self._wait(then))
+            self.cluster.groups.read(self.host, self._register_callback(then))
 
-    def _wait(self, then: Then) -> int:
+    def _register_callback(self, then: Then) -> int:
         number = self.cluster.groups.number()
         self._waiting[number] = then
         return number
 
     def transfer_leadership(self, to: str) -> bool:
-        self.group.end_rest()
+        self.group.resume_heartbeats()
         began = self.raft.transfer_leadership(to)
         self.work()
         return began
 
     def hand_over(self) -> None:
-        """A leader that is about to stop hands over to the most up-to-date follower that it still hears; of several, to
-        the one that it heard last."""
+        """Transfer leadership before stopping, to the most up-to-date reachable follower; ties go to the latest
+        contact."""
         since = self.raft.now - self.raft.config.election_ticks
         heard = {host: known.heard_tick for host, known in self.raft.progress.items() if known.heard_tick > since}
         if heard:
@@ -182,9 +194,9 @@ class RaftMember(Daemon):
             result = self.state_machine.apply(command.index, command.data)
             then = self._waiting.pop(command.number, None)
             if then is not None:
-                then(Done("ok", result))
-        if self._is_old:
-            self._look_whether_ready()
+                then(RaftResult("ok", result))
+        if self._has_started:
+            self._check_ready()
         if len(self.log.committed) >= self.group.timers.snapshot_entries + self.group.timers.keep_entries:
             checkpoint = Checkpoint(self.taken, index, self.state_machine.snapshot())
             self.log.compact(checkpoint, self.group.timers.keep_entries)
@@ -192,17 +204,17 @@ class RaftMember(Daemon):
     def answered(self, number: int, outcome: str) -> None:
         then = self._waiting.pop(number, None)
         if then is not None:
-            then(ENDS[outcome])
+            then(RESULT_BY_OUTCOME[outcome])
 
     def heard_term(self, term: int, leader: str | None) -> None:
         if term > self.raft.term:
-            self.group.end_rest()
-            self._let_time_pass()
+            self.group.resume_heartbeats()
+            self._advance_clock()
             self.raft.become_follower(term, leader)
             self.work()
 
     def hangs(self, does: bool) -> None:
-        self.group.end_rest()
+        self.group.resume_heartbeats()
         self._hangs = does
         self.work()
 
@@ -214,8 +226,8 @@ class RaftMember(Daemon):
     # Messages, time and the disk
 
     def received(self, sender: str, message: Message) -> None:
-        self.group.end_rest()
-        self._let_time_pass()
+        self.group.resume_heartbeats()
+        self._advance_clock()
         if isinstance(message, HeartbeatReply) and message.term == self.raft.term:
             self.heard_s[message.sender] = self.now
         self.raft.step(message)
@@ -223,29 +235,29 @@ class RaftMember(Daemon):
 
     def _wake(self) -> None:
         self._armed_s = inf
-        if self.is_leader and self.group.begins_rest(self):
+        if self.is_leader and self.group.try_skip_heartbeats(self):
             return
         self._woke = True
-        self._let_time_pass()
+        self._advance_clock()
         self.work()
 
-    def _let_time_pass(self) -> None:
+    def _advance_clock(self) -> None:
         self.raft.tick(self.tick)
 
     def work(self) -> None:
-        """Tell the log who leads, and send messages, up to those that have to wait for the disk."""
-        self._look()
+        """Report the leader to the log, and send messages up to those that must wait for the disk."""
+        self._report_state()
         while not self._hangs and (ready := self.raft.ready()) is not None:
             self._send(ready.messages)
             if ready.hard_state is not None:
                 self.flush(MESSAGE_BYTES, partial(self._persisted, ready))
                 break
             self._finish(ready)
-            self._look()
+            self._report_state()
         self._arm()
 
     def _persisted(self, ready: Ready) -> None:
-        self._let_time_pass()
+        self._advance_clock()
         self._finish(ready)
         self.work()
 
@@ -258,8 +270,8 @@ class RaftMember(Daemon):
         if ready.hard_state is not None:
             self.kept["raft"] = ready.hard_state
 
-    def work_at_once(self) -> list[Message]:
-        """The same while the group is being founded: disks take no time, and the messages are returned."""
+    def process_instantly(self) -> list[Message]:
+        """Process pending Raft output during bootstrap: persist without delay, and return the messages to send."""
         sent: list[Message] = []
         while (ready := self.raft.ready()) is not None:
             self._save(ready)
@@ -279,7 +291,7 @@ class RaftMember(Daemon):
             self._armed_s = due_s
             self._timer = self.at_clock(due_s, self._wake)
 
-    # Rest
+    # Skipped heartbeats
 
     @property
     def is_running(self) -> bool:
@@ -290,7 +302,7 @@ class RaftMember(Daemon):
         return self._ticker.tick(self.clock_s, self._at.pauses)
 
     def time_s(self, ticks: Any) -> Any:
-        """When a tick comes, or each of an array of ticks, in simulated time."""
+        """Return the simulated time of a tick, or of each of an array of ticks."""
         return self._at.clock.times_s(self._ticker.due_s(ticks))
 
     def disarm(self) -> None:
@@ -298,19 +310,19 @@ class RaftMember(Daemon):
             self._timer.cancel()
         self._timer, self._armed_s = None, inf
 
-    def go_on(self, since_s: float | None) -> None:
-        """End the rest. All heartbeats before `since_s`, in simulated time, count as answered; None: none was left
-        out."""
+    def resume_timers(self, since_s: float | None) -> None:
+        """Resume after skipped heartbeats. Those before simulated time `since_s` count as acknowledged (None: none
+        skipped)."""
         if since_s is not None:
             self.raft.skip_to(self._ticker.tick(since_s * self._at.clock.rate, self._at.pauses))
             self.heard_s = dict.fromkeys(self.heard_s, since_s)
         self._armed_s, self._timer = self._ticker.due_s(self.raft.due_tick), Timer(self._wake)
         self._call_at(self._at.clock.time_s(self._armed_s), self._timer.fire)
 
-    # What is told of it
+    # Reporting
 
-    def _look(self) -> None:
-        """Report a change of role or leader, and for the journal whether a quorum answers."""
+    def _report_state(self) -> None:
+        """Report a change of role or leader, and journal whether a quorum still answers."""
         raft = self.raft
         if (self._role, self._term, self._follows) != (raft.role, raft.term, raft.leader):
             self._role_changed(raft)
@@ -342,10 +354,10 @@ class RaftMember(Daemon):
             self.heard_s = {}
             self.group.elected(self, raft.term)
             self.cluster.groups.leads(self.host, raft.term)
-        self._look_whether_ready()
+        self._check_ready()
 
-    def _look_whether_ready(self) -> None:
-        """A leader is ready once an entry of its term is committed."""
+    def _check_ready(self) -> None:
+        """Mark a leader as ready once an entry of its term is committed."""
         if self._record is not None:
             self._record.changed()
         leads_unready = not self.is_ready and self.raft.is_leader
@@ -358,5 +370,5 @@ class RaftMember(Daemon):
 
     @property
     def served_until_s(self) -> float:
-        """When a quorum last answered this leader. For the journal."""
+        """Time at which a quorum last answered this leader; used for the journal."""
         return self.raft.config.reached_by_quorum(self.heard_s | {self.host: self.now})

@@ -1,7 +1,7 @@
 """`static`: every client knows every instance, for ever.
 
-As a list in a configuration file, such as the `server` lines of nginx 1.24 and HAProxy 2.6 without checks. It is what
-holds where a scenario says nothing of registries.
+As a list in a configuration file, such as the `server` lines of nginx 1.24 and HAProxy 2.6 without checks. It is the
+default if a scenario names no registry.
 """
 
 from __future__ import annotations

@@ -11,7 +11,7 @@ from sim.engine import Run, Simulation
 from sim.engine.cluster import Cluster
 from sim.model import Component, Disk, ReplicatedLog, all_of
 from sim.scenario import load_text
-from sim.systems.registries.raft_group import Done, RaftGroup, Timers, etcd_timers
+from sim.systems.registries.raft_group import RaftGroup, RaftResult, RaftTimers, etcd_timers
 from sim.systems.registries.raft_member import RaftMember, StateMachine
 
 FILE = """
@@ -52,7 +52,7 @@ class Story(Component):
 
     name = "group"
 
-    def __init__(self, acts: dict[float, Callable[[Story], Any]], timers: Timers, size: int) -> None:
+    def __init__(self, acts: dict[float, Callable[[Story], Any]], timers: RaftTimers, size: int) -> None:
         self.acts, self.timers, self.size = acts, timers, size
         self.told: list[tuple[float, str, Any]] = []
 
@@ -73,7 +73,7 @@ class Story(Component):
     def read(self, host: str, name: str) -> None:
         self.members[host].read(self._note(name))
 
-    def _note(self, what: str) -> Callable[[Done], None]:
+    def _note(self, what: str) -> Callable[[RaftResult], None]:
         return lambda done: self.told.append((round(self.cluster.env.now, 6), what, done.outcome))
 
     def cut(self, *hosts: str) -> None:

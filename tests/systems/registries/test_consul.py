@@ -13,7 +13,7 @@ from sim.core.distributions import Constant
 from sim.model import Disk, Model
 from sim.systems.registries.consul.agent import Agent
 from sim.systems.registries.consul.catalog import Entry
-from sim.systems.registries.consul.server import Server
+from sim.systems.registries.consul.server import ConsulServer
 from tests.systems.registries.story import Story, model_of, stories
 
 AT_S = 60.0
@@ -268,7 +268,7 @@ def test_agents_that_tell_nobody_are_caught(monkeypatch: pytest.MonkeyPatch) -> 
 
 @pytest.mark.slow
 def test_a_leader_that_does_not_listen_to_gossip_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(Server, "_see", lambda self, agent, status: None)
+    monkeypatch.setattr(ConsulServer, "_see", lambda self, agent, status: None)
     with pytest.raises(AssertionError):
         gossip_finds_dead_hosts(runs=1)
 

@@ -21,12 +21,12 @@ traffic: {users: {to: proxy, arrivals: constant(60/s)}}
 RULES = "services.proxy.calls.api.health.haproxy@2.6"
 
 
-def checker(**rules: object) -> probing.Checker:
+def checker(**rules: object) -> probing.BalancerHealthChecker:
     """One client's, not yet started."""
     overrides = {f"{RULES}.{key}": value for key, value in rules.items()}
     simulation = Simulation(load_text(FILE, "s.yaml", overrides).resolve("baseline"))
     simulation.cluster.start_components()
-    found: probing.Checker = simulation.cluster.component(health_watch.NAME)[0]
+    found: probing.BalancerHealthChecker = simulation.cluster.component(health_watch.NAME)[0]
     return found
 
 

@@ -11,7 +11,7 @@ import pytest
 
 from sim.systems.registries.kubernetes.node import Kubelet
 from sim.systems.registries.kubernetes.store import Endpoints, Lead, Lose, Store
-from sim.systems.registries.raft_group import Done, Then
+from sim.systems.registries.raft_group import RaftResult, Then
 from sim.systems.registries.raft_member import RaftMember
 from tests.systems.registries.story import Story, model_of, stories
 
@@ -211,7 +211,7 @@ def test_in_a_zone_that_is_cut_off_the_api_server_tells_what_it_knew() -> None:
 def test_mutant_whose_api_servers_share_their_store(monkeypatch: pytest.MonkeyPatch) -> None:
     def propose(self: RaftMember, data: Any, then: Then) -> None:
         results = {host: member.state_machine.apply(0, data) for host, member in self.group.members.items()}
-        then(Done("ok", results[self.host]))
+        then(RaftResult("ok", results[self.host]))
 
     monkeypatch.setattr(RaftMember, "propose", propose)
     story = Story(model_of(registry(), *ZONE_CUT_OFF, duration="100s"))

@@ -12,7 +12,7 @@ from scipy.stats import kstest, uniform
 from sim.engine.clock import Environment
 from sim.systems.protocols.raft import Raft
 from sim.systems.protocols.raft.messages import VoteRequest
-from sim.systems.registries.raft_group import Ticker, etcd_timers, hashicorp_timers
+from sim.systems.registries.raft_group import RaftTicker, etcd_timers, hashicorp_timers
 from tests.systems.registries.raft_cluster import HOSTS, Story, lines, play
 
 ELECTION_S, HEARTBEAT_S = 1.0, 0.1
@@ -327,7 +327,7 @@ def test_runs_repeat_to_the_bit() -> None:
 
 
 def test_ticks_stand_at_the_start_plus_k_periods_and_pauses_drop_all_but_one() -> None:
-    ticker = Ticker(10.0, 0.1)
+    ticker = RaftTicker(10.0, 0.1)
     assert ticker.tick(10.05, ()) == 0
     assert ticker.due_s(1) == pytest.approx(10.1)
     assert ticker.tick(10.31, ()) == 3

@@ -7,7 +7,7 @@ from itertools import product
 
 import pytest
 
-from sim.systems.registries.probing import Verdict
+from sim.systems.registries.probing import HealthState
 
 RISE, FALL = 2, 3
 TOP = RISE + FALL - 1
@@ -22,11 +22,11 @@ def by_counter(health: int, results: tuple[bool, ...]) -> Iterator[bool]:
         yield health >= RISE
 
 
-def agrees(verdict: Verdict, health: int, results: tuple[bool, ...]) -> bool:
+def agrees(verdict: HealthState, health: int, results: tuple[bool, ...]) -> bool:
     seen = []
     for result in results:
         before = verdict.is_healthy
-        assert verdict.saw(result) == (verdict.is_healthy != before)
+        assert verdict.record_result(result) == (verdict.is_healthy != before)
         seen.append(verdict.is_healthy)
     return seen == list(by_counter(health, results))
 
@@ -34,18 +34,18 @@ def agrees(verdict: Verdict, health: int, results: tuple[bool, ...]) -> bool:
 def test_verdicts_follow_the_counter() -> None:
     """A server that is new to HAProxy begins at RISE."""
     for results in RESULTS:
-        assert agrees(Verdict(RISE, FALL), TOP, results)
-        assert agrees(Verdict(RISE, FALL, is_healthy=False), 0, results)
-        assert agrees(Verdict.at_first(RISE, FALL, is_healthy=True), RISE, results)
+        assert agrees(HealthState(RISE, FALL), TOP, results)
+        assert agrees(HealthState(RISE, FALL, is_healthy=False), 0, results)
+        assert agrees(HealthState.undecided(RISE, FALL, is_healthy=True), RISE, results)
 
 
 def test_mutant_whose_results_need_not_be_in_a_row(monkeypatch: pytest.MonkeyPatch) -> None:
-    def saw(self: Verdict, success: bool) -> bool:
-        self.against += success != self.is_healthy
-        if self.against < (FALL if self.is_healthy else RISE):
+    def saw(self: HealthState, success: bool) -> bool:
+        self.contrary_results += success != self.is_healthy
+        if self.contrary_results < (FALL if self.is_healthy else RISE):
             return False
-        self.is_healthy, self.against = not self.is_healthy, 0
+        self.is_healthy, self.contrary_results = not self.is_healthy, 0
         return True
 
-    monkeypatch.setattr(Verdict, "saw", saw)
-    assert not all(agrees(Verdict(RISE, FALL), TOP, results) for results in RESULTS)
+    monkeypatch.setattr(HealthState, "saw", saw)
+    assert not all(agrees(HealthState(RISE, FALL), TOP, results) for results in RESULTS)

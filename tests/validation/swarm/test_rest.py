@@ -86,7 +86,7 @@ def test_silence_that_is_taken_for_a_rhythm_is_noticed(monkeypatch: pytest.Monke
 
 @pytest.mark.slow
 def test_a_leader_that_rests_before_all_have_answered_is_noticed(monkeypatch: pytest.MonkeyPatch) -> None:
-    agrees = RaftGroup._agrees
+    agrees = RaftGroup._is_steady
 
     def hasty(self: Any, leader: Any) -> bool:
         raft = leader.raft

@@ -1,15 +1,15 @@
 """`consul`: an agent on each node checks its instances, agents gossip about dead nodes, and servers agree by Raft.
 
-The agent of a node probes the instances there and tells the servers what changed; a node whose agent gossip takes for
-dead is critical as a whole, by the leader's verdict. Clients ask by blocking queries, and keep what they found last.
-Sessions hold locks: with a time to live, which the servers double, and a delay after an owner's death.
-Without a quorum stale reads go on, with what was known; default and consistent ones fail, and so do writes.
+A node's agent health-checks the local instances and reports changes to the servers. If gossip declares an agent dead,
+the leader marks its whole node critical. Clients use blocking queries and keep their last result. Locks are held by
+sessions, which have a TTL (doubled by the servers) and a lock delay after the owner's death. Without a quorum, stale
+reads still return the last known state; default and consistent reads fail, and so do writes.
 
-Consul 1.17 with Serf 0.10, memberlist 0.5 and hashicorp/raft 1.5 (no PreVote); the modules of this folder name their
-sources. Consul itself checks nothing unless told how: here every 10 s with a timeout of 10 s, as its documentation's
-examples and its default for HTTP checks. Departures: a server that shares its node with a client agent gossips for
-itself; all is one datacenter, without ACLs, DNS, caches of agents, autopilot and snapshots of agents; TTL and script
-checks are left out; clients outside all nodes ask the servers themselves.
+Models Consul 1.17 with Serf 0.10, memberlist 0.5 and hashicorp/raft 1.5 (no PreVote); each module here names its
+sources. Consul has no default check; here checks run every 10 s with a timeout of 10 s, as in its documentation's
+examples and its default for HTTP checks. Departures: a server that shares its node with a client agent gossips
+separately; there is one datacenter, without ACLs, DNS, agent caches, autopilot or agent snapshots; TTL and script
+checks are left out; clients outside all nodes query the servers directly.
 """
 
 from __future__ import annotations
@@ -27,27 +27,28 @@ from sim.systems.registries.form import MAX_SERVERS, Registry, RegistryScope
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
-SESSION_TTL_LEAST_S = 10.0
-DEREGISTER_LEAST_S = 60.0
+MIN_SESSION_TTL_S = 10.0
+MIN_DEREGISTER_S = 60.0
 HEARTBEAT_S = 0.15
-"""Of a leader to its followers, times `raft_multiplier`."""
-WAIT_MOST_S = 600.0
-"""A server holds no query for longer (`agent/consul/rpc.go`: `maxQueryTime`)."""
-OF_CHECKS = ("interval", "timeout", "success_before_passing", "failures_before_critical", "deregister_critical_after")
-"""Keys that say how instances are checked."""
+"""Interval of the leader's heartbeats, before it is multiplied by `raft_multiplier`."""
+MAX_WAIT_S = 600.0
+"""Maximum duration of a blocking query (`agent/consul/rpc.go`: `maxQueryTime`)."""
+CHECK_KEYS = ("interval", "timeout", "success_before_passing", "failures_before_critical", "deregister_critical_after")
+"""Scenario keys that configure health checks."""
 
 
 @dataclass(frozen=True)
 class Consul(Registry):
-    """A server's first result of a check counts at once; later ones when there are as many in a row as is said."""
+    """Settings of Consul. An instance's first check result counts immediately; later changes need consecutive
+    results."""
 
     kind = "consul"
     versions: ClassVar = {"1.17": {}}
     is_store = True
-    of_discovery = ("check", *OF_CHECKS, "consistency", "wait", "sync_interval", "reap_interval")
+    of_discovery = ("check", *CHECK_KEYS, "consistency", "wait", "sync_interval", "reap_interval")
     has_locks = True
     keeps_alive = True
-    shortest_lease_s = SESSION_TTL_LEAST_S
+    shortest_lease_s = MIN_SESSION_TTL_S
     checks = ("raft", "linearizable", "swim", "fencing", "views")
     has_leader = True
     uses_disk = True
@@ -68,20 +69,20 @@ class Consul(Registry):
         "duration", "how long an unhealthy instance stays registered", None, above=0, words=NEVER, example="90s"
     )
     consistency: Consistency = choice("how clients read", "default", "stale", "consistent")
-    wait_s: float = setting("duration", "how long a query waits for news", 300.0, above=0)
-    raft_multiplier: int = setting("integer", "factor of all times of Raft", 5, at_least=1, at_most=10)
+    wait_s: float = setting("duration", "how long a blocking query waits for a change", 300.0, above=0)
+    raft_multiplier: int = setting("integer", "multiplier of all Raft timeouts", 5, at_least=1, at_most=10)
     sync_interval_s: float = setting("duration", "how often agents compare their state with the servers", 60.0, above=0)
     reap_interval_s: float = setting("duration", "how often agents look for instances to remove", 30.0, above=0)
 
     def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
         after_s = self.deregister_critical_after_s
-        if after_s is not None and after_s < DEREGISTER_LEAST_S:
+        if after_s is not None and after_s < MIN_DEREGISTER_S:
             text = f"got {format_duration(after_s)}; must be at least 1min, as Consul demands"
             yield InputProblem(("deregister_critical_after",), text)
-        if self.wait_s > WAIT_MOST_S:
-            text = f"got {format_duration(self.wait_s)}; must be at most {format_duration(WAIT_MOST_S)}, as in Consul"
+        if self.wait_s > MAX_WAIT_S:
+            text = f"got {format_duration(self.wait_s)}; must be at most {format_duration(MAX_WAIT_S)}, as in Consul"
             yield InputProblem(("wait",), text)
-        for key in OF_CHECKS if not self.check else ():
+        for key in CHECK_KEYS if not self.check else ():
             if key in given:
                 yield InputProblem((key,), "check: false switches its checks off; remove one of the two", is_idle=True)
 

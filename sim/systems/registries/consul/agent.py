@@ -1,4 +1,4 @@
-"""A client agent: the services of its node, their checks, and what it tells the servers of them.
+"""A client agent: the services of its node, their checks, and their synchronization with the servers.
 
 Source: Consul 1.17, `agent/agent.go` (registration; `persistService`, `purgeService`: on disk before the answer;
 reaping of critical services), `agent/checks/check.go` (HTTP and TCP checks: the first after a random part of the
@@ -18,66 +18,68 @@ from sim.engine.cluster import Cluster
 from sim.engine.daemons import Daemon
 from sim.engine.timers import Timer
 from sim.systems.protocols.swim.config import scaled_interval_s
-from sim.systems.registries.consul.calls import Failed, Servers
+from sim.systems.registries.consul.calls import Failed, ServerPool
 from sim.systems.registries.consul.catalog import Deregister, Entry, Register, Status
 from sim.systems.registries.consul.server import KeyQuery, Listing, Query, RenewSession, Write
 from sim.systems.registries.gossip_member import GossipMember, GossipPool
-from sim.systems.registries.probing import Verdict
+from sim.systems.registries.probing import HealthState
 
 if TYPE_CHECKING:
     from sim.systems.registries.consul import Consul
 
 
 DEFINITION_BYTES = 1000.0
-"""Of a service, as JSON in a file of its own."""
+"""Size of a service definition, stored as JSON in its own file."""
 SYNC_RETRY_S = 15.0
-"""After a synchronization that failed: so long, and as long again at random."""
+"""Delay before a failed synchronization is retried; a random stagger of up to the same length is added."""
 SYNC_SCALE_THRESHOLD = 128
 
 
 @dataclass(eq=False, slots=True)
-class Local:
-    """An instance as its agent knows it."""
+class LocalInstance:
+    """An agent's state of one instance on its node."""
 
     entry: Entry
-    check: Verdict
-    """Its first result counts at once, as the source's counters begin at their thresholds."""
+    check: HealthState
+    """Health state; the first result counts immediately, because Consul's counters start at their thresholds."""
     critical_since_s: float | None = None
     in_sync: bool = True
     is_gone: bool = False
 
 
 class Agent(Daemon):
-    """`old`: what is registered here at time 0."""
+    """The Consul client agent of one node. `registered` lists its instances at time 0."""
 
     def __init__(
-        self, cluster: Cluster, host: str, node: str, settings: Consul, pool: GossipPool, old: Sequence[Entry]
+        self, cluster: Cluster, host: str, node: str, settings: Consul, pool: GossipPool, registered: Sequence[Entry]
     ) -> None:
         self.gossip = GossipMember(cluster, host, pool, settings.hosts)  # which starts first
         super().__init__(cluster, host, f"{settings.name}.agent")
         self.node, self.settings = node, settings
-        self.kept["services"] = {entry.instance: entry for entry in old}
+        self.kept["services"] = {entry.instance: entry for entry in registered}
 
-    # Life
+    # Lifecycle
 
     def started(self) -> None:
-        self.locals: dict[str, Local] = {}
+        self.locals: dict[str, LocalInstance] = {}
         self._deregistering: dict[str, Deregister] = {}
         self._retry: Timer | None = None
-        self.servers = Servers(self, self.settings.addresses)
+        self.servers = ServerPool(self, self.settings.addresses)
         for entry in self.kept["services"].values():
-            self._begin(entry, "passing" if self.is_old else "critical", in_sync=self.is_old)
+            self._add_instance(entry, "passing" if self.is_old else "critical", in_sync=self.is_old)
         self._plan_full_sync(self.uniform() if self.is_old else 1.0)
         reap_s = self.settings.reap_interval_s
         self.every(reap_s, self._reap, reap_s * self.uniform(), self._reap_due_s)
         if not self.is_old:
             self._sync_full()
 
-    def _begin(self, entry: Entry, status: Status, in_sync: bool) -> None:
+    def _add_instance(self, entry: Entry, status: Status, in_sync: bool) -> None:
         if not self.settings.check:
             status = "passing"
         limits = self.settings.success_before_passing, self.settings.failures_before_critical
-        local = Local(entry._replace(status=status), Verdict.at_first(*limits, status == "passing"), in_sync=in_sync)
+        local = LocalInstance(
+            entry._replace(status=status), HealthState.undecided(*limits, status == "passing"), in_sync=in_sync
+        )
         local.critical_since_s = self.clock_s if status == "critical" else None
         self.locals[entry.instance] = local
         if self.settings.check:
@@ -89,7 +91,7 @@ class Agent(Daemon):
         match message:
             case Register(entry):
                 self._announce(entry)
-                self._keep(lambda services: services.update({entry.instance: entry}), lambda: reply(True))
+                self._persist(lambda services: services.update({entry.instance: entry}), lambda: reply(True))
             case Deregister(_, instance):
                 self._withdraw(instance, lambda: reply(True))
             case Query() | KeyQuery():
@@ -100,21 +102,21 @@ class Agent(Daemon):
                 raise AssertionError(f"{self.address} was asked {message}")
 
     def _announce(self, entry: Entry) -> None:
-        """Of one that is known its check goes on as it was."""
+        """Register an instance. If it is already known, its health check continues unchanged."""
         if entry.instance not in self.locals:
-            self._begin(entry, "critical", in_sync=False)
+            self._add_instance(entry, "critical", in_sync=False)
         self._sync_changes()
 
     def _withdraw(self, instance: str, then: Callable[[], None] = lambda: None) -> None:
         local = self.locals.pop(instance, None)
-        self._keep(lambda services: services.pop(instance, None), then)
+        self._persist(lambda services: services.pop(instance, None), then)
         if local is not None:
             local.is_gone = True
             self._deregistering[instance] = Deregister(self.node, instance)
             self._sync_changes()
 
-    def _keep(self, change: Callable[[dict[str, Entry]], object], then: Callable[[], None]) -> None:
-        """Change what the data folder has, and go on once it is there."""
+    def _persist(self, change: Callable[[dict[str, Entry]], object], then: Callable[[], None]) -> None:
+        """Write a change to the data directory, and call `then` once it is on disk."""
 
         def written() -> None:
             change(self.kept["services"])
@@ -124,7 +126,7 @@ class Agent(Daemon):
 
     # Checks
 
-    def _check(self, local: Local) -> None:
+    def _check(self, local: LocalInstance) -> None:
         if local.is_gone:
             return
 
@@ -132,12 +134,12 @@ class Agent(Daemon):
             if local.is_gone:
                 return
             self.after(self.settings.interval_s, self._check, local)
-            if local.check.saw(outcome == "ok"):
-                self._turned(local)
+            if local.check.record_result(outcome == "ok"):
+                self._on_health_change(local)
 
         self.issue(self.settings.probe_name(local.entry.service), ended, local.entry.instance)
 
-    def _turned(self, local: Local) -> None:
+    def _on_health_change(self, local: LocalInstance) -> None:
         passes = local.check.is_healthy
         local.entry, local.in_sync = local.entry._replace(status="passing" if passes else "critical"), False
         local.critical_since_s = None if passes else self.clock_s
@@ -145,13 +147,13 @@ class Agent(Daemon):
         self._sync_changes()
 
     def _reap_due_s(self) -> float:
-        """No instance has to be removed before this time, even if one turns critical now."""
+        """Return the earliest time at which an instance may have to be deregistered."""
         after_s = self.settings.deregister_critical_after_s
         since_s = [local.critical_since_s for local in self.locals.values() if local.critical_since_s is not None]
         return inf if after_s is None else min(since_s, default=self.clock_s) + after_s
 
     def _reap(self) -> None:
-        """Services that have been critical for too long are deregistered."""
+        """Deregister the instances that have been critical for too long."""
         after_s = self.settings.deregister_critical_after_s
         if after_s is None:
             return
@@ -165,17 +167,19 @@ class Agent(Daemon):
         for local in self.locals.values():
             if not local.in_sync:
                 local.in_sync = True
-                self.servers.call(Write(Register(local.entry)), lambda answer, one=local: self._synced(one, answer))  # type: ignore[misc]
+                self.servers.call(
+                    Write(Register(local.entry)), lambda answer, one=local: self._on_register_reply(one, answer)
+                )  # type: ignore[misc]
         deregistering, self._deregistering = self._deregistering, {}
         for command in deregistering.values():
-            self.servers.call(Write(command), lambda answer, one=command: self._dropped(one, answer))  # type: ignore[misc]
+            self.servers.call(Write(command), lambda answer, one=command: self._on_deregister_reply(one, answer))  # type: ignore[misc]
 
-    def _synced(self, local: Local, answer: Any) -> None:
+    def _on_register_reply(self, local: LocalInstance, answer: Any) -> None:
         if isinstance(answer, Failed):
             local.in_sync = False
             self._try_again()
 
-    def _dropped(self, command: Deregister, answer: Any) -> None:
+    def _on_deregister_reply(self, command: Deregister, answer: Any) -> None:
         if isinstance(answer, Failed) and command.instance not in self.locals:
             self._deregistering[command.instance] = command
             self._try_again()
@@ -186,9 +190,9 @@ class Agent(Daemon):
 
     def _sync_full(self) -> None:
         self._retry = None
-        self.servers.call(Listing(self.node), self._listed)
+        self.servers.call(Listing(self.node), self._on_listing)
 
-    def _listed(self, answer: Any) -> None:
+    def _on_listing(self, answer: Any) -> None:
         if isinstance(answer, Failed):
             self._try_again()
             return

@@ -1,5 +1,7 @@
-"""Requests to servers (Consul 1.17: `agent/pool`, `agent/router`, yamux 0.1): a connection on which nothing answers is
-given up after a keep-alive and its timeout, with all that waited on it."""
+"""RPCs to Consul servers (Consul 1.17: `agent/pool`, `agent/router`, yamux 0.1).
+
+A silent connection is closed when a keep-alive times out, which fails all requests pending on it.
+"""
 
 from __future__ import annotations
 
@@ -16,48 +18,53 @@ JITTER_FRACTION = 16
 """Waits and holds are jittered by a sixteenth of themselves."""
 KEEPALIVE_INTERVAL_S = 30.0
 KEEPALIVE_TIMEOUT_S = 10.0
-"""yamux, which carries an agent's requests to a server: a silent server is given up after both."""
+"""Keep-alive timeout of yamux, which carries an agent's RPCs. A silent server is dropped after interval plus
+timeout."""
 RPC_TIMEOUT_S = 60.0
-"""`rpc_client_timeout`, beyond what a blocking query waits."""
+"""Consul's `rpc_client_timeout`, added to the wait of a blocking query."""
 
 
 class KeepAlive(NamedTuple):
-    """Are you there? (yamux)"""
+    """A yamux keep-alive ping."""
 
 
 class Failed(NamedTuple):
     why: str
 
 
-class Waiting(NamedTuple):
+class PendingRpc(NamedTuple):
     to: str
-    life: int
+    incarnation: int
     then: Callable[[Answer], None]
 
 
 class Connections:
-    """Of one daemon, in one life."""
+    """The server connections of one incarnation of a daemon."""
 
     def __init__(self, owner: Daemon) -> None:
         self._owner = owner
-        self._open: dict[int, Waiting] = {}
+        self._open: dict[int, PendingRpc] = {}
         self._count = 0
         first_s = KEEPALIVE_INTERVAL_S * owner.uniform()
-        self._looks = owner.every(KEEPALIVE_INTERVAL_S, self._look, first_s, lambda: 0.0 if self._open else inf)
+        self._keepalive_timer = owner.every(
+            KEEPALIVE_INTERVAL_S, self._send_keepalives, first_s, lambda: 0.0 if self._open else inf
+        )
 
     def ask(self, to: str, message: Any, then: Callable[[Answer], None], wait_s: float = 0.0) -> None:
-        """`then` gets the answer, or how the connection ended."""
+        """Send a request. `then` receives the reply, or how the connection ended."""
         self._count += 1
         number = self._count
-        self._open[number] = Waiting(to, self._life(to), then)
+        self._open[number] = PendingRpc(to, self._incarnation(to), then)
         if len(self._open) == 1:
-            self._looks.reschedule()
+            self._keepalive_timer.reschedule()
         timeout_s = wait_s * (1 + 1 / JITTER_FRACTION) + RPC_TIMEOUT_S
         self._owner.ask(to, message, lambda answer: self._end(number, answer), timeout_s)
 
-    def _life(self, address: str) -> int:
-        """A connection is to one life of a server: the next one resets what it does not know. Looked at when it is
-        opened, and else only once an answer has come (`_heard`): as much as TCP tells."""
+    def _incarnation(self, address: str) -> int:
+        """Return a server's incarnation; a restarted server resets the connections of its predecessor.
+
+        It is read only when a request is sent and when a keep-alive is answered, which is all that TCP would reveal.
+        """
         return self._owner.cluster.hosts.find(address.partition("/")[0]).incarnation
 
     def _end(self, number: int, answer: Answer) -> None:
@@ -65,37 +72,41 @@ class Connections:
         if waiting is not None:
             waiting.then(answer)
 
-    def _look(self) -> None:
+    def _send_keepalives(self) -> None:
         for server in dict.fromkeys(waiting.to for waiting in self._open.values()):
             numbers = [number for number, waiting in self._open.items() if waiting.to == server]
-            self._owner.ask(server, KeepAlive(), lambda answer, n=numbers: self._heard(n, answer), KEEPALIVE_TIMEOUT_S)  # type: ignore[misc]
+            self._owner.ask(
+                server, KeepAlive(), lambda answer, n=numbers: self._on_keepalive_reply(n, answer), KEEPALIVE_TIMEOUT_S
+            )  # type: ignore[misc]
 
-    def _heard(self, numbers: list[int], answer: Answer) -> None:
+    def _on_keepalive_reply(self, numbers: list[int], answer: Answer) -> None:
         for number in numbers:
             waiting = self._open.get(number)
-            if waiting is not None and (answer.outcome != "ok" or self._life(waiting.to) != waiting.life):
+            if waiting is not None and (answer.outcome != "ok" or self._incarnation(waiting.to) != waiting.incarnation):
                 self._end(number, Answer("reset"))
 
 
-class Servers:
-    """One of the servers, for as long as it answers; then the next of a list that is shuffled once. What failed is
-    tried again elsewhere, after a little, for as long as `RPC_HOLD_S`."""
+class ServerPool:
+    """Sends RPCs to one server until it fails, then to the next of a list that is shuffled once.
+
+    A failed RPC is retried after a short random delay, for up to `RPC_HOLD_S`.
+    """
 
     def __init__(self, owner: Daemon, addresses: Sequence[str]) -> None:
         self._owner, self._connections = owner, Connections(owner)
         self._addresses = sorted(addresses, key=lambda _: owner.uniform())
-        self._turn = 0
+        self._server_index = 0
 
     def call(self, message: Any, then: Then, wait_s: float = 0.0, until_s: float | None = None) -> None:
-        """`then` gets what a server answered, or Failed."""
-        turn = self._turn
+        """Send an RPC. `then` receives a server's reply, or `Failed`."""
+        server_index = self._server_index
 
         def ended(answer: Answer) -> None:
             if answer.outcome == "ok":
                 then(answer.message)
                 return
-            if turn == self._turn:
-                self._turn += 1
+            if server_index == self._server_index:
+                self._server_index += 1
             last_s = self._owner.clock_s + RPC_HOLD_S if until_s is None else until_s
             if self._owner.clock_s < last_s:
                 pause_s = RPC_HOLD_S / JITTER_FRACTION * self._owner.uniform()
@@ -103,4 +114,4 @@ class Servers:
             else:
                 then(Failed(f"no server: {answer.outcome}"))
 
-        self._connections.ask(self._addresses[turn % len(self._addresses)], message, ended, wait_s)
+        self._connections.ask(self._addresses[server_index % len(self._addresses)], message, ended, wait_s)

@@ -1,5 +1,5 @@
 """The catalog that Consul's servers replicate: nodes, instances with their checks, sessions and locks (Consul 1.17,
-`agent/consul/state`). Pure: commands in the order of the log; each change of a service has the index of its entry."""
+`agent/consul/state`). It is a pure state machine; each change carries the index of its log entry."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ class Entry(NamedTuple):
 
 
 class Register(NamedTuple):
-    """An agent's instance, new or with another status."""
+    """Command that registers an instance, or updates its status."""
 
     entry: Entry
 
@@ -27,7 +27,7 @@ class Deregister(NamedTuple):
 
 
 class NodeHealth(NamedTuple):
-    """The check `serfHealth` of a node; None: the node has left, with all that is on it."""
+    """Command that sets a node's `serfHealth` check. A status of None removes the node and its instances."""
 
     node: str
     status: Status | None
@@ -65,8 +65,8 @@ class Key(NamedTuple):
     """The index of its last change."""
 
 
-class Freed(NamedTuple):
-    """A lock whose holder has it no longer; `ended`: since its session was."""
+class ReleasedLock(NamedTuple):
+    """A lock that was released; `ended` is true if that happened because its session ended."""
 
     key: str
     session: str
@@ -75,8 +75,11 @@ class Freed(NamedTuple):
 
 
 class Catalog:
-    """`now_s` at a session's end starts a lock-delay, on the clock of the server that applies it; the leader looks at
-    its own before it proposes an Acquire (`kvs_endpoint.go`), so that replicas do not differ."""
+    """Consul's replicated state: nodes, instances, sessions and locks.
+
+    A lock delay starts at `now_s`, by the clock of the server that applies the session's end. Only the leader checks
+    it, before proposing an Acquire (`kvs_endpoint.go`), so that replicas do not diverge.
+    """
 
     def __init__(self) -> None:
         self.index = 0
@@ -84,14 +87,14 @@ class Catalog:
         self.entries: dict[str, Entry] = {}
         self.sessions: dict[str, CreateSession] = {}
         self.keys: dict[str, Key] = {}
-        self.freed: list[Freed] = []
-        """By the last command."""
+        self.freed: list[ReleasedLock] = []
+        """Locks released by the last command."""
         self._delayed_s: dict[str, float] = {}
         self._changed: dict[str, int] = {}
         self._on_node: dict[str, dict[str, Entry]] = {}
 
     def apply(self, index: int, command: Command, now_s: float) -> Any:
-        """Returns what the command gives: of Acquire the lock index or None, of others whether it changed anything."""
+        """Apply a command. Return the lock index or None for Acquire, and otherwise whether anything changed."""
         self.index, self.freed = index, []
         match command:
             case Register(entry):
@@ -113,7 +116,7 @@ class Catalog:
                 return self._release(key, session)
 
     def healthy(self, service: str) -> tuple[str, ...]:
-        """Instances that pass, on nodes that pass, by name."""
+        """Return the passing instances of a service on nodes that are not critical, sorted by name."""
         return tuple(
             entry.instance
             for entry in self.entries.values()
@@ -121,7 +124,7 @@ class Catalog:
         )
 
     def changed(self, service: str) -> int:
-        """The index of its last change: what a blocking query waits to exceed. At least 1."""
+        """Return the index of a service's last change, at least 1. Blocking queries wait for it to increase."""
         return max(1, self._changed.get(service, 0))
 
     def on_node(self, node: str) -> dict[str, Entry]:
@@ -159,7 +162,7 @@ class Catalog:
         return True
 
     def _destroy(self, session: str, now_s: float) -> bool:
-        """What it held is free, but nobody gets it for the lock-delay: the holder may not know yet."""
+        """Destroy a session. Its locks are freed but blocked for the lock delay, since the holder may not know yet."""
         created = self.sessions.pop(session, None)
         if created is None:
             return False
@@ -177,14 +180,14 @@ class Catalog:
     def _free(self, key: str, ended: bool) -> None:
         held = self.keys[key]
         assert held.holder is not None
-        self.freed.append(Freed(key, held.holder, held.lock_index, ended))
+        self.freed.append(ReleasedLock(key, held.holder, held.lock_index, ended))
         self.keys[key] = Key(None, held.lock_index, self.index)
 
     def key(self, key: str) -> Key:
         return self.keys.get(key, Key(None, 0))
 
     def is_delayed(self, key: str, now_s: float) -> bool:
-        """Nobody may have it yet."""
+        """Return whether a free lock is still blocked by its lock delay."""
         return self.key(key).holder is None and now_s < self._delayed_s.get(key, 0.0)
 
     def _acquire(self, key: str, session: str) -> int | None:

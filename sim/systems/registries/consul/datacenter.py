@@ -15,10 +15,10 @@ from sim.engine.daemons import Answer, Daemon
 from sim.model.checks.events import InstanceRegistered
 from sim.systems.protocols.swim import SERF
 from sim.systems.registries.consul.agent import Agent
-from sim.systems.registries.consul.calls import JITTER_FRACTION, Failed, Servers, Then
+from sim.systems.registries.consul.calls import JITTER_FRACTION, Failed, ServerPool, Then
 from sim.systems.registries.consul.catalog import Catalog, Command, Deregister, Entry, NodeHealth, Register
 from sim.systems.registries.consul.locks import ConsulLocks
-from sim.systems.registries.consul.server import Found, Query, Server
+from sim.systems.registries.consul.server import ConsulServer, Found, Query
 from sim.systems.registries.gossip_member import GossipPool
 from sim.systems.registries.locks import users_of
 from sim.systems.registries.raft_group import RaftGroup, hashicorp_timers
@@ -27,16 +27,16 @@ if TYPE_CHECKING:
     from sim.systems.registries.consul import Consul
 
 
-RETRY_S, RETRY_MOST_S = 5.0, 180.0
+RETRY_S, MAX_RETRY_S = 5.0, 180.0
 REGISTER_TIMEOUT_S = 10.0
 AGENT_TIMEOUT_S = 70.0
-"""Beyond what a request waits: the agent gives up its servers before."""
+"""Timeout of a request to the local agent, added to its wait; the agent's own RPC times out earlier."""
 REGISTER_RETRY_S = 1.0
-"""After a registration that failed. Consul leaves this to the process."""
+"""Delay before a failed registration is retried. Consul leaves this to the application."""
 
 
 class Datacenter:
-    """At time 0 it is old: it has a leader, everyone knows everyone, and every instance passes."""
+    """A running Consul cluster. At time 0 it has a leader, all members know each other, and every instance passes."""
 
     def __init__(self, cluster: Cluster, consul: Consul) -> None:
         self.cluster, self.consul = cluster, consul
@@ -46,7 +46,7 @@ class Datacenter:
         self.leader = self.raft.leader
         by_agent = {agent: node for node, agent in nodes.items()}
         self.servers = {
-            host: Server(cluster, host, self.raft, pool, consul, by_agent, self._record) for host in consul.hosts
+            host: ConsulServer(cluster, host, self.raft, pool, consul, by_agent, self._record) for host in consul.hosts
         }
         entries = {
             instance: Entry(instance, service, cluster.node_of(instance), "passing")
@@ -76,13 +76,13 @@ class Datacenter:
         for host, services in watched.items():
             near = None if host.startswith(SOURCE) else self.agents.get(cluster.node_of(host))
             agent = None if near is None else near.address
-            self.clients[host] = Client(self, host, agent, entries.get(host), services)
+            self.clients[host] = ConsulClient(self, host, agent, entries.get(host), services)
 
     def first_index(self, service: str) -> int:
         return self.servers[self.consul.hosts[0]].catalog.changed(service)
 
     def _record(self, index: int, command: Command, catalog: Catalog) -> None:
-        """What the servers have agreed on goes into the log once, when the first applies it."""
+        """Journal a committed command once, when the first server applies it."""
         if not self.raft.is_first_to_apply(index) or self.cluster.env.now == 0.0:
             return
         for freed in catalog.freed:
@@ -100,7 +100,7 @@ class Datacenter:
                 self._record_node(node, status, catalog)
 
     def _record_node(self, node: str, status: str | None, catalog: Catalog) -> None:
-        """An instance whose own check fails is not healthy because its node is."""
+        """Journal a node's health change for its instances. One whose own check fails does not become healthy."""
         event = {"passing": "healthy", "critical": "unhealthy", None: "deregistered"}[status]
         for instance in [entry.instance for entry in self._entries.values() if entry.node == node]:
             known = catalog.entries.get(instance)
@@ -111,9 +111,9 @@ class Datacenter:
                 del self._entries[instance]
 
 
-class Client(Daemon):
+class ConsulClient(Daemon):
     """A process that uses Consul: it registers with the agent of its node, and follows services by blocking queries.
-    `agent`: the address of the agent of its node; None: it has none, and asks `servers` themselves."""
+    `agent` is the address of that agent, or None if the process queries the servers directly."""
 
     def __init__(
         self, datacenter: Datacenter, host: str, agent: str | None, entry: Entry | None, watched: Sequence[str]
@@ -124,7 +124,7 @@ class Client(Daemon):
 
     def started(self) -> None:
         if self._agent is None:
-            self._servers = Servers(self, self.settings.addresses)
+            self._servers = ServerPool(self, self.settings.addresses)
         if self._entry is not None and not self.is_old:
             self._register()
         self._sessions = 0
@@ -142,15 +142,15 @@ class Client(Daemon):
 
     def new_session(self) -> str:
         self._sessions += 1
-        return f"{self._life}{self._sessions}"
+        return f"{self._session_prefix}{self._sessions}"
 
     @property
-    def _life(self) -> str:
+    def _session_prefix(self) -> str:
         return f"{self.address}#{self._at.incarnation}."
 
     def owns(self, session: str) -> bool:
-        """Has this life of the process made the session?"""
-        return session.startswith(self._life)
+        """Return whether the current incarnation of the process created the session."""
+        return session.startswith(self._session_prefix)
 
     def request(self, message: Any, then: Then, wait_s: float = 0.0) -> None:
         """Ask the servers, through the agent of the node if there is one. `then` gets the answer, or Failed."""
@@ -174,12 +174,12 @@ class Client(Daemon):
 
     def _query(self, service: str, index: int, wait_s: float) -> None:
         query = Query(service, index, wait_s, self.settings.consistency)
-        self.request(query, lambda found: self._found(service, index, found), wait_s)
+        self.request(query, lambda found: self._on_query_result(service, index, found), wait_s)
 
-    def _found(self, service: str, asked: int, found: Any) -> None:
+    def _on_query_result(self, service: str, asked: int, found: Any) -> None:
         if not isinstance(found, Found):
             self._failures[service] += 1
-            wait_s = min(RETRY_S * self._failures[service] ** 2, RETRY_MOST_S)
+            wait_s = min(RETRY_S * self._failures[service] ** 2, MAX_RETRY_S)
             self.after(wait_s, self._query, service, 0, self.settings.wait_s)
             return
         self._failures[service] = 0

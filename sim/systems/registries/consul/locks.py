@@ -1,10 +1,9 @@
-"""Locks as Consul's client library makes them: a key that a session holds.
+"""Locks as implemented by Consul's client library: a key held by a session.
 
-Source: Consul 1.17, `api/lock.go` and `api/session.go`. A session lives for its TTL and is renewed after each half of
-it; the servers end it after twice its TTL, and at once with its node. Who does not get the key waits for it by blocking
-queries of 15 s; a key whose session was ended is given to nobody for the lock-delay, which a waiter sees as a refusal
-without a holder, and tries again after 5 s. The key's LockIndex is the fencing token. Consul refuses a TTL below
-10 s.
+Source: Consul 1.17, `api/lock.go` and `api/session.go`. A session is renewed every half TTL; the servers destroy it
+after twice its TTL, or immediately when its node fails. A contender waits for the key with blocking queries of 15 s.
+After a session is destroyed, its keys cannot be acquired during the lock delay; a contender sees a refusal without a
+holder, and retries after 5 s. The key's LockIndex is the fencing token. Consul refuses a TTL below 10 s.
 """
 
 from __future__ import annotations
@@ -19,7 +18,7 @@ from sim.systems.registries.consul.server import KeyFound, KeyQuery, RenewSessio
 from sim.systems.registries.locks import Attempt, SessionLocks
 
 if TYPE_CHECKING:
-    from sim.systems.registries.consul.datacenter import Client, Datacenter
+    from sim.systems.registries.consul.datacenter import ConsulClient, Datacenter
 
 LOCK_DELAY_S = 15.0
 LOCK_WAIT_S = 15.0
@@ -37,9 +36,9 @@ class ConsulLocks(SessionLocks):
 
 
 class ConsulAttempt(Attempt):
-    """Waits until nobody holds the key, and asks for it."""
+    """An attempt to take a Consul lock: waits until the key is free, then acquires it."""
 
-    def __init__(self, locks: ConsulLocks, client: Client, name: str, ttl_s: float) -> None:
+    def __init__(self, locks: ConsulLocks, client: ConsulClient, name: str, ttl_s: float) -> None:
         super().__init__(locks, client, name)
         self.client = client
         self.session = client.new_session()
@@ -50,7 +49,7 @@ class ConsulAttempt(Attempt):
 
     def open(self) -> None:
         create = CreateSession(self.session, self._node, self._ttl_s, LOCK_DELAY_S)
-        self.client.request(Write(create), self._created)
+        self.client.request(Write(create), self._on_session_created)
 
     def close(self) -> None:
         self._has_session = False
@@ -64,26 +63,26 @@ class ConsulAttempt(Attempt):
         self.client.request(Write(Release(self.name, self.session)), answered)
 
     def lease(self) -> LockLease:
-        """A session promises no time: it may end with its node before its TTL."""
+        """Return a lease with no guaranteed duration, since a session may end with its node before its TTL."""
         return LockLease(self.session, 0.0, self.called_s)
 
     def lose(self) -> None:
         self._has_session = False
         super().lose()
 
-    def _created(self, answer: Any) -> None:
+    def _on_session_created(self, answer: Any) -> None:
         if answer is not True:
             self.fail()
             return
         self._has_session, self._renewed_s = True, self.client.clock_s
         self.client.after(self._ttl_s / 2, self._renew)
-        self._look(0)
+        self._wait_for_key(0)
 
     def _renew(self) -> None:
         if self._has_session:
-            self.client.request(RenewSession(self.session), self._renewed)
+            self.client.request(RenewSession(self.session), self._on_renew_reply)
 
-    def _renewed(self, answer: Any) -> None:
+    def _on_renew_reply(self, answer: Any) -> None:
         if not self._has_session:
             return
         if answer is True:
@@ -94,45 +93,45 @@ class ConsulAttempt(Attempt):
         else:
             self.client.after(RENEW_RETRY_S, self._renew)
 
-    def _look(self, index: int) -> None:
-        """Waits while somebody holds the key."""
+    def _wait_for_key(self, index: int) -> None:
+        """Send a blocking query that returns when the key changes."""
         if not self.is_over:
-            self.client.request(KeyQuery(self.name, index, LOCK_WAIT_S), self._seen, LOCK_WAIT_S)
+            self.client.request(KeyQuery(self.name, index, LOCK_WAIT_S), self._on_key_state, LOCK_WAIT_S)
 
-    def _seen(self, found: Any) -> None:
+    def _on_key_state(self, found: Any) -> None:
         if self.is_over:
             return
         if not isinstance(found, KeyFound):
             self.fail()
         elif found.holder is not None and found.holder != self.session:
-            self._look(found.last_index)
+            self._wait_for_key(found.last_index)
         else:
             self.called_s = self.client.now
-            self.client.request(Write(Acquire(self.name, self.session)), self._tried)
+            self.client.request(Write(Acquire(self.name, self.session)), self._on_acquire_reply)
 
-    def _tried(self, answer: Any) -> None:
+    def _on_acquire_reply(self, answer: Any) -> None:
         if self.is_over:
             return
         if isinstance(answer, Failed):
             self.fail()
         elif answer is None:
-            self.client.request(KeyQuery(self.name, 0, LOCK_WAIT_S), self._refused)
+            self.client.request(KeyQuery(self.name, 0, LOCK_WAIT_S), self._on_refusal)
         else:
             self.succeed(answer)
             self._watch(0)
 
-    def _refused(self, found: Any) -> None:
+    def _on_refusal(self, found: Any) -> None:
         if isinstance(found, KeyFound) and found.holder is None:
-            self.client.after(LOCK_RETRY_S, self._look, 0)
+            self.client.after(LOCK_RETRY_S, self._wait_for_key, 0)
         else:
-            self._seen(found)
+            self._on_key_state(found)
 
     def _watch(self, index: int) -> None:
-        """Whether it still has the lock (`monitorLock`)."""
+        """Watch the key to detect the loss of the lock (`monitorLock`)."""
         if self._has_session:
-            self.client.request(KeyQuery(self.name, index, LOCK_WAIT_S), self._still, LOCK_WAIT_S)
+            self.client.request(KeyQuery(self.name, index, LOCK_WAIT_S), self._on_watch_result, LOCK_WAIT_S)
 
-    def _still(self, found: Any) -> None:
+    def _on_watch_result(self, found: Any) -> None:
         if not self._has_session:
             return
         if isinstance(found, KeyFound) and found.holder == self.session:

@@ -1,8 +1,8 @@
-"""One Consul server: the catalog over its Raft log, blocking queries, and what the leader does besides.
+"""One Consul server: the catalog over its Raft log, blocking queries, and the leader's duties.
 
 Source: Consul 1.17, `agent/consul/rpc.go` (forwarding, blocking queries), `leader.go` (reconciliation with Serf),
 `session_ttl.go`. A server that is told to stop (SIGTERM) does not leave and hands nothing over: `leave_on_terminate` is
-false for servers, and `Server.Shutdown` stops Raft as it is (`Leave` alone transfers the leadership).
+false for servers, and `ConsulServer.Shutdown` stops Raft as it is (`Leave` alone transfers the leadership).
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ from sim.systems.registries.consul.catalog import (
 )
 from sim.systems.registries.consul.consistency import Consistency
 from sim.systems.registries.gossip_member import GossipMember, GossipPool
-from sim.systems.registries.raft_group import Done, RaftGroup
+from sim.systems.registries.raft_group import RaftGroup, RaftResult
 from sim.systems.registries.raft_member import RaftMember, StateMachine
 
 if TYPE_CHECKING:
@@ -39,12 +39,15 @@ Reply = Callable[[Any], None]
 SESSION_TTL_MULTIPLIER = 2
 """A session is destroyed after twice its TTL."""
 RECONCILE_S = 60.0
-"""How often the leader holds its catalog against what gossip says (`ReconcileInterval`)."""
+"""Interval at which the leader reconciles the catalog with gossip (`ReconcileInterval`)."""
 
 
 class Query(NamedTuple):
-    """Who passes? Answered once the service has changed after `last_index`, after `wait_s` (and up to a sixteenth more)
-    at the latest; with an index of 0 at once."""
+    """A blocking query for the passing instances of a service.
+
+    It returns once the service changes after `last_index` (immediately if that is 0), or after `wait_s` plus up to 1/16
+    jitter.
+    """
 
     service: str
     last_index: int
@@ -58,7 +61,7 @@ class Found(NamedTuple):
 
 
 class KeyQuery(NamedTuple):
-    """Which session holds a key? Waits as a Query does."""
+    """A blocking query for the session that holds a key. It blocks like `Query`."""
 
     key: str
     last_index: int
@@ -71,13 +74,13 @@ class KeyFound(NamedTuple):
 
 
 class Write(NamedTuple):
-    """Answered with what applying the command gave."""
+    """Request to commit a command; the reply is the result of applying it."""
 
     command: Command
 
 
 class Listing(NamedTuple):
-    """What do you know of my node? (An agent, by anti-entropy.) Answered with its entries by instance."""
+    """An agent's anti-entropy request for its node's catalog entries; the reply maps instances to entries."""
 
     node: str
 
@@ -87,16 +90,17 @@ class RenewSession(NamedTuple):
 
 
 @dataclass(eq=False, slots=True)
-class Waiter:
-    """A blocking query."""
+class BlockedQuery:
+    """A blocking query that is waiting for a change."""
 
     query: Query | KeyQuery
     reply: Reply
     timer: Timer
 
 
-class Server(Daemon, StateMachine):
-    """`nodes`: the nodes by the hosts of their agents. `applied(index, command, catalog)` is told of each entry."""
+class ConsulServer(Daemon, StateMachine):
+    """A Consul server. `nodes` maps agents to their nodes; `applied(index, command, catalog)` is called for each
+    entry."""
 
     def __init__(
         self,
@@ -111,9 +115,9 @@ class Server(Daemon, StateMachine):
         super().__init__(cluster, host, group.name)
         self.settings, self.catalog = settings, Catalog()
         self._name, self._nodes, self._applied = group.name, nodes, applied
-        self._waiters: list[Waiter] = []
+        self._waiters: list[BlockedQuery] = []
         self._sessions: dict[str, Timer] = {}
-        self.gossip = GossipMember(cluster, host, pool, group.hosts, self._learned, leaves=False)
+        self.gossip = GossipMember(cluster, host, pool, group.hosts, self._on_member_change, leaves=False)
         self.member = RaftMember(cluster, host, group, self)
 
     def started(self) -> None:
@@ -128,7 +132,7 @@ class Server(Daemon, StateMachine):
         result = self.catalog.apply(index, data, self.clock_s)
         self._applied(index, data, self.catalog)
         if self.member.is_ready:
-            self._time_sessions(before)
+            self._update_session_timers(before)
         for waiter in [waiter for waiter in self._waiters if self._index(waiter.query) > waiter.query.last_index]:
             self._serve(waiter)
         return result
@@ -148,23 +152,23 @@ class Server(Daemon, StateMachine):
             case Query(consistency="stale"):
                 self._answer(message, reply)
             case Query() | KeyQuery() | Listing() | RenewSession() | Write():
-                self._at_leader(message, reply, self.clock_s + RPC_HOLD_S)
+                self._route_to_leader(message, reply, self.clock_s + RPC_HOLD_S)
             case KeepAlive():
                 reply(True)
             case _:
                 raise AssertionError(f"{self.address} was asked {message}")
 
     def _write(self, command: Command, reply: Reply) -> None:
-        def then(done: Done) -> None:
+        def then(done: RaftResult) -> None:
             reply(done.result if done.outcome == "ok" else Failed(f"no leader: {done.outcome}"))
 
         self.member.propose(command, then)
 
-    def _at_leader(self, message: Any, reply: Reply, until_s: float) -> None:
-        """Here, where this server leads; else there. While nobody leads it is tried again for a while."""
+    def _route_to_leader(self, message: Any, reply: Reply, until_s: float) -> None:
+        """Handle a request if this server leads, else forward it. Without a leader, retry until `until_s`."""
         leader = self.member.leader
         if leader == self.host and self.member.is_ready:
-            self._lead(message, reply)
+            self._handle_as_leader(message, reply)
         elif leader is not None and leader != self.host:
             self._forward(leader, message, reply, until_s)
         else:
@@ -184,12 +188,12 @@ class Server(Daemon, StateMachine):
             reply(Failed("no cluster leader"))
             return
         pause_s = RPC_HOLD_S / JITTER_FRACTION * self.uniform()
-        self.after(pause_s, self._at_leader, message, reply, until_s)
+        self.after(pause_s, self._route_to_leader, message, reply, until_s)
 
-    def _lead(self, message: Any, reply: Reply) -> None:
+    def _handle_as_leader(self, message: Any, reply: Reply) -> None:
         match message:
             case Query(consistency="consistent"):
-                self.member.read(lambda done: self._verified(done, message, reply))
+                self.member.read(lambda done: self._on_leadership_verified(done, message, reply))
             case Query() | KeyQuery():
                 self._answer(message, reply)
             case Write(Acquire(key)) if self.catalog.is_delayed(key, self.clock_s):
@@ -201,42 +205,42 @@ class Server(Daemon, StateMachine):
             case RenewSession(session):
                 self._renew(session, reply)
 
-    def _verified(self, done: Done, query: Query, reply: Reply) -> None:
+    def _on_leadership_verified(self, done: RaftResult, query: Query, reply: Reply) -> None:
         if done.outcome == "ok":
             self._answer(query, reply)
         else:
             reply(Failed(f"not the leader: {done.outcome}"))
 
     def _index(self, query: Query | KeyQuery) -> int:
-        """Of the last change of what it asks for."""
+        """Return the index of the last change to the queried service or key."""
         if isinstance(query, Query):
             return self.catalog.changed(query.service)
         return max(1, self.catalog.key(query.key).changed)
 
-    def _found(self, query: Query | KeyQuery) -> Found | KeyFound:
+    def _query_result(self, query: Query | KeyQuery) -> Found | KeyFound:
         if isinstance(query, Query):
             return Found(self._index(query), self.catalog.healthy(query.service))
         return KeyFound(self._index(query), self.catalog.key(query.key).holder)
 
     def _answer(self, query: Query | KeyQuery, reply: Reply) -> None:
         if self._index(query) > query.last_index:
-            reply(self._found(query))
+            reply(self._query_result(query))
             return
         wait_s = query.wait_s * (1 + self.uniform() / JITTER_FRACTION)
-        waiter = Waiter(query, reply, self.after(wait_s, lambda: self._serve(waiter)))
+        waiter = BlockedQuery(query, reply, self.after(wait_s, lambda: self._serve(waiter)))
         self._waiters.append(waiter)
 
-    def _serve(self, waiter: Waiter) -> None:
+    def _serve(self, waiter: BlockedQuery) -> None:
         waiter.timer.cancel()
         self._waiters.remove(waiter)
-        waiter.reply(self._found(waiter.query))
+        waiter.reply(self._query_result(waiter.query))
 
     # The leader
 
     def leads(self) -> None:
-        """Sessions are timed from now on: nobody knows when they were last renewed."""
+        """Restart all session timers, since a new leader does not know when sessions were last renewed."""
         for created in self.catalog.sessions.values():
-            self._time(created)
+            self._start_session_timer(created)
         if self.now > 0.0:
             self._reconcile()
 
@@ -245,41 +249,43 @@ class Server(Daemon, StateMachine):
             timer.cancel()
         self._sessions = {}
 
-    def _learned(self, record: Record) -> None:
+    def _on_member_change(self, record: Record) -> None:
         if record.name in self._nodes and record.status in ("alive", "dead", "left"):
-            self._see(record.name, {"alive": "passing", "dead": "critical", "left": None}[record.status])
+            self._propose_node_health(
+                record.name, {"alive": "passing", "dead": "critical", "left": None}[record.status]
+            )
 
-    def _see(self, agent: str, status: Status | None) -> None:
-        """What Serf says of an agent becomes its node's health, through the log."""
+    def _propose_node_health(self, agent: str, status: Status | None) -> None:
+        """Propose the status that Serf reports for an agent as the health of its node."""
         node = self._nodes[agent]
         if self.member.is_ready and self.catalog.nodes.get(node) != status:
             self.member.propose(NodeHealth(node, status), lambda _: None)
 
     def _reconcile(self) -> None:
-        """Holds the catalog against all that Serf knows; nodes of which it has never heard are removed."""
+        """Reconcile the catalog with Serf's membership, removing nodes that Serf does not know."""
         if not self.member.is_ready:
             return
         for agent in self._nodes:
             known = self.gossip.member.roster.get(agent)
             if known is not None and known.status in ("alive", "suspect"):
-                self._see(agent, "passing")
+                self._propose_node_health(agent, "passing")
             elif agent in self.gossip.member.failed:
-                self._see(agent, "critical")
+                self._propose_node_health(agent, "critical")
             elif self._nodes[agent] in self.catalog.nodes:
-                self._see(agent, None)
+                self._propose_node_health(agent, None)
 
     # Sessions
 
-    def _time_sessions(self, before: Mapping[str, CreateSession]) -> None:
+    def _update_session_timers(self, before: Mapping[str, CreateSession]) -> None:
         for session in sorted(before.keys() - self.catalog.sessions.keys()):
             timer = self._sessions.pop(session, None)
             if timer is not None:
                 timer.cancel()
         for session in sorted(self.catalog.sessions.keys() - before.keys()):
-            self._time(self.catalog.sessions[session])
+            self._start_session_timer(self.catalog.sessions[session])
 
-    def _time(self, created: CreateSession) -> None:
-        """A session that nobody renews ends after twice its time to live."""
+    def _start_session_timer(self, created: CreateSession) -> None:
+        """Start or restart the timer that destroys a session after twice its TTL."""
         if created.session in self._sessions:
             self._sessions[created.session].cancel()
         wait_s = created.ttl_s * SESSION_TTL_MULTIPLIER
@@ -292,5 +298,5 @@ class Server(Daemon, StateMachine):
     def _renew(self, session: str, reply: Reply) -> None:
         created = self.catalog.sessions.get(session)
         if created is not None:
-            self._time(created)
+            self._start_session_timer(created)
         reply(created is not None)

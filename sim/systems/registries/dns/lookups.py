@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Daemon
 from sim.systems.registries.dns.constants import FOR_EVER_S
-from sim.systems.registries.probing import Prober
+from sim.systems.registries.probing import HealthProber
 
 if TYPE_CHECKING:
     from sim.systems.registries.dns import Dns
@@ -245,7 +245,7 @@ class Server(Asker):
             self.tell(other, Zone(service, members))
 
 
-class Monitor(Prober):
+class Monitor(HealthProber):
     """The provider's health checks of one service, and what follows from them for the zone."""
 
     def __init__(self, cluster: Cluster, server: Server, service: str, settings: Dns) -> None:
@@ -267,13 +267,15 @@ class Monitor(Prober):
         self._edit()
 
     def changed(self, server: str) -> None:
-        self.cluster.record(self.settings.name, "healthy" if self.is_in(server) else "unhealthy", server, self.host)
+        self.cluster.record(
+            self.settings.name, "healthy" if self.is_in_rotation(server) else "unhealthy", server, self.host
+        )
         self.after(self.settings.operator_s, self._edit)
 
     def _edit(self) -> None:
         """Give the healthy ones; where none is, nothing, or all (Route 53: "considers all to be healthy")."""
         entered = tuple(server for server in self.servers if server in self.entered)
-        members = tuple(server for server in entered if self.is_in(server))
+        members = tuple(server for server in entered if self.is_in_rotation(server))
         if not members and self.check.system.partition("@")[0] in FAILS_OPEN:
             members = entered
         self.server.edit(self.service, members)

@@ -28,7 +28,7 @@ from sim.systems.registries.etcd.state import (
     Revoke,
     Store,
 )
-from sim.systems.registries.raft_group import Done, RaftGroup
+from sim.systems.registries.raft_group import RaftGroup, RaftResult
 from sim.systems.registries.raft_member import RaftMember, StateMachine
 
 if TYPE_CHECKING:
@@ -232,7 +232,7 @@ class Server(Daemon, StateMachine):
         self._watchers.pop((sender, message.number), None)
 
     def _write(self, command: Command, reply: Reply) -> None:
-        def then(done: Done) -> None:
+        def then(done: RaftResult) -> None:
             reply(done.result if done.outcome == "ok" else Failed("timed out"))
 
         self.member.propose(command, then)
@@ -241,7 +241,7 @@ class Server(Daemon, StateMachine):
         def answer() -> None:
             reply(Ranged(self.store.revision, self.store.range(question.prefix)))
 
-        def then(done: Done) -> None:
+        def then(done: RaftResult) -> None:
             if done.outcome == "ok":
                 answer()
             else:

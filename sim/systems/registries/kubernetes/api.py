@@ -18,7 +18,7 @@ from sim.engine.cluster import Cluster
 from sim.engine.daemons import Daemon
 from sim.engine.timers import Timer
 from sim.systems.registries.kubernetes.store import Command, Delete, Endpoints, Lead, Lose, Renew, Report, Store
-from sim.systems.registries.raft_group import Done, RaftGroup, Then
+from sim.systems.registries.raft_group import RaftGroup, RaftResult, Then
 from sim.systems.registries.raft_member import RaftMember, StateMachine
 
 if TYPE_CHECKING:
@@ -69,7 +69,7 @@ class ApiServer(Daemon, StateMachine):
             self.after(0.0, self._fill)
 
     def _fill(self) -> None:
-        def filled(done: Done) -> None:
+        def filled(done: RaftResult) -> None:
             self.is_filled = done.outcome == "ok"
             if not self.is_filled:
                 self.after(RELIST_FIRST_S, self._fill)
@@ -118,7 +118,7 @@ class ApiServer(Daemon, StateMachine):
             reply(True)
             return
 
-        def read(done: Done) -> None:
+        def read(done: RaftResult) -> None:
             if done.outcome == "ok" and self.store.is_news(report):
                 self.write(report, lambda done: reply(done.outcome == "ok"))
             elif done.outcome == "leader changed":
@@ -204,7 +204,7 @@ class Controllers(Daemon):
             self._is_asking = True
             self._api.write(Lead(self.host, leader.renewals + 1), self._answered_lease)
 
-    def _answered_lease(self, done: Done) -> None:
+    def _answered_lease(self, done: RaftResult) -> None:
         self._is_asking = False
         if done.outcome != "ok":
             return
@@ -259,7 +259,7 @@ class Controllers(Daemon):
             self._is_publishing = True
             self._api.write(Endpoints(store.endpoints.version + 1, selected), self._published)
 
-    def _published(self, done: Done) -> None:
+    def _published(self, done: RaftResult) -> None:
         self._is_publishing = False
         if done.outcome == "ok":
             self._changed()

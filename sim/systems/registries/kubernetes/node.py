@@ -20,7 +20,7 @@ from sim.systems.registries.kubernetes.api import API, RELIST_FIRST_S, Watch
 from sim.systems.registries.kubernetes.names import KUBELETS
 from sim.systems.registries.kubernetes.probes import Container
 from sim.systems.registries.kubernetes.store import Delete, Endpoints, Renew, Report
-from sim.systems.registries.probing import Verdict
+from sim.systems.registries.probing import HealthState
 
 if TYPE_CHECKING:
     from sim.systems.registries.kubernetes import Kubernetes
@@ -90,7 +90,7 @@ class Kubelet(Caller):
         """Of pods with other probes. Those with a startup probe are asked only once it has passed, and then at once."""
         self._beats: dict[str, Timer] = {}
         self._asked_from_s: dict[str, float] = {}
-        self.readiness: dict[str, Verdict] = {}
+        self.readiness: dict[str, HealthState] = {}
         """Of pods that were not told to end."""
         for pod in self._probes:
             if not self.is_old or self.cluster.is_up(pod):  # a spare process will tell when it begins
@@ -108,8 +108,8 @@ class Kubelet(Caller):
             first_s = settings.relist_s * self.uniform()
             self._relists = self.every(settings.relist_s, self._relist, first_s, self._relist_due_s)
 
-    def _verdict(self, pod: str, is_ready: bool) -> Verdict:
-        return Verdict(self._probes[pod].successes, self._probes[pod].failures, is_ready)
+    def _verdict(self, pod: str, is_ready: bool) -> HealthState:
+        return HealthState(self._probes[pod].successes, self._probes[pod].failures, is_ready)
 
     def _period_s(self, pod: str) -> float:
         return SEEN_S if self._probes[pod] == UNPROBED else self._probes[pod].period_s
@@ -142,7 +142,7 @@ class Kubelet(Caller):
             return
 
         def ended(outcome: str, taken_s: float) -> None:
-            if self.readiness.get(pod) is verdict and verdict.saw(outcome == "ok"):
+            if self.readiness.get(pod) is verdict and verdict.record_result(outcome == "ok"):
                 self._turned(pod, verdict.is_healthy)
 
         if self._probes[pod].endpoint is None:  # the machine accepts a connection for any process that listens

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Answer, Daemon
-from sim.systems.registries.probing import Verdict
+from sim.systems.registries.probing import HealthState
 
 if TYPE_CHECKING:
     from sim.systems.stores.postgres import Postgres
@@ -33,10 +33,10 @@ class Haproxy(Daemon):
 
     def started(self) -> None:
         """A new HAProxy takes all servers to be up, until one check fails."""
-        self.verdicts = {server: Verdict.at_first(RISE, FALL, is_healthy=True) for server in self.servers}
+        self.verdicts = {server: HealthState.undecided(RISE, FALL, is_healthy=True) for server in self.servers}
         if self.is_old:
             primary = self.servers[0]
-            self.verdicts = {s: Verdict(RISE, FALL, (s == primary) == self.wants_primary) for s in self.servers}
+            self.verdicts = {s: HealthState(RISE, FALL, (s == primary) == self.wants_primary) for s in self.servers}
         self._publish()
         for server in self.servers:
             self.every(INTERVAL_S, lambda s=server: self._check(s), INTERVAL_S * self.uniform())  # type: ignore[misc]
