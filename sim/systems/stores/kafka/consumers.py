@@ -36,7 +36,7 @@ from sim.systems.stores.kafka.environment import (
 )
 from sim.systems.stores.kafka.records import adjust_counts, drop_before, finish, observe_order, release_record
 from sim.systems.stores.kafka.tables import AFTER, AUTO, BEFORE, BUSY, IDLE, KAFKA, OFF, WOKEN
-from sim.systems.stores.kafka.transfers import carry, first_link
+from sim.systems.stores.kafka.transfers import first_limited_link, start_transfer
 from sim.systems.stores.kafka.windows import put_in_window
 
 
@@ -81,10 +81,10 @@ def fetch_partition(S, K, u, c):
         cursor.position, cursor.read = S.message[m].next, K.record[m].offset + 1
     partition = K.partition[cursor.partition]
     here, there = replica_node(S, K, partition.serving), S.instance[member.instance].node
-    if member.count > before and first_link(S, here, there) != NONE:
+    if member.count > before and first_limited_link(S, here, there) != NONE:
         member.cargos += 1
         size_bytes = (member.count - before) * K.topic[partition.topic].bytes
-        carry(S, K, S.now, here, there, size_bytes, tables.SUPPLIED, u, member.deaths)
+        start_transfer(S, K, S.now, here, there, size_bytes, tables.SUPPLIED, u, member.deaths)
 
 
 @kernel(void, STATE, KAFKA, i8)

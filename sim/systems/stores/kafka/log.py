@@ -33,7 +33,7 @@ from sim.systems.stores.kafka.environment import (
 )
 from sim.systems.stores.kafka.records import add_record
 from sim.systems.stores.kafka.tables import COPYING, KAFKA, PARKED, STALLED
-from sim.systems.stores.kafka.transfers import ship
+from sim.systems.stores.kafka.transfers import send_bytes
 
 FETCH_BYTES = 2**20
 """Maximum bytes per follower fetch (`replica.fetch.max.bytes`)."""
@@ -107,7 +107,7 @@ def answer_fetch(S, K, r):
         replica.coming, replica.left, replica.answered = partition.end, partition.end - replica.known, S.now
     topic, here, there = K.topic[partition.topic], replica_node(S, K, partition.serving), replica_node(S, K, r)
     replica.piece = min(replica.left, max(int(FETCH_BYTES / topic.bytes), topic.batch_records))
-    is_sent = ship(S, K, here, there, replica.piece * topic.bytes, tables.RECEIVED, r, replica.stamp)
+    is_sent = send_bytes(S, K, here, there, replica.piece * topic.bytes, tables.RECEIVED, r, replica.stamp)
     replica.state = COPYING if is_sent else STALLED
 
 

@@ -46,7 +46,7 @@ from sim.systems.stores.kafka.environment import (
 )
 from sim.systems.stores.kafka.settings import ALL
 from sim.systems.stores.kafka.tables import KAFKA
-from sim.systems.stores.kafka.transfers import ship
+from sim.systems.stores.kafka.transfers import send_bytes
 
 METADATA_S = 300.0
 """Seconds between a producer's metadata refreshes (`metadata.max.age.ms`)."""
@@ -92,7 +92,7 @@ def send(S, K, n):
     if lane.served == NONE:
         lane.served = b
     here, there = K.producer[lane.producer].place, replica_node(S, K, lane.leader)
-    if not ship(S, K, here, there, batch.count * topic.bytes, tables.ARRIVED, b, batch.stamp):
+    if not send_bytes(S, K, here, there, batch.count * topic.bytes, tables.ARRIVED, b, batch.stamp):
         lane.stalled = 1
     if topic.acks == 0:
         confirm(S, K, b, OK)

@@ -76,7 +76,7 @@ def handle_broker_event(S, K, event, row, stamp):
     elif event == tables.FLUSHED:
         controller.flush(S, K, row)
     elif event == tables.CARRIED:
-        transfers.go_on(S, K, row)
+        transfers.advance_transfer(S, K, row)
     elif event == tables.VOTED and K.stamp == stamp:
         K.controller = controller.election_winner(S, K)
         controller.reconcile_cluster(S, K)

@@ -1,7 +1,7 @@
-"""What a scenario says of topics and of their consumers. Keys are also read as Kafka spells them.
+"""Scenario settings for Kafka topics and consumers. Kafka's own property names are accepted as aliases.
 
 Defaults: `ProducerConfig.java`, `ConsumerConfig.java` and `GroupCoordinatorConfig.java` of Kafka 4.0. Kafka's consumer
-leaves failures to the application; here it treats them as Spring for Apache Kafka 3.3 does (`DefaultErrorHandler`).
+leaves failures to the application; here it handles them as Spring for Apache Kafka 3.3 does (`DefaultErrorHandler`).
 """
 
 from __future__ import annotations
@@ -18,11 +18,11 @@ from sim.systems.registries.form import MAX_SERVERS, check_outlasts_renewal
 from sim.systems.stores.kafka import properties
 
 ALL = -1
-"""`acks: all`."""
-MOST_PARTITIONS = 4096
-MOST_AT_ONCE = 10_000
-"""Records of a batch, or of a poll."""
-MOST_RETRIES = 2**31 - 1
+"""Numeric value of `acks: all`."""
+MAX_PARTITIONS = 4096
+MAX_RECORDS_AT_ONCE = 10_000
+"""Maximum number of records in a batch or a poll."""
+MAX_RETRIES = 2**31 - 1
 DELIVERY_S = 120.0
 ASSIGNORS = words("range", "cooperative", "consumer") | {
     "classic": "range",
@@ -34,21 +34,21 @@ ASSIGNORS = words("range", "cooperative", "consumer") | {
 }
 
 
-def _time(meaning: str, default: float | None, *also: str, **rule: Any) -> Any:
+def _duration_setting(meaning: str, default: float | None, *also: str, **rule: Any) -> Any:
     rule.setdefault("above", 0)
     return setting("duration", meaning, default, also=also, **rule)
 
 
 @dataclass(frozen=True, slots=True)
 class Topic(Settings):
-    """A topic, and how its producers write to it. None: as the store has it."""
+    """Settings of a topic and its producers. None means the store's default."""
 
     partitions: int = setting(
-        "integer", "logs that it is split into", 1, at_least=1, at_most=MOST_PARTITIONS, also=("num.partitions",)
+        "integer", "number of partitions", 1, at_least=1, at_most=MAX_PARTITIONS, also=("num.partitions",)
     )
     replicas: int | None = setting(
         "integer",
-        "brokers that have each partition",
+        "number of replicas of each partition",
         None,
         at_least=1,
         at_most=MAX_SERVERS,
@@ -57,16 +57,16 @@ class Topic(Settings):
         also=("replication.factor", "default.replication.factor", "replication factor"),
     )
     min_insync: int = setting(
-        "integer", "replicas that have to be in sync", 1, at_least=1, also=("min.insync.replicas",)
+        "integer", "minimum number of in-sync replicas", 1, at_least=1, also=("min.insync.replicas",)
     )
     unclean_election: bool = setting(
         "flag",
-        "a replica that is not in sync may lead if no other can",
+        "an out-of-sync replica may become leader if no other can",
         False,
         also=("unclean.leader.election.enable",),
     )
-    retention_s: float | None = _time(
-        "how long it keeps a message, at least",
+    retention_s: float | None = _duration_setting(
+        "minimum time for which a message is retained",
         7 * 86400.0,
         "retention.ms",
         "log.retention.ms",
@@ -74,21 +74,24 @@ class Topic(Settings):
         "log.retention.hours",
         words=NEVER,
     )
-    segment_s: float = _time(
-        "after this a partition begins a new segment", 7 * 86400.0, "segment.ms", "log.roll.ms", "log.roll.hours"
+    segment_s: float = _duration_setting(
+        "age at which a log segment is rolled", 7 * 86400.0, "segment.ms", "log.roll.ms", "log.roll.hours"
     )
     segment_size_bytes: float = setting(
-        "size", "it does so at this size too", 2.0**30, also=("segment.bytes", "log.segment.bytes"), **SIZE
+        "size", "size at which a log segment is rolled", 2.0**30, also=("segment.bytes", "log.segment.bytes"), **SIZE
     )
     size_bytes: float = setting("size", "size of a message", 1000.0, **SIZE)
     acks: int = setting(
-        "integer", "who has a message before its publisher goes on", ALL, at_least=ALL, at_most=1, words={"all": ALL}
+        "integer",
+        "replicas that must have a message before a publish returns",
+        ALL,
+        at_least=ALL,
+        at_most=1,
+        words={"all": ALL},
     )
-    idempotent: bool = setting(
-        "flag", "a batch that is sent again is not written twice", True, also=("enable.idempotence",)
-    )
-    partitioner: Literal["key", "sticky"] = choice("how a message finds its partition", "key", "sticky")
-    linger_s: float | None = _time(
+    idempotent: bool = setting("flag", "a retried batch is not written twice", True, also=("enable.idempotence",))
+    partitioner: Literal["key", "sticky"] = choice("how a message's partition is chosen", "key", "sticky")
+    linger_s: float | None = _duration_setting(
         "how long a batch waits for more messages",
         None,
         "linger.ms",
@@ -97,18 +100,20 @@ class Topic(Settings):
         example="5ms",
         left_out="`5ms` (3.9: `0s`)",
     )
-    batch_bytes: float = setting("size", "a batch of this size is full", 16384.0, also=("batch.size",), **SIZE)
+    batch_bytes: float = setting("size", "maximum size of a batch", 16384.0, also=("batch.size",), **SIZE)
     in_flight: int = setting(
         "integer",
-        "batches of a partition that a producer may have under way",
+        "maximum in-flight batches per producer and partition",
         5,
         at_least=1,
         at_most=1000,
         also=("max.in.flight.requests.per.connection",),
     )
-    request_timeout_s: float = _time("after this a producer sends a batch again", 30.0, "request.timeout.ms")
-    delivery_timeout_s: float | None = _time(
-        "after this it gives the batch up",
+    request_timeout_s: float = _duration_setting(
+        "time after which a producer retries a batch", 30.0, "request.timeout.ms"
+    )
+    delivery_timeout_s: float | None = _duration_setting(
+        "time after which a producer gives up a batch",
         None,
         "delivery.timeout.ms",
         example="2min",
@@ -116,16 +121,16 @@ class Topic(Settings):
     )
     retries: int = setting(
         "integer",
-        "how often a producer sends a batch again",
-        MOST_RETRIES,
+        "maximum number of retries of a batch",
+        MAX_RETRIES,
         at_least=0,
-        at_most=MOST_RETRIES,
+        at_most=MAX_RETRIES,
         example="3",
         left_out="unlimited",
     )
     buffer_bytes: float = setting("size", "memory of a producer for batches", 2.0**25, also=("buffer.memory",), **SIZE)
-    max_block_s: float = _time(
-        "a `publish` that finds no room in the buffer fails after this", 60.0, "max.block.ms", above=None, at_least=0
+    max_block_s: float = _duration_setting(
+        "how long a `publish` waits for buffer space before it fails", 60.0, "max.block.ms", above=None, at_least=0
     )
 
     @classmethod
@@ -146,33 +151,35 @@ class Topic(Settings):
 
     @property
     def is_idempotent(self) -> bool:
-        """Other settings switch it off without a word (KIP-679)."""
+        """Whether idempotence is in effect. Conflicting settings disable it silently (KIP-679)."""
         return self.idempotent and self.acks == ALL and self.in_flight <= 5 and self.retries > 0
 
     @property
     def batch_room_bytes(self) -> float:
-        """What a batch takes of the buffer."""
+        """Bytes of the producer's buffer that one batch occupies."""
         return max(self.batch_bytes, self.size_bytes)
 
     @property
     def batch_records(self) -> int:
-        return min(max(int(self.batch_bytes // self.size_bytes), 1), MOST_AT_ONCE)
+        return min(max(int(self.batch_bytes // self.size_bytes), 1), MAX_RECORDS_AT_ONCE)
 
 
 @dataclass(frozen=True, slots=True)
 class Window(Settings):
-    """Tumbling windows by the time at which requests arrived (`windows.py`)."""
+    """Tumbling windows in event time, which is the arrival time of the request (`windows.py`)."""
 
     size_s: float = needed("duration", "length of each window", above=0, example="10s")
-    grace_s: float = _time("how far the watermark stays behind the newest message", 0.0, above=None, at_least=0)
-    idle_s: float | None = _time(
-        "a partition without messages for so long holds no window open", None, words=NEVER, example="5s"
+    grace_s: float = _duration_setting(
+        "how far the watermark stays behind the newest message", 0.0, above=None, at_least=0
+    )
+    idle_s: float | None = _duration_setting(
+        "idle time after which a partition no longer holds back the watermark", None, words=NEVER, example="5s"
     )
 
 
 @dataclass(frozen=True, slots=True)
 class Poll(Consuming):
-    """How the instances of a service read a topic."""
+    """Settings with which the instances of a service consume a topic."""
 
     group: str | None = setting(
         "name", "its consumer group", None, example="billing", left_out="the service's name", also=("group.id",)
@@ -191,19 +198,24 @@ class Poll(Consuming):
         "flag", "an instance that restarts within its session keeps its partitions", False, also=("group.instance.id",)
     )
     max_poll_records: int = setting(
-        "integer", "messages that one poll takes", 500, at_least=1, at_most=MOST_AT_ONCE, also=("max.poll.records",)
+        "integer",
+        "messages that one poll takes",
+        500,
+        at_least=1,
+        at_most=MAX_RECORDS_AT_ONCE,
+        also=("max.poll.records",),
     )
-    max_poll_interval_s: float = _time(
-        "a consumer that takes longer for them loses its partitions", 300.0, "max.poll.interval.ms"
+    max_poll_interval_s: float = _duration_setting(
+        "maximum time between polls before a consumer loses its partitions", 300.0, "max.poll.interval.ms"
     )
-    session_timeout_s: float = _time(
-        "a silent consumer loses its partitions after this",
+    session_timeout_s: float = _duration_setting(
+        "time without heartbeats after which a consumer loses its partitions",
         45.0,
         "session.timeout.ms",
         "group.consumer.session.timeout.ms",
     )
-    heartbeat_s: float | None = _time(
-        "how often a consumer asks for news of its group",
+    heartbeat_s: float | None = _duration_setting(
+        "interval between a consumer's heartbeats",
         None,
         "heartbeat.interval.ms",
         "group.consumer.heartbeat.interval.ms",
@@ -217,18 +229,18 @@ class Poll(Consuming):
         words=words("auto", "after", "before") | {"true": "auto", "false": "after"},
         also=("enable.auto.commit",),
     )
-    commit_interval_s: float = _time("how often, with `auto`", 5.0, "auto.commit.interval.ms")
+    commit_interval_s: float = _duration_setting(
+        "interval between commits with `commit: auto`", 5.0, "auto.commit.interval.ms"
+    )
     reset: Literal["latest", "earliest"] = setting(
         "word",
-        "where a consumer goes on whose next message is deleted",
+        "where a consumer resumes if its next message was deleted",
         "latest",
         words=words("latest", "earliest"),
         also=("auto.offset.reset",),
     )
     failed: Literal["requeue", "discard"] = choice("what becomes of a message that fails", "requeue", "discard")
-    retries: int = setting(
-        "integer", "how often such a message is tried again before it is skipped", 9, at_least=0, at_most=10**6
-    )
+    retries: int = setting("integer", "retries of a failed message before it is skipped", 9, at_least=0, at_most=10**6)
     window: Window | None = setting(
         "settings", "windows in which its topics are joined", None, of=Window, example="{size: 10s, grace: 2s}"
     )
@@ -238,9 +250,9 @@ class Poll(Consuming):
         return properties.adopt(given, properties.CONSUMER)
 
     def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
-        for mistake in check_outlasts_renewal("session_timeout", self.session_timeout_s, "heartbeat", self.beat_s):
+        for problem in check_outlasts_renewal("session_timeout", self.session_timeout_s, "heartbeat", self.beat_s):
             yield (
-                mistake if "session_timeout" in given else InputProblem(("heartbeat",), "must be below session_timeout")
+                problem if "session_timeout" in given else InputProblem(("heartbeat",), "must be below session_timeout")
             )
         if "commit_interval" in given and self.commit != "auto":
             yield InputProblem(
@@ -255,7 +267,7 @@ class Poll(Consuming):
 
     @property
     def tries(self) -> int:
-        """Of a message that always fails."""
+        """Number of attempts for a message that always fails."""
         return 1 if self.failed == "discard" else 1 + self.retries
 
     @property

@@ -1,7 +1,6 @@
-"""All that a Kafka cluster and its clients remember, as one record that compiled code finds by its address.
+"""State of a Kafka cluster and its clients, as one record that compiled code accesses by address.
 
-Times are in seconds. Numbers of rows are -1 for none. A `stamp` counts on whenever the events that are under way for a
-row become stale.
+Times are in seconds. A row number of -1 means none. A row's `stamp` is incremented to invalidate its pending events.
 """
 
 from __future__ import annotations
@@ -14,7 +13,7 @@ from sim.kernel.state.tables import ATTEMPTS, CAPACITY, SOURCES
     LINGERED,  # lane
     BACKED_OFF,  # lane
     TIME_UP,  # lane
-    ROOM,  # a topic's first lane: may a blocked send go on, or is its time over?
+    ROOM,  # a topic's first lane: a blocked send may continue or time out
     ARRIVED,  # batch, at its leader
     SAVED,  # batch
     WRITTEN,  # batch
@@ -28,10 +27,10 @@ from sim.kernel.state.tables import ATTEMPTS, CAPACITY, SOURCES
     FLUSHING,  # broker
     FLUSHED,  # broker
     CARRIED,  # cargo
-    VOTED,  # nobody: the controllers have elected one
-    CHECKED,  # nobody: are replicas behind?
-    CLEANED,  # nobody: are segments too old?
-    BALANCED,  # nobody: may preferred leaders lead again?
+    VOTED,  # no row: a controller election has finished
+    CHECKED,  # no row: check for lagging replicas
+    CLEANED,  # no row: delete expired segments
+    BALANCED,  # no row: restore the preferred leaders
     POLLED,  # member
     SUPPLIED,  # member
     RESUMED,  # member
@@ -41,19 +40,19 @@ from sim.kernel.state.tables import ATTEMPTS, CAPACITY, SOURCES
     GATHERED,  # group
     MARKED,  # join
 ) = range(29)
-"""Events and errands, with the kind of their row."""
+"""Kinds of timer and I/O completion events. Each comment names the table of the event's row."""
 
 LOST, ELECTED, SHRUNK, GROWN, REBALANCING, REBALANCED, SILENT, SLOW, LEFT = range(9)
-"""Lines of the journal."""
+"""Kinds of journal entries."""
 
 BROKER = row(
     ("instance", "i4"),
-    ("deaths", "i4"),  # of its process, as far as they were seen
+    ("deaths", "i4"),  # process crashes handled so far
     ("host_deaths", "i4"),
     ("in_touch", "i4"),  # 1: it runs, is registered, and reaches the active controller
     ("unregistered", "i4"),  # 1: it has died, and the session of its last process has not expired yet
     ("leaving", "i4"),  # 1: it has asked for a controlled shutdown
-    ("crashed", "i4"),  # 1: its last process ended without one, and the controller does not know that yet
+    ("crashed", "i4"),  # 1: its last process crashed, and the controller does not know yet
     ("fenced", "i4"),
     ("timed", "i4"),  # 1: its session is running out
     ("stamp", "i4"),
@@ -87,12 +86,12 @@ PARTITION = row(
     ("topic", "i4"),
     ("first_replica", "i4"),  # the preferred leader
     ("replicas", "i4"),
-    ("in_sync", "i4"),  # how many of them are
-    ("leader", "i4"),  # replica, as the controller has it
-    ("serving", "i4"),  # the replica that took office last: its log is the one that counts
+    ("in_sync", "i4"),  # number of in-sync replicas
+    ("leader", "i4"),  # replica that the controller has elected
+    ("serving", "i4"),  # replica that last became leader; its log is authoritative
     ("first", "i4"),  # batches that wait for the high watermark
     ("last", "i4"),
-    ("deserted", "i4"),  # 1, since 4.1: its last replica in sync was fenced, and counts as the last known leader only
+    ("deserted", "i4"),  # 1 (since 4.1): the last in-sync replica was fenced and is only the last known leader
     ("end", "i8"),  # offset
     ("high", "i8"),  # watermark
     ("segment", "i8"),  # offset at which the newest one begins,
@@ -104,18 +103,18 @@ REPLICA = row(
     ("partition", "i4"),
     ("broker", "i4"),
     ("in_sync", "i4"),
-    ("eligible", "i4"),  # 1: it is not, but has all below the high watermark
-    ("leads", "i4"),  # 1: it believes so
-    ("state", "i4"),  # its fetch waits at the leader; goes on; has failed
+    ("eligible", "i4"),  # 1: out of sync, but has all records below the high watermark
+    ("leads", "i4"),  # 1: it believes that it is the leader
+    ("state", "i4"),  # state of its fetch: PARKED at the leader, COPYING or STALLED
     ("stamp", "i4"),
-    ("end", "i8"),  # offsets: of its log,
-    ("flushed", "i8"),  # of what is on its disk,
-    ("known", "i8"),  # as its leader knows it,
-    ("coming", "i8"),  # and with what is on its way
-    ("left", "i8"),  # records of that which later fetches will bring
-    ("piece", "i8"),  # those that this one brings
-    ("answered", "f8"),  # when the first of them left
-    ("caught_up", "f8"),  # the last time as of which it is known to have all
+    ("end", "i8"),  # end offset of its log
+    ("flushed", "i8"),  # end offset on its disk
+    ("known", "i8"),  # end offset as known to its leader
+    ("coming", "i8"),  # end offset including the records in transit
+    ("left", "i8"),  # records of the current transfer that are not stored yet
+    ("piece", "i8"),  # records in the current fetch
+    ("answered", "f8"),  # time at which the current transfer started
+    ("caught_up", "f8"),  # last time at which it is known to have been caught up
 )
 
 PRODUCER = row(
@@ -124,7 +123,7 @@ PRODUCER = row(
     ("deaths", "i4"),
     ("first", "i4"),  # its lanes in which a batch may linger
     ("last", "i4"),
-    ("refreshed", "f8"),  # when it last asked who leads
+    ("refreshed", "f8"),  # time of its last metadata refresh
 )
 
 LANE = row(
@@ -134,26 +133,26 @@ LANE = row(
     ("last", "i4"),
     ("unsent", "i4"),  # the first of them that waits to be sent
     ("served", "i4"),  # the one that the broker works on, or will next
-    ("flying", "i4"),  # as `most_flying`
+    ("flying", "i4"),  # in flight, in the unit of `most_flying`
     ("leader", "i4"),  # replica, as the producer believes
     ("deaths", "i4"),  # of that broker, when the connection was made
-    ("stalled", "i4"),  # 1: something did not get through
-    ("failures", "i4"),  # in a row
+    ("stalled", "i4"),  # 1: a message was not delivered
+    ("failures", "i4"),  # consecutive failures
     ("backs_off", "i4"),
     ("timed", "i4"),
-    ("lingers", "i4"),  # 1: it is among those of its producer
+    ("lingers", "i4"),  # 1: it is in its producer's list of lingering lanes
     ("after", "i4"),
     ("before", "i4"),
     ("stuck_to", "i4"),  # of a topic's first lane: the partition that the sticky partitioner fills,
-    ("stuck_for", "i4"),  # with so many more records
+    ("stuck_for", "i4"),  # and the records that it still takes
     ("batches", "i4"),  # of a topic's first lane too: those in the buffer,
     ("first_blocked", "i4"),  # messages that wait for room in it, linked as batches are,
     ("last_blocked", "i4"),
     ("block_ends", "f8"),  # and the latest time for which a ROOM was set
     ("refreshed", "f8"),  # of the producer, when `leader` was read
-    ("returns", "f8"),  # the last answer: none overtakes it
+    ("returns", "f8"),  # arrival time of the last response; later ones cannot overtake it
 )
-"""What one producer sends to one partition."""
+"""A lane: the connection and batches of one producer for one partition."""
 
 UNSENT, FLYING, AT_BROKER, IN_WORK, COMMITTING, ANSWERING = range(6)
 BATCH = row(
@@ -166,30 +165,29 @@ BATCH = row(
     ("state", "i4"),
     ("stamp", "i4"),
     ("tries", "i4"),
-    ("sender", "i4"),  # of a blocked message: the task that waits for room, though not for the answer,
-    ("generation", "i4"),  # and that task's
-    ("end", "i8"),  # offset behind it in the log; -1: it is not there
+    ("sender", "i4"),  # blocked message only: the task that waits for buffer space, but not for the response
+    ("generation", "i4"),  # generation of that task
+    ("end", "i8"),  # its end offset in the log; -1: not in the log
     ("born", "f8"),
-    ("sent", "f8"),  # last; -1: never, so it takes more records
+    ("sent", "f8"),  # time of the last send; -1: not sent yet, so it accepts more records
 )
-"""Its row is that of its first message."""
+"""A batch of records. It shares its row number with its first message."""
 
 ORPHAN = row(("partition", "i4"), ("count", "i4"), ("end", "i8"))
-"""Records in a log that were never confirmed, and that their producer has given up or written again. Only the latest
-are remembered."""
+"""Unacknowledged records in a log that their producer has given up or written again. Only the latest are kept."""
 
 BUFFERED = 1
-"""The `command` of a message that its producer still has. The log has a copy of it for each group."""
+"""Value of `command` for a message still held by its producer. The log has a copy of it for each group."""
 RECORD = row(
     ("offset", "i8"),
     ("segment", "i8"),  # offset at which its segment begins
     ("published", "f8"),
     ("cursor", "i4"),
-    ("member", "i4"),  # that began it last
+    ("member", "i4"),  # member that last started to process it
     ("open", "i4"),  # 1: neither handled nor given up yet
-    ("cut", "i4"),  # 1: the log was cut back behind it
+    ("cut", "i4"),  # 1: it was removed by a log truncation
 )
-"""Its row is the message's."""
+"""A record in a log. It shares its row number with its message."""
 
 RANGE, COOPERATIVE, BY_BROKER = range(3)
 GROUP = row(
@@ -211,7 +209,7 @@ GROUP = row(
     ("opened", "f8"),  # when a member last found it empty
     ("not_before", "f8"),  # the end of the rebalance
 )
-"""The consumers of a topic that share its messages. Its row follows from that of the kernel's queue."""
+"""A consumer group. Its row number is that of its kernel queue minus `first_queue`."""
 
 CURSOR = row(
     ("group", "i4"),
@@ -225,10 +223,10 @@ CURSOR = row(
     ("before", "i4"),
     ("fell_off", "i4"),  # 1: the record at its position was deleted
     ("read", "i8"),  # offset that its owner would commit
-    ("newest", "f8"),  # event time of what was handled,
-    ("active", "f8"),  # and when something last was
+    ("newest", "f8"),  # latest event time handled
+    ("active", "f8"),  # time at which a record was last handled
 )
-"""Where a group stands in a partition."""
+"""A cursor: the position of a consumer group in one partition."""
 
 OFF, IDLE, WOKEN, BUSY = range(4)
 AUTO, AFTER, BEFORE = range(3)
@@ -237,11 +235,11 @@ MEMBER = row(
     ("consumer", "i4"),  # row of the kernel's
     ("instance", "i4"),
     ("deaths", "i4"),
-    ("state", "i4"),  # does not run; waits in its poll; is about to leave it; works on what it polled
+    ("state", "i4"),  # OFF, IDLE (blocked in a poll), WOKEN (its poll is about to return) or BUSY
     ("heard", "i4"),  # 1: it runs, and reaches its coordinator
     ("closing", "i4"),
     ("listed", "i4"),  # 1: the coordinator counts it as a member
-    ("ghost", "i4"),  # 1: but that was a process which has died; 2: and its successor waits to join
+    ("ghost", "i4"),  # 1: the listed process has died; 2: its successor also waits to join
     ("joined", "i4"),  # 1: the rebalance does not wait for it any more
     ("told", "i4"),  # 1: it knows that its partitions may change
     ("timed", "i4"),  # 1: its session is running out
@@ -250,13 +248,13 @@ MEMBER = row(
     ("first", "i4"),  # its cursors
     ("last", "i4"),
     ("cursors", "i4"),
-    ("share", "i4"),  # how many it is to get, while the assignor counts
+    ("share", "i4"),  # partitions assigned to it so far, while the assignor runs
     ("slots", "i4"),  # where the records of its poll begin in `polled`
     ("count", "i4"),
     ("done", "i4"),
-    ("cargos", "i4"),  # on their way to it
-    ("owed", "i4"),  # those of them that its poll waits for
-    ("awaited", "i4"),  # these, and a RESUMED
+    ("cargos", "i4"),  # prefetched transfers in transit to it
+    ("owed", "i4"),  # transfers that its poll waits for
+    ("awaited", "i4"),  # `owed`, plus a pending RESUMED event
     ("failures", "i4"),  # of the present record
     ("call", "i4"),
     ("uncommitted", "i4"),  # 1: it has polled records since its last commit; 2: and a poll for the next one is to come
@@ -281,7 +279,7 @@ JOIN = row(
     ("size", "f8"),
     ("grace", "f8"),
     ("idle", "f8"),
-    ("closed", "f8"),  # event time up to which all windows are
+    ("closed", "f8"),  # event time up to which all windows are closed
 )
 
 CARGO = row(
@@ -294,7 +292,7 @@ CARGO = row(
 )
 
 SEEN = row(("key", "u8"), ("published", "f8"))
-"""The latest record of a key that a group has handled. Keys with the same row push each other out."""
+"""The latest record that a group has handled for a key. Keys that hash to the same row overwrite each other."""
 
 TABLES = {
     "broker": (BROKER, 128),
@@ -320,7 +318,7 @@ KAFKA = row(
     ("first_queue", "i8"),
     ("first_controller", "i8"),  # instance
     ("controller", "i8"),  # the instance that was elected last
-    ("voting", "i8"),  # 1: it is missed
+    ("voting", "i8"),  # 1: a controller election is pending
     ("stamp", "i8"),
     *((name, "i8") for name in ("brokers", "partitions", "replicas", "producers", "groups", "members")),
     ("lanes_each", "i8"),  # partitions, without those of coordinators, which come last
@@ -334,7 +332,7 @@ KAFKA = row(
     ("cpu", "f8"),
     ("batch_cpu", "f8"),
     ("session", "f8"),
-    ("fence_check", "f8"),  # from one look for expired sessions to the next
+    ("fence_check", "f8"),  # interval between checks for expired sessions
     ("replica_lag", "f8"),
     ("flush", "f8"),
     ("retention_check", "f8"),

@@ -1,6 +1,6 @@
-"""Records on their way: they queue at each link that has a bandwidth, with all other traffic.
+"""Transfers of records, which queue with all other traffic at each link that has a bandwidth limit.
 
-A cargo first takes the latency of its whole way, and then passes the transmitters one after the other.
+A transfer (a row of the `cargo` table) first waits for the latency of its whole route, then passes each link in order.
 """
 
 from __future__ import annotations
@@ -17,39 +17,39 @@ CARGOS = tables.TABLES["cargo"][1]
 
 
 @kernel(i8, STATE, i8, i8, inline=True)
-def beyond(S, link, goal):
-    """The site at the end of a link; -1: that is the goal."""
+def next_site(S, link, goal):
+    """Return the site at the far end of a link, or -1 if that is the destination."""
     return NONE if S.link[link].receiver == goal else S.link[link].receiver
 
 
 @kernel(i8, STATE, i8, i8)
-def narrow_link(S, site, goal):
-    """The next link with a bandwidth between two sites, which may be the same zone; -1: there is none."""
+def next_limited_link(S, site, goal):
+    """Return the next bandwidth-limited link between two sites (possibly the same zone), or -1 if there is none."""
     while site != NONE and goal != NONE:
         link = annex(S).route[site * S.sites + goal]
         if link < 0:
             break
         if S.link[link].station != NONE:
             return link
-        site = beyond(S, link, goal)
+        site = next_site(S, link, goal)
     return NONE
 
 
 @kernel(i8, STATE, i8, i8)
-def first_link(S, sender, receiver):
-    """The same between two places."""
+def first_limited_link(S, sender, receiver):
+    """Return the first bandwidth-limited link between two network locations, or -1 if there is none."""
     return (
         NONE
         if S.transport_unit == 0 or sender == receiver
-        else narrow_link(S, site_of(S, sender), site_of(S, receiver))
+        else next_limited_link(S, site_of(S, sender), site_of(S, receiver))
     )
 
 
 @kernel(void, STATE, KAFKA, f8, i8, i8, f8, i8, i8, i8)
-def carry(S, K, time, sender, receiver, size_bytes, what, row, stamp):
-    """Let something happen when bytes, which set out at a time, have passed the links between two places."""
-    if first_link(S, sender, receiver) == NONE or (K.spare == NONE and K.cargos == CARGOS):
-        schedule_event(S, K, time, what, row, stamp)
+def start_transfer(S, K, time, sender, receiver, size_bytes, event, row, stamp):
+    """Schedule an event for when bytes sent at `time` have passed the links between two network locations."""
+    if first_limited_link(S, sender, receiver) == NONE or (K.spare == NONE and K.cargos == CARGOS):
+        schedule_event(S, K, time, event, row, stamp)
         return
     c = K.spare
     if c == NONE:
@@ -58,32 +58,32 @@ def carry(S, K, time, sender, receiver, size_bytes, what, row, stamp):
         K.spare = K.cargo[c].row
     cargo = K.cargo[c]
     cargo.site, cargo.goal, cargo.bytes = site_of(S, sender), site_of(S, receiver), size_bytes
-    cargo.what, cargo.row, cargo.stamp = what, row, stamp
+    cargo.what, cargo.row, cargo.stamp = event, row, stamp
     schedule_event(S, K, time, tables.CARRIED, c, 0)
 
 
 @kernel(void, STATE, KAFKA, i8)
-def go_on(S, K, c):
-    """A cargo queues at its next link, or has arrived."""
+def advance_transfer(S, K, c):
+    """Queue a transfer at its next link, or deliver it if it has arrived."""
     cargo = K.cargo[c]
-    link = narrow_link(S, cargo.site, cargo.goal)
+    link = next_limited_link(S, cargo.site, cargo.goal)
     if link == NONE:
         schedule_event(S, K, S.now, cargo.what, cargo.row, cargo.stamp)
         cargo.row, K.spare = K.spare, c
     else:
-        cargo.site = beyond(S, link, cargo.goal)
+        cargo.site = next_site(S, link, cargo.goal)
         schedule_after_work(S, K, S.link[link].station, cargo.bytes, tables.CARRIED, c, 0)
 
 
 @kernel(b1, STATE, KAFKA, i8, i8, f8, i8, i8, i8)
-def ship(S, K, sender, receiver, size_bytes, what, row, stamp):
-    """Let something happen when bytes have got from one place to another. Returns whether they will."""
+def send_bytes(S, K, sender, receiver, size_bytes, event, row, stamp):
+    """Send bytes and schedule an event for their arrival. Return whether they will arrive."""
     time_s = message_delay(S, K, sender, receiver, size_bytes)
     if time_s == NEVER:
         return False
-    link, goal = first_link(S, sender, receiver), site_of(S, receiver)
-    while link != NONE:  # `travel` has counted what the links take
+    link, goal = first_limited_link(S, sender, receiver), site_of(S, receiver)
+    while link != NONE:  # `message_delay` already includes the transmission time
         time_s -= size_bytes / S.node[S.instance[S.link[link].station].node].speed
-        link = narrow_link(S, beyond(S, link, goal), goal)
-    carry(S, K, S.now + max(time_s, 0.0), sender, receiver, size_bytes, what, row, stamp)
+        link = next_limited_link(S, next_site(S, link, goal), goal)
+    start_transfer(S, K, S.now + max(time_s, 0.0), sender, receiver, size_bytes, event, row, stamp)
     return True

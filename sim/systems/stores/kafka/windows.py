@@ -23,7 +23,7 @@ from sim.systems.stores.kafka.records import close, finish, release_record
 from sim.systems.stores.kafka.tables import KAFKA, MARKED
 
 WATERMARK_S = 0.2
-"""`pipeline.auto-watermark-interval`."""
+"""Seconds between watermark updates (`pipeline.auto-watermark-interval`)."""
 append_held, _ = fifo_list("head", "tail", "log_next")
 
 
@@ -35,7 +35,7 @@ def event_time(S, K, m):
 
 @kernel(void, STATE, KAFKA, i8, i8)
 def put_in_window(S, K, j, m):
-    """A handler has done an open record."""
+    """Hold a handled record until its window closes, or drop it if it is late."""
     join, cursor, time = K.join[j], K.cursor[K.record[m].cursor], event_time(S, K, m)
     cursor.newest, cursor.active = max(cursor.newest, time), S.now
     if time < join.closed:
@@ -52,7 +52,7 @@ def put_in_window(S, K, j, m):
 
 @kernel(f8, STATE, KAFKA, i8)
 def watermark(S, K, j):
-    """It does not move while all partitions are idle."""
+    """Return the event-time watermark of a join. It does not advance while all partitions are idle."""
     join, least = K.join[j], NEVER
     for g in range(K.groups):
         group = K.group[g]

@@ -1,13 +1,14 @@
-"""`memcached`: a cache that all instances ask, with several threads, and memory in chunks of fixed sizes.
+"""`memcached`: a shared, multithreaded cache that allocates memory in fixed-size chunks.
 
-memcached 1.6 (`slabs.c`, `items.c`), with its defaults. Memory comes in pages of 1 MiB. Each page is cut into chunks of
-one size, and an answer takes the smallest chunk that it fits into. So one byte more can cost a fifth of all answers. A
-full server forgets an answer of the same class of chunks (`commands.py`). Nothing is saved: a restart empties it.
+Follows memcached 1.6 (`slabs.c`, `items.c`) and its defaults. Memory is allocated in pages of 1 MiB. Each page is cut
+into chunks of one size, and a value takes the smallest chunk that it fits into, so one more byte can reduce the number
+of cached values by a fifth. A full server evicts a value of the same slab class (`commands.py`). Nothing is persisted:
+a restart empties the cache.
 
-The chunks, and how many answers fit, are those of a real server (`tests/validation/real`).
+Chunk sizes and capacities match a real server (`tests/validation/real`).
 
-Departures: one server; a page stays with the class that took it first, where `slab_automove` would pass it on in time;
-the parts of an answer above 512 KiB all come from the pages of the largest class.
+Departures from memcached: one server; a page stays with the class that took it first, whereas `slab_automove` would
+eventually reassign it; all parts of a value above 512 KiB come from pages of the largest class.
 """
 
 from __future__ import annotations
@@ -27,15 +28,15 @@ from sim.model.steps.cpu import Cpu
 from sim.model.steps.hooked import Hooked
 from sim.model.steps.step import Step
 from sim.systems.registries.form import RegistryScope
-from sim.systems.stores.memcached.commands import Get, Set
+from sim.systems.stores.memcached.commands import MemcachedGet, MemcachedSet
 from sim.systems.stores.memcached.slabs import (
     ITEM_BYTES,
     LARGEST_CHUNK,
     PAGE,
+    allocated_bytes,
     chunk_sizes,
-    class_of,
     page_bytes,
-    taken_bytes,
+    slab_class_of,
 )
 from sim.systems.stores.store import CacheStore
 
@@ -48,11 +49,11 @@ class Memcached(CacheStore):
     exporter_port = 9150
 
     nodes: tuple[str, ...] | None = setting("names", "groups of nodes that it runs on", None)
-    memory_bytes: float = setting("size", "how much its pages may take (`-m`)", 64 * PAGE, **SIZE)
-    threads: int = setting("integer", "commands that it works on at once (`-t`)", 4, at_least=1, at_most=1024)
-    growth: float = setting("number", "from one size of chunks to the next (`-f`)", 1.25, above=1, at_most=100)
+    memory_bytes: float = setting("size", "memory limit for items (`-m`)", 64 * PAGE, **SIZE)
+    threads: int = setting("integer", "number of worker threads (`-t`)", 4, at_least=1, at_most=1024)
+    growth: float = setting("number", "growth factor between chunk sizes (`-f`)", 1.25, above=1, at_most=100)
     largest_item_bytes: float = setting(
-        "size", "the largest answer that it keeps, with its header (`-I`)", PAGE, at_least=LARGEST_CHUNK
+        "size", "maximum item size, including its header (`-I`)", PAGE, at_least=LARGEST_CHUNK
     )
     command_s: float = setting("duration", "CPU time of a command", 1e-5, above=0)
 
@@ -76,13 +77,13 @@ class Memcached(CacheStore):
 
     @property
     def room_bytes(self) -> float:
-        """Each class gets its first page even when the memory is used up."""
+        """Maximum memory use. Each slab class gets its first page even beyond the memory limit."""
         return self.memory_bytes + PAGE * len(chunk_sizes(self.growth))
 
     def answers(self, size_bytes: float) -> float:
         chunks = chunk_sizes(self.growth)
-        page = page_bytes(chunks[class_of(chunks, size_bytes + ITEM_BYTES)])
-        return float(self.memory_bytes // PAGE * page // taken_bytes(chunks, size_bytes + ITEM_BYTES))
+        page = page_bytes(chunks[slab_class_of(chunks, size_bytes + ITEM_BYTES)])
+        return float(self.memory_bytes // PAGE * page // allocated_bytes(chunks, size_bytes + ITEM_BYTES))
 
     def largest(self) -> tuple[float, str]:
         return self.largest_item_bytes - ITEM_BYTES, "largest_item"
@@ -90,4 +91,4 @@ class Memcached(CacheStore):
     def commands(self) -> tuple[Sequence[Step], Sequence[Step]]:
         memory = {"chunks": chunk_sizes(self.growth), "pages": self.memory_bytes // PAGE, "largest": self.largest()[0]}
         work = Cpu(Constant(self.command_s))
-        return (work, Hooked(Get.name, memory)), (work, Hooked(Set.name, memory))
+        return (work, Hooked(MemcachedGet.name, memory)), (work, Hooked(MemcachedSet.name, memory))

@@ -1,12 +1,12 @@
-"""What memcached does on `get` and `set`, and which item goes when there is no room: the segmented LRU.
+"""memcached's `get` and `set` commands, and eviction by its segmented LRU.
 
-Read in `items.c` of memcached 1.6. Each class of chunks has three queues. New items enter HOT. An item that was fetched
-twice is active, and moves to WARM; one that is not moves to COLD when HOT has more than 20 % of its class, or WARM more
-than 40 %. Only items of COLD are evicted. So keys that are rarely asked for do not push out the popular ones.
+Follows `items.c` of memcached 1.6. Each slab class has three queues. New items enter HOT. An item that was fetched
+twice is active and moves to WARM; inactive items move to COLD when HOT holds more than 20 % of the class, or WARM more
+than 40 %. Only COLD items are evicted, so rarely used keys do not push out popular ones.
 
-Departures: items move at once, where a thread of its own moves them a little later, and never because of their age. An
-expired item stays until it is asked for or comes to the end of its queue, where a crawler would find it sooner. Times
-to live are exact, not whole seconds.
+Departures from memcached: items move immediately instead of in a background thread, and never because of their age. An
+expired item stays until it is requested or reaches the end of its queue, whereas a crawler would find it sooner. TTLs
+are exact, not whole seconds.
 """
 
 from __future__ import annotations
@@ -17,22 +17,22 @@ from sim.kernel.rpc.caches import erase_entry, find_entry, insert_entry
 from sim.kernel.state.hooks import entries_of
 from sim.model.steps.hooked import STEPS
 from sim.systems.stores.commands import Command, expiry_of, memory_row, name_of, tell_found, value_bytes
-from sim.systems.stores.memcached.slabs import ITEM_BYTES, MOST_CLASSES, class_of, page_bytes, taken_bytes
+from sim.systems.stores.memcached.slabs import ITEM_BYTES, MAX_SLAB_CLASSES, allocated_bytes, page_bytes, slab_class_of
 
 HOT, WARM, COLD, SEGMENTS = 0, 1, 2, 3
 HOT_SHARE, WARM_SHARE = 0.2, 0.4
-"""`hot_lru_pct`, `warm_lru_pct`."""
-QUEUES = SEGMENTS * MOST_CLASSES
-"""A queue's number is SEGMENTS × its class + its segment."""
+"""Maximum shares of a slab class in HOT and WARM (`hot_lru_pct`, `warm_lru_pct`)."""
+QUEUES = SEGMENTS * MAX_SLAB_CLASSES
+"""Number of LRU queues. A queue's index is SEGMENTS × its slab class + its segment."""
 QUEUE, FETCHED, ACTIVE = 255, 256, 512
 """The bits of an entry's field `visited`: the number of its queue, and two flags."""
 
 MEMORY = {
-    "chunks": f"{MOST_CLASSES}f8",  # bytes, by class
+    "chunks": f"{MAX_SLAB_CLASSES}f8",  # bytes, by class
     "largest": "f8",  # bytes of an answer
     "pages": "i8",  # that no class has yet
-    "has_page": f"{MOST_CLASSES}i8",
-    "free": f"{MOST_CLASSES}f8",  # bytes of a class's chunks that hold no item
+    "has_page": f"{MAX_SLAB_CLASSES}i8",
+    "free": f"{MAX_SLAB_CLASSES}f8",  # bytes of a class's chunks that hold no item
     "oldest": f"{QUEUES}i8",  # entries at the ends of each queue; 0: it is empty
     "newest": f"{QUEUES}i8",
     "count": f"{QUEUES}i8",
@@ -40,8 +40,8 @@ MEMORY = {
 
 
 @kernel()
-def join(memory, entries, entry, queue):
-    """An item enters a queue. It is not active there until it is fetched again."""
+def link_item(memory, entries, entry, queue):
+    """Append an item to an LRU queue. It is inactive until it is fetched again."""
     item, newest = entries[entry], memory.newest[queue]
     item.visited = (item.visited & FETCHED) | queue
     item.older, item.newer = newest, 0
@@ -54,8 +54,8 @@ def join(memory, entries, entry, queue):
 
 
 @kernel()
-def leave(memory, entries, entry):
-    """An item leaves its queue."""
+def unlink_item(memory, entries, entry):
+    """Remove an item from its LRU queue."""
     item, queue = entries[entry], entries[entry].visited & QUEUE
     if item.older == 0:
         memory.oldest[queue] = item.newer
@@ -69,17 +69,17 @@ def leave(memory, entries, entry):
 
 
 @kernel()
-def forget(S, row, memory, entry):
+def delete_item(S, row, memory, entry):
     """Delete an item. Its chunk stays with its class."""
     item = entries_of(S)[entry]
-    memory.free[(item.visited & QUEUE) // SEGMENTS] += taken_bytes(memory.chunks, item.size + ITEM_BYTES)
-    leave(memory, entries_of(S), entry)
+    memory.free[(item.visited & QUEUE) // SEGMENTS] += allocated_bytes(memory.chunks, item.size + ITEM_BYTES)
+    unlink_item(memory, entries_of(S), entry)
     erase_entry(S, row, entry)
 
 
 @kernel()
-def maintain(S, row, memory, slab):
-    """Look at the oldest items of a class's queues, until none of them has to move (`lru_maintainer_juggle`)."""
+def balance_lru(S, row, memory, slab):
+    """Move or delete the oldest items of a slab class's queues until they are balanced (`lru_maintainer_juggle`)."""
     entries, first = entries_of(S), SEGMENTS * slab
     items = memory.count[first + HOT] + memory.count[first + WARM] + memory.count[first + COLD]
     for segment in range(SEGMENTS):
@@ -88,72 +88,72 @@ def maintain(S, row, memory, slab):
             entry = memory.oldest[first + segment]
             is_active = (entries[entry].visited & ACTIVE) != 0
             if entries[entry].expires <= S.now:
-                forget(S, row, memory, entry)
+                delete_item(S, row, memory, entry)
             elif is_active or memory.count[first + segment] > most:
-                leave(memory, entries, entry)
-                join(memory, entries, entry, first + (WARM if is_active else COLD))
+                unlink_item(memory, entries, entry)
+                link_item(memory, entries, entry, first + (WARM if is_active else COLD))
             else:
                 break
 
 
 @kernel()
 def make_room(S, row, memory, slab, needed_bytes):
-    """Take a page, or else evict. False: the class has nothing left to evict."""
+    """Free space by taking a new page or evicting. Return False if the slab class has nothing left to evict."""
     while memory.free[slab] < needed_bytes:
         if memory.pages > 0 or memory.has_page[slab] == 0:
             memory.pages -= 1
             memory.has_page[slab] = 1
             memory.free[slab] += page_bytes(memory.chunks[slab])
             continue
-        maintain(S, row, memory, slab)
+        balance_lru(S, row, memory, slab)
         if memory.free[slab] < needed_bytes:
             if memory.oldest[SEGMENTS * slab + COLD] == 0:
                 return False
-            forget(S, row, memory, memory.oldest[SEGMENTS * slab + COLD])
+            delete_item(S, row, memory, memory.oldest[SEGMENTS * slab + COLD])
     return True
 
 
-class Get(Command):
+class MemcachedGet(Command):
     name = "memcached_get"
     client_state = MEMORY
 
     def enter(S, task, memory):
-        """The second fetch makes an item active; in COLD it then moves at once (`do_item_bump`)."""
+        """Look up a key. A second fetch makes an item active, which moves it from COLD to WARM (`do_item_bump`)."""
         row, entries = memory_row(S, task), entries_of(S)
         entry = find_entry(S, row, name_of(S, task))
         if entry != 0 and entries[entry].expires <= S.now:
-            forget(S, row, memory, entry)
+            delete_item(S, row, memory, entry)
             entry = 0
         tell_found(S, task, entry != 0)
         if entry != 0:
             item, queue = entries[entry], entries[entry].visited & QUEUE
             item.visited |= ACTIVE if item.visited & FETCHED else FETCHED
             if item.visited & ACTIVE and queue % SEGMENTS == COLD:
-                leave(memory, entries, entry)
-                join(memory, entries, entry, queue - COLD + WARM)
+                unlink_item(memory, entries, entry)
+                link_item(memory, entries, entry, queue - COLD + WARM)
         return 0.0
 
 
-class Set(Command):
+class MemcachedSet(Command):
     name = "memcached_set"
     client_state = MEMORY
 
     def enter(S, task, memory):
-        """Fails where the answer is too large, or finds no room. An older one of its key is gone then too."""
+        """Store a value, or fail if it is too large or finds no space. The key's old value is deleted in any case."""
         row, key, size = memory_row(S, task), name_of(S, task), value_bytes(S, task)
         entry = find_entry(S, row, key)
         if entry != 0:
-            forget(S, row, memory, entry)
-        slab, taken = class_of(memory.chunks, size + ITEM_BYTES), taken_bytes(memory.chunks, size + ITEM_BYTES)
+            delete_item(S, row, memory, entry)
+        slab, taken = slab_class_of(memory.chunks, size + ITEM_BYTES), allocated_bytes(memory.chunks, size + ITEM_BYTES)
         if size > memory.largest or not make_room(S, row, memory, slab, taken):
             return -1.0
         memory.free[slab] -= taken
         entry = insert_entry(S, row, key, size)
         entries_of(S)[entry].expires = expiry_of(S, task)
-        join(memory, entries_of(S), entry, SEGMENTS * slab + HOT)
-        maintain(S, row, memory, slab)
+        link_item(memory, entries_of(S), entry, SEGMENTS * slab + HOT)
+        balance_lru(S, row, memory, slab)
         return 0.0
 
 
-for command in (Get, Set):
+for command in (MemcachedGet, MemcachedSet):
     hooked.register_hooked(command, STEPS)

@@ -1,4 +1,4 @@
-"""The classes of chunks, and what an item takes of them (`slabs_init` in slabs.c, `do_item_alloc` in items.c)."""
+"""Slab classes and the memory that an item occupies (`slabs_init` in slabs.c, `do_item_alloc` in items.c)."""
 
 from __future__ import annotations
 
@@ -6,16 +6,16 @@ from sim.core.compiled.jit import kernel
 
 PAGE = float(1 << 20)
 SMALLEST_CHUNK, LARGEST_CHUNK = 96, PAGE / 2.0
-MOST_CLASSES = 63
+MAX_SLAB_CLASSES = 63
 ITEM_BYTES = 71.0
-"""Beside the answer: a header of 48 bytes, 8 for compare-and-swap, a key of 12 letters, and the ends of both texts."""
+"""Overhead per item: a 48-byte header, 8 bytes for compare-and-swap, a 12-character key, and the terminators."""
 
 
 def chunk_sizes(growth: float) -> tuple[float, ...]:
-    """Bytes, rising: what `memcached -vv` prints."""
+    """Return the chunk size of each slab class in bytes, ascending, as `memcached -vv` prints them."""
     sizes: list[float] = []
     size = SMALLEST_CHUNK
-    while size < LARGEST_CHUNK / growth and len(sizes) < MOST_CLASSES - 1:
+    while size < LARGEST_CHUNK / growth and len(sizes) < MAX_SLAB_CLASSES - 1:
         size += -size % 8
         sizes.append(float(size))
         size = int(size * growth)
@@ -23,8 +23,8 @@ def chunk_sizes(growth: float) -> tuple[float, ...]:
 
 
 @kernel()
-def class_of(chunks, item_bytes):
-    """The first class whose chunks are large enough, or else the last."""
+def slab_class_of(chunks, item_bytes):
+    """Return the first slab class whose chunks are large enough, or else the last."""
     number = 0
     while chunks[number] < min(item_bytes, LARGEST_CHUNK):
         number += 1
@@ -32,13 +32,13 @@ def class_of(chunks, item_bytes):
 
 
 @kernel()
-def taken_bytes(chunks, item_bytes):
-    """One chunk. A larger item is a chain of the largest ones, and of a smaller one for the rest."""
+def allocated_bytes(chunks, item_bytes):
+    """Return the bytes that an item occupies: one chunk, or a chain of the largest chunks plus one for the rest."""
     whole = (item_bytes - 1.0) // LARGEST_CHUNK * LARGEST_CHUNK
-    return whole + chunks[class_of(chunks, item_bytes - whole)]
+    return whole + chunks[slab_class_of(chunks, item_bytes - whole)]
 
 
 @kernel()
 def page_bytes(chunk_bytes):
-    """What the chunks of one page have together."""
+    """Return the total size of the chunks that fit into one page."""
     return PAGE // chunk_bytes * chunk_bytes

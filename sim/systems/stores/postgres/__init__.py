@@ -1,16 +1,17 @@
-"""`postgres`: a primary, its replicas, and Patroni, which promotes one of them when the primary is gone.
+"""`postgres`: a primary and its replicas, with failover by Patroni.
 
-PostgreSQL 17 commits as `wal.py` says. It has no failover of its own: here Patroni 4.1 decides, with its
-defaults. Clients find the primary as its `haproxy.cfg` does, each by an HAProxy on its own host. `synchronous` is
-Patroni's `synchronous_mode: quorum`: commits wait for any `quorum` replicas, and a replica is promoted only if it has
-all confirmed writes.
+Commits follow PostgreSQL 17 (see `wal.py`). Failover follows Patroni 4.1 with its defaults. Each client finds the
+primary through an HAProxy on its own host, configured like Patroni's `haproxy.cfg`. `synchronous` is Patroni's
+`synchronous_mode: quorum`: commits wait for any `quorum` replicas, and a replica is promoted only if it has all
+acknowledged writes.
 
-Each server runs a process for each connection, at most `max_connections`; more are refused. Idle connections count too.
-Clients without `transport: tcp` have one for each request, which is `shed` if there is none. The three slots that
-PostgreSQL keeps for superusers are not taken off.
+Each server runs one process per connection, idle ones included, and refuses connections beyond `max_connections`.
+Clients without `transport: tcp` use one connection per request, which is `shed` if none is free. The three slots that
+PostgreSQL reserves for superusers are not subtracted.
 
-Departures: the DCS is one process, called NAME-dcs, that faults strike as any other, where etcd would be three or more;
-Patroni dies with its PostgreSQL, as in one container; a promotion, a demotion and a start take no time beside `start`.
+Departures from the real system: the distributed configuration store (DCS) is one process, NAME-dcs, subject to faults
+like any other, whereas etcd would be three or more; Patroni dies with its PostgreSQL, as in one container; promotion,
+demotion and startup take no time apart from `start`.
 """
 
 from __future__ import annotations
@@ -38,14 +39,17 @@ from sim.systems.stores.store import Store
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
 REPLAY_S = 20e-6
-"""Of one write by a replica's startup process."""
+"""Seconds that a replica's startup process takes to replay one write."""
 Commit = Literal["off", "local", "remote_write", "on", "remote_apply"]
 
 
 @dataclass(frozen=True, slots=True)
 class StreamedLog(Log):
-    """A primary and its standbys, which follow its log. `commit` is what a commit waits for: nothing, the primary's
-    disk, or that standbys have written, flushed or replayed it. A standby replays a write in `replay_s`."""
+    """The write-ahead log of a primary, streamed to its standbys.
+
+    `commit` selects what a commit waits for: nothing, the primary's disk, or that standbys have written, flushed or
+    replayed it. A standby replays a write in `replay_s`.
+    """
 
     commit: Commit = "local"
     replay_s: float = 0.0
@@ -53,13 +57,13 @@ class StreamedLog(Log):
     has_primary = True
 
     def lower(self, group: Any) -> None:
-        group.rules, group.broken_after = wal.WAL.address(wal.wal), wal.SILENT_S
+        group.rules, group.broken_after = wal.WAL.address(wal.wal), wal.SENDER_TIMEOUT_S
         group.commit, group.replay = get_args(Commit).index(self.commit), self.replay_s
 
 
 @dataclass(frozen=True)
 class Postgres(Store):
-    """One primary at a time takes reads and writes."""
+    """A PostgreSQL database in which one primary at a time serves reads and writes."""
 
     kind = "postgres"
     versions: ClassVar = {"17": {}}
@@ -89,8 +93,8 @@ class Postgres(Store):
         "settings", "a pooler in front of each server", None, of=PgBouncer, example="{pool_mode: transaction}"
     )
     ttl_s: float = setting("duration", "how long the primary's lock lasts", 30.0, above=0)
-    loop_wait_s: float = setting("duration", "how often Patroni looks, and renews the lock", 10.0, above=0)
-    retry_timeout_s: float = setting("duration", "how long it tries to reach the DCS", 10.0, above=0)
+    loop_wait_s: float = setting("duration", "interval at which Patroni checks and renews the lock", 10.0, above=0)
+    retry_timeout_s: float = setting("duration", "how long Patroni tries to reach the DCS", 10.0, above=0)
     maximum_lag_bytes: float = setting(
         "size", "a replica that is further behind is not promoted", float(1 << 20), **SIZE
     )
@@ -137,7 +141,7 @@ class Postgres(Store):
         return servers, scope.servers(1, self.dcs_nodes, role="dcs", key="dcs_nodes")
 
     def endpoints(self) -> tuple[Endpoint, ...]:
-        """The primary answers, but for reads that may be stale: those are a replica's, if there is one."""
+        """Return the endpoints. The primary serves all but `read_stale`, which goes to a replica if there is one."""
         read = Endpoint("read", (Cpu(self.read_cpu),))
         write = Endpoint("write", (Cpu(self.write_cpu), Replicate(self.wal_bytes)))
         return read, write, replace(read, name="read_stale", role=REPLICA if self.replicas else read.role)

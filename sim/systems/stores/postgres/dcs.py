@@ -1,4 +1,4 @@
-"""The distributed configuration store (DCS): who has the primary's lock, and which replicas may take it."""
+"""Patroni's distributed configuration store (DCS), which holds the leader lock and the set of failover candidates."""
 
 from __future__ import annotations
 
@@ -14,10 +14,13 @@ NAME = "dcs"
 
 
 @dataclass(frozen=True, slots=True)
-class State:
-    """What is written there. `term` counts the times that the lock was taken. `last_bytes` is how far the primary's log
-    went when it last renewed it; `latest` is who had it last. Of the `voters`, one may be promoted that knows `votes`
-    others not to be ahead."""
+class DcsState:
+    """The contents of the DCS.
+
+    `term` counts acquisitions of the leader lock. `last_bytes` is the primary's WAL position at its last renewal;
+    `latest` is the most recent lock holder. One of the `voters` may be promoted if it knows that `votes` others are not
+    ahead of it.
+    """
 
     leader: str | None
     latest: str
@@ -28,18 +31,18 @@ class State:
 
 
 class Renew(NamedTuple):
-    """The primary keeps its lock; None: it reads only."""
+    """Request to renew the leader lock. If the sender does not hold it, this only reads the state."""
 
     term: int
     last_bytes: float
 
 
 class Acquire(NamedTuple):
-    """Take the lock, if nobody else has it."""
+    """Request to take the leader lock, unless another server holds it."""
 
 
 class Vote(NamedTuple):
-    """Who may follow the primary of a term."""
+    """Request to set which replicas may succeed the primary of a term."""
 
     term: int
     voters: frozenset[str]
@@ -47,38 +50,39 @@ class Vote(NamedTuple):
 
 
 class Dcs(Daemon):
-    """It keeps all on its disk, and tells every Patroni when the lock is free or taken (a watch)."""
+    """The DCS process. It persists its state and notifies every Patroni when the lock is released or taken (a
+    watch)."""
 
-    def __init__(self, cluster: Cluster, host: str, ttl_s: float, watchers: tuple[str, ...], state: State) -> None:
+    def __init__(self, cluster: Cluster, host: str, ttl_s: float, watchers: tuple[str, ...], state: DcsState) -> None:
         super().__init__(cluster, host, NAME)
         self.ttl_s, self.watchers = ttl_s, watchers
         self.kept["state"] = state
         self._lease: Timer | None = None
 
     @property
-    def state(self) -> State:
-        state: State = self.kept["state"]
+    def state(self) -> DcsState:
+        state: DcsState = self.kept["state"]
         return state
 
     def started(self) -> None:
-        """Leases begin anew."""
-        self._extend()
+        """Restart the lease of the leader lock."""
+        self._renew_lease()
 
     def asked(self, sender: str, message: Any, reply: Callable[[Any], None]) -> None:
         host, state = sender.partition("/")[0], self.state
         match message:
             case Renew(term, last_bytes) if (host, term) == (state.leader, state.term):
                 self.kept["state"] = replace(state, last_bytes=last_bytes)
-                self._extend()
+                self._renew_lease()
             case Acquire() if state.leader in (None, host):
                 self.kept["state"] = replace(state, leader=host, latest=host, term=state.term + 1)
-                self._extend()
-                self._tell()
+                self._renew_lease()
+                self._notify_watchers()
             case Vote(term, voters, votes) if (host, term) == (state.leader, state.term):
                 self.kept["state"] = replace(state, voters=voters, votes=votes)
         reply(self.state)
 
-    def _extend(self) -> None:
+    def _renew_lease(self) -> None:
         if self._lease is not None:
             self._lease.cancel()
         self._lease = self.after(self.ttl_s, self._expire)
@@ -86,8 +90,8 @@ class Dcs(Daemon):
     def _expire(self) -> None:
         if self.state.leader is not None:
             self.kept["state"] = replace(self.state, leader=None)
-            self._tell()
+            self._notify_watchers()
 
-    def _tell(self) -> None:
+    def _notify_watchers(self) -> None:
         for watcher in self.watchers:
             self.tell(watcher, self.state)

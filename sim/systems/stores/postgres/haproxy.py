@@ -1,9 +1,11 @@
-"""How clients find the primary, or replicas: an HAProxy on each client's host asks every Patroni what its server is.
+"""Primary and replica discovery: an HAProxy on each client's host polls every Patroni for its server's role.
 
-Patroni's extras/confd/templates/haproxy.tmpl: `option httpchk`, `inter 3s fall 3 rise 2 on-marked-down
-shutdown-sessions`. So when the check takes a server out, all open calls to it end as `reset`. Who wants a replica gets
-the primary where there is none, as with libpq's `target_session_attrs=prefer-standby` (PostgreSQL 17, section 32.1.2).
-Departure: no hop more.
+Follows Patroni's extras/confd/templates/haproxy.tmpl: `option httpchk`, `inter 3s fall 3 rise 2 on-marked-down
+shutdown-sessions`. When a health check marks a server down, all open calls to it end as `reset`. A client that wants a
+replica gets the primary if there is none, as with libpq's `target_session_attrs=prefer-standby` (PostgreSQL 17, section
+32.1.2).
+
+Departure from the real system: the proxy adds no network hop.
 """
 
 from __future__ import annotations
@@ -22,17 +24,17 @@ INTERVAL_S, FALL, RISE = 3.0, 3, 2
 
 
 class Haproxy(Daemon):
-    """One client's list of those servers of a database that have a role; without a name, of the primary."""
+    """One client's list of the database servers that have a role. An empty role means the primary."""
 
     def __init__(self, cluster: Cluster, host: str, settings: Postgres, role: str) -> None:
         self.view = f"{settings.name}/{role}" if role else settings.name
         super().__init__(cluster, host, f"{self.view}/haproxy")
         self.servers, self.wants_primary = settings.hosts, not role
         self.primary = settings.hosts[0]
-        """The last one that said so."""
+        """The server that most recently reported itself as primary."""
 
     def started(self) -> None:
-        """A new HAProxy takes all servers to be up, until one check fails."""
+        """Start the health checks. A new HAProxy assumes that each server is up until one check fails."""
         self.verdicts = {server: HealthState.undecided(RISE, FALL, is_healthy=True) for server in self.servers}
         if self.is_old:
             primary = self.servers[0]

@@ -1,6 +1,7 @@
-"""Patroni: one process beside each server, which renews or takes the lock, and promotes or demotes its server.
+"""Patroni: one process per server, which renews or takes the leader lock and promotes or demotes its server.
 
-Patroni 4.1, `ha.py`, whose functions are named at ours. Each looks every `loop_wait`, and when the lock changes.
+Follows `ha.py` of Patroni 4.1; docstrings name the corresponding functions. Each process runs its control loop every
+`loop_wait`, and when the lock changes.
 """
 
 from __future__ import annotations
@@ -12,7 +13,7 @@ from sim.engine.cluster import Cluster
 from sim.engine.daemons import Answer, Daemon
 from sim.engine.timers import Timer
 from sim.systems.stores.postgres import dcs
-from sim.systems.stores.postgres.dcs import Acquire, Renew, State, Vote
+from sim.systems.stores.postgres.dcs import Acquire, DcsState, Renew, Vote
 from sim.systems.stores.postgres.haproxy import Haproxy
 from sim.systems.stores.postgres.roles import REPLICA
 
@@ -22,24 +23,24 @@ if TYPE_CHECKING:
 
 NAME = "patroni"
 STATUS_TIMEOUT_S = 2.0
-"""fetch_node_status."""
+"""Timeout of a status request to another member (`fetch_node_status`)."""
 SETTLED_S = 1.0
-"""Of the run, until replicas have connected."""
-AGAIN_S = 1.0
-"""Between two tries to reach the DCS (utils.py, Retry)."""
+"""Seconds from the start of a run until the replicas have connected."""
+DCS_RETRY_INTERVAL_S = 1.0
+"""Seconds between attempts to reach the DCS (`Retry` in utils.py)."""
 RELOAD_S = 2.0
-"""Until new `synchronous_standby_names` are in force (_process_quorum_replication)."""
+"""Seconds until new `synchronous_standby_names` take effect (`_process_quorum_replication`)."""
 
 
 class Status(NamedTuple):
-    """What a member answers to others (`GET /patroni`)."""
+    """A member's response to a status request (`GET /patroni`)."""
 
     is_primary: bool
     last: int
 
 
 class Patroni(Daemon):
-    """At the server `host`."""
+    """The Patroni process that manages the PostgreSQL server `host`."""
 
     def __init__(self, cluster: Cluster, host: str, settings: Postgres, database: Database) -> None:
         super().__init__(cluster, host, NAME)
@@ -62,7 +63,7 @@ class Patroni(Daemon):
         else:
             self._follow(self.settings.hosts[0], 1)
         wait_s = self.settings.loop_wait_s * self.uniform()
-        self._look_later(wait_s if wait_s > SETTLED_S else wait_s + self.settings.loop_wait_s)
+        self._schedule_cycle(wait_s if wait_s > SETTLED_S else wait_s + self.settings.loop_wait_s)
 
     def crashed(self) -> None:
         if self.is_primary:
@@ -70,45 +71,45 @@ class Patroni(Daemon):
 
     # The loop
 
-    def _look_later(self, wait_s: float) -> None:
+    def _schedule_cycle(self, wait_s: float) -> None:
         if self._timer is not None:
             self._timer.cancel()
         self._timer = self.after(wait_s, self.look)
 
     def look(self) -> None:
-        """_run_cycle"""
-        self._look_later(self.settings.loop_wait_s)
+        """Run one cycle of the control loop (`_run_cycle`)."""
+        self._schedule_cycle(self.settings.loop_wait_s)
         self.database.count_lost()
         renewal = Renew(self.term, self.cluster.groups.position(self.host)[1])
         self._ask_dcs(renewal, self._heard)
 
     def _ask_dcs(self, message: Any, then: Callable[[Answer], None], since_s: float | None = None) -> None:
-        """Until it answers, or for `retry_timeout`."""
+        """Send a request to the DCS, retrying until it responds or `retry_timeout` has passed."""
         since_s = self.clock_s if since_s is None else since_s
         left_s = since_s + self.settings.retry_timeout_s - self.clock_s
 
         def ended(answer: Answer) -> None:
-            if answer.outcome in ("ok", "timeout") or left_s <= AGAIN_S:
+            if answer.outcome in ("ok", "timeout") or left_s <= DCS_RETRY_INTERVAL_S:
                 then(answer)
             else:
-                self.after(AGAIN_S, self._ask_dcs, message, then, since_s)
+                self.after(DCS_RETRY_INTERVAL_S, self._ask_dcs, message, then, since_s)
 
         self.ask(self.dcs, message, ended, left_s)
 
     def received(self, sender: str, message: Any) -> None:
-        """The lock is free, or somebody else has it."""
+        """Handle a notification that the leader lock is free or has a new holder."""
         if message.leader != self.host and (not self.is_primary or message.term > self.term):
             self._decide(message)
 
     def _heard(self, answer: Answer) -> None:
-        """Without the DCS a primary steps down (_handle_dcs_error)."""
+        """Handle the DCS's response. A primary that cannot reach the DCS steps down (`_handle_dcs_error`)."""
         if answer.outcome == "ok":
             self._decide(answer.message)
         elif self.is_primary:
             self._follow(None, self.term)
 
-    def _decide(self, state: State) -> None:
-        """process_healthy_cluster, process_unhealthy_cluster"""
+    def _decide(self, state: DcsState) -> None:
+        """Act on the state of the DCS (`process_healthy_cluster`, `process_unhealthy_cluster`)."""
         if state.leader == self.host and state.term == self.term and self.is_primary:
             self._choose_voters(state)
         elif state.leader == self.host:
@@ -119,12 +120,12 @@ class Patroni(Daemon):
         elif self.is_primary:
             self._follow(None, self.term)
         elif not self._is_racing:
-            self._race(state)
+            self._run_for_leader(state)
 
     # The race for the lock
 
-    def _race(self, state: State) -> None:
-        """is_healthiest_node: ask all others how far they are."""
+    def _run_for_leader(self, state: DcsState) -> None:
+        """Compare WAL positions with all other members, and take the lock if none is ahead (`is_healthiest_node`)."""
         last, last_bytes = self.cluster.groups.position(self.host)
         is_sync, is_latest = self.settings.needed > 0, self.host == state.latest
         is_behind = state.last_bytes - last_bytes > self.settings.maximum_lag_bytes
@@ -169,7 +170,8 @@ class Patroni(Daemon):
     # Roles
 
     def _lead(self, term: int, needed: int, voters: frozenset[str]) -> None:
-        """Promote the server. Its first commits wait for nobody, unless in strict mode (_process_quorum_prepromote)."""
+        """Promote the server. Its first commits wait for no replica, except in strict mode
+        (`_process_quorum_prepromote`)."""
         self.is_primary, self.term, self._following = True, term, (self.host, term)
         self.cluster.groups.leads(self.host, term)
         self._require(needed, voters or frozenset(self.others))
@@ -180,7 +182,7 @@ class Patroni(Daemon):
             self._vote(Vote(term, frozenset(), 0), lambda _: None)
 
     def _follow(self, leader: str | None, term: int) -> None:
-        """Be a replica: of a primary, or for now of none (demote, follow)."""
+        """Make the server a replica of `leader`, or of no primary for now (`demote`, `follow`)."""
         if self.is_primary:
             self.database.record("stepped_down", self.host, f"term {self.term}")
             self.database.record("unwritable", self.host)
@@ -190,17 +192,20 @@ class Patroni(Daemon):
     # Synchronous replicas
 
     def _vote(self, vote: Vote, then: Callable[[Answer], None]) -> None:
-        """Once, so that no old vote follows a new one; the next look mends what failed."""
+        """Write the voters to the DCS without retries, which could reorder updates. The next cycle fixes a failure."""
         self.ask(self.dcs, vote, then, self.settings.retry_timeout_s)
 
     def _require(self, needed: int, names: frozenset[str]) -> None:
-        """synchronous_standby_names = ANY `needed` (`names`)"""
+        """Set `synchronous_standby_names` to ANY `needed` (`names`)."""
         self._needed, self._names = needed, names
         self.cluster.groups.requires(self.host, needed, names)
 
-    def _choose_voters(self, state: State) -> None:
-        """_process_quorum_replication: those who are connected and have caught up. First more votes are needed, then
-        other replicas have to confirm commits, and once they have all that there was, they may vote."""
+    def _choose_voters(self, state: DcsState) -> None:
+        """Make the connected, caught-up replicas the synchronous set (`_process_quorum_replication`).
+
+        First raise the votes needed for promotion, then change which replicas confirm commits, and once these have
+        caught up, make them the voters.
+        """
         if self.settings.needed == 0:
             return
         connected = frozenset(name for name, index in self.cluster.groups.confirmed(self.host).items() if index)
@@ -229,7 +234,7 @@ class Patroni(Daemon):
         self._vote(Vote(term, both, weakest), confirmed(change))
 
 
-class Alone(Daemon):
+class StandaloneServer(Daemon):
     """A server without replicas: it is the primary whenever it runs."""
 
     def __init__(self, cluster: Cluster, host: str, database: Database) -> None:
@@ -243,7 +248,7 @@ class Alone(Daemon):
 
 
 class Database:
-    """What runs. At time 0 the first server is the primary, and all replicas have what it has."""
+    """The processes of one database. At time 0 the first server is the primary and all replicas are caught up."""
 
     def __init__(self, cluster: Cluster, settings: Postgres) -> None:
         self.cluster, self.settings = cluster, settings
@@ -252,11 +257,11 @@ class Database:
         if not cluster.groups.has(settings.hosts[0]):
             return
         if settings.replicas == 0:
-            Alone(cluster, settings.hosts[0], self)
+            StandaloneServer(cluster, settings.hosts[0], self)
             return
         voters = frozenset(settings.hosts[1:]) if settings.needed else frozenset[str]()
         first, votes = settings.hosts[0], len(voters) - settings.needed
-        state = State(first, first, voters=voters, votes=votes)
+        state = DcsState(first, first, voters=voters, votes=votes)
         watchers = tuple(f"{host}/{NAME}" for host in settings.hosts)
         dcs.Dcs(cluster, settings.agents[0], settings.ttl_s, watchers, state)
         self.members = [Patroni(cluster, host, settings, self) for host in settings.hosts]
@@ -265,7 +270,7 @@ class Database:
                 Haproxy(cluster, client, settings, role)
 
     def leader(self) -> str | None:
-        """The primary, the newest where there are two; faults ask for it."""
+        """Return the primary for faults to target: the newest if there are two, or None."""
         if self.settings.replicas == 0:
             return self.settings.hosts[0]
         alive = [member for member in self.members if member.is_up and member.is_primary]
@@ -275,7 +280,7 @@ class Database:
         self.cluster.record(self.settings.name, event, subject, detail)
 
     def count_lost(self) -> None:
-        """Write down the acknowledged writes that are known to be gone since the last time."""
+        """Record in the journal the acknowledged writes newly known to be lost."""
         lost = self.cluster.groups.lost(self.settings.name)
         if lost > self._lost:
             self.record("lost_writes", self.settings.name, str(lost - self._lost))

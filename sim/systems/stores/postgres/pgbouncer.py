@@ -22,7 +22,7 @@ from sim.model.machines import Threads
 
 @dataclass(frozen=True)
 class PgBouncer(Settings):
-    """Many connections of clients share a few of the server."""
+    """Settings of PgBouncer, which multiplexes many client connections onto a few server connections."""
 
     pool_mode: Literal["session", "transaction"] = choice(
         "for how long a client holds a connection to the server", "session", "transaction"
@@ -39,7 +39,7 @@ class PgBouncer(Settings):
             yield InputProblem(("query_wait_timeout",), text, is_idle=True)
 
     def in_front(self, max_connections: int) -> tuple[Threads, Accepting]:
-        """How a server that takes so many connections looks to its clients."""
+        """Return the concurrency and connection limits that clients see in front of a server with `max_connections`."""
         size = min(self.default_pool_size, max_connections)
         sessions = size if self.pool_mode == "session" else None
         accepting = Accepting(self.max_client_conn, sessions=sessions, session_wait_s=self.query_wait_timeout_s)

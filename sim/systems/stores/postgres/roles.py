@@ -3,4 +3,4 @@
 from __future__ import annotations
 
 REPLICA = "replica"
-"""What clients' lists of those are called."""
+"""Role name under which clients list the replicas."""

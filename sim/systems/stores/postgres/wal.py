@@ -1,20 +1,21 @@
-"""Streaming replication: a primary, its write-ahead log (WAL), and the standbys that follow it, as PostgreSQL 17 does.
+"""PostgreSQL 17 streaming replication: a primary, its write-ahead log (WAL), and its standbys.
 
-A commit waits until its record is on the primary's disk; what is written during a flush goes with the next one (group
-commit: `xlog.c`, XLogFlush). Flushed WAL goes to all standbys at once (`walsender.c`). A standby writes what has come
-and says so, flushes it and says so again, and reads nothing from the network meanwhile (`walreceiver.c`); then it
-replays it, write by write. A synchronous commit waits until any k standbys have confirmed it (`syncrep.c`), for ever if
-they are not there. With `synchronous_commit = off` nobody waits, and the WAL writer flushes in rounds, 200 ms apart
-(`walwriter.c`; `xlog.c`, XLogBackgroundFlush): all pages that are full, up to the end of the ring of buffers, or, where
-there are none, the rest. So a commit is on the disk after up to three rounds. A megabyte of full pages wakes the WAL
-writer at once, and so does the first commit after 50 rounds without work.
+A commit waits until its record is on the primary's disk; records written during a flush go with the next one (group
+commit: `xlog.c`, XLogFlush). Flushed WAL is sent to all standbys at once (`walsender.c`). A standby writes the received
+WAL and reports it, flushes it and reports again, reading nothing from the network meanwhile (`walreceiver.c`); then it
+replays it, write by write. A synchronous commit waits until any k standbys have confirmed it (`syncrep.c`), forever if
+they are unavailable. With `synchronous_commit = off` commits do not wait, and the WAL writer flushes every 200 ms
+(`walwriter.c`; `xlog.c`, XLogBackgroundFlush): all full pages up to the end of the buffer ring, or the partial page if
+none is full. A commit is therefore on disk after up to three rounds. A megabyte of full pages wakes the WAL writer
+immediately, as does the first commit after 50 idle rounds.
 
-The control plane names the primary, as it names the leader in `sim.kernel.replication.log`. Both share their tables: an
-epoch is a timeline. A standby that connects is sent all behind the last entry that it shares with the primary
+The control plane appoints the primary, as it does the leader in `sim.kernel.replication.log`. Both use the same tables:
+an epoch is a timeline. A connecting standby is sent everything after the last entry that it shares with the primary
 (pg_rewind).
 
-Departures: a standby that is behind gets all it lacks as one message; pg_rewind copies nothing else and takes no time;
-a standby tells how far it is every 5 s, which is also how soon it connects again (`wal_retrieve_retry_interval`).
+Departures from PostgreSQL: a lagging standby receives all missing WAL as one message; pg_rewind copies nothing else and
+takes no time; a standby reports its position every 5 s, which is also its reconnect interval
+(`wal_retrieve_retry_interval`).
 """
 
 from __future__ import annotations
@@ -40,7 +41,7 @@ from sim.systems.stores.postgres.wal_commits import (  # noqa: F401 (re-exported
     COMMIT_OFF,
     COMMIT_WRITE,
     acknowledge,
-    answer_commits,
+    acknowledge_commits,
     is_confirmed,
     write,
 )
@@ -50,28 +51,28 @@ from sim.systems.stores.postgres.wal_writer import (  # noqa: F401 (re-exported)
     PAGE_BYTES,
     RING_BYTES,
     WRITER_DELAY_S,
-    choose_end,
+    choose_flush_position,
     may_flush,
 )
 
 STATUS, CONNECT = 1, 2
-"""What a standby says to its primary: how far it is; that it begins anew from there."""
+"""Kinds of standby messages: a position report, and a request to restart streaming from that position."""
 PHASE = np.uint64(0x57414C)
 """Salt of the phase that a WAL writer has at time 0."""
-LOOK_S = 5.0
-"""wal_retrieve_retry_interval."""
-SILENT_S = 60.0
-"""wal_sender_timeout."""
+STATUS_INTERVAL_S = 5.0
+"""Seconds between a standby's status reports or reconnects (`wal_retrieve_retry_interval`)."""
+SENDER_TIMEOUT_S = 60.0
+"""Seconds after which a primary disconnects a silent standby (`wal_sender_timeout`)."""
 WINDOW_BYTES = float(1 << 20)
-"""WAL that may be on its way to a standby when more is sent: about what TCP's windows grow to."""
+"""Limit on the WAL in flight to one standby, roughly the size of a grown TCP window."""
 
 
 # Streams ------------------------------------------------------------------------------------------------------------
 
 
 @kernel(void, STATE, i8)
-def stream(S, r):
-    """A primary sends what it has flushed to those who are connected."""
+def stream_wal(S, r):
+    """Send a primary's flushed WAL to its connected standbys."""
     replica = S.replica[r]
     group = S.group[replica.group]
     for other in range(group.first, group.first + group.count):
@@ -80,34 +81,34 @@ def stream(S, r):
         if other == r or peer.probing or not (is_behind or peer.force):
             continue
         n = messages.new_peer_message(S, r, other)
-        note = S.peer_message[n]
-        note.append = 1
-        copy_position(note.previous, peer.next)
-        copy_position(note.last, replica.stable)
-        note.bytes += max(replica.stable.offset - peer.next.offset, 0.0)
+        message = S.peer_message[n]
+        message.append = 1
+        copy_position(message.previous, peer.next)
+        copy_position(message.last, replica.stable)
+        message.bytes += max(replica.stable.offset - peer.next.offset, 0.0)
         copy_position(peer.next, replica.stable)
-        note.heartbeat = peer.force
+        message.heartbeat = peer.force
         peer.force = 0
         messages.send_peer_message(S, n)
 
 
 @kernel(void, STATE, i8, i8)
-def say(S, r, what):
-    """A standby tells its primary how far its log goes; CONNECT: it wants all behind that."""
+def send_status(S, r, kind):
+    """Report a standby's WAL position to its primary. CONNECT also requests all WAL after it."""
     replica = S.replica[r]
     if replica.leader == NONE or replica.leading:
         return
-    if what == CONNECT:
+    if kind == CONNECT:
         messages.close_stream(S, r, replica.leader)
     n = messages.new_peer_message(S, r, replica.leader)
-    S.peer_message[n].ask = what
+    S.peer_message[n].ask = kind
     copy_position(S.peer_message[n].previous, replica.last)
     messages.send_peer_message(S, n)
 
 
 @kernel(void, STATE, i8)
-def confirm(S, r):
-    """A standby tells its primary what commits may wait for, if that is news."""
+def send_ack(S, r):
+    """Acknowledge a standby's written, flushed or replayed position to its primary, if it has changed."""
     replica = S.replica[r]
     if replica.leader == NONE or replica.asking:
         return
@@ -128,7 +129,7 @@ def confirm(S, r):
 
 @kernel(void, STATE, i8)
 def replay(S, r):
-    """A standby's startup process replays what is on the disk, one write after the other."""
+    """Replay a standby's flushed WAL, one write at a time, as its startup process does."""
     replica = S.replica[r]
     if replica.ticking or is_same_position(replica.commit, replica.stable):
         return
@@ -146,7 +147,7 @@ def replay(S, r):
 
 @kernel(void, STATE, i8)
 def flush(S, r):
-    """Until all that there is has been flushed, or a flush takes its time."""
+    """Flush the WAL until all of it is on disk or a flush is in progress."""
     replica = S.replica[r]
     while replica.flushing != codes.RUNS_FLUSH:
         if replica.flushing == codes.DONE_FLUSH:
@@ -155,11 +156,11 @@ def flush(S, r):
             if replica.leading:
                 replica.round_at = S.now + WRITER_DELAY_S
         if replica.leading:
-            answer_commits(S, r)
-            stream(S, r)
+            acknowledge_commits(S, r)
+            stream_wal(S, r)
         else:
             replay(S, r)
-            confirm(S, r)
+            send_ack(S, r)
         if is_same_position(replica.last, replica.stable) or not may_flush(S, r):
             return
         replica.flushing = replicas.begin_flush(S, r)
@@ -167,7 +168,7 @@ def flush(S, r):
 
 @kernel(void, STATE, i8)
 def tick(S, r):
-    """A standby has replayed something; a primary's WAL writer flushes."""
+    """Handle a server's timer: finish a standby's replay, or run a round of the primary's WAL writer."""
     replica = S.replica[r]
     if replica.leading and S.now < replica.round_at:  # it has been woken since
         return
@@ -177,103 +178,105 @@ def tick(S, r):
             copy_position(replica.commit, replica.replaying)
         replay(S, r)
     elif replica.flushing == codes.IDLE:
-        choose_end(S, r)
+        choose_flush_position(S, r)
         replica.flushing = replicas.begin_partial_flush(S, r)
     proposals.schedule_member_loop(S, r)
 
 
 @kernel(void, STATE, i8)
-def look_later(S, r):
+def schedule_status_check(S, r):
     replica = S.replica[r]
     if replica.sweeping == 0:
         replica.sweeping = 1
-        schedule(S, S.now + LOOK_S, DATA, codes.SWEEP, r, replica.generation)
+        schedule(S, S.now + STATUS_INTERVAL_S, DATA, codes.SWEEP, r, replica.generation)
 
 
 @kernel(void, STATE, i8)
-def look(S, r):
-    """A standby says how far it is; a primary gives up those who have not for too long."""
+def check_status(S, r):
+    """Send a standby's periodic status report, or disconnect a primary's standbys that have been silent too long."""
     replica = S.replica[r]
     replica.sweeping = 0
     if replica.leading == 0:
-        say(S, r, CONNECT if replica.asking else STATUS)
+        send_status(S, r, CONNECT if replica.asking else STATUS)
     for row in range(replica.peers, replica.peers + S.group[replica.group].count):
-        if replica.leading and S.peer[row].heard_at + SILENT_S <= S.now:
+        if replica.leading and S.peer[row].heard_at + SENDER_TIMEOUT_S <= S.now:
             S.peer[row].probing = 1
-    look_later(S, r)
+    schedule_status_check(S, r)
 
 
-# What comes in ------------------------------------------------------------------------------------------------------
+# Incoming messages
 
 
 @kernel(void, STATE, i8, i8)
-def hear_standby(S, r, n):
-    """What a standby says lets commits go on at once, whatever the primary's disk does."""
-    note = S.peer_message[n]
-    replica, peer = S.replica[r], S.peer[messages.peer_row(S, r, note.sender)]
+def handle_standby_report(S, r, n):
+    """Handle a standby's report. It releases waiting commits immediately, even while the primary's disk is busy."""
+    message = S.peer_message[n]
+    replica, peer = S.replica[r], S.peer[messages.peer_row(S, r, message.sender)]
     peer.heard_at = S.now
-    if note.ask == CONNECT or (note.ask and peer.probing):
-        messages.close_stream(S, r, note.sender)
+    if message.ask == CONNECT or (message.ask and peer.probing):
+        messages.close_stream(S, r, message.sender)
         peer.probing = 0
         peer.force = 1
         peer.match.index = 0
-        find_common_prefix(S, peer.next, replica.stable, note.previous)
+        find_common_prefix(S, peer.next, replica.stable, message.previous)
         copy_position(peer.upto, peer.next)
-    if note.ack and peer.probing == 0:
-        copy_position(peer.match, note.acked)
-        copy_position(peer.upto, note.acked)
-    answer_commits(S, r)
-    stream(S, r)
+    if message.ack and peer.probing == 0:
+        copy_position(peer.match, message.acked)
+        copy_position(peer.upto, message.acked)
+    acknowledge_commits(S, r)
+    stream_wal(S, r)
 
 
 @kernel(void, STATE, i8, i8)
-def take_wal(S, r, n):
-    """A standby writes WAL behind what it has in common with its primary, and forgets what else it has. The first of a
-    connection (`beat`) makes it say anew how far it is."""
-    replica, note = S.replica[r], S.peer_message[n]
-    if not contains_entry(S, replica.last, note.previous.epoch, note.previous.index):
+def receive_wal(S, r, n):
+    """Append received WAL after a standby's common prefix with its primary, discarding divergent entries.
+
+    The first message of a connection (`heartbeat`) makes the standby acknowledge its position again.
+    """
+    replica, message = S.replica[r], S.peer_message[n]
+    if not contains_entry(S, replica.last, message.previous.epoch, message.previous.index):
         replica.asking = 1
         return
     replica.asking = 0
-    if note.heartbeat:
-        S.peer[messages.peer_row(S, r, note.sender)].acked.index = NONE
-    if not contains_entry(S, replica.last, note.last.epoch, note.last.index):
-        copy_position(replica.last, note.last)
+    if message.heartbeat:
+        S.peer[messages.peer_row(S, r, message.sender)].acked.index = NONE
+    if not contains_entry(S, replica.last, message.last.epoch, message.last.index):
+        copy_position(replica.last, message.last)
         find_common_prefix(S, replica.stable, replica.stable, replica.last)
         find_common_prefix(S, replica.commit, replica.commit, replica.stable)
 
 
 @kernel(void, STATE, i8)
-def lose(S, n):
-    """A note did not get through: its connection is gone."""
-    note = S.peer_message[n]
-    replica = S.replica[note.sender]
-    if replica.deaths != note.deaths or replica.term != note.term:
+def break_connection(S, n):
+    """Mark the connection of an undelivered replication message as broken."""
+    message = S.peer_message[n]
+    replica = S.replica[message.sender]
+    if replica.deaths != message.deaths or replica.term != message.term:
         return
     if replica.leading:
-        S.peer[messages.peer_row(S, note.sender, note.receiver)].probing = 1
+        S.peer[messages.peer_row(S, message.sender, message.receiver)].probing = 1
     else:
         replica.asking = 1
 
 
 @kernel(void, STATE, i8)
-def take_note(S, n):
-    """Of those who are in another term, nothing is taken; a living host resets connections to a dead process."""
-    note = S.peer_message[n]
-    r = note.receiver
-    if note.void:
-        lose(S, n)
+def receive_message(S, n):
+    """Handle a replication message. Other terms are ignored; a live host resets connections to a dead process."""
+    message = S.peer_message[n]
+    r = message.receiver
+    if message.void:
+        break_connection(S, n)
     elif is_up(S, S.replica[r].instance):
         replicas.reset_if_crashed(S, r)
         replica = S.replica[r]
-        if note.term == replica.term:
+        if message.term == replica.term:
             if replica.leading:
-                hear_standby(S, r, n)
-            elif note.append and replica.leader == note.sender:
-                take_wal(S, r, n)
+                handle_standby_report(S, r, n)
+            elif message.append and replica.leader == message.sender:
+                receive_wal(S, r, n)
                 proposals.schedule_member_loop(S, r)
     elif S.node[S.instance[S.replica[r].instance].node].down == 0:
-        lose(S, n)
+        break_connection(S, n)
     messages.free_peer_message(S, n)
 
 
@@ -282,7 +285,8 @@ def take_note(S, n):
 
 @kernel(i8, STATE, i8)
 def count_lost(S, r):
-    """Writes that were acknowledged and that a replica's log has not. A timeline's first entry is no write."""
+    """Return the number of acknowledged writes missing from a replica's log. A timeline's first entry is not a
+    write."""
     replica = S.replica[r]
     group = S.group[replica.group]
     epoch, lost = group.committed.epoch, group.committed.index
@@ -297,7 +301,7 @@ def count_lost(S, r):
 
 @kernel(void, STATE, i8, i8)
 def promote(S, r, term):
-    """A replica is the primary of a new timeline, which begins with an entry of its own."""
+    """Make a replica the primary of a new timeline, which starts with a marker entry."""
     replica = S.replica[r]
     if term <= replica.term:
         return
@@ -320,13 +324,13 @@ def promote(S, r, term):
     replica.round_at = S.now
     if S.now == 0.0:
         replica.round_at = WRITER_DELAY_S * uniform(derive(replica.key, PHASE), 0)
-    look_later(S, r)
+    schedule_status_check(S, r)
     proposals.schedule_member_loop(S, r)
 
 
 @kernel(void, STATE, i8, i8, i8)
 def follow(S, r, leader, term):
-    """A replica follows a primary; one that was a primary ends all that waits, and starts anew with what it flushed."""
+    """Make a server follow a primary. A former primary fails its pending commits and restarts from its flushed WAL."""
     replica = S.replica[r]
     if term < replica.term:
         return
@@ -337,18 +341,18 @@ def follow(S, r, leader, term):
     replicas.adopt_term(S, r, term)
     replica.leader = leader
     replica.asking = 1
-    say(S, r, CONNECT)
-    look_later(S, r)
+    send_status(S, r, CONNECT)
+    schedule_status_check(S, r)
 
 
 @kernel(void, STATE, i8, i8, i8)
-def require(S, r, needed, names):
-    """So many of some standbys (bits, by their places in the group) must confirm commits from now on."""
+def set_synchronous_standbys(S, r, needed, names):
+    """Require `needed` of the standbys in the bit mask `names` to confirm commits from now on."""
     replica = S.replica[r]
     replica.needed = needed
     for k in range(S.group[replica.group].count):
         S.peer[replica.peers + k].counts = (names >> k) & 1
-    answer_commits(S, r)
+    acknowledge_commits(S, r)
 
 
 WAL = Unit("wal", Path(__file__).read_bytes())
@@ -356,13 +360,13 @@ WAL = Unit("wal", Path(__file__).read_bytes())
 
 @WAL.entry(*HOOK)
 def wal(address, row, key, value, unused, what):
-    """The kernel's one way in, as `sim.kernel.replication.log.handle_raft_log` is for its members."""
+    """Dispatch a kernel event for PostgreSQL, as `sim.kernel.replication.log.handle_raft_log` does for Raft."""
     S = state_at(address)
     if what == codes.PEER_MESSAGE:
         n = messages.deliverable_messages(S, row)
         while n != NONE:
             following = S.peer_message[n].next
-            take_note(S, n)
+            receive_message(S, n)
             n = following
         return 0
     if what == codes.PROPOSE:
@@ -376,7 +380,7 @@ def wal(address, row, key, value, unused, what):
     elif what == codes.FOLLOW:
         follow(S, row, np.int64(key) - 1, value)
     elif what == codes.REQUIRE:
-        require(S, row, value, np.int64(key))
+        set_synchronous_standbys(S, row, value, np.int64(key))
     elif S.replica[row].generation != value:
         return 0
     elif what == codes.MEMBER_LOOP:
@@ -388,5 +392,5 @@ def wal(address, row, key, value, unused, what):
     elif what == codes.TICK:
         tick(S, row)
     elif what == codes.SWEEP:
-        look(S, row)
+        check_status(S, row)
     return 0

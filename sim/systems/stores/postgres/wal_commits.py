@@ -13,13 +13,13 @@ from sim.kernel.state.codes import NONE
 from sim.kernel.state.tables import STATE
 
 COMMIT_OFF, COMMIT_LOCAL, COMMIT_WRITE, COMMIT_FLUSH, COMMIT_APPLY = range(5)
-"""What a commit in a streamed log waits for: nothing; the primary's disk; and that standbys have written it, have it on
-their disks, have replayed it."""
+"""Levels of `synchronous_commit`: wait for nothing, for the primary's disk, or also for standbys to write, flush or
+replay."""
 
 
 @kernel(void, STATE, i8)
 def write(S, task):
-    """A task writes, and waits for its commit. A standby refuses (read-only transaction)."""
+    """Append a task's write to the WAL and wait for its commit. A standby refuses it (read-only transaction)."""
     r = replicas.replica_of(S, task)
     replicas.reset_if_crashed(S, r)
     replica = S.replica[r]
@@ -38,7 +38,7 @@ def write(S, task):
 
 @kernel(b1, STATE, i8, i8)
 def is_confirmed(S, r, index):
-    """Have as many standbys as a primary requires, of those that count, said that they have its log up to an index?"""
+    """Return whether enough synchronous standbys have confirmed the primary's log up to `index`."""
     replica, having = S.replica[r], 0
     for row in range(replica.peers, replica.peers + S.group[replica.group].count):
         peer = S.peer[row]
@@ -49,7 +49,7 @@ def is_confirmed(S, r, index):
 
 @kernel(void, STATE, i8)
 def acknowledge(S, p):
-    """A commit is answered. Where another primary has been promoted without it, it is lost already."""
+    """Acknowledge a commit. It counts as lost if another primary has already been promoted without it."""
     proposal = S.proposal[p]
     group, task = S.group[S.replica[proposal.replica].group], S.task[proposal.task]
     if contains_entry(S, S.replica[group.primary].last, proposal.epoch, proposal.index):
@@ -62,8 +62,8 @@ def acknowledge(S, p):
 
 
 @kernel(void, STATE, i8)
-def answer_commits(S, r):
-    """In the order of the log."""
+def acknowledge_commits(S, r):
+    """Acknowledge, in log order, the commits that are flushed and confirmed."""
     replica = S.replica[r]
     while replica.appended_head != NONE:
         p = replica.appended_head

@@ -16,17 +16,21 @@ from sim.kernel.state.tables import STATE
 from sim.systems.stores.postgres.wal_commits import COMMIT_OFF
 
 WRITER_DELAY_S = 0.2
-"""wal_writer_delay."""
+"""Seconds between rounds of the WAL writer (`wal_writer_delay`)."""
 IDLE_ROUNDS = 50.0
-"""After which the WAL writer sleeps until it is woken (LOOPS_UNTIL_HIBERNATE)."""
+"""Number of idle rounds after which the WAL writer sleeps until woken (`LOOPS_UNTIL_HIBERNATE`)."""
 PAGE_BYTES, FLUSH_AFTER_PAGES, RING_BYTES = 8192.0, 128.0, 4194304.0
-"""XLOG_BLCKSZ; wal_writer_flush_after; wal_buffers, where shared_buffers have their default of 128 MB."""
+"""WAL page size (`XLOG_BLCKSZ`), `wal_writer_flush_after`, and `wal_buffers` for the default 128 MB of
+`shared_buffers`."""
 
 
 @kernel(b1, STATE, i8)
 def may_flush(S, r):
-    """Without waiting commits, a primary leaves the flush to its WAL writer. Only the first entry of its timeline it
-    flushes itself (`CreateEndOfRecoveryRecord`)."""
+    """Return whether a server flushes now; otherwise schedule the WAL writer.
+
+    With asynchronous commit, a primary itself flushes only the first entry of its timeline
+    (`CreateEndOfRecoveryRecord`).
+    """
     replica = S.replica[r]
     if replica.leading == 0 or S.group[replica.group].commit != COMMIT_OFF:
         return True
@@ -45,8 +49,8 @@ def may_flush(S, r):
 
 
 @kernel(void, STATE, i8)
-def choose_end(S, r):
-    """How far the WAL writer flushes in this round. Of an entry that goes on behind that, nothing counts."""
+def choose_flush_position(S, r):
+    """Set the position up to which the WAL writer flushes in this round. A partly flushed entry is not durable."""
     replica = S.replica[r]
     base, last, end = S.epoch[replica.last.epoch].origin, replica.last, replica.last.offset
     full = np.floor(end / PAGE_BYTES) * PAGE_BYTES

@@ -1,13 +1,13 @@
 """`rabbitmq`: a broker that keeps messages in queues until a consumer has acknowledged them.
 
-RabbitMQ 4.3, quorum queues with one member: every message is written and flushed before its publisher hears of it, and
-survives a crash of the broker (docs/quorum-queues; blog/2025-01-17-how-are-the-messages-stored). Prefetch holds for
-each consumer (docs/consumer-prefetch.md). A queue gives a message up after its 21st failed delivery, unless it says
-otherwise (`delivery-limit`). This model says the same of 4.2: there, deliberate returns count as failures too, and it
+Follows RabbitMQ 4.3, quorum queues with one member: every message is written and flushed before it is confirmed to its
+publisher, and survives a broker crash (docs/quorum-queues; blog/2025-01-17-how-are-the-messages-stored). Prefetch
+applies per consumer (docs/consumer-prefetch.md). By default a queue gives up a message after its 21st failed delivery
+(`delivery-limit`). The model also holds for 4.2, which differs in counting deliberate returns as failures; the model
 has none.
 
-A message takes the broker 0.1 ms of CPU time: 53 µs to publish and 50 µs to deliver, as measured with RabbitMQ 4.2.5
-and messages of 1 kB. Here all of it passes before the message is in the queue.
+A message costs the broker 0.1 ms of CPU time: 53 µs to publish and 50 µs to deliver, measured with RabbitMQ 4.2.5 and 1
+kB messages. Here all of it is spent before the message is enqueued.
 
 Not modelled: several members, classic queues and transient messages, exchanges, priorities, TTLs and length limits.
 """
@@ -41,7 +41,7 @@ class Rabbitmq(BrokerStore):
     queues: Mapping[str, MessageQueue] = needed("named", "its queues", of=MessageQueue)
     cpu_s: float = setting("duration", "CPU time that each message takes the broker", 0.0001, above=0, example="100us")
     heartbeat_s: float = setting(
-        "duration", "a consumer from which nothing comes is given up after two to three times this", 60.0, above=0
+        "duration", "heartbeat timeout; a silent consumer is dropped after two to three times this", 60.0, above=0
     )
     reconnect_s: float = setting("duration", "how often consumers try to reach a broker that is gone", 5.0, above=0)
 
@@ -49,7 +49,7 @@ class Rabbitmq(BrokerStore):
         for name, queue in self.queues.items():
             others = [other for other in self.queues if other != name]
             if queue.dead_letters is not None and queue.dead_letters not in others:
-                text = f"got {queue.dead_letters}, which is no other queue of this broker; add it, or remove this"
+                text = f"got {queue.dead_letters}, which is not another queue of this broker; add it, or remove this"
                 yield InputProblem(("queues", name, "dead_letters"), text)
 
     def services(self, scope: RegistryScope) -> tuple[Service, ...]:
