@@ -128,7 +128,7 @@ def test_an_instance_and_a_call_break_by_keyboard_and_a_key_shows_the_machines(t
     tab.get_by_role("button", name="product 2 up").focus()
     tab.keyboard.press("Enter")
     assert violations(tab) == []
-    tab.get_by_label("Which instance").select_option("product-2")
+    tab.get_by_label("Instance", exact=True).select_option("product-2")
     tab.get_by_role("button", name="dies").press("Enter")
     assert texts(tab, ".part.down text") == ["product", "1/2 up"]
     tab.get_by_role("button", name="call from web to cart").press("Enter")
@@ -159,7 +159,7 @@ def test_two_hundred_services_fold_around_the_way_to_the_culprit(tab: Page, file
     assert tab.evaluate(IN_SIGHT, "#system [aria-label^='service-24 ']")
     assert violations(tab) == []
     tab.keyboard.press("Enter")  # the focus has gone to the button that folds it again
-    tab.get_by_role("button", name="Fold the group of service-2").click()
+    tab.get_by_role("button", name="Collapse the group of service-2").click()
     assert texts(tab, ".head") == at_first
 
 

@@ -78,13 +78,13 @@ def link_of(tab: Page) -> str:
     tab.context.grant_permissions(["clipboard-read", "clipboard-write"])
     press(tab, "Share")
     press(tab, "Copy link")
-    tab.get_by_text("The link is copied.").wait_for()
+    tab.get_by_text("Link copied.").wait_for()
     return str(tab.evaluate("navigator.clipboard.readText()"))
 
 
 def saved(tab: Page, kind: str) -> bytes:
     with tab.expect_download() as download:
-        press(tab, f"Save picture as {kind}")
+        press(tab, f"Save image as {kind}")
     assert download.value.suggested_filename == f"storefront.{kind.lower()}"
     return Path(download.value.path()).read_bytes()
 
@@ -127,7 +127,7 @@ def test_the_cause_is_read_heard_and_saved(tab: Page, is_phone: bool) -> None:
 def test_a_slider_for_any_number_cures_it_and_the_link_shows_that(tab: Page, address: str) -> None:
     before = height(tab, "#answer")
     press(tab, "Add a slider")
-    tab.get_by_label("Find a number of the file:").wait_for()
+    tab.get_by_label("Find a numeric setting:").wait_for()
     check_access(tab)
     tab.keyboard.type("threads recommend\n")
     tab.locator(f"[data-key='{THREADS}'] input:focus").wait_for()
@@ -166,7 +166,7 @@ def test_a_link_opens_in_a_dsim_with_another_file_and_in_a_report(tab: Page, fil
     assert visit(tab, f"{report.as_uri()}#{link.partition('#')[2]}").inner_text() == ""
     assert tab.inner_text("#big") == answer
     notices = visit(tab, f"{report.as_uri()}#{links['70%'][0].partition('#')[2]}")
-    assert "This report lacks a part of the link: Shoppers at 77/s" in notices.inner_text()
+    assert "This report does not include part of the link: Shoppers at 77/s" in notices.inner_text()
     assert tab.inner_text("#cause").startswith(CAUSE)
     check_access(tab)
 
@@ -225,18 +225,18 @@ def test_running_until_it_is_sure_can_be_stopped(tab: Page) -> None:
     tab.evaluate("page.change('', ({ set }) => Object.assign(set, { 'run.replications': '1', 'run.load': '60%' }))")
     wait_for_runs(tab, 1)
     tab.route("**/ask", lambda route: None if route.request.post_data_json["until_sure"] else route.continue_())
-    press(tab, "Run until sure")
+    press(tab, "Run until conclusive")
     with tab.expect_response(lambda of: of.url.endswith("/ask") and not of.request.post_data_json["until_sure"]):
         press(tab, "Running … Stop")
-    tab.get_by_role("button", name="Run until sure").wait_for()
+    tab.get_by_role("button", name="Run until conclusive").wait_for()
     assert tab.evaluate("[page.insisting, page.last.runs]") == [False, 1]
 
 
 def test_it_runs_until_it_is_sure_and_a_fault_goes_into_the_file(tab: Page, file: Path) -> None:
     tab.evaluate("page.change('', ({ set }) => Object.assign(set, { 'run.replications': '1', 'run.load': '50%' }))")
     wait_for_runs(tab, 1)
-    press(tab, "Run until sure")
-    tab.get_by_role("button", name="Sure after").wait_for()
+    press(tab, "Run until conclusive")
+    tab.get_by_role("button", name="Conclusive after").wait_for()
     assert tab.evaluate("page.last.runs") >= 5 and tab.inner_text("#change .chip") == "better"
 
     tab.evaluate(

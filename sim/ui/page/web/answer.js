@@ -1,4 +1,4 @@
-// The answer, largest of all; its cause; what the last change did; one square a run; the evidence; notices.
+// The answer panel: headline result, cause, effect of the last change, one square per run, evidence and notices.
 import { make, renew, say } from "./make.js";
 
 const ANNOUNCE_AFTER_MS = 1200; // screen readers hear an answer once it has settled
@@ -62,7 +62,7 @@ function sureButton(page) {
     const isNeeded = page.insisting || isStuck();
     button.hidden = !page.can.act || !(isNeeded || button === document.activeElement);
     button.ariaDisabled = !isNeeded;
-    say(button, page.insisting ? "Running … Stop" : isNeeded ? "Run until sure" : `Sure after ${page.last?.runs} runs`);
+    say(button, page.insisting ? "Running … Stop" : isNeeded ? "Run until conclusive" : `Conclusive after ${page.last?.runs} runs`);
   };
   button.onclick = () => (page.insisting || isStuck()) && page.insist(!page.insisting);
   page.on("point", show);
@@ -75,18 +75,18 @@ function chip(verdict) {
   return make("span", { className: `chip ${verdict.replaceAll(" ", "-")}` }, verdict);
 }
 
-function changed({ changed: change, runs, of }, page) {
+function changed({ changed: change, runs, of: plannedRuns }, page) {
   if (change)
     return [
       make("p", {}, chip(change.verdict), make("b", {}, change.what)),
       make("p", {}, change.text, make("small", {}, change.interval)),
     ];
-  const compares = page.question.before && runs < of;
-  return [make("p", { className: "soft" }, compares ? "Comparing with what was there before …" : hint(page))];
+  const compares = page.question.before && runs < plannedRuns;
+  return [make("p", { className: "soft" }, compares ? "Comparing with the previous state …" : hint(page))];
 }
 
 function hint({ can, structure }) {
-  if (can.act) return "Move a slider, or click the picture. The same requests are simulated anew.";
+  if (can.act) return "Move a slider, or click the diagram. The simulation reruns with the same requests.";
   return structure.knobs.length ? "Move a slider. Each position was simulated with the same requests." : "";
 }
 
@@ -95,7 +95,7 @@ function footnote({ stopped, alerts, changed, against_file: file }) {
   const alert = stopped || alerts[0];
   if (alert) return [make("span", { className: "alert" }, alert)];
   if (!file || file.what === changed?.what) return [];
-  return [`Against the file: ${file.verdict}, ${file.text}`];
+  return [`Compared with the file: ${file.verdict}, ${file.text}`];
 }
 
 // All runs have their place from the beginning, so nothing moves when the next one is done.

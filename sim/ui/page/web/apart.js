@@ -1,4 +1,4 @@
-// Services with machines of their own: side by side, each with its machines below each other.
+// Layout for services on dedicated machines: one column per service, with its machines stacked vertically.
 
 import {machineName, most, stack, sum} from "./bands.js";
 import {fitting, noteOf, placeHeads} from "./heads.js";

@@ -1,4 +1,4 @@
-// A page that is opened by a link goes to the link's scenario, state and moment, or says what it lacks.
+// Opens a shared link: restores its scenario, state and clock time, or reports what cannot be restored.
 import { isLink, readLink } from "./link.js";
 
 const OWN = "The page shows its own scenario.";
@@ -22,8 +22,8 @@ async function lacking(link, page) {
     if (own.can.save) history.replaceState(null, "", location.pathname);
     return "";
   }
-  if (!link.file) return "This link belongs to another scenario, which was too large for it. Ask for the file.";
-  if (!source.visit) return `This link belongs to another scenario than this report: ${ELSEWHERE}`;
+  if (!link.file) return "This link belongs to another scenario, which was too large to embed. Ask for the file.";
+  if (!source.visit) return `This link is for a different scenario than this report: ${ELSEWHERE}`;
   const found = await page.reach(source.visit(link.file));
   if (found && !found.error) page.notice(`This is the scenario of a link, not ${own.path}. No file is read or changed.`, "link");
   return found ? found.error : "This link was not opened.";
@@ -32,9 +32,9 @@ async function lacking(link, page) {
 // After the page has opened: the link's state, as one step that can be undone.
 export async function follow(link, page) {
   const { state, lacks } = page.source.nearest?.(link) ?? { state: link.state, lacks: [] };
-  if (lacks.length) page.notice(`This report lacks a part of the link: ${lacks.join(", ")}. It shows the rest; ${ELSEWHERE}`, "link");
+  if (lacks.length) page.notice(`This report does not include part of the link: ${lacks.join(", ")}. It shows the rest; ${ELSEWHERE}`, "link");
   const structure = await page.reach(page.source.structure(state));
-  if (structure?.error) return page.notice(`The changes of this link cannot be made. ${structure.error}`, "link");
+  if (structure?.error) return page.notice(`The changes in this link cannot be applied. ${structure.error}`, "link");
   page.change("the link", (own) => Object.assign(own, state));
   if (link.view !== null && !lacks.length) page.see(link.view);
 }

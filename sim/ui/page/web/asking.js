@@ -1,6 +1,5 @@
-// Asks the source for the state that is shown, as often as it changes.
-// While something is dragged, each question may draw curves before the next one ends it: so the curves move with the
-// hand, and nothing piles up.
+// Requests results from the data source whenever the state changes. During a drag, each request gets a short time to
+// draw its curves before the next one cancels it, so the charts follow the pointer and requests do not pile up.
 
 const LEAST_MS = 200; // so long a question may draw, from its first curves on: often enough for a whole run
 const PATIENCE_MS = 500; // a question that shows nothing for so long makes way

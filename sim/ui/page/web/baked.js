@@ -1,4 +1,4 @@
-// The source inside a report: what was simulated beforehand, packed into the file itself.
+// The data source of a static report: precomputed results that are embedded in the HTML file.
 
 export async function unpack(element) {
   const packed = Uint8Array.from(atob(element.textContent.trim()), (letter) => letter.charCodeAt(0));
@@ -12,7 +12,7 @@ function nameOf({ variant, set }) {
 }
 
 export function baked({ opening, structures, states }) {
-  const places = new Map(states.map((of, place) => [nameOf(of.state), place]));
+  const places = new Map(states.map((entry, place) => [nameOf(entry.state), place]));
   const find = (state) => states[places.get(nameOf(known(state)))];
 
   // A reader may change the variant after the sliders: keys that the other variant has no slider for say nothing there.
@@ -56,9 +56,9 @@ export function baked({ opening, structures, states }) {
 }
 
 function journeyAt({ point, journeys }, view, at_s, slow) {
-  if (view !== point.view) return { error: `Requests are kept of run ${point.view + 1} only: choose it above.` };
+  if (view !== point.view) return { error: `Traces are stored for run ${point.view + 1} only: choose it above.` };
   const { starts_s, window_s } = point.course;
   const window = starts_s.findLastIndex((start_s) => start_s <= at_s);
   const journey = journeys?.[slow ? "slow" : "typical"][window];
-  return journey ?? { error: `No request is kept of the ${window_s} s around this time: choose another.` };
+  return journey ?? { error: `No trace is stored for the ${window_s} s around this time: choose another.` };
 }

@@ -1,7 +1,7 @@
-// Zones and regions: rows that stand together, below each other, with frames around them.
+// Layout of zones and regions: groups machine rows into framed bands that are stacked vertically.
 
-export const sum = (list, of) => list.reduce((total, one) => total + of(one), 0);
-export const most = (list, of) => Math.max(0, ...list.map(of));
+export const sum = (list, valueFor) => list.reduce((total, one) => total + valueFor(one), 0);
+export const most = (list, valueFor) => Math.max(0, ...list.map(valueFor));
 export const machineName = (row) => (row.machines > 1 ? `${row.name} ×${row.machines}` : row.name);
 
 // Rows that stand together: a zone each, in the order of the file; the zones of a region follow each other.

@@ -1,4 +1,4 @@
-// Draws a plan of flow.js into one SVG, and fills it with the values of a moment.
+// Draws the call graph laid out by flow.js as one SVG, and fills in the values for the current time.
 
 import {number, share, svg} from "./draw.js";
 import {EM, LID, SMALL, TAG, shortName} from "./flow.js";
@@ -100,7 +100,7 @@ function drawTag(element, word, {x, y, width, height}) {
 }
 
 function drawCloser(root, box, {x, y, height}) {
-  const element = group(root, "closer", `Fold the group of ${box.name}`, true);
+  const element = group(root, "closer", `Collapse the group of ${box.name}`, true);
   svg("circle", {cx: x + 3, cy: y + height - 2, r: 8}, element);
   svg("path", {d: `M${x - 1} ${y + height - 2}h8`}, element);
   announce(element, true);
@@ -141,9 +141,9 @@ function showLoad({element, name, load, tries, title}, sum, window_s) {
   element.classList.toggle("failing", failing >= FAILING);
   if (load) say(load, brief(rate));
   if (tries) say(tries, differs ? `×${Number(each.toFixed(1))}` : "");
-  const told = [`${name}: ${number(rate)} a second`];
+  const told = [`${name}: ${number(rate)} per second`];
   if (sum.failed) told.push(`${share(failing)} fail`);
-  if (differs) told.push(`${number(each, 2)} tries a call over the whole run`);
+  if (differs) told.push(`${number(each, 2)} attempts per call over the whole run`);
   say(title, told.join(", "));
 }
 
@@ -162,7 +162,7 @@ function showWork({box, place, busy, waits, title}, cells, index) {
   busy.setAttribute("width", place.width * full);
   busy.classList.toggle("saturated", full > SATURATED);
   waits.setAttribute("width", place.width * Math.min(waiting / FULL_BAR, 1));
-  const told = `${number(present, 2)} requests, ${number(waiting, 2)} wait, up to ${Math.round(100 * full)} % utilization`;
+  const told = `${number(present, 2)} requests, ${number(waiting, 2)} queued, up to ${Math.round(100 * full)} % utilization`;
   say(title, `${nameOf(box)}: ${told}`);
 }
 

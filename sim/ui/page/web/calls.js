@@ -1,4 +1,4 @@
-// The lines of calls: from name to name, so that they cross no machine. Calls between the same two are one line.
+// Routes call arrows between service names so that they cross no machine. Calls with the same ends share one arrow.
 
 // Returns [{from, to, names, breakable, path}], with `path` for SVG.
 export function callPaths(plan) {

@@ -1,4 +1,4 @@
-// The clock of the run that is shown. It moves the marker through time and the messages in the system.
+// The playback clock of the displayed run. It drives the time marker and the message animation.
 
 const WHOLE_RUN_S = 30; // a run passes in this time, whatever it simulates
 const LONGEST_FRAME_S = 0.1; // after a pause of the browser the clock goes on; it does not jump

@@ -1,4 +1,4 @@
-// Through time: what became of the requests, and how long answers took, on one clock.
+// The time series charts: request outcomes and latency, on a shared time axis.
 import { band, curve, kept, line } from "./curves.js";
 import { clock, clockStep, number, seconds, step, svg, ticks } from "./draw.js";
 import { marker } from "./marker.js";
@@ -160,7 +160,7 @@ function drawRequests(scene, frame, seen) {
       svg("path", { class: "other", d }, scene);
     }
     if (!now.ended.some((value) => value > 0)) {
-      svg("text", { class: "tick middle", x: (left + right) / 2, y: middle - rem }, scene, "No request has ended");
+      svg("text", { class: "tick middle", x: (left + right) / 2, y: middle - rem }, scene, "No request has finished");
     }
   }
   if (!before) return;
@@ -169,7 +169,7 @@ function drawRequests(scene, frame, seen) {
     { class: "ghost good", d: line(before, kept(before, room), x, (window) => rate(before.good[window])) },
     scene,
   );
-  nameGhost(scene, frame, seen, (of, window) => rate(of.good[window]));
+  nameGhost(scene, frame, seen, (series, window) => rate(series.good[window]));
 }
 
 function drawDelays(scene, frame, seen) {
@@ -178,21 +178,21 @@ function drawDelays(scene, frame, seen) {
   const room = (right - left) / 2;
   for (const objective_s of objectives)
     svg("path", { class: "objective", d: `M${left} ${delay(objective_s)}H${right}` }, scene);
-  const curves = (of, name) => {
-    const windows = kept(of, room);
-    svg("path", { class: `${name} slow`, d: line(of, windows, x, (window) => delay(of.slow_s[window])) }, scene);
-    svg("path", { class: `${name} half`, d: line(of, windows, x, (window) => delay(of.half_s[window], 1)) }, scene);
+  const curves = (series, name) => {
+    const windows = kept(series, room);
+    svg("path", { class: `${name} slow`, d: line(series, windows, x, (window) => delay(series.slow_s[window])) }, scene);
+    svg("path", { class: `${name} half`, d: line(series, windows, x, (window) => delay(series.half_s[window], 1)) }, scene);
   };
   if (before) curves(before, "ghost");
   if (now) curves(now, "delay");
-  if (before) nameGhost(scene, frame, seen, (of, window) => delay(of.slow_s[window]));
+  if (before) nameGhost(scene, frame, seen, (series, window) => delay(series.slow_s[window]));
   for (const objective_s of objectives) {
     const height = delay(objective_s),
       y = height < slowest + rem ? height + rem : height - 0.3 * rem;
     svg("text", { class: "note end", x: right, y }, scene, `late after ${seconds(objective_s)}`);
   }
-  if ([now, before].some((of) => of?.slow_s.some((value) => value < 0))) {
-    svg("text", { class: "tick end", x: left - 0.5 * rem, y: none + 0.45 * rem }, scene, "no answer");
+  if ([now, before].some((series) => series?.slow_s.some((value) => value < 0))) {
+    svg("text", { class: "tick end", x: left - 0.5 * rem, y: none + 0.45 * rem }, scene, "no reply");
   }
 }
 

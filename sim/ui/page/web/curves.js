@@ -1,5 +1,5 @@
-// Curves through time as SVG paths. A window of a run is a level piece: it begins where the window begins, so what a
-// fault does starts at the edge of its shade.
+// Converts time series to SVG step paths. Each time window is a horizontal segment from the start of the window, so the
+// effect of a fault begins at the edge of its shaded interval.
 
 // What is drawn of a course: rates and delays a window, and where its windows lie.
 export function curve(course, duration_s) {
@@ -18,44 +18,44 @@ export function curve(course, duration_s) {
 }
 
 // The window at a time; -1 where none is known yet.
-export function windowAt(of, time_s) {
-  const last = of.starts_s.length - 1;
-  if (last < 0 || time_s > of.ends_s[last] + 1e-9) return -1;
-  const after = of.starts_s.findIndex((start) => start > time_s + 1e-9);
+export function windowAt(series, time_s) {
+  const last = series.starts_s.length - 1;
+  if (last < 0 || time_s > series.ends_s[last] + 1e-9) return -1;
+  const after = series.starts_s.findIndex((start) => start > time_s + 1e-9);
   return after < 0 ? last : Math.max(after - 1, 0);
 }
 
 // Which windows are drawn: all, or, where there are more than there is room for, the extreme ones of each group: fewest
 // answers in time, most requests, slowest. Each is a real window, and no peak is lost.
-export function kept(of, room) {
-  const count = of.starts_s.length;
-  if (count <= room) return of.starts_s.map((_, index) => index);
+export function kept(series, room) {
+  const count = series.starts_s.length;
+  if (count <= room) return series.starts_s.map((_, index) => index);
   const size = Math.ceil((3 * count) / room);
   const chosen = new Set();
   for (let first = 0; first < count; first += size) {
     const group = Array.from({ length: Math.min(size, count - first) }, (_, index) => first + index);
     const most = (value) => chosen.add(group.reduce((best, index) => (value(index) > value(best) ? index : best)));
-    most((index) => -of.good[index]);
-    most((index) => of.ended[index]);
-    most((index) => (of.slow_s[index] < 0 ? Infinity : (of.slow_s[index] ?? -1)));
+    most((index) => -series.good[index]);
+    most((index) => series.ended[index]);
+    most((index) => (series.slow_s[index] < 0 ? Infinity : (series.slow_s[index] ?? -1)));
   }
   return [...chosen].sort((a, b) => a - b);
 }
 
 // Level pieces [from, to, y] of the kept windows. Where `y` gives null, there is none.
-function pieces(of, windows, x, y) {
+function pieces(series, windows, x, y) {
   return windows.map((window, place) => {
     const next = windows[place + 1];
-    return [x(of.starts_s[window]), x(next === undefined ? of.ends_s[window] : of.starts_s[next]), y(window)];
+    return [x(series.starts_s[window]), x(next === undefined ? series.ends_s[window] : series.starts_s[next]), y(window)];
   });
 }
 
 const at = (value) => value.toFixed(1);
 
-export function line(of, windows, x, y) {
+export function line(series, windows, x, y) {
   let path = "",
     open = false;
-  for (const [from, to, height] of pieces(of, windows, x, y)) {
+  for (const [from, to, height] of pieces(series, windows, x, y)) {
     if (height !== null) path += `${open ? "V" : `M${at(from)} `}${at(height)}H${at(to)}`;
     open = height !== null;
   }
@@ -63,10 +63,10 @@ export function line(of, windows, x, y) {
 }
 
 // The area between two heights.
-export function band(of, windows, x, low, high) {
+export function band(series, windows, x, low, high) {
   if (!windows.length) return "";
-  const upper = pieces(of, windows, x, high),
-    lower = pieces(of, windows, x, low).reverse();
+  const upper = pieces(series, windows, x, high),
+    lower = pieces(series, windows, x, low).reverse();
   const there = upper.map(([from, to, y]) => `V${at(y)}H${at(to)}`).join("");
   const back = lower.map(([from, to, y]) => `V${at(y)}H${at(from)}`).join("");
   return `M${at(upper[0][0])} ${at(lower.at(-1)[2])}${there}${back}Z`;

@@ -1,5 +1,5 @@
-// What all pictures share: SVG elements, numbers and times as people read them, and ticks of axes.
-// Colours come from the variables of style.css, as in `fill: var(--good)`: so light, dark and paper need no code.
+// Shared drawing helpers: SVG elements, number and time formatting, and axis ticks. Colours come from the variables of
+// style.css, as in `fill: var(--good)`, so light, dark and print themes need no code.
 
 const SVG = "http://www.w3.org/2000/svg";
 

@@ -1,4 +1,4 @@
-// What was changed, as YAML for the file: to be copied, or saved: as a variant with a name, or as faults.
+// The export dialog: shows the user's changes as YAML to copy, or saves them to the file as a variant or as faults.
 import { makeDialog } from "./dialog.js";
 import { make, say } from "./make.js";
 
@@ -11,8 +11,8 @@ export function fileButton(page) {
   const whole = make("pre", { tabIndex: 0, role: "region", "aria-label": "The scenario of the link" });
   const linked = make("details", {}, make("summary", {}, "The scenario of the link"), whole);
   const buttons = make("div", { className: "row" }, copy, faults);
-  const dialog = makeDialog("Your changes, for the file", patch, buttons, save, linked, said);
-  const open = make("button", { title: "Your changes, for the file", hidden: !page.source.patch }, "File");
+  const dialog = makeDialog("Export your changes", patch, buttons, save, linked, said);
+  const open = make("button", { title: "Export your changes", hidden: !page.source.patch }, "File");
   open.onclick = async () => {
     const found = await page.reach(page.source.patch(page.state));
     if (!found) return;

@@ -1,5 +1,5 @@
-// Where the boxes and arrows of folded.js go: dagre puts them in layers. Only geometry, nothing is drawn here.
-// Lengths are those of a picture whose names are `EM` high; `zoom` brings it to the size of its room.
+// Lays out the boxes and arrows of folded.js in layers, using dagre. Computes geometry only. Lengths assume a font size
+// of `EM`; `zoom` scales the diagram to the available space.
 
 import {dagre} from "./dagre.js";
 

@@ -1,4 +1,5 @@
-// The boxes and arrows of a system while some of its groups are open. The groups come from sim/scenario/analysis/grouping.py.
+// Builds the boxes and arrows of the call graph, given which service groups are expanded. The groups come from
+// sim/scenario/analysis/grouping.py.
 
 // A source may have the name of a service.
 export const sourceKey = (name) => `source ${name}`;

@@ -1,4 +1,4 @@
-// The line under the picture of the system: which view, the speed of the clock, a hint, and what the picture means.
+// The toolbar under the system diagram: view switch, playback speed, hint and legend.
 
 import {clock} from "./draw.js";
 import {make} from "./make.js";
@@ -10,21 +10,21 @@ const PACES = new Map([
   [2, "2"],
   [4, "4"],
 ]);
-const MARKS = {good: "in time", late: "late", bad: "failed"};
+const MARKS = {good: "on time", late: "late", bad: "failed"};
 const VIEWS = {services: "Services", machines: "Machines"};
-const HINTS = {services: "Click a box or an arrow to break it.", machines: "Click a machine or a call to break it."};
+const HINTS = {services: "Click a box or an arrow to inject a fault.", machines: "Click a machine or a call to inject a fault."};
 
 // Returns `say(point, view)`, which tells what is shown now. `choose(view)` shows another view.
 export function createFoot(root, page, choose) {
   const views = Object.entries(VIEWS).map(([value, name]) =>
-    make("button", {type: "button", value, title: "The key V changes the view", onclick: () => choose(value)}, name),
+    make("button", {type: "button", value, title: "Press V to switch views", onclick: () => choose(value)}, name),
   );
   const moment = make("span", {className: "moment"}); // on paper there is no clock
   addEventListener("beforeprint", () => (moment.textContent = `At ${clock(page.clock.time_s)}:`));
   const hint = make("span", {className: "hint"});
   const help = make("div", {id: "picture-help", className: "hands", popover: "auto"});
   const settings = {type: "button", className: "legend", popovertarget: help.id};
-  const legend = make("button", {...settings, "aria-description": "Explains the picture"});
+  const legend = make("button", {...settings, "aria-description": "Explains the diagram"});
   for (const mark in MARKS) legend.append(make("i", {className: mark, "aria-hidden": "true"}), `${MARKS[mark]} `);
   const chooser = make("span", {className: "views", role: "group", "aria-label": "View"}, ...views);
   root.append(make("div", {className: "foot"}, chooser, ...paceButtons(page), moment, legend, hint), help);
@@ -54,8 +54,8 @@ function paceButtons(page) {
 
 const MEANINGS = {
   services:
-    "An arrow has the calls a second; ×2 means two tries a call over the whole run. It is dashed while calls fail. " +
-    "A box says how many instances are up. Thick arrows lead to the cause. A box with + opens.",
+    "An arrow shows calls per second; ×2 means two attempts per call over the whole run. It is dashed while calls fail. " +
+    "A box shows how many instances are up. Thick arrows lead to the cause. A box with + expands.",
   machines: "Rows are machines, columns are services. A number counts the requests at a service.",
 };
 
@@ -64,8 +64,8 @@ function explain(view, oneIn) {
   const shown = view === "services" ? "; an arrow shows as many as it has room for" : some;
   return [
     MEANINGS[view],
-    "Blue shows its utilization, the yellow bar how many requests wait.",
+    "Blue shows utilization; the yellow bar shows the queue length.",
     `Each dot is a message of this run${shown}.`,
-    "It leaves when it left in the run, but it travels more slowly here, so that you can see it.",
+    "Dots leave at the simulated send time, but move in slow motion so that you can see them.",
   ];
 }

@@ -1,4 +1,4 @@
-// Breaking things by hand: a menu next to a service, a machine, a zone or a call. It offers `page.opening.acts`.
+// Interactive fault injection: a menu on a service, machine, zone or call offers the faults in `page.opening.acts`.
 
 import {clock, clockStep, seconds} from "./draw.js";
 import {make} from "./make.js";
@@ -80,7 +80,7 @@ function fill(menu, page, item) {
   menu.replaceChildren(
     make("h3", {}, `${item.name}, from ${clock(from_s)} on`),
     ...(which ? [which] : []),
-    make("fieldset", {"aria-label": "How long"}, ...choices),
+    make("fieldset", {"aria-label": "Duration"}, ...choices),
     make("div", {className: "acts"}, ...buttons),
     ...done(page, item).map((act) => taken(menu, page, act)),
   );
@@ -90,7 +90,7 @@ function fill(menu, page, item) {
 function chooser({instances, targets}) {
   const options = instances.map((name, at) => make("option", {value: targets[at]}, name));
   if (options.length > 1 && options.length <= MOST_AT_ONCE) options.push(make("option", {value: ""}, "all instances"));
-  return make("select", {"aria-label": "Which instance"}, ...options);
+  return make("select", {"aria-label": "Instance"}, ...options);
 }
 
 // What was done here by hand, with a button that takes it back.
@@ -104,7 +104,7 @@ function taken(menu, page, act) {
     );
   };
   const what = `${act.zone ? `Zone ${act.target}` : act.target} ${labelOf(page, act)} at ${clock(act.at_s)} `;
-  return make("p", {className: "done"}, what, make("button", {type: "button", onclick}, "Take back"));
+  return make("p", {className: "done"}, what, make("button", {type: "button", onclick}, "Remove"));
 }
 
 function add(page, item, act) {

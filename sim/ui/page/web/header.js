@@ -1,4 +1,4 @@
-// The header: title, variants, undo, and what opens the file, sharing, the evidence and the help.
+// The page header: title, variants, undo and redo, and the File, Share, Evidence and Help buttons.
 import { fileButton } from "./file.js";
 import { helpButton } from "./help.js";
 import { make, say } from "./make.js";
@@ -9,7 +9,7 @@ export function header(root, page) {
   const title = make("h1");
   const undo = make("button", { title: "Undo (Ctrl+Z)", "aria-label": "Undo" }, "↶");
   const redo = make("button", { title: "Redo (Ctrl+Shift+Z)", "aria-label": "Redo" }, "↷");
-  const reset = make("button", { title: "Back to the file as it is" }, "Reset");
+  const reset = make("button", { title: "Discard your changes" }, "Reset");
   undo.onclick = () => page.undo();
   redo.onclick = () => page.redo();
   reset.onclick = () => page.change("reset", ownValues);

@@ -1,4 +1,4 @@
-// The names of columns above the machines.
+// Places the column headings (service names) above the machines.
 
 import {most} from "./bands.js";
 

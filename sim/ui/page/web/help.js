@@ -1,16 +1,16 @@
-// A short help: what can be touched, and what the keys do.
+// The help dialog: mouse actions and keyboard shortcuts.
 import { makeDialog } from "./dialog.js";
 import { make } from "./make.js";
 
 const HELP = [
-  ["The curves", "Click or drag: the clock goes there. Click the time to answer: see one such request."],
+  ["The charts", "Click or drag to move the clock. Click a latency curve to see a request trace."],
   ["The squares", "One for each run. Each has its own random requests. Click one to see it."],
   ["Ctrl+Z, Ctrl+Shift+Z", "Undo, redo"],
-  ["V", "The other view of the system: services, or machines"],
+  ["V", "Switch between the service view and the machine view"],
   ["Space", "Play or pause"],
   ["← →", "Move the clock, or the slider that has the focus"],
-  ["Backspace", "On a slider: back to the file's value. A double click does the same."],
-  ["Esc", "Close what is open"],
+  ["Backspace", "On a slider: reset to the file's value. A double click does the same."],
+  ["Esc", "Close the open dialog or panel"],
 ];
 
 export function helpButton() {

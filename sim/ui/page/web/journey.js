@@ -1,24 +1,24 @@
-// One request: its way through the system, a line a call. Waiting, work and the network are told apart by colour and by
-// thickness. The lines are a real table, with the same in words for screen readers.
+// The trace of one request, with one row per call. Queueing, work and network time differ in colour and thickness. The
+// rows form an HTML table with equivalent text for screen readers.
 import { clock, seconds, step, svg, ticks } from "./draw.js";
 import { make } from "./make.js";
 import { lasted, linesOf, piecesOf } from "./spans.js";
 
 const KINDS = {
-  work: "works",
-  calls: "waits for its calls",
-  wait: "waits in a queue",
+  work: "working",
+  calls: "waiting for calls",
+  wait: "queued",
   way: "on the network",
-  lost: "no answer",
+  lost: "no reply",
 };
 const OUTCOMES = {
   timeout: "timed out",
   error: "failed",
   shed: "rejected",
   refused: "refused",
-  reset: "cut off",
-  unavailable: "nobody to call",
-  too_deep: "went in circles",
+  reset: "reset",
+  unavailable: "unavailable",
+  too_deep: "nested too deep",
 };
 
 export function journey(root, page) {
@@ -61,7 +61,7 @@ function choices(request, page) {
     };
     return make("button", settings, words);
   };
-  return [choice("A slow one", true), choice("A typical one", false)];
+  return [choice("Slow request", true), choice("Typical request", false)];
 }
 
 function legend(used) {
@@ -112,7 +112,7 @@ function axis(scene) {
     { scope: "col" },
     names && make("span", { className: "fault" }, names),
     picture,
-    make("span", { className: "unseen" }, "what happened"),
+    make("span", { className: "unseen" }, "timeline"),
   );
 }
 
@@ -155,7 +155,7 @@ function nameOf({ who, what, attempt, outcome }, depth) {
   const endpoint = what.split(".").slice(1).join(".");
   const extra = [
     !failed && endpoint !== "main" && endpoint,
-    attempt > 1 && `try ${attempt}`,
+    attempt > 1 && `attempt ${attempt}`,
     outcome === "cancelled" && "cancelled",
   ]
     .filter(Boolean)
@@ -170,7 +170,7 @@ function moreRow({ more, depth, fastest_s, slowest_s }) {
     seconds(fastest_s, 2) === seconds(slowest_s, 2)
       ? seconds(slowest_s, 2)
       : `${seconds(fastest_s, 2)} to ${seconds(slowest_s, 2)}`;
-  const cell = make("th", { scope: "row", colSpan: 3, className: "more" }, `and ${more} more alike: ${took}`);
+  const cell = make("th", { scope: "row", colSpan: 3, className: "more" }, `and ${more} similar calls: ${took}`);
   cell.style.paddingLeft = `${0.9 * depth}rem`;
   return make("tr", {}, cell);
 }

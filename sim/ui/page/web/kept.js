@@ -1,5 +1,5 @@
-// What somebody changed on a live page stays in the browser. Each tab has its own changes, which are there again when it
-// is loaded anew. A new tab begins with the latest changes of any tab, also after the browser was closed.
+// Persists the user's changes to a live page in browser storage. Each tab has its own changes, which survive a reload.
+// A new tab starts with the latest changes from any tab, even after a browser restart.
 
 // Tells whether something was restored. A tab that follows a link has kept something only if it was there before.
 export async function keepChanges(page, link) {

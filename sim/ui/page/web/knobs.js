@@ -1,4 +1,4 @@
-// The bar at the bottom: play and pause, and a slider or a choice for each knob.
+// The bottom bar: the play/pause button, and a slider or a menu for each adjustable setting (knob).
 import { make, say } from "./make.js";
 import { addButton } from "./numbers.js";
 
@@ -102,7 +102,7 @@ class Knob {
 }
 
 function slider(knob) {
-  const title = "Double click or Backspace: back to the file's value";
+  const title = "Double click or Backspace: reset to the file's value";
   const input = make("input", { type: "range", min: 0, max: knob.last, step: 1, title });
   const value = make("b");
   const share = (at) => (knob.last ? at / knob.last : 0);
@@ -125,7 +125,7 @@ function slider(knob) {
 
 function choice(knob) {
   const options = knob.positions.map((position, at) => make("option", { value: at }, position.label));
-  const select = make("select", { title: "Backspace: back to the file's value" }, ...options);
+  const select = make("select", { title: "Backspace: reset to the file's value" }, ...options);
   select.onpointerdown = () => knob.begin();
   select.onkeydown = ({ key }) => knob.press(key);
   select.onchange = () => (knob.at = Number(select.value));

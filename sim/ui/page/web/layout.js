@@ -1,5 +1,5 @@
-// Where everything of a system goes: machines are rows, services are columns. Only geometry, nothing is drawn here.
-// All lengths are in pixels; `em` is the size of the text, so that everything grows with it.
+// Layout of the machine view: machines are rows, services are columns. Computes geometry only. All lengths are in
+// pixels; `em` is the font size, with which everything scales.
 
 import {arrangeApart} from "./apart.js";
 import {bandsOf, most} from "./bands.js";

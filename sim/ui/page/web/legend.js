@@ -1,37 +1,37 @@
-// Titles and legends of both charts, with the numbers of one window. Each entry has a fixed place, so nothing jumps.
+// Titles and legends of both charts, with the values of one time window. Fixed positions keep entries from jumping.
 import { number, seconds, svg } from "./draw.js";
 
 const NARROW_REM = 29; // on a phone the names move together, and the numbers make room for the title
 const NARROW = { good: 13, late: 8.5, failed: 5, half: 12, slow: 7.8 };
 
-export function legend(group, frame, { now: of, objectives }, window) {
+export function legend(group, frame, { now: series, objectives }, window) {
   const { strip, middle, rem } = frame;
   group.replaceChildren();
   const rate = (name) => {
-    const value = window < 0 ? null : of[name][window];
+    const value = window < 0 ? null : series[name][window];
     return value === null ? "" : value > 0 && value < 0.1 ? " < 0.1" : ` ${number(value)}`;
   };
   const timely = [
-    ["good", 20.7, "in time", rate("good")],
+    ["good", 20.7, "on time", rate("good")],
     ["late", 13, "late", rate("late")],
   ];
-  const answers = objectives.length ? timely : [["good", 18, "answered", rate("good")]];
-  row(group, frame, strip - 0.45 * rem, "Requests a second", [...answers, ["failed", 7.1, "failed", rate("failed")]]);
-  const delay = (name, word) => {
-    const value_s = window < 0 ? null : of[name][window];
-    if (value_s === null) return window >= 0 && of.ended[window] ? ": too few" : "";
-    return value_s < 0 ? ": no answer" : ` ${word} ${seconds(value_s, 2)}`;
+  const answers = objectives.length ? timely : [["good", 18, "succeeded", rate("good")]];
+  row(group, frame, strip - 0.45 * rem, "Requests per second", [...answers, ["failed", 7.1, "failed", rate("failed")]]);
+  const delay = (name) => {
+    const value_s = window < 0 ? null : series[name][window];
+    if (value_s === null) return window >= 0 && series.ended[window] ? ": too few" : "";
+    return value_s < 0 ? ": no reply" : ` ${seconds(value_s, 2)}`;
   };
-  row(group, frame, middle + 1.6 * rem, "Time to answer", [
-    ["half", 22.2, "half", delay("half_s", "within")],
-    ["slow", 12.4, "slowest 1 %", delay("slow_s", "over")],
+  row(group, frame, middle + 1.6 * rem, "Latency", [
+    ["half", 22.2, "p50", delay("half_s")],
+    ["slow", 12.4, "p99", delay("slow_s")],
   ]);
 }
 
 // Entries: [class of the colour, distance from the right edge in rem, name, number]. On paper the numbers are left out.
 function row(group, { right, rem }, y, title, entries) {
   const isNarrow = right < NARROW_REM * rem;
-  svg("text", { class: "title", x: 0, y }, group, isNarrow ? title.replace(" a second", "/s") : title);
+  svg("text", { class: "title", x: 0, y }, group, isNarrow ? title.replace(" per second", "/s") : title);
   for (const [kind, distance, name, reading] of entries) {
     const x = right - (isNarrow ? NARROW[kind] : distance) * rem;
     svg("rect", { class: `key ${kind}`, x, y: y - 0.68 * rem, width: 0.75 * rem, height: 0.75 * rem, rx: 2 }, group);

@@ -1,4 +1,4 @@
-// A file with a question asks it first: predict, then look. It can be skipped at once, and comes once a session.
+// Asks for a prediction before showing the result, if the scenario has a question. Skippable; shown once per session.
 import { recall, remember } from "./kept.js";
 import { make } from "./make.js";
 

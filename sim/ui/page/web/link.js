@@ -1,5 +1,5 @@
-// The whole state in an address: scenario, variant, sliders, faults and moment, packed behind `#link=`.
-// A link is somebody else's input. Nothing of it is used before it was checked here, and by the server.
+// Encodes the page state (scenario, variant, sliders, faults and clock time) in a URL fragment after `#link=`. A link
+// is untrusted input: it is validated here and by the server before use.
 
 const MARK = "#link=";
 const VERSION = 1;
@@ -54,7 +54,7 @@ async function unpacked(letters) {
 }
 
 function must(isRight, value) {
-  if (!isRight) throw new TypeError("not what a page writes");
+  if (!isRight) throw new TypeError("invalid link content");
   return value;
 }
 

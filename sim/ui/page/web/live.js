@@ -1,5 +1,5 @@
-// The source that asks the server of `dsim play`. Any source has these functions; `onUpdate` gets one part of the
-// answer after the other.
+// The data source that queries the `dsim play` server. Its functions are the interface of every data source; `onUpdate`
+// receives the answer incrementally.
 
 const TAB = crypto.randomUUID(); // two tabs of one server do not end each other's questions
 let file = null; // the scenario of a link: it goes with each question, so the server has to remember nothing

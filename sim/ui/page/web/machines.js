@@ -1,4 +1,4 @@
-// The second view of the system: machines and zones, with what runs on them.
+// The machine view of the system: machines and zones, with the services that run on them.
 
 import {svg} from "./draw.js";
 import {touchableItems} from "./hands.js";

@@ -1,4 +1,4 @@
-// Joins the page: each part gets its place and `page`.
+// Assembles the page: gives each component its DOM element and the shared `page` object.
 import { answer } from "./answer.js";
 import { follow, receive } from "./arrival.js";
 import { course } from "./course.js";
@@ -35,9 +35,9 @@ export async function start(source) {
 
 // The panel around one request's way: title, close button, and the place that journey.js fills.
 function panel(root, page) {
-  const close = make("button", { onclick: () => page.closeJourney(), "aria-label": "Close the request" }, "×");
+  const close = make("button", { onclick: () => page.closeJourney(), "aria-label": "Close the trace" }, "×");
   const place = make("div");
-  root.append(make("header", {}, make("h2", {}, "One request"), close), place);
+  root.append(make("header", {}, make("h2", {}, "Request trace"), close), place);
   page.on("journey", () => (root.hidden = !page.journeyed));
   journey(place, page);
 }

@@ -1,4 +1,4 @@
-// HTML elements. Text goes in as text, never as markup.
+// Helpers that create and update HTML elements. Strings are inserted as text, never as markup.
 
 // make("button", { id: "undo", onclick: f, "aria-label": "…" }, "Undo", otherElement)
 export function make(tag, settings = {}, ...children) {

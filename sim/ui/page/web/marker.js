@@ -1,5 +1,5 @@
-// The time on the clock, as a line over the charts, and the numbers of one window: the one under the pointer, or else
-// the one on the clock. Below it lies a real slider, so that pointer, keyboard and screen reader move the same thing.
+// The time marker on the charts, and the values of the time window under the pointer, or else at the clock time. A
+// native range input lies underneath, so pointer, keyboard and screen reader operate the same control.
 import { windowAt } from "./curves.js";
 import { clock, number, share, svg } from "./draw.js";
 import { legend } from "./legend.js";
@@ -115,13 +115,13 @@ function move(group, frame, time_s, shown) {
 }
 
 // The latency curve near the pointer, if there is one: a click on it shows such a request.
-function nearest(frame, of, time_s, y) {
-  const window = of ? windowAt(of, time_s) : -1;
+function nearest(frame, series, time_s, y) {
+  const window = series ? windowAt(series, time_s) : -1;
   if (window < 0 || y < frame.none - frame.rem) return null;
-  const x = frame.x((of.starts_s[window] + of.ends_s[window]) / 2);
+  const x = frame.x((series.starts_s[window] + series.ends_s[window]) / 2);
   const curves = [
-    { slow: true, x, y: frame.delay(of.slow_s[window]) },
-    { slow: false, x, y: frame.delay(of.half_s[window], 1) },
+    { slow: true, x, y: frame.delay(series.slow_s[window]) },
+    { slow: false, x, y: frame.delay(series.half_s[window], 1) },
   ].filter((curve) => curve.y !== null && Math.abs(curve.y - y) < 1.3 * frame.rem);
   return curves.sort((a, b) => Math.abs(a.y - y) - Math.abs(b.y - y))[0] ?? null;
 }
@@ -163,7 +163,7 @@ function tell(text, frame, { now, events, shaded }, window) {
 function inWords({ now, objectives }, window) {
   if (!now || window < 0) return "Not simulated yet";
   const ended = now.ended[window];
-  if (!ended) return "No request ended";
-  const well = objectives.length ? "answered in time" : "answered";
-  return `${number(ended)} requests a second, ${share(now.good[window] / ended)} of them ${well}`;
+  if (!ended) return "No request finished";
+  const well = objectives.length ? "succeeded on time" : "succeeded";
+  return `${number(ended)} requests per second, ${share(now.good[window] / ended)} of them ${well}`;
 }

@@ -1,6 +1,5 @@
-// Requests on their way: a dot for each message that the run recorded, and for no other.
-// A dot leaves when its message left. Its way across the screen takes longer than it took on the network.
-// Where a dot is depends on the clock alone, so that one can stop and go back.
+// Animates requests in flight, with exactly one dot per recorded message. A dot leaves at the send time of its message
+// but moves in slow motion. Its position depends only on the clock, so playback can pause and rewind.
 
 import {colour} from "./draw.js";
 

@@ -1,4 +1,4 @@
-// What a moment of the run looked like, shown in a picture of picture.js.
+// Updates the machine diagram of picture.js with the values at one time of the run.
 
 import {number} from "./draw.js";
 import {say} from "./make.js";
@@ -25,7 +25,7 @@ function showCell(cell, plan, present, waiting, busy) {
   cell.busy.classList.toggle("saturated", full > SATURATED);
   cell.waits.setAttribute("width", cell.bar * Math.min((waiting ?? 0) / FULL_BAR, 1));
   if (cell.text) say(cell.text, countThatFits(present, cell, plan));
-  const waits = `${number(waiting ?? 0, 2)} wait, ${Math.round(100 * full)} % utilization`;
+  const waits = `${number(waiting ?? 0, 2)} queued, ${Math.round(100 * full)} % utilization`;
   cell.title.textContent = present == null ? cell.label : `${cell.label}: ${number(present, 2)} requests, ${waits}`;
 }
 

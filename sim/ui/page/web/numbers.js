@@ -1,4 +1,4 @@
-// "+ Slider": any number of the file can be found here, and gets a slider.
+// The "+ Slider" dialog: searches the numeric settings of the scenario and adds a slider for the chosen one.
 import { makeDialog } from "./dialog.js";
 import { make, say } from "./make.js";
 
@@ -9,7 +9,7 @@ export function addButton(page) {
   const search = make("input", { type: "text", id: "number-search", autocomplete: "off", autofocus: true, oninput: show });
   const list = make("ul", { className: "numbers" });
   const said = make("p", { role: "status" });
-  const form = make("form", {}, make("label", { htmlFor: "number-search" }, "Find a number of the file:"), search);
+  const form = make("form", {}, make("label", { htmlFor: "number-search" }, "Find a numeric setting:"), search);
   const dialog = makeDialog("Add a slider", form, said, list);
   const button = make("button", { id: "add", "aria-label": "Add a slider", hidden: !page.source.numbers }, "+ Slider");
   form.onsubmit = (event) => {
@@ -26,7 +26,7 @@ export function addButton(page) {
 
   function show() {
     const words = search.value.toLowerCase().split(/\s+/);
-    const found = numbers.filter((of) => words.every((word) => `${of.label} ${of.key} ${of.value}`.toLowerCase().includes(word)));
+    const found = numbers.filter((entry) => words.every((word) => `${entry.label} ${entry.key} ${entry.value}`.toLowerCase().includes(word)));
     list.replaceChildren(...found.slice(0, MOST_SHOWN).map((number) => item(number, () => add(number))));
     say(said, found.length > MOST_SHOWN ? `The first ${MOST_SHOWN} of ${found.length}: type to find others.` : `${found.length} found.`);
   }
@@ -36,7 +36,7 @@ export function addButton(page) {
     const structure = await page.reach(page.source.structure(state));
     if (!structure) return;
     if (!structure.knobs?.some((knob) => knob.key === key && knob.why === "added"))
-      return say(said, structure.error ?? `${label}: other values change nothing here, or cannot run.`);
+      return say(said, structure.error ?? `${label}: other values have no effect here, or are invalid.`);
     page.change(`slider ${key} ${place}`, (own) => Object.assign(own, state));
     dialog.close();
     page.build(structure);

@@ -1,4 +1,4 @@
-// `page`: what all parts share. The state that is shown, its answer as it grows, undo, notices.
+// The `page` object that all components share: the current state, its incremental answer, undo history and notices.
 import { Asking } from "./asking.js";
 import { Clock } from "./clock.js";
 
@@ -93,7 +93,7 @@ export class Page {
     if (!until_sure || !this.insisting) return;
     [this.insisting, this.#runs] = [false, this.last.runs];
     const advice = "Any difference is small compared with the noise of a run; longer runs would show more.";
-    if (this.last.unsure && !this.notices.has("gone")) this.notice(`Still not sure after ${this.last.runs} runs. ${advice}`);
+    if (this.last.unsure && !this.notices.has("gone")) this.notice(`Still inconclusive after ${this.last.runs} runs. ${advice}`);
     this.tell("insisting");
   }
 
@@ -243,6 +243,6 @@ export class Page {
   }
 
   gone(isGone) {
-    this.notice(isGone && `dsim play has ended. Start it again: dsim play ${this.can.save ? this.opening.path : "FILE"}`, "gone");
+    this.notice(isGone && `dsim play has stopped. Start it again: dsim play ${this.can.save ? this.opening.path : "FILE"}`, "gone");
   }
 }

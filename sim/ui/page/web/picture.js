@@ -1,4 +1,4 @@
-// Draws a plan of layout.js. What changes with the clock is filled in by moment.js.
+// Draws the machine diagram laid out by layout.js. moment.js fills in the values that change with the clock.
 
 import {svg} from "./draw.js";
 

@@ -1,4 +1,4 @@
-// The entry of the live page. A report has its own, with its data instead of a server.
+// Entry point of the live page. Static reports use report.js, which reads embedded data instead of a server.
 import { live } from "./live.js";
 import { start } from "./main.js";
 

@@ -1,4 +1,4 @@
-// The page as one picture that stands by itself: question, answer, cause, the system, its curves, and the figures.
+// Exports the page as one self-contained image: question, answer, cause, system diagram, charts and key metrics.
 import { clock, svg } from "./draw.js";
 import { standalone } from "./standalone.js";
 
@@ -34,7 +34,7 @@ function origin({ opening, state, last, clock: { time_s } }) {
   const variant = opening.variants.length > 1 ? `, variant ${state.variant}` : "";
   const changes = Object.entries(state.set).map(([key, value]) => `, ${key}=${value}`).join("");
   const runs = `${last.runs} ${last.runs > 1 ? "runs" : "run"}`;
-  return `Simulated by dsim: ${opening.scenario}${variant}${changes}. ${runs}; the drawings show run ${last.view + 1}, the system at ${clock(time_s)}.`;
+  return `Simulated by dsim: ${opening.scenario}${variant}${changes}. ${runs}; the figures show run ${last.view + 1}, the system at ${clock(time_s)}.`;
 }
 
 // Filled from the top down.

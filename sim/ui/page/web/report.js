@@ -1,4 +1,4 @@
-// The entry of a report: the page with what its file holds.
+// Entry point of a static report: starts the page with the data embedded in the file.
 import { baked, unpack } from "./baked.js";
 import { start } from "./main.js";
 

@@ -1,5 +1,5 @@
-// The scales of both charts. They stay put while something is dragged: they grow at once where a curve needs it, and
-// shrink only when the page has been quiet for a while and no button is pressed.
+// The axis ranges of both charts. They grow immediately when a curve needs it, but shrink only after the page has been
+// idle for a while with no button pressed, so they stay stable during a drag.
 import { step } from "./draw.js";
 
 const QUIET_MS = 700;
@@ -44,9 +44,9 @@ export function scales(redraw) {
 // The ends of the axes that hold all curves: requests a second from 0, and decades of time.
 function need({ now, before, objectives }) {
   const curves = [now, before].filter(Boolean);
-  const most = Math.max(0, ...curves.flatMap((of) => of.ended));
+  const most = Math.max(0, ...curves.flatMap((series) => series.ended));
   const by = step(1.04 * most, 5);
-  const delays = [...curves.flatMap((of) => [...of.half_s, ...of.slow_s]), ...objectives].filter((value) => value > 0);
+  const delays = [...curves.flatMap((series) => [...series.half_s, ...series.slow_s]), ...objectives].filter((value) => value > 0);
   const fast = delays.length ? 10 ** Math.floor(Math.log10(Math.min(...delays)) + 1e-9) : 0.001;
   const slow = delays.length ? 10 ** Math.ceil(Math.log10(Math.max(...delays)) - 1e-9) : 1;
   return { rate: most ? by * Math.ceil((1.04 * most) / by) : 1, fast, slow: Math.max(slow, 10 * fast) };

@@ -1,4 +1,4 @@
-// The first view of the system: who calls whom, as boxes and arrows in one SVG. A large one has groups that open.
+// The service view of the system: the call graph as one SVG. Large graphs have expandable groups.
 
 import {drawBoxes, showBroken, showLoads} from "./boxes.js";
 import {svg} from "./draw.js";
@@ -9,7 +9,7 @@ import {make} from "./make.js";
 const DOT_ROOM = 20; // along an arrow
 
 export function servicesView(page, canvas, redraw) {
-  const root = svg("svg", {role: "group", "aria-label": "Who calls whom"});
+  const root = svg("svg", {role: "group", "aria-label": "Call graph"});
   const sheet = make("div", {className: "sheet"}, root, canvas);
   let groups = ""; // those that the next two speak of
   let last = null; // the last point, which has the groups that are open at first

@@ -1,4 +1,4 @@
-// Faults, releases and the warm-up: shaded in the charts, with their names in a strip above.
+// Shades the intervals of faults, releases and the warm-up in the charts, and labels them in a strip above.
 import { svg } from "./draw.js";
 
 const ROWS = 3; // of names

@@ -1,4 +1,4 @@
-// "Share": the page as a link or as a picture, and a place for a link that somebody sent.
+// The Share dialog: exports the page as a link or an image, and opens a pasted link.
 import { makeDialog } from "./dialog.js";
 import { fragmentOf, isLink, writeLink } from "./link.js";
 import { make, say } from "./make.js";
@@ -12,10 +12,10 @@ export function shareButton(page) {
   const link = make("input", { type: "text", readOnly: true, "aria-label": "The link", onfocus: () => link.select() });
   const about = make("p", { className: "soft" });
   const copy = make("button", { className: "main", autofocus: true, onclick: () => copyLink(link, said) }, "Copy link");
-  const save = (kind, write) => make("button", { onclick: () => savePicture(page, kind, write, said) }, `Save picture as ${kind}`);
+  const save = (kind, write) => make("button", { onclick: () => savePicture(page, kind, write, said) }, `Save image as ${kind}`);
   const row = (...children) => make("div", { className: "row" }, ...children);
   const dialog = makeDialog("Share", row(copy, link), about, row(save("SVG", asSvg), save("PNG", asPng)), openForm(said), said);
-  const button = make("button", { title: "Copy link, save picture", disabled: true }, "Share");
+  const button = make("button", { title: "Copy link, save image", disabled: true }, "Share");
   page.on("point", () => (button.disabled = !page.last));
   button.onclick = async () => {
     page.play(false); // link and picture show the same moment
@@ -31,7 +31,7 @@ export function shareButton(page) {
 async function copyLink(link, said) {
   try {
     await navigator.clipboard.writeText(link.value);
-    say(said, "The link is copied.");
+    say(said, "Link copied.");
   } catch {
     link.focus();
     say(said, "The link is selected: copy it with Ctrl+C.");
@@ -44,7 +44,7 @@ async function savePicture(page, kind, write, said) {
   const href = URL.createObjectURL(await write(poster(page)));
   make("a", { href, download }).click();
   setTimeout(() => URL.revokeObjectURL(href), 60_000);
-  say(said, `The picture is among your downloads: ${download}`);
+  say(said, `Image saved to your downloads: ${download}`);
 }
 
 // Only the end of a link counts: its beginning is the address of somebody else's page.

@@ -1,4 +1,4 @@
-// The lines of one request's way: calls in the order of who called whom, calls that are alike gathered.
+// Converts the spans of a request trace to rows in call tree order, collapsing many similar calls into one row.
 
 const ALIKE = 6; // so many calls of the same kind are all shown
 const SLOWEST = 3; // of more, these are

@@ -1,4 +1,4 @@
-// A copy of the drawings in a part of the page that needs no style sheet: each element says itself how it looks.
+// Copies the SVG drawings in a part of the page with their styles inlined, so that the copy needs no style sheet.
 import { svg } from "./draw.js";
 
 const INHERITED = [

@@ -1,4 +1,4 @@
-// The system at the time on the clock, in one of two views, and the requests that move through it.
+// The system diagram at the current clock time, in the service or machine view, with animated requests.
 
 import {createFoot} from "./foot.js";
 import {done, hands, labelOf, rove} from "./hands.js";

@@ -1,4 +1,4 @@
-// Machines that several services share: a lane each, with a cell for each service.
+// Layout for machines shared by several services: one lane per machine, with one cell per service.
 
 import {machineName, most, stack, sum} from "./bands.js";
 import {overhang, placeHeads} from "./heads.js";

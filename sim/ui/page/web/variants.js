@@ -1,4 +1,4 @@
-// The variants of the file: a button each, or a menu where there are many.
+// The variant selector: one button per variant of the scenario, or a menu if there are many.
 import { make } from "./make.js";
 
 const BUTTONS_UP_TO = 72; // letters of the title and all names together: what fits into a line
