@@ -8,7 +8,7 @@ import pytest
 
 from sim.model.steps.guard import HighestToken
 from sim.systems.registries.etcd.locks import EtcdAttempt
-from sim.systems.registries.etcd.state import Create, Result, Store
+from sim.systems.registries.etcd.state import Create, KeyValueStore, Result
 from sim.systems.registries.locks import SessionHolding
 from tests.systems.coordination.system import Turns, model_of
 
@@ -140,10 +140,10 @@ def test_a_write_without_a_lock_is_refused() -> None:
 # Broken locks
 
 
-create_of_store = Store._create
+create_of_store = KeyValueStore._create
 
 
-def always_mine(self: Store, command: Create) -> Result:
+def always_mine(self: KeyValueStore, command: Create) -> Result:
     result = create_of_store(self, command)
     return Result(result.revision, result.error, result.key_value, result.key_value)
 
@@ -171,7 +171,7 @@ class Forgetful(HighestToken):
 
 MUTANTS: dict[str, tuple[Callable[[pytest.MonkeyPatch], object], Callable[[], None]]] = {
     "whoever creates a key has the lock": (
-        lambda patch: patch.setattr(Store, "_create", always_mine),
+        lambda patch: patch.setattr(KeyValueStore, "_create", always_mine),
         test_one_after_the_other,
     ),
     "who waits does not": (

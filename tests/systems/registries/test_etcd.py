@@ -10,9 +10,9 @@ import pytest
 from sim.engine import Simulation
 from sim.engine.control_messages import MessageRecord
 from sim.model import Model
-from sim.systems.registries.etcd.client import Client, Session
-from sim.systems.registries.etcd.renewals import Renewals
-from sim.systems.registries.etcd.server import Server, Watch
+from sim.systems.registries.etcd.client import EtcdClient, Session
+from sim.systems.registries.etcd.renewals import LeaseKeeper
+from sim.systems.registries.etcd.server import EtcdServer, Watch
 from sim.systems.registries.etcd.state import Lessor, Revoke
 from tests.systems.registries.story import Story, model_of, stories
 
@@ -221,7 +221,7 @@ MUTANTS: dict[str, tuple[Callable[[pytest.MonkeyPatch], None], Callable[..., Non
         test_who_dies_is_known_until_the_lease_ends_and_the_leader_looks,
     ),
     "nobody renews a lease": (
-        lambda patch: patch.setattr(Renewals, "keep", lambda *of, **more: None),
+        lambda patch: patch.setattr(LeaseKeeper, "keep", lambda *of, **more: None),
         test_a_pause_shorter_than_the_lease_goes_unnoticed,
     ),
     "a new leader ends what the old one kept": (
@@ -229,11 +229,11 @@ MUTANTS: dict[str, tuple[Callable[[pytest.MonkeyPatch], None], Callable[..., Non
         test_a_new_leader_extends_all_leases,
     ),
     "who stops says nothing": (
-        lambda patch: patch.setattr(Client, "stopping", lambda self: None),
+        lambda patch: patch.setattr(EtcdClient, "stopping", lambda self: None),
         test_an_instance_that_stops_in_order_is_forgotten_at_once,
     ),
     "a leader stops as if it were killed": (
-        lambda patch: patch.setattr(Server, "stopping", lambda self: None),
+        lambda patch: patch.setattr(EtcdServer, "stopping", lambda self: None),
         test_a_leader_that_stops_in_order_hands_over_first,
     ),
     "a lost lease is never granted again": (

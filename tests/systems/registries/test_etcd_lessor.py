@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from sim.systems.registries.etcd.state import Create, Delete, Grant, Lessor, Put, Revoke, Store, minimum_ttl_s
+from sim.systems.registries.etcd.state import Create, Delete, Grant, KeyValueStore, Lessor, Put, Revoke, minimum_ttl_s
 
 
 def led(*leases: str, ttl_s: float = 10.0) -> Lessor:
@@ -76,7 +76,7 @@ def test_a_new_leader_extends_every_lease_by_its_whole_time_and_an_election() ->
 
 def test_revisions() -> None:
     """A write has one revision; a key's create revision is that of the write that made it."""
-    store = Store()
+    store = KeyValueStore()
     store.apply(Grant("l", 10.0))
     assert store.revision == 1, "a lease is no key"
     first = store.apply(Put("k", "1", "l"))
@@ -91,7 +91,7 @@ def test_revisions() -> None:
 
 
 def test_create_puts_only_where_there_is_nothing() -> None:
-    store = Store()
+    store = KeyValueStore()
     store.apply(Grant("a", 10.0))
     store.apply(Grant("b", 10.0))
     mine = store.apply(Create("lock", "me", "a"))
@@ -101,7 +101,7 @@ def test_create_puts_only_where_there_is_nothing() -> None:
 
 
 def test_a_lease_takes_its_keys_along_at_once() -> None:
-    store = Store()
+    store = KeyValueStore()
     store.apply(Grant("l", 10.0))
     store.apply(Put("b", "1", "l"))
     store.apply(Put("a", "1", "l"))
@@ -121,7 +121,7 @@ def test_a_lease_takes_its_keys_along_at_once() -> None:
 
 def test_a_key_belongs_to_the_lease_of_its_last_write() -> None:
     """A process that came back puts its key under a new lease; the end of the old one does not take it away."""
-    store = Store()
+    store = KeyValueStore()
     store.apply(Grant("old", 10.0))
     store.apply(Grant("new", 10.0))
     store.apply(Put("k", "1", "old"))
@@ -133,7 +133,7 @@ def test_a_key_belongs_to_the_lease_of_its_last_write() -> None:
 
 
 def test_a_copy_is_apart() -> None:
-    store = Store()
+    store = KeyValueStore()
     store.apply(Grant("l", 10.0))
     store.apply(Put("k", "1", "l"))
     other = store.copy()

@@ -10,7 +10,7 @@ from sim.engine.cluster import Cluster
 from sim.engine.daemons import Daemon
 from sim.model import RESOLVERS
 from sim.scenario import load_text
-from sim.systems.registries.dns.lookups import Client
+from sim.systems.registries.dns.lookups import DnsClient
 
 FILE = """
 scenario: s
@@ -73,7 +73,7 @@ def test_users_move_when_their_answers_expire() -> None:
 
 
 def test_clients_who_forget_their_answers_early_are_noticed(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(Client, "after", lambda self, wait_s, *what: Daemon.after(self, min(wait_s, 5.0), *what))
+    monkeypatch.setattr(DnsClient, "after", lambda self, wait_s, *what: Daemon.after(self, min(wait_s, 5.0), *what))
     with pytest.raises(AssertionError):
         check_when_users_move()
 

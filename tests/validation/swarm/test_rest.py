@@ -10,7 +10,7 @@ import pytest
 from sim.engine import Simulation
 from sim.model.checks.base import Check
 from sim.model.checks.events import Event
-from sim.systems.registries.etcd.renewals import Renewal
+from sim.systems.registries.etcd.renewals import LeaseRenewal
 from sim.systems.registries.raft_group import RaftGroup
 from tests.validation.swarm import rest
 
@@ -73,14 +73,14 @@ def is_noticed(kind: str) -> bool:
 @pytest.mark.slow
 def test_silence_that_is_taken_for_a_rhythm_is_noticed(monkeypatch: pytest.MonkeyPatch) -> None:
     """Renewals that nobody answers are repeated as regularly as others."""
-    until = Renewal._until
+    until = LeaseRenewal._skippable_until
 
     def deaf(self: Any, turn: int) -> float:
         self._unanswered.clear()
         self._kept_turn = self._asked_turn
         return until(self, turn)
 
-    monkeypatch.setattr(Renewal, "_until", deaf)
+    monkeypatch.setattr(LeaseRenewal, "_until", deaf)
     assert is_noticed("etcd_locks")
 
 

@@ -1,18 +1,18 @@
 """`dns`: clients look services up by name, and cache the answer.
 
-Authoritative servers answer with the records of a service; resolvers with caches stand between (RFC 1034, RFC 2308 for
-answers that there is nothing). Nobody registers: records follow health checks by a provider (as Amazon Route 53 does
-it), if they change at all, perhaps by the hand of an operator.
+Authoritative servers hold the records of a service, and caching resolvers sit in between (RFC 1034; RFC 2308 for
+negative answers). Instances do not register: if records change at all, they follow a provider's health checks (as in
+Amazon Route 53), possibly after an operator's delay.
 
-A version is a client. Go 1.22 keeps nothing, so that the resolver's cache decides. Java 21 keeps answers for 30 s and
-failures for 10 s, whatever their time to live (`networkaddress.cache.ttl`, `networkaddress.cache.negative.ttl`). Java 8
-under a security manager, and nginx 1.24 with names in `upstream`, never ask again.
+The version selects the client runtime. Go 1.22 caches nothing, so the resolver's cache decides. Java 21 caches answers
+for 30 s and failures for 10 s, whatever their TTL (`networkaddress.cache.ttl`, `networkaddress.cache.negative.ttl`).
+Java 8 under a security manager, and nginx 1.24 with names in `upstream`, resolve only once.
 
-A client with `transport: tcp` waits for a lookup before each dial, unless it keeps the answer. glibc 2.36 asks
-`attempts` times and waits `timeout` each time (res_send.c); musl 1.2 asks as often within one `timeout` (res_msend.c).
-Names have two dots, as `api.example.com`. With a larger `ndots` they are first tried in each domain of the search list,
-of which a pod of Kubernetes has three. If one of these gets no answer, glibc goes on with the name itself, and musl
-gives up.
+A client with `transport: tcp` waits for a lookup before each new connection, unless it has cached the answer. glibc
+2.36 tries `attempts` times and waits `timeout` each time (res_send.c); musl 1.2 makes the same attempts within one
+`timeout` (res_msend.c). Names have two dots, like `api.example.com`. With a larger `ndots` they are first tried in each
+domain of the search list (three in a Kubernetes pod). If one of those lookups gets no answer, glibc continues with the
+name itself and musl gives up.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True)
 class Dns(Registry):
-    """Servers, resolvers and the part of each client that looks names up."""
+    """Settings of DNS-based discovery: servers, caching resolvers, and each client's resolver library."""
 
     kind = "dns"
     versions: ClassVar = {
@@ -43,7 +43,7 @@ class Dns(Registry):
     looks_up_names = True
 
     members: int = setting("integer", "authoritative servers", 1, at_least=1, at_most=MAX_SERVERS)
-    nodes: tuple[str, ...] | None = setting("names", "where they and a shared resolver run", None)
+    nodes: tuple[str, ...] | None = setting("names", "node groups that run the servers and a shared resolver", None)
     ttl_s: float = setting("duration", "time to live of a record", 60.0, above=0)
     negative_ttl_s: float = setting("duration", "time to live of an empty answer (RFC 2308)", 60.0, at_least=0)
     minimum_ttl_s: float = setting("duration", "resolvers keep every answer for at least this time", 0.0, at_least=0)
@@ -75,15 +75,15 @@ class Dns(Registry):
         needs="health",
     )
     resolver: Literal["glibc", "musl"] = choice("the library by which clients look up before a dial", "glibc", "musl")
-    timeout_s: float = setting("duration", "how long it waits for an answer", 5.0, above=0)
-    attempts: int = setting("integer", "how often it asks", 2, at_least=1, at_most=5)
+    timeout_s: float = setting("duration", "how long the resolver library waits for an answer", 5.0, above=0)
+    attempts: int = setting("integer", "attempts of the resolver library per lookup", 2, at_least=1, at_most=5)
     ndots: int = setting(
-        "integer", "above 2, it asks for three other names first", 1, at_least=0, at_most=15, example="5"
+        "integer", "above 2, three search domains are tried first", 1, at_least=0, at_most=15, example="5"
     )
 
     @property
     def try_s(self) -> float:
-        """From one question of a client to the next."""
+        """Interval between a client's attempts, in seconds."""
         return self.timeout_s / (self.attempts if self.resolver == "musl" else 1)
 
     def services(self, scope: RegistryScope) -> tuple[Service, ...]:
@@ -98,30 +98,37 @@ class Dns(Registry):
         return self.probes_from(scope, services[0], self.health.timeout_s, self.health.endpoint)
 
     def start(self, cluster: Cluster) -> None:
-        from sim.systems.registries.dns.lookups import Client, Monitor, Operator, Regions, Resolver, Server
+        from sim.systems.registries.dns.lookups import (
+            DnsClient,
+            DnsServer,
+            LatencyRouting,
+            Resolver,
+            ZoneHealthMonitor,
+            ZoneUpdater,
+        )
 
-        regions = Regions(cluster)
-        servers = [Server(cluster, host, self, regions) for host in self.hosts]
+        regions = LatencyRouting(cluster)
+        servers = [DnsServer(cluster, host, self, regions) for host in self.hosts]
         servers[0].others = list(self.addresses[1:])
         resolvers = [Resolver(cluster, host, self, regions) for host in self.agents]
         checked = self.registered if self.health is not None else ()
-        monitors = {service: Monitor(cluster, servers[0], service, self) for service in checked}
-        Operator(cluster, servers[0], regions, monitors)
+        monitors = {service: ZoneHealthMonitor(cluster, servers[0], service, self) for service in checked}
+        ZoneUpdater(cluster, servers[0], regions, monitors)
         by_node = {cluster.node_of(resolver.host): resolver.address for resolver in resolvers}
         shared = [resolver.address for resolver in resolvers]
-        in_regions = {crowd.name for crowd, _ in cluster.env.tables.model.client_groups if crowd.region}
+        in_regions = {group.name for group, _ in cluster.env.tables.model.client_groups if group.region}
         for service in self.registered:
             for client in cluster.clients_of(service):
                 cluster.publish(client, service, regions.nearest(client, service, cluster.published(client, service)))
-                asked = [] if client in in_regions else shared  # those ask from where they are
+                caches = [] if client in in_regions else shared  # clients in regions query the servers directly
                 if self.cache != "shared":
-                    asked = [by_node[cluster.node_of(client)]] if ":" not in client else []
-                Client(cluster, client, self, service, asked or self.addresses, not asked)
-                self._before_dials(cluster, client, service, asked if self.cache else [])
+                    caches = [by_node[cluster.node_of(client)]] if ":" not in client else []
+                DnsClient(cluster, client, self, service, caches or self.addresses, not caches)
+                self._resolve_before_connect(cluster, client, service, caches if self.cache else [])
         cluster.components[self.name] = servers
 
-    def _before_dials(self, cluster: Cluster, client: str, service: str, caches: list[str]) -> None:
-        """Let a client's dials wait for lookups: at the addresses of some caches, else at the servers."""
+    def _resolve_before_connect(self, cluster: Cluster, client: str, service: str, caches: list[str]) -> None:
+        """Make a client's new connections wait for a lookup at `caches`, or at the servers if there are none."""
         from sim.engine.connection_rows import add_resolver
 
         add_resolver(

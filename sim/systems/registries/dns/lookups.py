@@ -1,6 +1,6 @@
 """DNS servers, resolvers and clients.
 
-Questions are datagrams, asked again when nothing is heard (RFC 1035, section 4.2.1; RFC 7766 keeps UDP first).
+Queries are datagrams, retried after a timeout (RFC 1035, section 4.2.1; RFC 7766 keeps UDP first).
 """
 
 from __future__ import annotations
@@ -20,19 +20,19 @@ if TYPE_CHECKING:
 
 QUESTION_BYTES = 60.0
 RECORD_BYTES = 16.0
-"""Of an A record whose name is compressed, beside what the question takes."""
+"""Size of an A record with a compressed name, in addition to the query's size."""
 RESOLVER_TRY_S = 2.0
-"""For which one server is waited; each is asked twice (CoreDNS 1.11, plugin forward: reads of at most 2 s)."""
-SOONEST_S = 0.01
-"""Between two lookups of a name whose time to live is over."""
-AGAIN_S = 1.0
-"""After a failure that nothing keeps: the next request of a busy client."""
+"""A resolver's timeout per server; each is tried twice (CoreDNS 1.11, plugin forward: reads of at most 2 s)."""
+MIN_LOOKUP_INTERVAL_S = 0.01
+"""Minimum interval between two lookups of an expired name."""
+FAILURE_RETRY_S = 1.0
+"""Delay before retrying a failed lookup that is not cached; it stands for a busy client's next request."""
 FAILS_OPEN = ("route53",)
-"""Providers that give all records where none is healthy."""
+"""DNS providers that return all records if none is healthy."""
 
 
 class Records(NamedTuple):
-    """What is known of a name: `members` None means that nobody could say. `ttl_s` is what is left."""
+    """The result of a lookup. `members` is None if it failed; `ttl_s` is the remaining TTL."""
 
     members: tuple[str, ...] | None
     ttl_s: float
@@ -48,24 +48,24 @@ class Reply(NamedTuple):
     records: Records
 
 
-class Asker(Daemon):
-    """Looks names up at others."""
+class DnsDaemon(Daemon):
+    """Base class of daemons that send and answer DNS queries."""
 
     _number = 0
 
     def started(self) -> None:
         self._open: dict[int, Callable[[Records], None]] = {}
-        """By the numbers of questions: who waits for their answers."""
+        """Callbacks of the pending queries, by query number."""
 
     def look_up(self, service: str, servers: Sequence[str], try_s: float, then: Callable[[Records], None]) -> None:
-        """Ask some servers in order, each for `try_s`; `then` gets the first answer, or that there was none."""
+        """Query `servers` in order, each for up to `try_s`. `then` gets the first answer, or a failed result."""
         self._number += 1
         self._try(Question(self._number, service), servers, try_s, then)
 
     def _try(self, question: Question, servers: Sequence[str], try_s: float, then: Callable[[Records], None]) -> None:
         def heard(records: Records) -> None:
             timer.cancel()
-            if records.members is None and len(servers) > 1:  # nothing in time, or a failure of the server (SERVFAIL)
+            if records.members is None and len(servers) > 1:  # a timeout, or a server failure (SERVFAIL)
                 self._try(question, servers[1:], try_s, then)
             else:
                 del self._open[question.number]
@@ -84,12 +84,11 @@ class Asker(Daemon):
         self.send(asker, Reply(question.number, records), QUESTION_BYTES + RECORD_BYTES * count)
 
 
-class Client(Asker):
-    """The part of one client that looks one service up: its resolver library, and what its runtime keeps. `servers` are
-    caches, or else (`asks_zone`) have the zone itself.
+class DnsClient(DnsDaemon):
+    """One client's resolver library and runtime cache for one service. `servers` are authoritative if `asks_zone`.
 
-    A busy client is meant: it asks again as soon as what it knows is out of date, and uses that until it hears. A real
-    one's requests would wait for the lookup, which takes a round trip where the servers answer.
+    The client is assumed to be busy: it looks the name up as soon as its answer expires, and uses the old one until the
+    reply arrives. A real client's requests would wait for the lookup, which takes one round trip if the servers answer.
     """
 
     def __init__(
@@ -100,7 +99,8 @@ class Client(Asker):
         self.service, self.servers, self.settings = service, list(servers), settings
 
     def started(self) -> None:
-        """At time 0 the client has known the answer for a while. If it keeps none, it asks its resolver's cache."""
+        """Start lookups. At time 0 the cached answer has a random age; a client without a cache queries its
+        resolver."""
         super().started()
         keep_s = self.settings.ttl_s if self.settings.keep_s is None else self.settings.keep_s
         if self.now > 0.0:
@@ -117,24 +117,24 @@ class Client(Asker):
     def _heard(self, records: Records) -> None:
         self.cluster.publish(self.host, self.service, records.members or ())
         if records.members is None:
-            self.after(max(self.settings.negative_keep_s, AGAIN_S), self._ask)
+            self.after(max(self.settings.negative_keep_s, FAILURE_RETRY_S), self._ask)
             return
         keep_s = self.settings.keep_s if records.members else self.settings.negative_keep_s or None
         if keep_s is None:
             keep_s = records.ttl_s
         if keep_s < FOR_EVER_S:
-            self.after(max(keep_s, SOONEST_S), self._ask)
+            self.after(max(keep_s, MIN_LOOKUP_INTERVAL_S), self._ask)
 
 
-class Resolver(Asker):
-    """Asks for its clients, and keeps the answers (RFC 1034, section 5.3.3), also empty ones (RFC 2308)."""
+class Resolver(DnsDaemon):
+    """A recursive resolver that caches answers (RFC 1034, section 5.3.3), including negative ones (RFC 2308)."""
 
-    def __init__(self, cluster: Cluster, host: str, settings: Dns, regions: Regions) -> None:
+    def __init__(self, cluster: Cluster, host: str, settings: Dns, regions: LatencyRouting) -> None:
         super().__init__(cluster, host, settings.name)
         self.servers, self.settings, self.regions = list(settings.addresses), settings, regions
 
     def started(self) -> None:
-        """With an empty cache; at time 0 with one that has been in use."""
+        """Start with an empty cache or, at time 0, with a warm one."""
         super().started()
         self._cache: dict[str, tuple[tuple[str, ...], float]] = {}
         self._waiting: dict[str, list[tuple[str, Question]]] = {}
@@ -166,8 +166,8 @@ class Resolver(Asker):
             self.answer(sender, question, records)
 
 
-class Regions:
-    """Answers that depend on who asks, for services that clients from several regions enter by.
+class LatencyRouting:
+    """Latency-based DNS routing, for services that are the entry point of clients in several regions.
 
     As Amazon Route 53 does it (Developer Guide, "Latency-based routing" and "How Amazon Route 53 chooses
     records when health checking is configured"): the records are those of the region with the least latency from where
@@ -182,8 +182,10 @@ class Regions:
         self._entered = {target.service for source in model.sources if source.regions for target in source.targets}
 
     def nearest(self, asker: str, service: str, members: Sequence[str]) -> tuple[str, ...]:
-        """What a host is told of the healthy members of a service: all, unless clients from regions enter by it; those
-        in reserve only if there are no others (Route 53's failover routing)."""
+        """Return the healthy members to include in the answer to `asker`: the nearest region's, or all without regions.
+
+        Standby members are included only if there are no others (Route 53's failover routing).
+        """
         members = self._cluster.in_use(list(members))
         if service not in self._entered or self._cluster.hosts.find(asker).site is None:
             return tuple(members)
@@ -192,16 +194,16 @@ class Regions:
         return tuple(member for member in members if region_of[member] == chosen)
 
     def balanced(self, service: str) -> list[str]:
-        """Clients that reach a service through the load balancer of a region."""
+        """Return the clients that reach a service through a regional load balancer."""
         clients = self._cluster.clients_of(service) if service in self._entered else []
         return [client for client in clients if self._cluster.hosts.find(client).region and ":" in client]
 
-    def are_together(self, members: Sequence[str]) -> bool:
-        """Do they stand in one region?"""
+    def in_same_region(self, members: Sequence[str]) -> bool:
+        """Return whether all members are in one region."""
         return len({self._cluster.hosts.find(member).region for member in members}) == 1
 
     def _distance(self, asker: str, member: str) -> tuple[float, bool]:
-        """The mean latency; of equally near regions the asker's own comes first."""
+        """Return a sort key: the mean latency, with ties going to the asker's own region."""
         at, to = self._cluster.hosts.find(asker), self._cluster.hosts.find(member)
         link = self._links.get((at.site or "", to.site or ""))
         return 0.0 if link is None else link.latency.mean(), at.region != to.region
@@ -214,10 +216,10 @@ class Zone(NamedTuple):
     members: tuple[str, ...]
 
 
-class Server(Asker):
-    """Answers from its zone, which is on its disk: it outlives a crash."""
+class DnsServer(DnsDaemon):
+    """An authoritative DNS server. Its zone is on disk and survives a crash."""
 
-    def __init__(self, cluster: Cluster, host: str, settings: Dns, regions: Regions) -> None:
+    def __init__(self, cluster: Cluster, host: str, settings: Dns, regions: LatencyRouting) -> None:
         super().__init__(cluster, host, settings.name)
         self.settings, self.regions = settings, regions
         self.others: list[str] = []
@@ -245,10 +247,10 @@ class Server(Asker):
             self.tell(other, Zone(service, members))
 
 
-class Monitor(HealthProber):
-    """The provider's health checks of one service, and what follows from them for the zone."""
+class ZoneHealthMonitor(HealthProber):
+    """A DNS provider's health checker for one service, which updates the zone with the results."""
 
-    def __init__(self, cluster: Cluster, server: Server, service: str, settings: Dns) -> None:
+    def __init__(self, cluster: Cluster, server: DnsServer, service: str, settings: Dns) -> None:
         assert settings.health is not None
         name = f"{settings.name}/{service}"
         super().__init__(cluster, server.host, name, service, settings.health, settings.probe_name(service))
@@ -259,11 +261,13 @@ class Monitor(HealthProber):
     def knows(self, server: str) -> bool:
         return server in self.entered
 
-    def enter(self, server: str, is_there: bool) -> None:
-        """A record comes or goes. A new one counts as healthy until enough checks say otherwise (Route 53 Developer
-        Guide, "How Amazon Route 53 determines the status of health checks")."""
-        (self.entered.add if is_there else self.entered.discard)(server)
-        self.verdicts[server] = self._new()
+    def enter(self, server: str, is_present: bool) -> None:
+        """Add or remove an instance's record. A new one counts as healthy until enough checks fail.
+
+        Source: Route 53 Developer Guide, "How Amazon Route 53 determines the status of health checks".
+        """
+        (self.entered.add if is_present else self.entered.discard)(server)
+        self.verdicts[server] = self._initial_state()
         self._edit()
 
     def changed(self, server: str) -> None:
@@ -273,7 +277,7 @@ class Monitor(HealthProber):
         self.after(self.settings.operator_s, self._edit)
 
     def _edit(self) -> None:
-        """Give the healthy ones; where none is, nothing, or all (Route 53: "considers all to be healthy")."""
+        """Publish the healthy instances. If there are none, a fail-open provider (Route 53) publishes all."""
         entered = tuple(server for server in self.servers if server in self.entered)
         members = tuple(server for server in entered if self.is_in_rotation(server))
         if not members and self.check.system.partition("@")[0] in FAILS_OPEN:
@@ -281,31 +285,33 @@ class Monitor(HealthProber):
         self.server.edit(self.service, members)
 
 
-class Operator:
-    """Who starts and stops instances keeps their records, and the balancers in front of regions.
+class ZoneUpdater:
+    """Updates DNS records and regional load balancers when instances start or stop.
 
-    Orchestrators enter a record when an instance is up, and remove it when the instance is told to stop (AWS Cloud Map
-    with Amazon ECS; Kubernetes' ExternalDNS). Users of regions never see that: their records name a region's load
-    balancer, whose address stays, and which hears of such starts and stops itself.
+    Orchestrators add a record when an instance is up, and remove it when the instance is told to stop (AWS Cloud Map
+    with Amazon ECS; Kubernetes' ExternalDNS). Clients in regions do not see that: their records name a regional load
+    balancer with a fixed address, which is notified of starts and stops directly.
     """
 
-    def __init__(self, cluster: Cluster, server: Server, regions: Regions, monitors: Mapping[str, Monitor]) -> None:
+    def __init__(
+        self, cluster: Cluster, server: DnsServer, regions: LatencyRouting, monitors: Mapping[str, ZoneHealthMonitor]
+    ) -> None:
         self._cluster, self._server, self._regions, self._monitors = cluster, server, regions, monitors
-        cluster.spares.listeners.append(self.hear)
+        cluster.spares.listeners.append(self.on_instance_change)
 
-    def hear(self, service: str, instance: str, is_there: bool) -> None:
-        """An instance is up, or was told to stop."""
+    def on_instance_change(self, service: str, instance: str, is_present: bool) -> None:
+        """Add the record of an instance that is up, or remove that of one that was told to stop."""
         if service not in self._server.kept:
             return
         if service in self._monitors:
-            self._monitors[service].enter(instance, is_there)
+            self._monitors[service].enter(instance, is_present)
         else:
             others = tuple(other for other in self._server.kept[service] if other != instance)
-            self._server.edit(service, (*others, instance) if is_there else others)
+            self._server.edit(service, (*others, instance) if is_present else others)
         for client in self._regions.balanced(service):
             known = self._cluster.published(client, service)
             others = tuple(other for other in known if other != instance)
-            if is_there and self._regions.are_together([instance, *known]):
+            if is_present and self._regions.in_same_region([instance, *known]):
                 self._cluster.publish(client, service, (*others, instance))
-            elif not is_there and others:
+            elif not is_present and others:
                 self._cluster.publish(client, service, others)

@@ -1,19 +1,17 @@
 """`etcd`: each instance renews a lease, members agree by Raft, and clients watch for changes.
 
-An instance puts a key under a lease and keeps it alive; the leader ends leases that nobody kept alive, through the log;
-clients read the keys once and then hear of changes by a watch at one of the members. A new leader does not know when
-leases were last kept alive, and extends all of them. Without a quorum nothing changes any more, and clients go on with
-what they have.
+An instance puts a key under a lease and keeps it alive; the leader revokes expired leases through the log; clients read
+the keys once and then watch one member for changes. A new leader does not know when leases were last renewed, and
+extends all of them. Without a quorum nothing changes, and clients keep their last known state.
 
-Versions 3.4 and 3.5, read in their sources, which the modules of this folder name. They differ in `pre_vote`
-(`embed/config.go`: off in 3.4, on since 3.5.0), and since 3.5 members ask again for the index of a linearizable read
-that has not come within 500 ms (`v3_server.go`; here, once the connection on which it was lost is given up).
-CheckQuorum is on in both (`etcdserver/raft.go`). Defaults are those of `etcd`'s flags and of clientv3; there is none
-for a lease (10 s here).
+Modelled on the source of versions 3.4 and 3.5; each module here names its files. They differ in `pre_vote`
+(`embed/config.go`: off in 3.4, on since 3.5.0), and since 3.5 a member retries a read index request that has not been
+answered within 500 ms (`v3_server.go`; here, once the connection on which it was lost is closed). CheckQuorum is on in
+both (`etcdserver/raft.go`). Defaults are those of `etcd`'s flags and of clientv3; the lease has none (10 s here).
 
-A member that is told to stop ends a heartbeat later: so often a leader that hands over looks whether it has
-(`server.go`: `MoveLeader`). Departs from it where that takes longer (etcd waits up to `ReqTimeout`) and where a
-follower stops (at once).
+A member that is told to stop exits one heartbeat interval later, which is how often a leader polls its leadership
+transfer (`server.go`: `MoveLeader`). Real etcd waits up to `ReqTimeout` if the transfer takes longer, and a follower
+exits immediately.
 """
 
 from __future__ import annotations
@@ -35,9 +33,9 @@ if TYPE_CHECKING:
 
 LONGEST_ELECTION_S = 50.0
 ELECTION_OVER_HEARTBEAT = 5
-"""Limits that etcd sets (`embed/config.go`: `maxElectionMs`, and the election at least five heartbeats)."""
+"""Limits that etcd enforces (`embed/config.go`): `maxElectionMs`, and at least five heartbeats per election timeout."""
 VALUE_BYTES = 1000.0
-"""Of a key and its value, as a request is where nothing else is said."""
+"""Size of a key and its value; the same as the default request size."""
 
 
 @dataclass(frozen=True)
@@ -55,7 +53,7 @@ class Etcd(Registry):
     members: int = setting("integer", "members of the Raft group", 3, at_least=1, at_most=MAX_SERVERS)
     nodes: tuple[str, ...] | None = setting("names", "groups of nodes that they run on", None)
     lease_s: float = setting("duration", "time to live of an instance's key", 10.0, above=0)
-    heartbeat_s: float = setting("duration", "the leader's period", 0.1, above=0)
+    heartbeat_s: float = setting("duration", "the leader's heartbeat interval", 0.1, above=0)
     election_s: float = setting("duration", "silence after which members start an election", 1.0, above=0)
     pre_vote: bool = setting("flag", "a member first asks whether it could win", True)
     reads: Literal["linearizable", "serializable"] = choice("how clients read", "linearizable", "serializable")
@@ -68,16 +66,17 @@ class Etcd(Registry):
     request_timeout_s: float = setting("duration", "how long clients wait for an answer", 5.0, above=0)
     retry_s: float = setting("duration", "how long clients wait after a request that failed", 1.0, above=0)
     asks_again: bool = True
-    """A member whose question for the index of a read was lost asks again."""
+    """Whether a member retries a lost read index request."""
 
     @property
     def minimum_ttl_s(self) -> float:
-        """An election is in whole heartbeats, rounded down (`embed/config.go`: `ElectionTicks`)."""
+        """Minimum lease TTL. The election timeout is rounded down to whole heartbeats (`embed/config.go`:
+        `ElectionTicks`)."""
         return minimum_ttl_s(int(self.election_s / self.heartbeat_s + 1e-9), self.heartbeat_s)
 
     @property
     def server_request_s(self) -> float:
-        """How long a member works on a request (`ReqTimeout`)."""
+        """Server-side timeout of a request (`ReqTimeout`)."""
         return 5.0 + 2.0 * self.election_s
 
     def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
@@ -95,12 +94,12 @@ class Etcd(Registry):
         return (replace(scope.servers(self.members, self.nodes), drain_s=self.heartbeat_s, log=log),)
 
     def endpoints(self) -> tuple[Endpoint, ...]:
-        """Writes of 1 kB, linearizable and serializable reads. They take no CPU time: etcd's own work on a request is
-        not modelled."""
+        """Return the endpoints: 1 kB writes, linearizable reads and serializable reads. etcd's CPU time is not
+        modelled."""
         put, get = (Replicate(VALUE_BYTES),), (Replicate(None),)
         return Endpoint("put", put), Endpoint("get", get), Endpoint("get_stale", ())
 
     def start(self, cluster: Cluster) -> None:
-        from sim.systems.registries.etcd.group import Group
+        from sim.systems.registries.etcd.group import EtcdCluster
 
-        cluster.components[self.name] = Group(cluster, self)
+        cluster.components[self.name] = EtcdCluster(cluster, self)

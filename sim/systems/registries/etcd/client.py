@@ -1,7 +1,7 @@
 """A process that uses etcd: its requests, its leases, its watches.
 
 Source: etcd's `clientv3` 3.4 and 3.5: `watch.go` (a broken stream is opened anew at another member, from the revision
-after the last that was heard), `retry_interceptor.go`.
+after the last that was received), `retry_interceptor.go`.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Answer, Daemon
 from sim.systems.registries.etcd.connections import Connection, MemberStream
-from sim.systems.registries.etcd.renewals import Renewals
+from sim.systems.registries.etcd.renewals import LeaseKeeper
 from sim.systems.registries.etcd.server import Changed, Failed, Range, Stop, Watch, Write
 from sim.systems.registries.etcd.state import Event, Grant, Result, Revoke
 
@@ -22,58 +22,60 @@ if TYPE_CHECKING:
 
 
 Then = Callable[[Any], object]
-"""Gets what a member answered, or Failed."""
+"""Callback that receives a member's reply, or `Failed`."""
 FOR_EVER_S = 1e9
 WATCH_RETRY_S = 0.1
-"""Before a broken watch is opened anew (`clientv3/watch.go`: at most)."""
-AGAIN_S = 0.025
-"""Between two tries of a request that no member had taken (`backoffWaitBetween`)."""
+"""Delay before a broken watch is reopened (the maximum in `clientv3/watch.go`)."""
+REQUEST_RETRY_S = 0.025
+"""Delay before retrying a request that no member accepted (`backoffWaitBetween`)."""
 
 
 @dataclass(slots=True)
-class Watched:
+class ClientWatch:
     prefix: str
     revision: int
-    """The next to be heard of."""
+    """The next revision that the watch expects."""
     heard: Callable[[tuple[Event, ...]], None]
     number: int = 0
-    """Of the stream's watch, new each time that it is opened."""
+    """The watch's ID on the stream; it changes each time the watch is reopened."""
 
 
-class Client(Daemon):
-    """`begin(client)` starts what the process does with etcd, once in each of its lives. At time 0 all connections are
-    open, as if the process had run for long."""
+class EtcdClient(Daemon):
+    """The etcd client of one process. `begin(client)` is called at each start of the process.
 
-    def __init__(self, cluster: Cluster, host: str, settings: Etcd, begin: Callable[[Client], None]) -> None:
+    At time 0 all connections are already open.
+    """
+
+    def __init__(self, cluster: Cluster, host: str, settings: Etcd, begin: Callable[[EtcdClient], None]) -> None:
         super().__init__(cluster, host, settings.name)
         self.settings = settings
         self._members, self._begin = settings.addresses, begin
         self.life = 0
-        """Which of the process's lives this is."""
+        """Number of times the process has started."""
 
     def started(self) -> None:
         self.life += 1
-        self._leases = self._turn = self._watches = 0
-        self._watched: list[Watched] = []
+        self._leases = self._connection_index = self._watches = 0
+        self._watched: list[ClientWatch] = []
         self._waiting: list[Callable[[Connection | None], None]] = []
         self._watching = MemberStream(self, WATCH_RETRY_S, self._open_watches, self._forget_watches)
-        self._farewells: list[Callable[[], None]] = []
+        self._stop_callbacks: list[Callable[[], None]] = []
         self._connections = [Connection(self, member, self.settings, self._ready) for member in self._members]
-        self._turn = int(self.uniform() * len(self._members))
+        self._connection_index = int(self.uniform() * len(self._members))
         for connection in self._connections:
             if self.is_old:
                 connection.open(is_old=True)
             else:
                 connection.dial()
-        self.renewals = Renewals(self)
+        self.renewals = LeaseKeeper(self)
         self._begin(self)
 
     def stopping(self) -> None:
-        for act in self._farewells:
-            act()
+        for callback in self._stop_callbacks:
+            callback()
 
-    def on_stop(self, act: Callable[[], None]) -> None:
-        self._farewells.append(act)
+    def on_stop(self, callback: Callable[[], None]) -> None:
+        self._stop_callbacks.append(callback)
 
     def new_lease(self) -> str:
         self._leases += 1
@@ -82,12 +84,12 @@ class Client(Daemon):
     # Requests
 
     def write(self, command: Any, then: Then) -> None:
-        """Send a write. It is sent again only if no member has taken it."""
+        """Send a write. It is retried only if no member has accepted it."""
         self._request(Write(command), then, self.clock_s + self.settings.request_timeout_s, is_repeatable=False)
 
     def read(self, prefix: str, then: Then, is_serializable: bool | None = None) -> None:
-        """Read all keys that begin with `prefix`; if that fails, again until the request times out. `is_serializable`:
-        None stands for the setting `reads`."""
+        """Read all keys with `prefix`, retrying until the request times out. `is_serializable` defaults to the setting
+        `reads`."""
         default = self.settings.reads == "serializable"
         question = Range(prefix, default if is_serializable is None else is_serializable)
         self._request(question, then, self.clock_s + self.settings.request_timeout_s, is_repeatable=True)
@@ -100,7 +102,7 @@ class Client(Daemon):
 
         def go(connection: Connection | None) -> None:
             if connection is None:
-                self.after(AGAIN_S, self._request, message, then, until_s, is_repeatable)
+                self.after(REQUEST_RETRY_S, self._request, message, then, until_s, is_repeatable)
                 return
             self.ask(connection.address, message, lambda answer: ended(connection, answer), until_s - self.clock_s)
 
@@ -109,19 +111,18 @@ class Client(Daemon):
             if answer.outcome == "ok" and not (is_repeatable and isinstance(answer.message, Failed)):
                 then(answer.message)
             elif answer.outcome in ("ok", "refused") or (answer.outcome == "reset" and is_repeatable):
-                self.after(AGAIN_S, self._request, message, then, until_s, is_repeatable)
+                self.after(REQUEST_RETRY_S, self._request, message, then, until_s, is_repeatable)
             else:
                 then(Failed("timed out" if answer.outcome == "timeout" else "connection lost"))
 
         self.with_connection(go)
 
     def with_connection(self, go: Callable[[Connection | None], None]) -> None:
-        """Call `go` with the next connection that is ready. If there is none, `go` waits for one that is being dialled;
-        if none is, it gets None."""
+        """Call `go` with the next ready connection, round robin. Otherwise wait for one being dialled, or pass None."""
         for _ in self._connections:
-            self._turn = (self._turn + 1) % len(self._connections)
-            if self._connections[self._turn].state == "ready":
-                go(self._connections[self._turn])
+            self._connection_index = (self._connection_index + 1) % len(self._connections)
+            if self._connections[self._connection_index].state == "ready":
+                go(self._connections[self._connection_index])
                 return
         if any(connection.state == "dialling" for connection in self._connections):
             self._waiting.append(go)
@@ -135,16 +136,16 @@ class Client(Daemon):
 
     # Watches
 
-    def watch(self, prefix: str, revision: int, heard: Callable[[tuple[Event, ...]], None]) -> Watched:
+    def watch(self, prefix: str, revision: int, heard: Callable[[tuple[Event, ...]], None]) -> ClientWatch:
         """Call `heard` with all changes of keys that begin with `prefix`, from a revision on."""
-        watched = Watched(prefix, revision, heard)
+        watched = ClientWatch(prefix, revision, heard)
         self._watched.append(watched)
         if self._watching.on is not None:
             self._open_watch(watched, self._watching.on)
         self._watching.begin()
         return watched
 
-    def unwatch(self, watched: Watched) -> None:
+    def unwatch(self, watched: ClientWatch) -> None:
         if watched in self._watched:
             self._watched.remove(watched)
             if self._watching.on is not None:
@@ -162,7 +163,7 @@ class Client(Daemon):
         for watched in self._watched:
             self._open_watch(watched, connection)
 
-    def _open_watch(self, watched: Watched, connection: Connection) -> None:
+    def _open_watch(self, watched: ClientWatch, connection: Connection) -> None:
         self._watches += 1
         watched.number = self.life * 1_000_000 + self._watches
 
@@ -177,12 +178,12 @@ class Client(Daemon):
 
 
 class Session:
-    """A lease that is kept alive. `opened` is called when it is granted, `lost` if it is not granted or ends by itself.
-    `close` ends it."""
+    """An etcd lease that is kept alive until `close`. `opened` is called once it is granted, `lost` if that fails or it
+    expires."""
 
     def __init__(
         self,
-        client: Client,
+        client: EtcdClient,
         ttl_s: float,
         opened: Callable[[Session], None],
         lost: Callable[[Session], None],
@@ -191,12 +192,12 @@ class Session:
         self.client, self.lease, self.life = client, client.new_lease(), client.life
         self.is_closed = False
         self.asked_s = client.now
-        """When its grant was asked for."""
+        """Time at which the grant was requested."""
         self._ttl_s, self._opened, self._lost, self._kept = ttl_s, opened, lost, kept
 
     @property
-    def least_s(self) -> float:
-        """How long it lasts at least after a keep-alive."""
+    def min_ttl_s(self) -> float:
+        """Guaranteed lifetime of the lease after a keep-alive."""
         return max(self._ttl_s, self.client.settings.minimum_ttl_s)
 
     def open(self) -> None:
@@ -204,12 +205,12 @@ class Session:
         self.client.write(Grant(self.lease, self._ttl_s), self._granted)
 
     def resume(self, lease: str, confirmed_ago_s: float) -> None:
-        """It was opened long ago."""
+        """Adopt a lease that was granted before time 0 and last renewed `confirmed_ago_s` ago."""
         self.lease = lease
         self.client.renewals.keep(lease, self._ttl_s, self._end, confirmed_ago_s)
 
     def close(self) -> None:
-        """Revoke it; its keys go with it."""
+        """Revoke the lease, which deletes its keys."""
         if self.is_closed:
             return
         self.is_closed = True

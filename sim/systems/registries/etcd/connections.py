@@ -1,8 +1,8 @@
-"""A client's connections: one to each member, dialled again when it breaks, and how it finds out that one has.
+"""An etcd client's connections: one per member, with failure detection and reconnection.
 
-Source: etcd's clientv3 3.4 and 3.5 over grpc-go: requests and streams go round robin over the connections that are
-ready; backoff as in grpc's connection-backoff.md; keep-alives of gRPC are off unless asked for, those of the kernel are
-on (`net.Dialer`), answered by the kernel of the other machine, even for a process that stands still.
+Source: etcd's clientv3 3.4 and 3.5 over grpc-go. Requests and streams go round robin over the ready connections;
+backoff is as in gRPC's connection-backoff.md. gRPC keep-alives are off by default. TCP keep-alives are on
+(`net.Dialer`), and the peer's kernel answers them even if its process is paused.
 """
 
 from __future__ import annotations
@@ -17,12 +17,12 @@ from sim.systems.registries.etcd.server import Hello
 
 if TYPE_CHECKING:
     from sim.systems.registries.etcd import Etcd
-    from sim.systems.registries.etcd.client import Client
+    from sim.systems.registries.etcd.client import EtcdClient
 
-DIAL_TIMEOUT_S, BACKOFF_S, BACKOFF_FACTOR, BACKOFF_MOST_S, BACKOFF_JITTER = 20.0, 1.0, 1.6, 120.0, 0.2
+DIAL_TIMEOUT_S, BACKOFF_S, BACKOFF_FACTOR, MAX_BACKOFF_S, BACKOFF_JITTER = 20.0, 1.0, 1.6, 120.0, 0.2
 """grpc-go's connection backoff."""
 TCP_KEEP_ALIVE_S, TCP_KEEP_ALIVE_PROBES = 15.0, 9
-"""Go's dialer lets the kernel probe an idle connection so often (`net.Dialer`); Linux gives up after so many."""
+"""TCP keep-alive interval of Go's `net.Dialer`, and the number of unanswered probes after which Linux gives up."""
 PROBE_BYTES = 40.0
 PING_BYTES = 17.0
 
@@ -36,7 +36,7 @@ class Connection:
         self.streams: list[Callable[[], None]] = []
         self._owner, self._settings, self._ready = owner, settings, ready
         self._peer = owner.cluster.hosts.find(address.partition("/")[0])
-        self._failures = self._life = self._silent = 0
+        self._failures = self._peer_incarnation = self._unanswered_probes = 0
         self._timers: list[Timer] = []
         self._generation = 0
 
@@ -45,67 +45,73 @@ class Connection:
         self._owner.ask(self.address, Hello(), self._dialled, DIAL_TIMEOUT_S, PING_BYTES, PING_BYTES)
 
     def open(self, is_old: bool = False) -> None:
-        """The connection is ready. `is_old`: it has been for long."""
-        self.state, self._failures, self._silent = "ready", 0, 0
-        self._life = self._peer.incarnation
+        """Mark the connection ready. With `is_old`, it was opened before time 0, so its timers get a random phase."""
+        self.state, self._failures, self._unanswered_probes = "ready", 0, 0
+        self._peer_incarnation = self._peer.incarnation
         self._generation += 1
-        self._timers = [self._begin(TCP_KEEP_ALIVE_S, self._probe, PROBE_BYTES, TCP_KEEP_ALIVE_S, is_old)]
+        self._timers = [self._start_keepalives(TCP_KEEP_ALIVE_S, self._probe, PROBE_BYTES, TCP_KEEP_ALIVE_S, is_old)]
         every_s, timeout_s = self._settings.keep_alive_s, self._settings.keep_alive_timeout_s
         if every_s is not None:
-            self._timers.append(self._begin(every_s, self._ping, PING_BYTES, min(every_s, timeout_s), is_old))
+            self._timers.append(
+                self._start_keepalives(every_s, self._ping, PING_BYTES, min(every_s, timeout_s), is_old)
+            )
         self._ready()
 
     def heard(self, answer: Answer) -> None:
-        """A request on this connection has ended. If the member has restarted since it was dialled, the connection
-        breaks now, and not before: only an answer tells a client of the restart, as a reset by TCP does."""
-        is_other_life = answer.outcome == "ok" and self._peer.incarnation != self._life
-        if answer.outcome in ("refused", "reset") or is_other_life:
+        """Check the outcome of a request for signs that the connection is broken.
+
+        A member's restart is detected only here: as with a TCP reset, the client learns of it from a reply.
+        """
+        has_restarted = answer.outcome == "ok" and self._peer.incarnation != self._peer_incarnation
+        if answer.outcome in ("refused", "reset") or has_restarted:
             self.broke()
 
     def broke(self) -> None:
-        """Its streams end; it is dialled again at once."""
+        """Handle a broken connection: end its streams and reconnect immediately."""
         if self.state != "ready":
             return
         for timer in self._timers:
             timer.cancel()
         streams, self.streams = self.streams, []
         self.dial()
-        for told in streams:
-            told()
+        for on_broken in streams:
+            on_broken()
 
     def _dialled(self, answer: Answer) -> None:
         if answer.outcome == "ok":
             self.open()
             return
         self.state = "waiting"
-        wait_s = min(BACKOFF_S * BACKOFF_FACTOR**self._failures, BACKOFF_MOST_S)
+        wait_s = min(BACKOFF_S * BACKOFF_FACTOR**self._failures, MAX_BACKOFF_S)
         self._failures += 1
         self._owner.after(wait_s * (1.0 + BACKOFF_JITTER * (2.0 * self._owner.uniform() - 1.0)), self.dial)
 
-    def _begin(
+    def _start_keepalives(
         self, every_s: float, ask: Callable[[], None], size_bytes: float, limit_s: float, is_old: bool
     ) -> Exchange:
-        """Ask the member every so often. This may rest while the member answers within `limit_s`."""
+        """Call `ask` every `every_s`. The exchange can be fast-forwarded while the member replies within `limit_s`."""
         owner = self._owner
         here, there = owner.cluster.hosts.find(owner.host), self._peer
 
-        def until(turn: int) -> float:
-            is_answered = there.is_running and there.incarnation == self._life and self._silent <= 1
+        def until(tick: int) -> float:
+            is_answered = (
+                there.is_running and there.incarnation == self._peer_incarnation and self._unanswered_probes <= 1
+            )
             if not is_answered:
-                return turn
+                return tick
             return owner.cluster.messages.next_failed_tick(
-                turn - 1, exchange.time_s, (here, there), size_bytes, limit_s
+                tick - 1, exchange.time_s, (here, there), size_bytes, limit_s
             )
 
-        def resume(first: int, turn: int) -> int:
-            """The last answer may still be under way."""
-            return max(first, turn - 1)
+        def resume(first: int, tick: int) -> int:
+            """Return the tick to replay from; the last reply may still be in flight."""
+            return max(first, tick - 1)
 
         exchange = owner.exchange(every_s, ask, every_s * (owner.uniform() if is_old else 1.0), until, resume)
         return exchange
 
     def _ping(self) -> None:
-        """A gRPC keep-alive, which the process answers."""
+        """Send a gRPC keep-alive, which the member's process answers."""
         generation = self._generation
 
         def then(answer: Answer) -> None:
@@ -115,26 +121,32 @@ class Connection:
         self._owner.ask(self.address, Hello(), then, self._settings.keep_alive_timeout_s, PING_BYTES, PING_BYTES)
 
     def _probe(self) -> None:
-        """A TCP keep-alive, which the other machine answers: it knows the connection, or resets it."""
-        if self._silent >= TCP_KEEP_ALIVE_PROBES:
+        """Send a TCP keep-alive, which the peer's kernel acknowledges or resets."""
+        if self._unanswered_probes >= TCP_KEEP_ALIVE_PROBES:
             self.broke()
             return
-        self._silent += 1
-        mail, here, there = self._owner.cluster.messages, self._owner.cluster.hosts.find(self._owner.host), self._peer
-        life, generation, lives = self._life, self._generation, here.incarnation
+        self._unanswered_probes += 1
+        messages, here, there = (
+            self._owner.cluster.messages,
+            self._owner.cluster.hosts.find(self._owner.host),
+            self._peer,
+        )
+        peer_incarnation, generation, own_incarnation = self._peer_incarnation, self._generation, here.incarnation
 
         def arrive() -> None:
-            is_known = there.up and there.incarnation == life
-            mail.carry(there, here, PROBE_BYTES, lambda: here.when_running(lambda: answered(is_known), lives))
+            is_known = there.up and there.incarnation == peer_incarnation
+            messages.carry(
+                there, here, PROBE_BYTES, lambda: here.when_running(lambda: answered(is_known), own_incarnation)
+            )
 
         def answered(is_known: bool) -> None:
             if generation != self._generation:
                 return
-            self._silent = 0
+            self._unanswered_probes = 0
             if not is_known:
                 self.broke()
 
-        mail.carry(here, there, PROBE_BYTES, arrive)
+        messages.carry(here, there, PROBE_BYTES, arrive)
 
 
 class MemberStream:
@@ -144,7 +156,7 @@ class MemberStream:
     """
 
     def __init__(
-        self, client: Client, retry_s: float, opened: Callable[[Connection], None], ended: Callable[[], None]
+        self, client: EtcdClient, retry_s: float, opened: Callable[[Connection], None], ended: Callable[[], None]
     ) -> None:
         self.on: Connection | None = None
         """The connection that carries the stream; None while it is closed."""
@@ -158,8 +170,10 @@ class MemberStream:
             self._open()
 
     def heard(self, connection: Connection, answer: Answer, goes_on: bool) -> bool:
-        """An answer has come on a stream over `connection`. `goes_on`: the member continues the stream. Returns this,
-        or False if the stream had ended before."""
+        """Handle a reply on the stream over `connection`; `goes_on` says whether the member keeps the stream open.
+
+        Return whether the stream is still open.
+        """
         if connection is not self.on:
             return False
         connection.heard(answer)

@@ -1,8 +1,8 @@
-"""An etcd cluster and the processes that use it, as they run, to be found and to find others.
+"""A running etcd cluster, and the processes that register in it and discover others.
 
-Source: the way that etcd's documentation gives for service discovery (a key under a lease that its owner keeps alive,
-a read and then a watch: `clientv3/naming`). What a process does when its lease is gone is its own affair, not etcd's:
-here it registers anew, as most libraries do, and tries again after the settings' `retry_s`.
+Source: the service discovery pattern in etcd's documentation (a key under a lease that its owner keeps alive; a read,
+then a watch: `clientv3/naming`). etcd leaves the handling of a lost lease to the application: here the process
+registers again, as most libraries do, retrying after the setting `retry_s`.
 """
 
 from __future__ import annotations
@@ -13,11 +13,11 @@ from typing import TYPE_CHECKING, Any
 
 from sim.engine.cluster import Cluster
 from sim.model.checks.events import InstanceRegistered as Known
-from sim.systems.registries.etcd.client import Client, Session
+from sim.systems.registries.etcd.client import EtcdClient, Session
 from sim.systems.registries.etcd.locks import PREFIX as LOCKS
 from sim.systems.registries.etcd.locks import EtcdLocks
-from sim.systems.registries.etcd.renewals import LOOK_EVERY_S
-from sim.systems.registries.etcd.server import Ranged, Server
+from sim.systems.registries.etcd.renewals import SEND_CHECK_S
+from sim.systems.registries.etcd.server import EtcdServer, Ranged
 from sim.systems.registries.etcd.state import Command, Event, Grant, Put, Result, Revoke
 from sim.systems.registries.locks import users_of
 from sim.systems.registries.raft_group import RaftGroup, etcd_timers
@@ -30,12 +30,12 @@ PREFIX = "services"
 
 
 def service_key(service: str, instance: str = "") -> str:
-    """Without an instance, what all keys of the service begin with."""
+    """Return the key of an instance or, without one, the key prefix of its service."""
     return f"{PREFIX}/{service}/{instance}"
 
 
-class Group:
-    """A cluster that runs. At time 0 it has run for long: it has a leader, and knows every instance."""
+class EtcdCluster:
+    """A running etcd cluster. At time 0 it has a leader, and every instance is registered."""
 
     def __init__(self, cluster: Cluster, etcd: Etcd) -> None:
         self.cluster, self.etcd = cluster, etcd
@@ -43,17 +43,18 @@ class Group:
         self._called = {host: tuple(called) for host, _, called in etcd.parties(cluster)}
         self._ago_s: dict[str, float] = {}
         self._ttl_s = max(etcd.lease_s, etcd.minimum_ttl_s)
-        renewed_every_s = LOOK_EVERY_S * (floor(self._ttl_s / 3.0 / LOOK_EVERY_S) + 1)  # at the next look after a third
+        # at the first check after a third of the TTL
+        renewed_every_s = SEND_CHECK_S * (floor(self._ttl_s / 3.0 / SEND_CHECK_S) + 1)
         timers = etcd_timers(self.etcd.heartbeat_s, self.etcd.election_s, self.etcd.pre_vote)
         self.raft = RaftGroup(cluster, etcd.name, etcd.hosts, timers)
         self.leader = self.raft.leader
         self.servers = {
-            host: Server(cluster, host, self.raft, self.etcd, self._ago_s, self._record) for host in etcd.hosts
+            host: EtcdServer(cluster, host, self.raft, self.etcd, self._ago_s, self._record) for host in etcd.hosts
         }
-        self.clients: dict[str, Client] = {}
+        self.clients: dict[str, EtcdClient] = {}
         self.locks = EtcdLocks(cluster, etcd.name, self.clients)
         for host in dict.fromkeys([*self._called, *users_of(etcd.name, cluster)]):
-            client = self.clients[host] = Client(cluster, host, etcd, self._begin)
+            client = self.clients[host] = EtcdClient(cluster, host, etcd, self._begin)
             if host in self._service_of and client.is_up:
                 self._ago_s[self._first_lease(host)] = renewed_every_s * client.uniform()
         self.raft.found(self._first_commands())
@@ -73,8 +74,8 @@ class Group:
             self.cluster.observe(Known(0.0, service, host))
         return commands
 
-    def _begin(self, client: Client) -> None:
-        """What a process does with the cluster in one life."""
+    def _begin(self, client: EtcdClient) -> None:
+        """Start a process's registration and watches; called at each start of the process."""
         host = client.host
         if host in self._service_of:
             registration = Registration(client, self.etcd.lease_s, service_key(self._service_of[host], host))
@@ -84,7 +85,7 @@ class Group:
             else:
                 registration.begin()
         for service in self._called.get(host, ()):
-            view = View(client, service)
+            view = ServiceWatch(client, service)
             if client.is_old:
                 view.resume(self.cluster.instances_of(service, spare=False), self._first_revision + 1)
             else:
@@ -113,7 +114,7 @@ class Group:
 class Registration:
     """Keeps the key of an instance in etcd for as long as its process lives."""
 
-    def __init__(self, client: Client, ttl_s: float, key: str) -> None:
+    def __init__(self, client: EtcdClient, ttl_s: float, key: str) -> None:
         self._client, self._ttl_s, self._key = client, ttl_s, key
         self._session: Session | None = None
         self._is_over = False
@@ -121,55 +122,55 @@ class Registration:
 
     def begin(self) -> None:
         if not self._is_over:
-            self._session = Session(self._client, self._ttl_s, self._put, self._again)
+            self._session = Session(self._client, self._ttl_s, self._put, self._retry)
             self._session.open()
 
     def resume(self, lease: str, confirmed_ago_s: float) -> None:
-        self._session = Session(self._client, self._ttl_s, self._put, self._again)
+        self._session = Session(self._client, self._ttl_s, self._put, self._retry)
         self._session.resume(lease, confirmed_ago_s)
 
     def _put(self, session: Session) -> None:
         def then(result: Any) -> None:
             if not isinstance(result, Result) or result.error:
                 self._client.renewals.forget(session.lease)
-                self._again(session)
+                self._retry(session)
 
         self._client.write(Put(self._key, self._client.host, session.lease), then)
 
-    def _again(self, session: Session) -> None:
+    def _retry(self, session: Session) -> None:
         if session is self._session and not self._is_over:
             self._session = None
             self._client.after(self._client.settings.retry_s, self.begin)
 
     def _stop(self) -> None:
-        """The process was told to end: remove it from the lists of its callers."""
+        """Deregister the instance, because its process is shutting down."""
         self._is_over = True
         if self._session is not None:
             self._session.close()
 
 
-class View:
+class ServiceWatch:
     """The instances of one service, as one client knows them."""
 
-    def __init__(self, client: Client, service: str) -> None:
+    def __init__(self, client: EtcdClient, service: str) -> None:
         self._client, self._service = client, service
         self._prefix = service_key(service)
         self._members: set[str] = set()
 
     def resume(self, members: Sequence[str], revision: int) -> None:
-        """It was read long ago, and nothing has changed since."""
+        """Start from a list that was read before time 0 and is still current."""
         self._members = set(members)
         self._client.watch(self._prefix, revision, self._heard)
 
     def begin(self) -> None:
-        """A new process knows nothing."""
+        """Start with an empty list and read the current one."""
         self._publish()
         self._read()
 
     def _read(self) -> None:
-        self._client.read(self._prefix, self._was_read)
+        self._client.read(self._prefix, self._on_range)
 
-    def _was_read(self, answer: Any) -> None:
+    def _on_range(self, answer: Any) -> None:
         if isinstance(answer, Ranged):
             self._members = {found.value for found in answer.key_values}
             self._publish()

@@ -1,10 +1,10 @@
-"""Locks as etcd's concurrency package makes them: who created its key first has the lock.
+"""Locks as implemented by etcd's concurrency package: the owner of the oldest key holds the lock.
 
 Source: `client/v3/concurrency` of 3.5 (`clientv3/concurrency` of 3.4), key.go, mutex.go, session.go. Each acquisition
-has a session of its own, a lease that is kept alive; its key is created under the lock's prefix in a transaction that
-also tells who was first. Who was not waits until the key before its own is deleted (by its owner, or with its lease),
-one after the other, so that an end wakes one waiter only. The key's create revision is the fencing token. The package
-offers no more: the holder learns that its session is over (`Session.Done`), if it asks.
+has its own session, a lease that is kept alive. Its key is created under the lock's prefix, in a transaction that also
+returns the oldest key. Each waiter watches only the key before its own until that is deleted (by its owner, or with its
+lease), so a release wakes one waiter. The key's create revision is the fencing token. The holder learns that its
+session has ended only if it checks `Session.Done`.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from typing import Any
 
 from sim.engine.cluster import Cluster
 from sim.model.checks.events import UNKNOWN, LockLease
-from sim.systems.registries.etcd.client import Client, Session, Watched
+from sim.systems.registries.etcd.client import ClientWatch, EtcdClient, Session
 from sim.systems.registries.etcd.server import Ranged
 from sim.systems.registries.etcd.state import Create, Delete, Event, KeyValue, Result
 from sim.systems.registries.locks import Attempt, SessionLocks
@@ -23,17 +23,17 @@ PREFIX = "locks"
 
 
 class EtcdLocks(SessionLocks):
-    def __init__(self, cluster: Cluster, store: str, clients: Mapping[str, Client]) -> None:
+    def __init__(self, cluster: Cluster, store: str, clients: Mapping[str, EtcdClient]) -> None:
         super().__init__(cluster, store)
         self._clients = clients
         self.taken: set[int] = set()
-        """Tokens of keys that were first at some time, and that their owners know to have been."""
+        """Fencing tokens of the keys whose owners know that they acquired the lock."""
 
     def attempt(self, host: str, name: str, lease_s: float) -> EtcdAttempt:
         return EtcdAttempt(self, self._clients[host], name, lease_s)
 
     def ended(self, event: Event, is_over: bool) -> None:
-        """A key was deleted. Recorded where somebody had the lock by it."""
+        """Journal the deletion of a key if its owner held the lock."""
         before = event.before
         if before is not None and before.create_revision in self.taken:
             self.taken.discard(before.create_revision)
@@ -42,9 +42,9 @@ class EtcdLocks(SessionLocks):
 
 
 class EtcdAttempt(Attempt):
-    """Creates a key under the lock's prefix, and waits for those before it."""
+    """An attempt to take an etcd lock: creates a key under the lock's prefix and waits for all older keys to go."""
 
-    def __init__(self, locks: EtcdLocks, client: Client, name: str, lease_s: float) -> None:
+    def __init__(self, locks: EtcdLocks, client: EtcdClient, name: str, lease_s: float) -> None:
         super().__init__(locks, client, name)
         self.locks, self.client = locks, client
         self.session = Session(client, lease_s, self._opened, lambda _: self.lose(), self._kept)
@@ -52,7 +52,7 @@ class EtcdAttempt(Attempt):
         self.key = self.prefix + self.session.lease
         self.token = 0
         self._confirmed_s = 0.0
-        self._watched: Watched | None = None
+        self._watched: ClientWatch | None = None
 
     def open(self) -> None:
         self.session.open()
@@ -69,7 +69,7 @@ class EtcdAttempt(Attempt):
 
     def lease(self) -> LockLease:
         session = self.session
-        return LockLease(session.lease, session.least_s, max(session.asked_s, self._confirmed_s))
+        return LockLease(session.lease, session.min_ttl_s, max(session.asked_s, self._confirmed_s))
 
     def _close(self) -> None:
         self._stop_watching()

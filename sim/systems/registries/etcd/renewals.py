@@ -1,7 +1,7 @@
-"""How a client keeps its leases alive, all of them on one stream to one member.
+"""Lease keep-alives of an etcd client, which share one stream to one member.
 
-Source: etcd's `clientv3` 3.4 and 3.5, `lease.go`: a keep-alive at the first look, every 500 ms, after a third of the
-time to live; a lease is given up when it was not confirmed for its whole time.
+Source: etcd's `clientv3` 3.4 and 3.5, `lease.go`: the client checks every 500 ms, and sends a keep-alive at the first
+check after a third of the TTL. It gives up a lease that has not been confirmed for a whole TTL.
 """
 
 from __future__ import annotations
@@ -14,30 +14,30 @@ from typing import TYPE_CHECKING
 from sim.engine.daemons import MESSAGE_BYTES, Answer
 from sim.engine.timers import Exchange
 from sim.systems.registries.etcd.connections import Connection, MemberStream
-from sim.systems.registries.etcd.server import TCP_GIVES_UP_S, KeepAlive, KeptAlive, Server
+from sim.systems.registries.etcd.server import TCP_GIVES_UP_S, EtcdServer, KeepAlive, KeptAlive
 
 if TYPE_CHECKING:
-    from sim.systems.registries.etcd.client import Client
+    from sim.systems.registries.etcd.client import EtcdClient
 
-LOOK_EVERY_S = 0.5
-"""Between two looks, and before a broken stream is opened anew (`retryConnWait`)."""
+SEND_CHECK_S = 0.5
+"""Interval between checks for due keep-alives, and delay before a broken stream is reopened (`retryConnWait`)."""
 DEADLINE_CHECK_S = 1.0
-"""How often a client looks for leases that nobody has confirmed for their whole time (`deadlineLoop`)."""
-TOO_CLOSE_S = 1e-6
-"""Where a renewal falls due so close to a look, rounding decides at which look it is sent."""
+"""Interval between a client's checks for leases that were not confirmed within their TTL (`deadlineLoop`)."""
+ROUNDING_MARGIN_S = 1e-6
+"""If a renewal falls due within this margin of a check, rounding decides which check sends it."""
 
 
-class Renewals:
-    """All leases that a process keeps alive in one life."""
+class LeaseKeeper:
+    """Keeps all leases of one incarnation of a process alive."""
 
-    def __init__(self, client: Client) -> None:
+    def __init__(self, client: EtcdClient) -> None:
         self._client = client
-        self.leases: dict[str, Renewal] = {}
-        self.stream = MemberStream(client, LOOK_EVERY_S, self._begin, self._end)
-        self._first_look_s = self._ahead_s = 0.0
-        """When leases are first looked at, by the node's clock; and how long this is after the stream was opened."""
+        self.leases: dict[str, LeaseRenewal] = {}
+        self.stream = MemberStream(client, SEND_CHECK_S, self._begin, self._end)
+        self._first_check_s = self._ahead_s = 0.0
+        """Node clock time of the first keep-alive check, and its delay after the stream is opened."""
         first_s = DEADLINE_CHECK_S * (client.uniform() if client.is_old else 1.0)
-        self.deadlines = client.every(DEADLINE_CHECK_S, self._look_at_deadlines, first_s, self._first_deadline_s)
+        self.deadlines = client.every(DEADLINE_CHECK_S, self._check_deadlines, first_s, self._first_deadline_s)
 
     def keep(
         self,
@@ -47,18 +47,20 @@ class Renewals:
         confirmed_ago_s: float = 0.0,
         kept: Callable[[float], None] | None = None,
     ) -> None:
-        """Keep a lease alive from now on. `lost` is called when it has ended, or was not confirmed for its whole time.
-        `kept` is called at each confirmation, with the time at which the client had asked for it."""
+        """Start keeping a lease alive. `lost` is called if it ends, or is not confirmed for a whole TTL.
+
+        `kept` is called at each confirmation, with the send time of the keep-alive.
+        """
         client = self._client
-        renewal = self.leases[lease] = Renewal(self, client, lease, lost, kept)
+        renewal = self.leases[lease] = LeaseRenewal(self, client, lease, lost, kept)
         confirmed_s = client.clock_s - confirmed_ago_s
         renewal.next_s = confirmed_s + ttl_s / 3.0 if confirmed_ago_s else confirmed_s
         renewal.deadline_s = confirmed_s + ttl_s
         self.deadlines.reschedule(renewal.deadline_s)
         if self.stream.on is not None:
-            renewal.begin(self.stream.on, (self._first_look_s - client.clock_s) % LOOK_EVERY_S)
+            renewal.begin(self.stream.on, (self._first_check_s - client.clock_s) % SEND_CHECK_S)
         else:
-            self._ahead_s = LOOK_EVERY_S - confirmed_ago_s % LOOK_EVERY_S if confirmed_ago_s else 0.0
+            self._ahead_s = SEND_CHECK_S - confirmed_ago_s % SEND_CHECK_S if confirmed_ago_s else 0.0
             self.stream.begin()
 
     def forget(self, lease: str) -> None:
@@ -67,7 +69,7 @@ class Renewals:
             del self.leases[lease]
 
     def _begin(self, connection: Connection) -> None:
-        self._first_look_s = self._client.clock_s + self._ahead_s
+        self._first_check_s = self._client.clock_s + self._ahead_s
         for renewal in self.leases.values():
             renewal.begin(connection, self._ahead_s)
         self._ahead_s = 0.0
@@ -84,18 +86,18 @@ class Renewals:
     def _first_deadline_s(self) -> float:
         return min((renewal.deadline_s for renewal in self.leases.values()), default=inf)
 
-    def _look_at_deadlines(self) -> None:
+    def _check_deadlines(self) -> None:
         for lease in [lease for lease, kept in self.leases.items() if kept.deadline_s < self._client.clock_s]:
             self.lose(lease)
 
 
-class Renewal:
-    """One lease that is kept alive."""
+class LeaseRenewal:
+    """The keep-alive state of one lease."""
 
     def __init__(
         self,
-        owner: Renewals,
-        client: Client,
+        owner: LeaseKeeper,
+        client: EtcdClient,
         lease: str,
         lost: Callable[[], None],
         kept: Callable[[float], None] | None,
@@ -103,33 +105,33 @@ class Renewal:
         self.lost = lost
         self.next_s = self.deadline_s = 0.0
         self._owner, self._client, self._lease, self._kept = owner, client, lease, kept
-        self._looks: Exchange | None = None
+        self._checks: Exchange | None = None
 
     def begin(self, connection: Connection, first_s: float) -> None:
         self._connection = connection
-        self._asked_turn, self._kept_turn, self._kept_s = 0, 0, -inf
+        self._sent_tick, self._confirmed_tick, self._kept_s = 0, 0, -inf
         self._unanswered: set[int] = set()
-        self._looks = self._client.exchange(
-            LOOK_EVERY_S, self._look, first_s, self._until, self._resume, lambda: self.next_s
+        self._checks = self._client.exchange(
+            SEND_CHECK_S, self._send_if_due, first_s, self._skippable_until, self._resume, lambda: self.next_s
         )
 
     def end(self) -> None:
-        """The stream is over, or nobody needs the lease any more."""
-        if self._looks is not None:
-            self._looks.cancel()
+        """Stop sending keep-alives, because the stream has ended or the lease is no longer needed."""
+        if self._checks is not None:
+            self._checks.cancel()
 
-    def _look(self) -> None:
+    def _send_if_due(self) -> None:
         if self.next_s <= self._client.clock_s:
-            assert self._looks is not None
-            self._asked_turn = self._looks.tick
-            self._unanswered.add(self._asked_turn)
-            then = partial(self._answered, self._connection, self._client.now, self._asked_turn, self._unanswered)
+            assert self._checks is not None
+            self._sent_tick = self._checks.tick
+            self._unanswered.add(self._sent_tick)
+            then = partial(self._answered, self._connection, self._client.now, self._sent_tick, self._unanswered)
             self._client.ask(self._connection.address, KeepAlive(self._lease), then, TCP_GIVES_UP_S)
 
     def _answered(
-        self, connection: Connection, asked_s: float, turn: int, unanswered: set[int], answer: Answer
+        self, connection: Connection, asked_s: float, tick: int, unanswered: set[int], answer: Answer
     ) -> None:
-        unanswered.discard(turn)
+        unanswered.discard(tick)
         goes_on = answer.outcome == "ok" and isinstance(answer.message, KeptAlive)
         if not self._owner.stream.heard(connection, answer, goes_on) or self._lease not in self._owner.leases:
             return
@@ -137,48 +139,59 @@ class Renewal:
         if ttl_s <= 0.0:
             self._owner.lose(self._lease)
             return
-        self._kept_s, self._kept_turn = asked_s, turn
+        self._kept_s, self._confirmed_tick = asked_s, tick
         self._third_s = ttl_s / 3.0
         self.next_s, self.deadline_s = now_s + self._third_s, now_s + ttl_s
         if self._kept is not None:
             self._kept(asked_s)
 
-    # Rest
+    # Fast-forwarding
 
-    def _until(self, turn: int) -> float:
-        """Renewals rest once one was asked for and answered without a disturbance: all later ones would take as long.
-        Meanwhile neither the client nor the leader looks whether the lease is over."""
-        client, looks = self._client, self._looks
-        assert looks is not None
+    def _skippable_until(self, tick: int) -> float:
+        """Return the tick up to which renewals can be skipped; `tick` itself if none can.
+
+        Skipping starts after one renewal completes while the system is quiescent, since all later ones would take as
+        long. Meanwhile neither the client nor the leader checks the lease for expiry.
+        """
+        client, checks = self._client, self._checks
+        assert checks is not None
         if self._kept is not None and client.cluster.checks:
-            return turn  # safety checkers are told of each renewal
-        if self._unanswered or self._kept_turn != self._asked_turn or self._kept_s <= client.cluster.quiescence.woken_s:
-            return turn
-        if not TOO_CLOSE_S < looks.clock_s(turn) - self.next_s < LOOK_EVERY_S - TOO_CLOSE_S:
-            return turn
+            return tick  # invariant checkers must see every renewal
+        if (
+            self._unanswered
+            or self._confirmed_tick != self._sent_tick
+            or self._kept_s <= client.cluster.quiescence.woken_s
+        ):
+            return tick
+        if not ROUNDING_MARGIN_S < checks.clock_s(tick) - self.next_s < SEND_CHECK_S - ROUNDING_MARGIN_S:
+            return tick
         member = client.cluster.daemon(self._connection.address)
-        assert isinstance(member, Server)
+        assert isinstance(member, EtcdServer)
         primary = member.primary()
         if primary is None:
-            return turn
-        period, mail = turn - self._kept_turn, client.cluster.messages
-        if (period - 1) * LOOK_EVERY_S > self._third_s + TOO_CLOSE_S and not mail.network.is_constant:
-            return turn  # the last answer was slow; others will come a look earlier
+            return tick
+        period, messages = tick - self._confirmed_tick, client.cluster.messages
+        if (period - 1) * SEND_CHECK_S > self._third_s + ROUNDING_MARGIN_S and not messages.network.is_constant:
+            return tick  # the last reply was slow; later renewals will be sent one check earlier
         stops = [client.cluster.hosts.find(host) for host in dict.fromkeys((client.host, member.host, primary.host))]
-        limit_s = period * LOOK_EVERY_S - self._third_s - TOO_CLOSE_S
-        odd = mail.next_failed_tick(0, lambda k: looks.time_s(turn + k * period), stops, MESSAGE_BYTES, limit_s)
-        if odd > 0:
-            self._end_rest = primary.let_rest(self._lease)
-            self._period, self._rested_s, self.deadline_s = period, self.deadline_s, inf
-        return turn + odd * period
+        limit_s = period * SEND_CHECK_S - self._third_s - ROUNDING_MARGIN_S
+        skippable = messages.next_failed_tick(
+            0, lambda k: checks.time_s(tick + k * period), stops, MESSAGE_BYTES, limit_s
+        )
+        if skippable > 0:
+            self._resume_expiry = primary.suspend_expiry(self._lease)
+            self._period, self._saved_deadline_s, self.deadline_s = period, self.deadline_s, inf
+        return tick + skippable * period
 
-    def _resume(self, first: int, turn: int) -> int:
-        """Live through the last two renewals. While the last is under way, the one before it decides how long the lease
-        lasts."""
-        skipped = max(ceil((turn - first) / self._period) - 2, 0) * self._period
-        later_s = skipped * LOOK_EVERY_S
+    def _resume(self, first: int, tick: int) -> int:
+        """Return the tick from which the last two renewals are replayed.
+
+        While the last one is in flight, the one before it determines when the lease expires.
+        """
+        skipped = max(ceil((tick - first) / self._period) - 2, 0) * self._period
+        later_s = skipped * SEND_CHECK_S
         self.next_s += later_s
-        self.deadline_s = self._rested_s + later_s
+        self.deadline_s = self._saved_deadline_s + later_s
         self._owner.deadlines.reschedule()
-        self._end_rest(later_s)
+        self._resume_expiry(later_s)
         return first + skipped

@@ -3,8 +3,8 @@
 Source: etcd 3.4 and 3.5, `server/etcdserver/v3_server.go` (requests, keep-alives that a follower passes on),
 `server.go` (promotion of the lessor at the leader's first entry, ends of leases through the log, the leader that hands
 over before it stops: `TryTransferLeadershipOnShutdown`; to the most up to date, there to the longest connected),
-`mvcc/watchable_store.go` (events leave when the member applies). Departs from it where a watcher is sent the next
-events only when it has taken the last: a window of one, so that what is lost is sent again in order.
+`mvcc/watchable_store.go` (events leave when the member applies). Departure: a watcher is sent the next
+events only when it has acknowledged the last (a window of one), so that lost events are resent in order.
 """
 
 from __future__ import annotations
@@ -23,10 +23,10 @@ from sim.systems.registries.etcd.state import (
     Event,
     Grant,
     KeyValue,
+    KeyValueStore,
     Lessor,
     Result,
     Revoke,
-    Store,
 )
 from sim.systems.registries.raft_group import RaftGroup, RaftResult
 from sim.systems.registries.raft_member import RaftMember, StateMachine
@@ -39,23 +39,23 @@ Reply = Callable[[Any], None]
 EVENT_BYTES = 200.0
 KEY_BYTES = 200.0
 LEADER_CHECKS = 3
-"""A member that saw no leader in so many looks, an election timeout apart, ends the streams that need one
+"""Number of checks without a leader, an election timeout apart, after which a member ends the streams that need one
 (`v3rpc/interceptor.go`: `maxNoLeaderCnt`)."""
 FORWARD_RETRY_S = 0.05
-"""Between two tries of a member to pass a keep-alive on to the leader."""
+"""Delay before a member retries forwarding a keep-alive to the leader."""
 TCP_GIVES_UP_S = 924.6
-"""Linux on unacknowledged data, with tcp_retries2 = 15 (ip-sysctl)."""
+"""Time after which Linux drops a connection with unacknowledged data, with tcp_retries2 = 15 (ip-sysctl)."""
 
 
 class Write(NamedTuple):
-    """→ Result, or Failed."""
+    """Request to commit a command. The reply is `Result` or `Failed`."""
 
     command: Command
 
 
 class Range(NamedTuple):
-    """Read all keys that begin with `prefix`. `serializable`: as this member knows them, without asking the leader.
-    → Ranged."""
+    """Request to read all keys with `prefix`; the reply is `Ranged`. A `serializable` read does not consult the
+    leader."""
 
     prefix: str
     serializable: bool
@@ -67,22 +67,25 @@ class Ranged(NamedTuple):
 
 
 class KeepAlive(NamedTuple):
-    """→ KeptAlive, or Failed. `is_forwarded`: a member passes it on to the leader."""
+    """Request to renew a lease; the reply is `KeptAlive` or `Failed`. `is_forwarded` if a member relays it to the
+    leader."""
 
     lease: str
     is_forwarded: bool = False
 
 
 class KeptAlive(NamedTuple):
-    """`ttl_s` is 0 where there is no such lease."""
+    """Reply to a keep-alive. `ttl_s` is 0 if the lease does not exist."""
 
     lease: str
     ttl_s: float
 
 
 class Watch(NamedTuple):
-    """Send me all changes of keys that begin with `prefix`, from a revision on, as questions `Changed`. → Failed, once
-    the member cannot go on."""
+    """Request to receive `Changed` messages for all keys with `prefix`, starting at `revision`.
+
+    The only reply is `Failed`, when the member cannot continue the watch.
+    """
 
     number: int
     prefix: str
@@ -90,7 +93,7 @@ class Watch(NamedTuple):
 
 
 class Changed(NamedTuple):
-    """Changes, for a watcher. → True; False if the client does not watch any more."""
+    """Events sent to a watcher. The reply is True, or False if the client has stopped watching."""
 
     number: int
     events: tuple[Event, ...]
@@ -103,7 +106,7 @@ class Stop(NamedTuple):
 
 
 class Hello(NamedTuple):
-    """A connection is dialled, or pinged. → True."""
+    """A connection handshake or ping. The reply is True."""
 
 
 class Failed(NamedTuple):
@@ -117,14 +120,16 @@ class Watcher:
     address: str
     watch: Watch
     revision: int
-    """The first that it has not been told of."""
+    """The first revision that has not been sent to the watcher."""
     is_waiting: bool = False
-    """It has not yet confirmed the last events."""
+    """Whether the watcher has yet to acknowledge the last events."""
 
 
-class Server(Daemon, StateMachine):
-    """Answers clients and the other members. `kept_alive_ago_s`: how long before time 0 each lease was last kept alive.
-    `tell_applied` is called with the changes of each entry that has some."""
+class EtcdServer(Daemon, StateMachine):
+    """An etcd member's API server. `on_applied` is called with the events of each entry that has any.
+
+    `kept_alive_ago_s` says how long before time 0 each lease was last renewed.
+    """
 
     def __init__(
         self,
@@ -133,26 +138,26 @@ class Server(Daemon, StateMachine):
         group: RaftGroup,
         settings: Etcd,
         kept_alive_ago_s: dict[str, float],
-        tell_applied: Callable[[int, Command, tuple[Event, ...]], None],
+        on_applied: Callable[[int, Command, tuple[Event, ...]], None],
     ) -> None:
         super().__init__(cluster, host, group.name)
         self.settings = settings
-        self._name, self._kept_alive_ago_s, self._tell_applied = group.name, kept_alive_ago_s, tell_applied
-        self.store, self.lessor = Store(), Lessor(settings.minimum_ttl_s)
-        self._forget()
+        self._name, self._kept_alive_ago_s, self._on_applied = group.name, kept_alive_ago_s, on_applied
+        self.store, self.lessor = KeyValueStore(), Lessor(settings.minimum_ttl_s)
+        self._reset_volatile_state()
         self.member = RaftMember(cluster, host, group, self)
 
-    def _forget(self) -> None:
+    def _reset_volatile_state(self) -> None:
         self._ending: dict[str, list[Callable[[], None]]] = {}
         self._watchers: dict[tuple[str, int], Watcher] = {}
-        self._ends: PeriodicTimer | None = None
+        self._expiry_timer: PeriodicTimer | None = None
 
     def started(self) -> None:
-        self._forget()
+        self._reset_volatile_state()
         phase = self.uniform() if self.is_old else 1.0
         self._first_check_s = self.clock_s + self.settings.election_s * phase
         first_s = CHECK_EVERY_S * self.uniform() if self.is_old else 0.0
-        self._ends = self.every(CHECK_EVERY_S, self._end_leases, first_s, lambda: self.lessor.due_s)
+        self._expiry_timer = self.every(CHECK_EVERY_S, self._end_leases, first_s, lambda: self.lessor.due_s)
 
     def stopping(self) -> None:
         self.member.hand_over()
@@ -164,25 +169,25 @@ class Server(Daemon, StateMachine):
         result = self.store.apply(data)
         if isinstance(data, Grant) and not result.error:
             self.lessor.granted(data.lease, data.ttl_s, self.clock_s)
-            self._hurry(self.lessor.ends_s[data.lease])
+            self._reschedule_expiry(self.lessor.ends_s[data.lease])
         elif isinstance(data, Revoke):
-            if data.lease in self.lessor.rested_s:  # revoked by another than its own client, which has to notice
+            if data.lease in self.lessor.suspended_ends_s:  # revoked by someone other than its owner, who has to notice
                 self.cluster.quiescence.wake_all()
             self.lessor.revoked(data.lease)
             for again in self._ending.pop(data.lease, ()):
                 again()
         if events := tuple(self.store.history[known:]):
-            self._tell_applied(index, data, events)
+            self._on_applied(index, data, events)
             watchers = self._watchers.values()
             for to in [to for to in watchers for event in events if event.key.startswith(to.watch.prefix)]:
                 self._feed(to)
         return result
 
-    def snapshot(self) -> Store:
+    def snapshot(self) -> KeyValueStore:
         return self.store.copy()
 
-    def restore(self, snapshot: Store | None) -> None:
-        self.store = Store() if snapshot is None else snapshot.copy()
+    def restore(self, snapshot: KeyValueStore | None) -> None:
+        self.store = KeyValueStore() if snapshot is None else snapshot.copy()
         self.lessor = Lessor(self.settings.minimum_ttl_s)
         self.lessor.restore(self.store.leases)
         for watcher in list(self._watchers.values()):
@@ -192,12 +197,12 @@ class Server(Daemon, StateMachine):
         return KEY_BYTES
 
     def leads(self) -> None:
-        """This member leads, and has applied all of earlier terms."""
+        """Promote the lessor, now that this member leads and has applied all entries of earlier terms."""
         self.lessor.promote(0.0 if self.is_old else self.settings.election_s, self.clock_s)
         if self.is_old:
             for lease, ago_s in self._kept_alive_ago_s.items():
                 self.lessor.ends_s[lease] -= ago_s
-        self._hurry()
+        self._reschedule_expiry()
 
     def deposed(self) -> None:
         self.lessor.demote()
@@ -206,7 +211,7 @@ class Server(Daemon, StateMachine):
             for again in waiting:
                 again()
 
-    # Questions
+    # Requests
 
     def asked(self, sender: str, message: Any, reply: Reply) -> None:
         match message:
@@ -255,7 +260,7 @@ class Server(Daemon, StateMachine):
     # Leases
 
     def _keep_alive(self, lease: str, reply: Reply, until_s: float) -> None:
-        """Here, if this member leads; else at the leader, for as long as a request may take."""
+        """Renew a lease if this member leads; otherwise forward the keep-alive to the leader until `until_s`."""
         self._renew(lease, reply, lambda: self._forward(lease, reply, until_s))
 
     def _renew(self, lease: str, reply: Reply, elsewhere: Callable[[], None]) -> None:
@@ -291,17 +296,17 @@ class Server(Daemon, StateMachine):
         wait_s = min(until_s - self.clock_s, self.settings.election_s)
         self.ask(f"{leader}/{self._name}", KeepAlive(lease, is_forwarded=True), then, wait_s)
 
-    def _hurry(self, end_s: float = -inf) -> None:
-        """Some lease may end before the next look that is planned: at `end_s`, if that is known."""
-        if self._ends is not None and self.lessor.is_primary:
-            self._ends.reschedule(end_s)
+    def _reschedule_expiry(self, end_s: float = -inf) -> None:
+        """Reschedule the expiry check, because a lease may expire earlier than planned (at `end_s`, if known)."""
+        if self._expiry_timer is not None and self.lessor.is_primary:
+            self._expiry_timer.reschedule(end_s)
 
     def _end_leases(self) -> None:
         for lease in self.lessor.expired(self.clock_s):
             self.member.propose(Revoke(lease, is_over=True), lambda _: None)
 
     def _has_no_leader(self) -> bool:
-        """Has this member known no leader at the last `LEADER_CHECKS` checks?"""
+        """Return whether this member knew no leader at each of the last `LEADER_CHECKS` checks."""
         if self.member.leader is not None:
             return False
         since, now = (
@@ -310,24 +315,26 @@ class Server(Daemon, StateMachine):
         )
         return now - since >= LEADER_CHECKS
 
-    def primary(self) -> Server | None:
-        """The leader's server, whose lessor counts time; None while members do not agree on a leader."""
+    def primary(self) -> EtcdServer | None:
+        """Return the leader's server, whose lessor is the primary, or None while members disagree on the leader."""
         leader = self.member.group.settled_leader()
         primary = None if leader is None else self.cluster.daemon(f"{leader}/{self._name}")
-        assert primary is None or isinstance(primary, Server)
+        assert primary is None or isinstance(primary, EtcdServer)
         return primary
 
-    def let_rest(self, lease: str) -> Callable[[float], None]:
-        """The renewals of a lease rest, and the lease does not end. The function that is returned ends this: it sets
-        the end so many seconds later than it was."""
+    def suspend_expiry(self, lease: str) -> Callable[[float], None]:
+        """Suspend a lease's expiry while its renewals are skipped.
+
+        Return a function that resumes it, postponed by a given number of seconds.
+        """
         lessor = self.lessor
-        lessor.rested_s[lease], lessor.ends_s[lease] = lessor.ends_s[lease], inf
+        lessor.suspended_ends_s[lease], lessor.ends_s[lease] = lessor.ends_s[lease], inf
 
-        def end_rest(later_s: float) -> None:
-            lessor.ends_s[lease] = lessor.rested_s.pop(lease) + later_s
-            self._hurry()
+        def resume_expiry(later_s: float) -> None:
+            lessor.ends_s[lease] = lessor.suspended_ends_s.pop(lease) + later_s
+            self._reschedule_expiry()
 
-        return end_rest
+        return resume_expiry
 
     # Watches
 

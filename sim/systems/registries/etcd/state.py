@@ -1,5 +1,4 @@
-"""What every etcd member makes of the committed log: keys with revisions, under leases; who hears of changes; and when
-leases end.
+"""etcd's replicated state: keys with revisions, leases and their expiry, and the event history for watches.
 
 Source: etcd 3.4 and 3.5, `server/mvcc` (3.4: `mvcc`) and `server/etcdserver/apply.go`: each write has one revision for
 all that it changes; a key's create revision is that of the write which made it, and goes with it. Compaction is
@@ -19,13 +18,13 @@ NO_LEASE = ""
 CHECK_EVERY_S = 0.5
 REVOKED_PER_S = 1000
 RETRY_AFTER_S = 3.0
-"""A lease whose end was asked for and has not come is asked for again after so long (`expiredLeaseRetryInterval`)."""
+"""Delay before an expired lease's uncommitted revocation is proposed again (`expiredLeaseRetryInterval`)."""
 
-Renewal = Literal["renewed", "not found", "not primary", "expired"]
+RenewalOutcome = Literal["renewed", "not found", "not primary", "expired"]
 
 
 class KeyValue(NamedTuple):
-    """A key as it stands. Revisions count writes of the whole store."""
+    """The current state of a key. Revisions count writes to the whole store."""
 
     key: str
     value: str
@@ -34,7 +33,7 @@ class KeyValue(NamedTuple):
 
 
 class Event(NamedTuple):
-    """A change that watchers hear of. `before`: what the key was; None where it is new."""
+    """A change of a key, as sent to watchers. `before` is None for a creation, `after` for a deletion."""
 
     revision: int
     key: str
@@ -43,14 +42,14 @@ class Event(NamedTuple):
 
 
 class Grant(NamedTuple):
-    """Make a lease of `ttl_s`; at least the members' minimum."""
+    """Command that creates a lease of `ttl_s`, raised to the cluster's minimum if necessary."""
 
     lease: str
     ttl_s: float
 
 
 class Revoke(NamedTuple):
-    """End a lease, and delete its keys. `is_over`: the leader found that its time is over; else its owner asks."""
+    """Command that revokes a lease and deletes its keys. `is_over` if it expired; otherwise its owner asked."""
 
     lease: str
     is_over: bool = False
@@ -63,8 +62,10 @@ class Put(NamedTuple):
 
 
 class Create(NamedTuple):
-    """Put a key if there is none (a transaction on its create revision). Either way the answer is what there is, and
-    what was created first under `prefix`."""
+    """Command that puts a key if it does not exist (a transaction on its create revision).
+
+    The result has the key's current value and the oldest key under `prefix`.
+    """
 
     key: str
     value: str
@@ -80,34 +81,34 @@ Command = Grant | Revoke | Put | Create | Delete
 
 
 class Result(NamedTuple):
-    """Of a command. `error`: `lease not found`, `lease exists`, or none."""
+    """The result of a command. `error` is `lease not found`, `lease exists`, or empty."""
 
     revision: int
     error: str = ""
     key_value: KeyValue | None = None
     first: KeyValue | None = None
-    """Of `Create`."""
+    """For `Create`, the oldest key under its prefix."""
     deleted: int = 0
 
 
 @dataclass(slots=True)
-class Store:
+class KeyValueStore:
     """The state of one member. The same log gives the same state and the same results everywhere."""
 
     revision: int = 1
     keys: dict[str, KeyValue] = field(default_factory=dict)
-    """In the order of their create revisions."""
+    """All keys, in the order of their create revisions."""
     leases: dict[str, float] = field(default_factory=dict)
-    """Times to live as granted, in s."""
+    """Granted TTL of each lease, in seconds."""
     attached: dict[str, set[str]] = field(default_factory=dict)
     history: list[Event] = field(default_factory=list)
-    """All events, in order: what a watch that begins in the past is told."""
+    """All events, in order, for watches that start at a past revision."""
 
     def range(self, prefix: str) -> tuple[KeyValue, ...]:
         return tuple(sorted([found for key, found in self.keys.items() if key.startswith(prefix)]))
 
     def since(self, revision: int, prefix: str) -> tuple[Event, ...]:
-        """Events from a revision on, of keys that begin so."""
+        """Return the events from `revision` on for keys with `prefix`."""
         found = []
         for event in reversed(self.history):
             if event.revision < revision:
@@ -116,8 +117,8 @@ class Store:
                 found.append(event)
         return tuple(reversed(found))
 
-    def copy(self) -> Store:
-        return Store(
+    def copy(self) -> KeyValueStore:
+        return KeyValueStore(
             self.revision,
             dict(self.keys),
             dict(self.leases),
@@ -190,21 +191,24 @@ class Store:
 
 
 def minimum_ttl_s(election_ticks: int, tick_s: float) -> float:
-    """The shortest lease that is granted: one and a half elections, in whole seconds, rounded up."""
+    """Return the minimum lease TTL: 1.5 election timeouts, rounded up to whole seconds."""
     return float(ceil(round((3 * election_ticks // 2) * tick_s, 9)))
 
 
 @dataclass(slots=True)
 class Lessor:
-    """When leases end. Each member has a lessor, but only the leader's, the primary, counts time, by its monotonic
-    clock. `ends_s`: the end of each lease; infinite at other members, and while the renewals of the lease rest."""
+    """Tracks lease expiry. Each member has a lessor, but only the leader's (the primary) expires leases.
+
+    `ends_s` is each lease's expiry by the leader's monotonic clock; it is infinite on other members, and while the
+    lease's renewals are skipped.
+    """
 
     minimum_ttl_s: float
     is_primary: bool = False
     ends_s: dict[str, float] = field(default_factory=dict)
     ttls_s: dict[str, float] = field(default_factory=dict)
-    rested_s: dict[str, float] = field(default_factory=dict)
-    """When a lease whose renewals rest would end without another one. A renewal from before may still arrive."""
+    suspended_ends_s: dict[str, float] = field(default_factory=dict)
+    """Expiry time of each lease whose renewals are being skipped. A renewal already in flight may still update it."""
     _ask_again_s: dict[str, float] = field(default_factory=dict)
 
     def granted(self, lease: str, ttl_s: float, now_s: float) -> None:
@@ -215,21 +219,21 @@ class Lessor:
         for known in (self.ttls_s, self.ends_s, self._ask_again_s):
             known.pop(lease, None)
 
-    def renew(self, lease: str, now_s: float) -> Renewal:
-        """A keep-alive. One that has ended stays so: `expired` until its end is committed."""
+    def renew(self, lease: str, now_s: float) -> RenewalOutcome:
+        """Renew a lease. An expired lease cannot be renewed, and reports `expired` until its revocation is
+        committed."""
         if not self.is_primary:
             return "not primary"
         if lease not in self.ttls_s:
             return "not found"
         if self.ends_s[lease] < now_s:
             return "expired"
-        known = self.rested_s if lease in self.rested_s else self.ends_s
+        known = self.suspended_ends_s if lease in self.suspended_ends_s else self.ends_s
         known[lease] = now_s + self.ttls_s[lease]
         return "renewed"
 
     def promote(self, extend_s: float, now_s: float) -> None:
-        """This member leads, and has applied all of earlier terms. It does not know when leases were last kept alive,
-        so all of them begin anew, and last an election timeout longer."""
+        """Become the primary. The last renewal times are unknown, so every lease restarts with `extend_s` added."""
         self.is_primary = True
         self._ask_again_s.clear()
         for lease, ttl_s in self.ttls_s.items():
@@ -242,12 +246,12 @@ class Lessor:
 
     @property
     def due_s(self) -> float:
-        """Before this time no end is to be asked for."""
+        """Earliest time at which a revocation may have to be proposed."""
         ends = self.ends_s.items() if self.is_primary else ()
         return min((max(end_s, self._ask_again_s.get(lease, 0.0)) for lease, end_s in ends), default=inf)
 
     def expired(self, now_s: float) -> list[str]:
-        """Leases whose end is to be asked for now: those that ended longest ago, as many as one look may take."""
+        """Return the expired leases to revoke now, oldest first, up to the rate limit of one check."""
         if not self.is_primary:
             return []
         over = [

@@ -1,15 +1,14 @@
-"""`eureka`: each instance renews a lease at equal servers, and clients fetch the whole list periodically.
+"""`eureka`: each instance renews a lease at peer servers, and clients fetch the whole list periodically.
 
-An instance that dies without a word stays known until its lease is over, the eviction task comes round, the response
-cache is filled again, the client fetches and its balancer refreshes: minutes, by the defaults. Where too many die at
-once the servers take the network for broken, and keep them (self-preservation). A client that reaches no server goes on
-with what it has.
+A crashed instance stays listed until its lease expires, the eviction task runs, the response cache is refreshed, the
+client fetches and its balancer refreshes: minutes, with the defaults. If too many leases expire at once, the servers
+assume a network fault and keep them (self-preservation). A client that reaches no server keeps its last list.
 
-Eureka 1.10 with Ribbon 2.3, whose sources the modules of this folder name, and `spring-4.1`: Spring Cloud Netflix 4.1
+Models Eureka 1.10 with Ribbon 2.3 (each module here names its sources), and as `spring-4.1`, Spring Cloud Netflix 4.1
 (`EurekaServerConfigBean`, `EurekaClientConfigBean`, `EurekaAutoServiceRegistration`) with Spring Cloud LoadBalancer
-(cache ttl 35 s). Departures: clients fetch whole registries where real ones fetch deltas (same cache, same times);
-servers do not register with each other; a client keeps to its server for as long as it answers, where a real one
-looks for another every 20 minutes or so; zones play no part.
+(cache ttl 35 s). Departures: clients fetch whole registries instead of deltas (same cache, same times); servers do not
+register with each other; a client sticks to its server while it answers, instead of switching about every 20 minutes;
+zones are ignored.
 """
 
 from __future__ import annotations
@@ -27,7 +26,7 @@ if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
 
 SPRING = {"register_after_s": 0.0, "balancer_refresh_s": 35.0, "wait_when_empty_s": 0.0, "open_for": 1}
-"""It registers when its web server is up (`onDemandUpdate`), and a server that starts alone expects one client."""
+"""Spring Cloud's defaults: register once the web server is up (`onDemandUpdate`); a lone server expects one client."""
 
 
 @dataclass(frozen=True)
@@ -38,10 +37,10 @@ class Eureka(Registry):
     versions: ClassVar = {"1.10": {}, "spring-4.1": SPRING}
     reads_wall_clocks = True
 
-    servers: int = setting("integer", "equal servers that inform each other", 3, at_least=1, at_most=MAX_SERVERS)
+    servers: int = setting("integer", "peer servers that replicate to each other", 3, at_least=1, at_most=MAX_SERVERS)
     nodes: tuple[str, ...] | None = setting("names", "groups of nodes that they run on", None)
     renew_s: float = setting("duration", "how often an instance renews its lease", 30.0, above=0)
-    lease_s: float = setting("duration", "how long a renewal is said to hold", 90.0, above=0)
+    lease_s: float = setting("duration", "nominal duration of a lease", 90.0, above=0)
     fetch_s: float = setting("duration", "how often clients fetch the registry", 30.0, above=0)
     register_after_s: float = setting("duration", "from an instance's start to its registration", 40.0, at_least=0)
     balancer_refresh_s: float = setting("duration", "how often a client's balancer copies the list", 30.0, above=0)
@@ -51,10 +50,12 @@ class Eureka(Registry):
     )
     self_preservation: bool = setting("flag", "servers keep all leases when many expire at once", True)
     threshold: float = setting(
-        "percentage", "share of expected renewals below which they do", 0.85, at_least=0, at_most=1
+        "percentage", "share of expected renewals below which self-preservation starts", 0.85, at_least=0, at_most=1
     )
-    threshold_update_s: float = setting("duration", "how often they update what they expect", 900.0, above=0)
-    expected_renewal_s: float = setting("duration", "how often they expect each instance to renew", 30.0, above=0)
+    threshold_update_s: float = setting(
+        "duration", "how often servers update the expected renewal count", 900.0, above=0
+    )
+    expected_renewal_s: float = setting("duration", "how often servers expect each instance to renew", 30.0, above=0)
     wait_when_empty_s: float = setting(
         "duration", "how long a server that started alone answers no fetch", 300.0, at_least=0
     )
@@ -68,11 +69,11 @@ class Eureka(Registry):
         return (scope.servers(self.servers, self.nodes),)
 
     def start(self, cluster: Cluster) -> None:
-        from sim.systems.registries.eureka.client import Client
+        from sim.systems.registries.eureka.client import EurekaClient
         from sim.systems.registries.eureka.server import NAME, Server
 
         addresses = [f"{host}/{NAME}" for host in self.hosts]
-        clients = [Client(cluster, self, addresses, party) for party in self.parties(cluster)]
+        clients = [EurekaClient(cluster, self, addresses, party) for party in self.parties(cluster)]
         first = {one.host: self.renew_s - one.renew_phase_s for one in clients if one.registers and one.is_up}
         peers = [Server(cluster, host, self, first) for host in self.hosts]
         cache_phase_s = peers[0].uniform() * (self.response_cache_s or 0.0)

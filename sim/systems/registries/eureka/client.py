@@ -21,17 +21,17 @@ if TYPE_CHECKING:
 NAME = "eureka-client"
 CLIENT_TRIES = 3
 QUARANTINE_SHARE = 0.66
-"""`RetryableEurekaHttpClient`: servers that a request tries, and the share of all that may be avoided at once."""
+"""`RetryableEurekaHttpClient`'s limits: servers tried per request, and the fraction that may be quarantined at once."""
 REPLICATE_INFO_S = 30.0
-"""`instanceInfoReplicationIntervalSeconds`: a registration that failed is tried again after it."""
+"""Delay before a failed registration is retried (`instanceInfoReplicationIntervalSeconds`)."""
 
 Then = Callable[[Status | None], None]
 
 
-class Transport:
-    """Requests to whichever server answers: the one that did last, else the next that is not in quarantine."""
+class EurekaTransport:
+    """Sends requests to the server that last answered, failing over to the next one that is not quarantined."""
 
-    def __init__(self, client: Client, servers: Sequence[str]) -> None:
+    def __init__(self, client: EurekaClient, servers: Sequence[str]) -> None:
         self._client, self._servers = client, tuple(servers)
         self._current: str | None = None
         self._quarantine: set[str] = set()
@@ -39,7 +39,7 @@ class Transport:
     def request(
         self, message: Act | Fetch, then: Then, left: list[str] | None = None, tries: int = CLIENT_TRIES
     ) -> None:
-        """`then` gets the answer, or None where no server gave one."""
+        """Send a request. `then` receives the reply, or None if no server answered."""
         if self._current is None and left is None:
             left = self._candidates()
         if tries == 0 or (self._current is None and not left):
@@ -64,20 +64,20 @@ class Transport:
         return [server for server in self._servers if server not in self._quarantine]
 
 
-class Client(Daemon):
-    """A process that is registered, or that calls services that are."""
+class EurekaClient(Daemon):
+    """The Eureka client of a process that is registered, or that calls registered services."""
 
     def __init__(self, cluster: Cluster, settings: Eureka, servers: Sequence[str], party: RegistryUser) -> None:
         super().__init__(cluster, party.host, NAME)
         self.settings, self.registers, self.wanted = settings, party.service is not None, party.wanted
         self.servers = self._shuffled(servers)
         self.renew_phase_s = settings.renew_s * self.uniform()
-        """When it renews for the first time."""
+        """Time of the first renewal."""
 
     def started(self) -> None:
         settings = self.settings
-        self._transports = Transport(self, self.servers), Transport(self, self.servers)
-        """For registrations, for fetches."""
+        self._transports = EurekaTransport(self, self.servers), EurekaTransport(self, self.servers)
+        """Separate transports for registration and for fetches."""
         self._is_stopping = False
         self.fetched: Members = ()
         if self.registers:
@@ -92,12 +92,12 @@ class Client(Daemon):
             self.after(settings.fetch_s * self.uniform(), self._fetch)
             self.after(settings.balancer_refresh_s * self.uniform(), self._refresh)
         else:
-            self._show()
+            self._update_balancer()
             self._fetch()
             self.after(settings.balancer_refresh_s, self._refresh)
 
     def stopping(self) -> None:
-        """It cancels its lease and renews no more."""
+        """Cancel the lease and stop renewing it."""
         if self.registers:
             self._is_stopping = True
             self._transports[0].request(Act("cancel", self.host), lambda status: None)
@@ -115,7 +115,7 @@ class Client(Daemon):
         self._transports[0].request(Act("register", self.host), ended)
 
     def _renew(self) -> None:
-        """The next renewal is due an interval after this one has ended. Who is not known registers."""
+        """Renew the lease, and register again on a 404. The next renewal is one interval after this one completes."""
         if self._is_stopping:
             return
 
@@ -134,19 +134,19 @@ class Client(Daemon):
             if status is not None:
                 is_first, self.fetched = not self.fetched, status.members
                 if is_first:
-                    self._show()
+                    self._update_balancer()
 
         self._transports[1].request(Fetch(), ended)
 
     def _refresh(self) -> None:
         self.after(self.settings.balancer_refresh_s, self._refresh)
-        self._show()
+        self._update_balancer()
 
-    def _show(self) -> None:
+    def _update_balancer(self) -> None:
         for service, names in self.wanted.items():
             self.cluster.publish(self.host, service, [name for name in names if name in self.fetched])
 
     def _shuffled(self, servers: Sequence[str]) -> tuple[str, ...]:
-        """Each client has an order of its own, as `ResolverUtils.randomize` gives it by its address."""
+        """Return the servers in a per-client random order, as `ResolverUtils.randomize` does by address."""
         left = list(servers)
         return tuple(left.pop(int(self.uniform() * len(left))) for _ in servers)
