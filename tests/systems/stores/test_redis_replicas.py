@@ -157,9 +157,9 @@ def test_mistakes(keys: str, told: str) -> None:
 
 def test_planted_mistakes_are_found(monkeypatch) -> None:
     with monkeypatch.context() as patch:
-        patch.setattr(deployment.Running, "round_trip_s", lambda *_: 0.01)
+        patch.setattr(deployment.RedisDeployment, "round_trip_s", lambda *_: 0.01)
         with pytest.raises(AssertionError):
             test_min_replicas_to_write_bounds_the_loss_by_its_lag()
-    monkeypatch.setattr(data.Data, "copy", lambda self: data.Copy(int(self.role["offset"])))
+    monkeypatch.setattr(data.Dataset, "copy", lambda self: data.DatasetSnapshot(int(self.role["offset"])))
     with pytest.raises(AssertionError):
         test_a_replica_keeps_the_cache_warm(WATCHED, 0)

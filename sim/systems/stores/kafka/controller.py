@@ -258,7 +258,7 @@ def reconcile_cluster(S, K):
         reconcile_member(S, K, u)
 
 
-# Periodic tasks
+# Periodic tasks -------------------------------------------------------------------------------------------------------
 
 
 @kernel(void, STATE, KAFKA)

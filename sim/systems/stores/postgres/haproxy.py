@@ -44,9 +44,9 @@ class Haproxy(Daemon):
             self.every(INTERVAL_S, lambda s=server: self._check(s), INTERVAL_S * self.uniform())  # type: ignore[misc]
 
     def _check(self, server: str) -> None:
-        self.ask(f"{server}/patroni", "status", lambda answer: self._heard(server, answer), INTERVAL_S)
+        self.ask(f"{server}/patroni", "status", lambda answer: self._on_check_result(server, answer), INTERVAL_S)
 
-    def _heard(self, server: str, answer: Answer) -> None:
+    def _on_check_result(self, server: str, answer: Answer) -> None:
         is_new = answer.outcome == "ok" and answer.message.is_primary and server != self.primary
         if is_new:
             self.primary = server

@@ -56,7 +56,7 @@ class Patroni(Daemon):
         self.is_primary = self._is_racing = self._is_acquiring = False
         self._following = None, 0
         if not self.is_old:
-            self.look()
+            self.run_cycle()
             return
         if self.host == self.settings.hosts[0]:
             self._lead(1, self.settings.needed, frozenset(self.others))
@@ -74,14 +74,14 @@ class Patroni(Daemon):
     def _schedule_cycle(self, wait_s: float) -> None:
         if self._timer is not None:
             self._timer.cancel()
-        self._timer = self.after(wait_s, self.look)
+        self._timer = self.after(wait_s, self.run_cycle)
 
-    def look(self) -> None:
+    def run_cycle(self) -> None:
         """Run one cycle of the control loop (`_run_cycle`)."""
         self._schedule_cycle(self.settings.loop_wait_s)
         self.database.count_lost()
         renewal = Renew(self.term, self.cluster.groups.position(self.host)[1])
-        self._ask_dcs(renewal, self._heard)
+        self._ask_dcs(renewal, self._on_dcs_response)
 
     def _ask_dcs(self, message: Any, then: Callable[[Answer], None], since_s: float | None = None) -> None:
         """Send a request to the DCS, retrying until it responds or `retry_timeout` has passed."""
@@ -101,7 +101,7 @@ class Patroni(Daemon):
         if message.leader != self.host and (not self.is_primary or message.term > self.term):
             self._decide(message)
 
-    def _heard(self, answer: Answer) -> None:
+    def _on_dcs_response(self, answer: Answer) -> None:
         """Handle the DCS's response. A primary that cannot reach the DCS steps down (`_handle_dcs_error`)."""
         if answer.outcome == "ok":
             self._decide(answer.message)

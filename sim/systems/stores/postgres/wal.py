@@ -204,7 +204,7 @@ def check_status(S, r):
     schedule_status_check(S, r)
 
 
-# Incoming messages
+# Incoming messages --------------------------------------------------------------------------------------------------
 
 
 @kernel(void, STATE, i8, i8)

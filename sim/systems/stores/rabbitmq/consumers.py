@@ -1,9 +1,9 @@
-"""Connections between consumers and their broker: made, lost, and made again.
+"""Connections between consumers and their broker: setup, failure detection and reconnection.
 
-A process that dies resets its connections. A host that dies is silent, and so is a process that stands still or is cut
-off: once every `heartbeat` the broker looks whether anything has come from it, and gives the connection up when twice
-nothing has (`rabbit_heartbeat.erl`). Either way it puts back what the consumer had. What its handlers go on to finish
-then is done twice, since nobody takes their word. Consumers look after their broker in the same way.
+A process that dies resets its connections. A dead host is silent, as is a paused or partitioned process: the broker
+checks once per `heartbeat` whether it has received anything, and closes the connection after two silent checks
+(`rabbit_heartbeat.erl`). In both cases it requeues the consumer's unacknowledged messages. Handlers that still finish
+are duplicated work, because their acknowledgements are ignored. Consumers monitor the broker in the same way.
 """
 
 from __future__ import annotations
@@ -21,22 +21,25 @@ from sim.kernel.state.events import schedule
 from sim.kernel.state.rows import is_up
 from sim.kernel.state.tables import STATE
 from sim.kernel.transport.packets import is_reachable
-from sim.systems.stores.rabbitmq.deliveries import check_out, line_up_consumer, unhand
-from sim.systems.stores.rabbitmq.log import log_command, lose_unwritten, put_back
+from sim.systems.stores.rabbitmq.deliveries import add_ready_consumer, detach_from_consumer, dispatch_messages
+from sim.systems.stores.rabbitmq.log import log_command, lose_unwritten, requeue
 from sim.systems.stores.rabbitmq.tables import DISCARD, NO_COMMAND, PUT_BACK, SETTLE, broker_of, node_of
 
 CONSUMER = np.uint64(2**40)
-"""Salt by which a broker's key is derived into those of its consumers."""
+"""Salt that derives the random keys of a broker's consumers from its own."""
 SILENCE = np.uint64(2**41)
-"""The same, for how long their dead hosts are not missed."""
+"""Salt for the time needed to detect a consumer's dead host."""
 STANDSTILL = np.uint64(2**42)
-"""The same, for living consumers from which nothing comes."""
+"""Salt for the time needed to detect a paused or unreachable consumer."""
 
 
 @kernel(void, STATE, i8)
-def hang_up(S, m):
-    """The broker no longer waits for a message's acknowledgement. If nobody is there who could send one, or the message
-    has not got through, the call ends; otherwise it goes on, and what comes of it is only counted."""
+def abandon_delivery(S, m):
+    """Stop waiting for a message's acknowledgement.
+
+    The delivery call is cancelled if the consumer is down or the message was lost. Otherwise it continues, and its
+    outcome is only counted.
+    """
     message = S.message[m]
     row = message.call
     message.call = NONE
@@ -50,8 +53,8 @@ def hang_up(S, m):
 
 
 @kernel(void, STATE, i8)
-def lose_consumer(S, c):
-    """The broker gives a consumer's connection up: what it has is put back."""
+def close_connection(S, c):
+    """Close a consumer's connection at the broker and requeue its unacknowledged messages."""
     consumer = S.consumer[c]
     consumer.subscribed = 0
     consumer.epoch += 1
@@ -59,14 +62,14 @@ def lose_consumer(S, c):
     while m != NONE:
         following = S.message[m].after
         if S.message[m].call != NONE:
-            hang_up(S, m)
+            abandon_delivery(S, m)
             log_command(S, m, PUT_BACK)
         m = following
 
 
 @kernel(void, STATE, i8, f8)
 def subscribe_later(S, c, wait_s):
-    """A consumer that lives connects after so many seconds; its first message takes its time."""
+    """Schedule a live consumer to connect after `wait_s` seconds plus the network delay."""
     consumer = S.consumer[c]
     broker = broker_of(S, c)
     if consumer.up and broker.up:
@@ -86,7 +89,7 @@ def delay_to_broker(S, c):
 
 @kernel(void, STATE, i8, i8)
 def subscribe(S, c, dial):
-    """A consumer's connection is there. One of an earlier life is given up first."""
+    """Establish a consumer's connection, closing any earlier one first."""
     consumer = S.consumer[c]
     if consumer.dials != dial or consumer.up == 0 or broker_of(S, c).up == 0:
         return
@@ -94,23 +97,24 @@ def subscribe(S, c, dial):
     if consumer.silent:
         consumer.lapsed = 1
         return
-    lose_consumer(S, c)
+    close_connection(S, c)
     consumer.subscribed = 1
     consumer.room = consumer.prefetch
-    line_up_consumer(S, c)
-    check_out(S, consumer.queue)
+    add_ready_consumer(S, c)
+    dispatch_messages(S, consumer.queue)
 
 
 @kernel(void, STATE, i8)
-def sign_off(S, c):
-    """An instance that is told to end cancels its subscription (basic.cancel). It still handles what it has."""
+def cancel_subscription(S, c):
+    """Cancel the subscription of an instance that shuts down (basic.cancel). It still handles its delivered
+    messages."""
     if S.consumer[c].up:
         schedule(S, S.now + delay_to_broker(S, c), DATA, codes.SIGNED_OFF, c, S.consumer[c].epoch)
 
 
 @kernel(void, STATE, i8)
 def watch_consumer(S, c):
-    """A consumer's process has died, or lives again. Its host tells the broker; a dead host tells nobody."""
+    """React to a consumer's crash or restart. A live host notifies the broker; a dead one is detected by heartbeats."""
     consumer = S.consumer[c]
     up = is_up(S, consumer.instance)
     if up == consumer.up:
@@ -130,7 +134,7 @@ def watch_consumer(S, c):
 
 @kernel(b1, STATE, i8)
 def is_silent(S, c):
-    """Does nothing pass between a consumer and its broker, because one of them stands still, or the network is cut?"""
+    """Return whether a pause or a network partition blocks all traffic between a consumer and its broker."""
     host, broker = S.consumer[c].instance, broker_of(S, c).instance
     if S.paused and (is_paused(S, host) or is_paused(S, broker)):
         return True
@@ -140,7 +144,7 @@ def is_silent(S, c):
 
 @kernel(void, STATE, i8)
 def watch_silence(S, c):
-    """Nothing passes any more between a consumer and its broker, or something does again."""
+    """React when traffic between a consumer and its broker stops or resumes."""
     consumer = S.consumer[c]
     broker, silent = broker_of(S, c), is_silent(S, c)
     if silent == (consumer.silent > 0):
@@ -150,27 +154,27 @@ def watch_silence(S, c):
     if silent:
         wait_s = broker.heartbeat * (2.0 + uniform(derive(broker.key, STANDSTILL + np.uint64(c)), consumer.silences))
         schedule(S, S.now + wait_s, DATA, codes.SILENCED, c, consumer.silences)
-    elif consumer.lapsed:  # a broker that stood still reads first what had come from the consumer
+    elif consumer.lapsed:  # a resumed broker first reads what the consumer had sent
         consumer.lapsed = 0
         schedule(S, S.now, DATA, codes.LAPSED, c, consumer.epoch)
         subscribe_later(S, c, broker.reconnect)
 
 
 @kernel(void, STATE, i8, i8)
-def give_up(S, c, silence):
-    """A silence has lasted for too long: who is awake closes the connection."""
+def handle_heartbeat_timeout(S, c, silence):
+    """Close a connection after a heartbeat timeout, unless both ends are paused."""
     consumer = S.consumer[c]
     broker_sleeps = is_paused(S, broker_of(S, c).instance)
     if consumer.silences != silence or (broker_sleeps and is_paused(S, consumer.instance)):
         return
     consumer.lapsed = 1
     if not broker_sleeps:
-        lose_consumer(S, c)
+        close_connection(S, c)
 
 
 @kernel(void, STATE, i8)
 def watch_broker(S, b):
-    """A broker's process has died, or lives again."""
+    """React to a broker's crash or restart."""
     broker = node_of(S, b)
     up = is_up(S, broker.instance)
     if up == broker.up:
@@ -191,8 +195,7 @@ def watch_broker(S, b):
 
 @kernel(void, STATE, i8)
 def disconnect(S, c):
-    """With its broker, a consumer's connection is gone. What it has is back in the queue, as the log says; what its
-    handlers still do is not known there."""
+    """Drop a consumer's connection after a broker crash and requeue its messages. Running handlers go unnoticed."""
     consumer = S.consumer[c]
     consumer.subscribed = 0
     consumer.epoch += 1
@@ -200,14 +203,14 @@ def disconnect(S, c):
     while consumer.first != NONE:
         m = consumer.first
         S.message[m].call = NONE
-        unhand(S, m)
+        detach_from_consumer(S, m)
         if S.message[m].command == NO_COMMAND:
-            put_back(S, m)
+            requeue(S, m)
 
 
 @kernel(void, STATE, i8, i8)
 def acknowledge(S, m, outcome):
-    """The delivery of a message has ended, well or not."""
+    """Settle, requeue or discard a message according to the outcome of its delivery."""
     c = S.message[m].consumer
     consumer = S.consumer[c]
     if outcome == codes.OK:
@@ -215,7 +218,7 @@ def acknowledge(S, m, outcome):
     elif outcome == codes.RESET or outcome == codes.REFUSED:
         consumer.subscribed = 0
         log_command(S, m, PUT_BACK)
-        lose_consumer(S, c)
+        close_connection(S, c)
         if consumer.dialling == 0:
             subscribe_later(S, c, broker_of(S, c).reconnect)
     else:

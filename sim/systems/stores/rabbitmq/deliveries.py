@@ -1,4 +1,4 @@
-"""A queue's messages, and how they leave it: consumers with room take turns (`checkout` and `service_queue` in
+"""Round-robin delivery of queued messages to consumers with prefetch credit (`checkout` and `service_queue` in
 rabbit_fifo.erl)."""
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from sim.systems.stores.rabbitmq.tables import node_of
 
 append_ready, take_ready = fifo_list("ready_head", "ready_tail", "next")
 append_returned, take_returned = fifo_list("returned_head", "returned_tail", "next")
-"""Messages that wait: new ones, and before them those that were delivered and put back."""
+"""Lists of waiting messages. Requeued messages are delivered before new ones."""
 append_idle, take_idle = fifo_list("idle_head", "idle_tail", "next")
 append_delivered, remove_delivered = doubly_linked_list("first", "last", "after", "before")
 
@@ -28,8 +28,8 @@ append_delivered, remove_delivered = doubly_linked_list("first", "last", "after"
 
 
 @kernel(void, STATE, i8)
-def add_up_age(S, q):
-    """Add the age of the oldest message that waits, from the last time on, to the area of its queue's place."""
+def integrate_oldest_age(S, q):
+    """Integrate the age of a queue's oldest waiting message over the time since the last update."""
     queue = S.queue[q]
     since = np.inf
     if queue.returned_head != NONE:
@@ -44,8 +44,8 @@ def add_up_age(S, q):
 
 @kernel(void, STATE, i8, i8)
 def count_waiting(S, q, by):
-    """One message more (1) or fewer (-1) waits in a queue, whose lists are about to change."""
-    add_up_age(S, q)
+    """Change a queue's count of waiting messages by 1 or -1. Call this before its lists change."""
+    integrate_oldest_age(S, q)
     place = S.queue[q].place
     update_accounting(S, place)
     S.instance[place].queue_length += by
@@ -54,7 +54,7 @@ def count_waiting(S, q, by):
 
 @kernel(i8, STATE, i8)
 def take_next(S, q):
-    """The message that is to be delivered next; there is one."""
+    """Remove and return the next message to deliver. The queue must not be empty."""
     queue = S.queue[q]
     count_waiting(S, q, -1)
     S.instance[queue.place].in_system += 1
@@ -62,8 +62,8 @@ def take_next(S, q):
 
 
 @kernel(void, STATE, i8)
-def unhand(S, m):
-    """A consumer has a message no more."""
+def detach_from_consumer(S, m):
+    """Remove a message from its consumer's unacknowledged messages."""
     message = S.message[m]
     if message.consumer == NONE:
         return
@@ -78,8 +78,8 @@ def unhand(S, m):
 
 
 @kernel(void, STATE, i8)
-def line_up_consumer(S, c):
-    """A consumer with room waits for its turn."""
+def add_ready_consumer(S, c):
+    """Add a consumer with prefetch credit to its queue's round-robin list."""
     consumer = S.consumer[c]
     if consumer.listed or consumer.room <= 0 or consumer.subscribed == 0:
         return
@@ -89,7 +89,7 @@ def line_up_consumer(S, c):
 
 @kernel(i8, STATE, i8)
 def next_consumer(S, q):
-    """Whose turn it is, among those with room; -1: nobody's."""
+    """Return the next consumer with prefetch credit, or -1 if there is none."""
     queue = S.queue[q]
     while queue.idle_head != NONE:
         c = take_idle(queue, S.consumer)
@@ -100,7 +100,7 @@ def next_consumer(S, q):
 
 
 @kernel(void, STATE, i8, i8)
-def hand_over(S, m, c):
+def deliver(S, m, c):
     """Send a message to a consumer. The outcome of the call is its acknowledgement."""
     message, consumer = S.message[m], S.consumer[c]
     queue = S.queue[message.queue]
@@ -127,8 +127,8 @@ def hand_over(S, m, c):
 
 
 @kernel(void, STATE, i8)
-def check_out(S, q):
-    """Deliver for as long as there are messages, and consumers with room."""
+def dispatch_messages(S, q):
+    """Deliver messages while the queue has any and a consumer has prefetch credit."""
     queue = S.queue[q]
     broker = node_of(S, queue.broker)
     if broker.up == 0 or (S.paused and is_paused(S, broker.instance)):
@@ -137,5 +137,5 @@ def check_out(S, q):
         c = next_consumer(S, q)
         if c == NONE:
             return
-        hand_over(S, take_next(S, q), c)
-        line_up_consumer(S, c)
+        deliver(S, take_next(S, q), c)
+        add_ready_consumer(S, c)

@@ -1,6 +1,6 @@
-"""A broker's log: what happens to a message is written and flushed first, then it takes effect.
+"""A broker's write-ahead log: each command on a message is written and flushed before it takes effect.
 
-What comes during a write goes into the next one, as one write with one flush (Ra, ra_log_wal.erl).
+Commands that arrive during a write are batched into the next one, with a single flush (Ra, ra_log_wal.erl).
 """
 
 from __future__ import annotations
@@ -18,24 +18,24 @@ from sim.kernel.state.events import wake
 from sim.kernel.state.lists import fifo_list
 from sim.kernel.state.tables import STATE
 from sim.systems.stores.rabbitmq.deliveries import (
+    add_ready_consumer,
     append_ready,
     append_returned,
-    check_out,
     count_waiting,
-    line_up_consumer,
-    unhand,
+    detach_from_consumer,
+    dispatch_messages,
 )
 from sim.systems.stores.rabbitmq.tables import DISCARD, NO_COMMAND, PUT, SETTLE, node_of
 
 NO_SLO = np.inf
 ENTRY_BYTES = 100.0
-"""Of what the log says beside a message itself."""
+"""Size of a log entry without the message body."""
 append_pending, _ = fifo_list("pending_head", "pending_tail", "log_next")
 
 
 @kernel(void, STATE, i8)
 def confirm(S, m):
-    """The publisher's request at the broker goes on, if it is still there."""
+    """Send the publisher confirm: resume the publish request at the broker, if it still exists."""
     message = S.message[m]
     if message.task != NONE and S.task[message.task].generation == message.task_generation:
         wake(S, message.task)
@@ -44,7 +44,7 @@ def confirm(S, m):
 
 @kernel(void, STATE, i8, i8)
 def leave_queue(S, m, outcome):
-    """A message is handled (OK), or given up."""
+    """Remove a handled (OK) or dropped message from its queue and record its outcome."""
     message = S.message[m]
     count_outcome(S, S.queue[message.queue].stat, outcome, message.measured, S.now - message.since, NO_SLO, -1)
     message.present = 0
@@ -63,8 +63,8 @@ def enter_queue(S, m):
 
 
 @kernel(void, STATE, i8)
-def give_up(S, m):
-    """A message has failed for good: it goes to the queue for such messages, or is dropped."""
+def dead_letter(S, m):
+    """Move a permanently failed message to the dead-letter queue, or drop it if there is none."""
     message = S.message[m]
     to = S.queue[message.queue].dead_letters
     if to == NONE:
@@ -77,61 +77,61 @@ def give_up(S, m):
 
 
 @kernel(void, STATE, i8)
-def put_back(S, m):
-    """A message returns to its queue, ahead of those that were never delivered; unless it has failed too often."""
+def requeue(S, m):
+    """Requeue a message ahead of undelivered ones, or dead-letter it if it exceeds the delivery limit."""
     message = S.message[m]
     queue = S.queue[message.queue]
     message.failures += 1
     if queue.limit >= 0 and message.failures > queue.limit:
-        give_up(S, m)
+        dead_letter(S, m)
     else:
         count_waiting(S, message.queue, 1)
         append_returned(queue, S.message, m)
 
 
 @kernel(void, STATE, i8)
-def carry_out(S, m):
-    """What the log says of a message is on the disk, and takes effect."""
+def apply_command(S, m):
+    """Apply a message's command once its log entry is on disk."""
     message = S.message[m]
     q, command = message.queue, message.command
     message.command = NO_COMMAND
     if command == PUT:
         enter_queue(S, m)
         confirm(S, m)
-        check_out(S, q)
+        dispatch_messages(S, q)
         return
     c = message.consumer
     if c != NONE and message.epoch == S.consumer[c].epoch:
         S.consumer[c].room += 1
-    unhand(S, m)
+    detach_from_consumer(S, m)
     if command == SETTLE:
         leave_queue(S, m, OK)
     elif command == DISCARD:
-        give_up(S, m)
+        dead_letter(S, m)
     else:
-        put_back(S, m)
+        requeue(S, m)
     if c != NONE:
-        line_up_consumer(S, c)
-    check_out(S, q)
+        add_ready_consumer(S, c)
+    dispatch_messages(S, q)
     if S.queue[q].dead_letters != NONE:
-        check_out(S, S.queue[q].dead_letters)
+        dispatch_messages(S, S.queue[q].dead_letters)
 
 
 @kernel(void, STATE, i8)
-def carry_out_all(S, b):
-    """All that the present write holds."""
+def apply_written_commands(S, b):
+    """Apply all commands of the current write."""
     broker = node_of(S, b)
     m = broker.writing
     broker.writing = NONE
     while m != NONE:
         following = S.message[m].log_next
-        carry_out(S, m)
+        apply_command(S, m)
         m = following
 
 
 @kernel(void, STATE, i8)
 def write_log(S, b):
-    """Write what has come since the last write, and flush it; then go on with what came meanwhile."""
+    """Write and flush the pending commands as one batch, unless a write is in progress."""
     broker = node_of(S, b)
     node = S.instance[broker.instance].node
     while broker.working == codes.IDLE and broker.pending_head != NONE:
@@ -139,7 +139,7 @@ def write_log(S, b):
         broker.pending_head = NONE
         broker.working = codes.RUNS_FLUSH
         if S.node[node].disk == NONE:
-            carry_out_all(S, b)
+            apply_written_commands(S, b)
             broker.working = codes.IDLE
             continue
         size_bytes, m = 0.0, broker.writing
@@ -155,7 +155,7 @@ def write_log(S, b):
 
 @kernel(void, STATE, i8, i8)
 def log_command(S, m, command):
-    """Let the log say something of a message."""
+    """Append a command for a message to the broker's log."""
     message = S.message[m]
     b = S.queue[message.queue].broker
     message.command = command
@@ -165,31 +165,31 @@ def log_command(S, m, command):
 
 @kernel(void, STATE, i8)
 def lose_unwritten(S, b):
-    """The broker has died: what it had not begun to write is lost, and so is the present write if its host is dead."""
+    """Discard a crashed broker's pending commands, and its current write if its host is down too."""
     broker = node_of(S, b)
     if S.node[S.instance[broker.instance].node].down:
         broker.working = codes.IDLE
-        forget_commands(S, broker.writing)
+        discard_commands(S, broker.writing)
         broker.writing = NONE
-    forget_commands(S, broker.pending_head)
+    discard_commands(S, broker.pending_head)
     broker.pending_head = NONE
 
 
 @kernel(void, STATE, i8)
-def forget_commands(S, m):
-    """The log will never say these, from a message on."""
+def discard_commands(S, m):
+    """Discard the unwritten commands in the list that starts at message `m`."""
     while m != NONE:
         message = S.message[m]
         following, was = message.log_next, message.command
         message.command = NO_COMMAND
-        if was == PUT:  # it never came to be: nobody has confirmed it, and no request waits for it
+        if was == PUT:  # never enqueued or confirmed, so no request waits for it
             release_origin(S, m, 1)
         m = following
 
 
 @kernel(void, STATE, i8)
 def end_write(S, b):
-    """What was written is on the disk."""
-    carry_out_all(S, b)
+    """Apply the commands of a completed write and start the next write."""
+    apply_written_commands(S, b)
     node_of(S, b).working = codes.IDLE
     write_log(S, b)

@@ -1,14 +1,14 @@
-"""Quorum queues on one node, as the kernel asks for them (`sim.kernel.messaging.queues`).
+"""Single-node RabbitMQ quorum queues, implemented as kernel hooks (`sim.kernel.messaging.queues`).
 
-Read in RabbitMQ 4.3, deps/rabbit/src/rabbit_fifo.erl. All that happens to a message is first written to the broker's
-log and flushed, as one write with whatever else came during the last one: that it was published, handled, or put back.
-Then it takes effect: the publisher is told, or the consumer has room for another message (`checkout`). Messages that
-were put back are delivered before the others (`take_next_msg`); consumers with room take turns (`service_queue`).
+Follows RabbitMQ 4.3, deps/rabbit/src/rabbit_fifo.erl. Each publish, acknowledgement and requeue is first written to the
+broker's log and flushed, batched with the others that arrived during the previous write. Then it takes effect: the
+publisher gets its confirm, or the consumer regains prefetch credit (`checkout`). Requeued messages are delivered first
+(`take_next_msg`); consumers with credit are served round-robin (`service_queue`).
 
-A broker that dies keeps what is in its log. What consumers had then is put back, as it is when a consumer is gone. What
-their handlers go on to finish is done twice, since nobody takes their word for it.
+A crashed broker keeps the contents of its log. Unacknowledged messages are requeued, as when a consumer is lost.
+Handlers that still finish are duplicated work, because their acknowledgements are ignored.
 
-Departures: one member a queue, so no quorum; a consumer's deliveries travel as calls of their own, not on one stream.
+Departures from RabbitMQ: one member per queue, so no quorum; each delivery is a separate call, not part of one stream.
 """
 
 from __future__ import annotations
@@ -29,26 +29,29 @@ from sim.kernel.state.hooks import HOOK, state_at
 from sim.model.messaging import BrokerRules, Consume
 from sim.systems.stores.rabbitmq.consumers import (
     acknowledge,
-    give_up,
-    lose_consumer,
-    sign_off,
+    cancel_subscription,
+    close_connection,
+    handle_heartbeat_timeout,
     subscribe,
     watch_broker,
     watch_consumer,
     watch_silence,
 )
-from sim.systems.stores.rabbitmq.deliveries import add_up_age, append_idle, check_out
+from sim.systems.stores.rabbitmq.deliveries import append_idle, dispatch_messages, integrate_oldest_age
 from sim.systems.stores.rabbitmq.log import end_write, log_command
 from sim.systems.stores.rabbitmq.tables import NODE, PUT
 
 ENDLESS = 1_000_000
-"""Deliveries of a message that always fails, where the broker never gives it up."""
+"""Stand-in for the number of deliveries of an always-failing message in a queue without a delivery limit."""
 
 
 @dataclass(frozen=True, slots=True)
 class MessageQueue(Settings):
-    """A queue of a broker. A message whose delivery has failed more often than `delivery_limit` (None: whatever
-    happens) is given up: it goes to the queue `dead_letters`, or is dropped."""
+    """Settings of a broker's queue.
+
+    A message that fails more than `delivery_limit` times (None: no limit) moves to the queue `dead_letters`, or is
+    dropped.
+    """
 
     delivery_limit: int | None = setting(
         "integer", "failed deliveries after which it gives a message up", 20, at_least=0, words=NEVER
@@ -60,7 +63,8 @@ class MessageQueue(Settings):
 
 @dataclass(frozen=True, slots=True)
 class QuorumQueues(BrokerRules):
-    """After `heartbeat_s` of silence it gives a consumer up; consumers that lost it try again every `reconnect_s`."""
+    """A broker's queues. It drops a consumer after `heartbeat_s` of silence; consumers reconnect every
+    `reconnect_s`."""
 
     queues: Mapping[str, MessageQueue]
     heartbeat_s: float = 60.0
@@ -70,10 +74,11 @@ class QuorumQueues(BrokerRules):
         return {queue.dead_letters for queue in self.queues.values() if queue.dead_letters is not None}
 
     def deliveries(self, queue: str, consumers: Sequence[tuple[int, Consume]]) -> list[tuple[float, int]]:
-        """All instances that consume a queue share its messages, evenly while there are enough."""
-        limit, everybody = self.queues[queue].delivery_limit, sum(count for count, _ in consumers)
+        """Return each consumer's share of the messages and its maximum deliveries. All instances share a queue
+        evenly."""
+        limit, instances = self.queues[queue].delivery_limit, sum(count for count, _ in consumers)
         most = ENDLESS if limit is None else limit + 1
-        return [(count / everybody, most if how.failed == "requeue" else 1) for count, how in consumers]
+        return [(count / instances, most if how.failed == "requeue" else 1) for count, how in consumers]
 
     def lower(self, S: Any, row: int, queues: Mapping[str, int], key: Any) -> None:
         from sim.engine.devices import store_in_arena  # reading a scenario needs no engine
@@ -94,7 +99,7 @@ class QuorumQueues(BrokerRules):
 
 
 def _connect(S: Any, c: int) -> None:
-    """Consumers that run are connected at time 0, and take turns in their order."""
+    """Initialize a consumer at time 0: a running one is connected and joins the round-robin list."""
     consumer = S.consumer[c]
     consumer.first = consumer.last = consumer.next = NONE
     consumer.subscribed = consumer.listed = consumer.up
@@ -108,7 +113,7 @@ RULES = Unit("rabbitmq", Path(__file__).read_bytes())
 
 @RULES.entry(*HOOK)
 def rules(address, row, key, value, unused, what):
-    """The `value` of an event is the number of its consumer's connection, dial or silence."""
+    """Dispatch a kernel event for RabbitMQ. `value` numbers the consumer's connection, connect attempt or silence."""
     S = state_at(address)
     if what == codes.PUBLISH:
         log_command(S, row, PUT)
@@ -122,11 +127,11 @@ def rules(address, row, key, value, unused, what):
         subscribe(S, row, value)
     elif what == codes.LAPSED:
         if S.consumer[row].epoch == value:
-            lose_consumer(S, row)
+            close_connection(S, row)
     elif what == codes.SILENCED:
-        give_up(S, row, value)
+        handle_heartbeat_timeout(S, row, value)
     elif what == codes.SIGN_OFF:
-        sign_off(S, row)
+        cancel_subscription(S, row)
     elif what == codes.SIGNED_OFF:
         if S.consumer[row].epoch == value:
             S.consumer[row].subscribed = 0
@@ -136,7 +141,7 @@ def rules(address, row, key, value, unused, what):
         watch_consumer(S, row)
         watch_silence(S, row)
     elif what == codes.DISPATCH:
-        check_out(S, row)
+        dispatch_messages(S, row)
     elif what == codes.UPDATE_AGES:
-        add_up_age(S, row)
+        integrate_oldest_age(S, row)
     return 0

@@ -1,4 +1,4 @@
-"""What a RabbitMQ node remembers beside the kernel's rows of queues, consumers and messages."""
+"""State of a RabbitMQ node in addition to the kernel's tables of queues, consumers and messages."""
 
 from __future__ import annotations
 
@@ -7,8 +7,7 @@ from sim.core.compiled.row_types import row
 from sim.kernel.state.hooks import records
 
 NO_COMMAND, PUT, SETTLE, PUT_BACK, DISCARD = range(5)
-"""What its log says of a message: nothing new; it is in its queue; it is handled; it returns to its queue; it is given
-up."""
+"""Log commands for a message: none, enqueue, acknowledge, requeue and discard."""
 
 NODE = row(
     ("instance", "i4"),
@@ -27,11 +26,11 @@ NODE = row(
 
 @kernel()
 def node_of(S, b):
-    """The record of a broker."""
+    """Return the state record of broker `b`."""
     return records(S, S.broker[b].own, 1, NODE)[0]
 
 
 @kernel()
 def broker_of(S, c):
-    """The record of a consumer's broker."""
+    """Return the state record of consumer `c`'s broker."""
     return node_of(S, S.queue[S.consumer[c].queue].broker)

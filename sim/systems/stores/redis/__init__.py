@@ -1,12 +1,12 @@
-"""`redis`: a cache that all instances ask, and locks: one server, replicas with sentinels, or a cluster.
+"""`redis`: a shared cache and lock store, as one server, replicas with sentinels, or a cluster.
 
-One thread serves one command after the other (`redis@7.4`, without `io-threads`). With `evict: allkeys-lru` a full
-server gives up keys that were not used for long; it finds them by samples, and knows times to a second. With
-`noeviction`, Redis's default, it refuses to store more. Nothing is saved: a restart begins with an empty memory.
+One thread executes commands in sequence (`redis@7.4`, without `io-threads`). With `evict: allkeys-lru` a full server
+evicts the least recently used keys, found by sampling, with times in whole seconds. With `noeviction`, Redis's default,
+it rejects further writes. Nothing is persisted: a restart empties the server.
 
-How much a key takes was measured, and is exact to the key (`tests/validation/real`). A command takes 10 µs of a core
-with its share of the kernel's network code: servers without pipelining do about 100,000/s (redis.io, "Redis
-benchmark").
+The memory per key was measured, and capacity is exact to the key (`tests/validation/real`). A command takes 10 µs of
+CPU time, including the operating system's network code: servers without pipelining handle about 100,000/s (redis.io,
+"Redis benchmark").
 """
 
 from __future__ import annotations
@@ -26,26 +26,27 @@ from sim.model.steps.cpu import Cpu
 from sim.model.steps.hooked import Hooked
 from sim.model.steps.step import Step
 from sim.systems.registries.form import MAX_SERVERS, RegistryScope
-from sim.systems.stores.redis.commands import LFU, LRU, NEVER, RANDOM, Confirm, Get, Set
+from sim.systems.stores.redis.commands import LFU, LRU, NEVER, RANDOM, ConfirmReplication, RedisGet, RedisSet
 from sim.systems.stores.store import CacheStore
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
 
-LEAST_ROOM = 10_000.0
-"""Bytes beside the server's own. With less it holds next to nothing."""
+MIN_FREE_BYTES = 10_000.0
+"""Minimum bytes required in addition to the memory of an empty server."""
 
 
 EVICTIONS = {"noeviction": NEVER, "allkeys-lru": LRU, "allkeys-lfu": LFU, "allkeys-random": RANDOM}
-OF_SENTINELS = ("sentinel_nodes", "quorum", "down_after", "failover_timeout", "subscribe", "failover_at")
+SENTINEL_KEYS = ("sentinel_nodes", "quorum", "down_after", "failover_timeout", "subscribe", "failover_at")
 
 
 @dataclass(frozen=True, slots=True)
 class Wait(Settings):
-    """A write counts as done once so many replicas have it. After the timeout it fails, though the primary has it."""
+    """Settings of WAIT: a write succeeds once `replicas` have it, and fails after the timeout though the primary has
+    it."""
 
-    replicas: int = setting("integer", "that must have it", 1, at_least=1)
-    timeout_s: float = setting("duration", "how long it waits for them", 1.0, above=0)
+    replicas: int = setting("integer", "replicas that must have the write", 1, at_least=1)
+    timeout_s: float = setting("duration", "how long a write waits for the replicas", 1.0, above=0)
 
 
 @dataclass(frozen=True)
@@ -63,25 +64,27 @@ class RedisCache(CacheStore):
 
     nodes: tuple[str, ...] | None = setting("names", "groups of nodes that it runs on", None)
     memory_bytes: float = setting("size", "how much it may use (`maxmemory`)", 1e9, **SIZE)
-    evict: str = choice("what it does when that is full", *EVICTIONS)
+    evict: str = choice("eviction policy when the memory is full", *EVICTIONS)
     command_s: float = setting("duration", "CPU time of a command", 1e-5, above=0)
     replicas: int = setting("integer", "servers that follow each primary", 0, at_least=0, at_most=9)
     wait: Wait | None = setting("settings", "WAIT after each write", None, of=Wait, example="{replicas: 1}")
     min_replicas_to_write: int = setting("integer", "with fewer replicas, a primary refuses writes", 0, at_least=0)
     min_replicas_max_lag_s: float = setting("duration", "silence after which a replica does not count", 10.0, above=0)
-    sentinels: int = setting("integer", "they replace a dead primary", 3, at_least=0, at_most=MAX_SERVERS)
-    sentinel_nodes: tuple[str, ...] | None = setting("names", "where these run", None, left_out="`nodes`")
+    sentinels: int = setting("integer", "sentinels, which fail over a dead primary", 3, at_least=0, at_most=MAX_SERVERS)
+    sentinel_nodes: tuple[str, ...] | None = setting(
+        "names", "groups of nodes that the sentinels run on", None, left_out="`nodes`"
+    )
     quorum: int = setting("integer", "sentinels that must agree that the primary is down", 2, at_least=1)
     down_after_s: float = setting(
         "duration",
-        "silence after which a sentinel considers it down",
+        "silence after which a sentinel considers the primary down",
         30.0,
         above=0,
     )
     failover_timeout_s: float = setting("duration", "how long a failover may take", 180.0, above=0)
-    subscribe: bool = setting("flag", "clients hear from sentinels of a new primary; else they ask after errors", True)
+    subscribe: bool = setting("flag", "sentinels notify clients of a new primary; else clients ask after errors", True)
     failover_at_s: float | None = setting(
-        "duration", "when somebody says SENTINEL FAILOVER", None, at_least=0, example="30s"
+        "duration", "time of a manual SENTINEL FAILOVER", None, at_least=0, example="30s"
     )
     shards: int = setting(
         "integer", "primaries of a Redis Cluster; 1 is no cluster", 1, at_least=1, at_most=MAX_SERVERS
@@ -97,31 +100,31 @@ class RedisCache(CacheStore):
         "flag", "the whole cluster stops while a shard has no primary", True, also=("cluster require full coverage",)
     )
     own_bytes: float = 1.0213e6
-    """Of an empty server."""
+    """Memory used by an empty server."""
     entry_bytes: float = 56.0
-    """Of a key with a name of up to 12 letters, beside its value."""
+    """Memory used by a key of up to 12 characters, without its value."""
     expiry_bytes: float = 24.0
-    """More, for one with a time to live."""
+    """Additional memory used by a key with a TTL."""
 
     @classmethod
     def deployed(cls, instances: int, settings: str) -> dict[str, Any]:
-        """In redis.conf 1m is a million bytes, and 1mb is 2²⁰."""
+        """Return the settings found in a deployment's configuration. In redis.conf, 1m is 10⁶ bytes and 1mb is 2²⁰."""
         evict = next((name for name in EVICTIONS if name in settings), None)
         found: dict[str, Any] = {"evict": evict} if evict else {}
         if most := re.search(r"maxmemory[ =]+([1-9][0-9]{0,12})([kmg]?)(b?)\b", settings.lower()):
-            unit = {"": "", "k": "Ki" if most[3] else "k"}.get(most[2], most[2].upper() + "i" * bool(most[3]))
+            unit = {"": "", "k": "Ki" if most[3] else "k"}.get(most[2], most[2].upper() + ("i" if most[3] else ""))
             found["memory"] = f"{most[1]}{unit}B"
         return found
 
     def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
-        least = self.own_bytes + LEAST_ROOM
+        least = self.own_bytes + MIN_FREE_BYTES
         if self.memory_bytes < least:
             text = f"got {format_size(self.memory_bytes)}, which has no room for an entry: the server itself takes"
             yield InputProblem(("memory",), f"{text} {format_size(self.own_bytes)}; write e.g. memory: 100MB")
-        yield from self._wrong_servers()
-        yield from self._idle_keys(given)
+        yield from self._topology_problems()
+        yield from self._ineffective_keys(given)
 
-    def _wrong_servers(self) -> Iterator[InputProblem]:
+    def _topology_problems(self) -> Iterator[InputProblem]:
         needed = {"wait": self.wait.replicas if self.wait else 0, "min_replicas_to_write": self.min_replicas_to_write}
         for key, count in needed.items():
             if count > self.replicas:
@@ -137,9 +140,9 @@ class RedisCache(CacheStore):
             text = f"got {self.quorum} of {self.sentinels} sentinels; must be at most {self.sentinels}"
             yield InputProblem(("quorum",), f"{text}, or nobody is ever found down")
 
-    def _idle_keys(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
+    def _ineffective_keys(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
         idle = dict.fromkeys(
-            ("node_timeout", "full_coverage") * (self.shards == 1), "there is no cluster; write shards: 3"
+            ("node_timeout", "full_coverage") if self.shards == 1 else (), "there is no cluster; write shards: 3"
         )
         if not self.min_replicas_to_write:
             idle["min_replicas_max_lag"] = "no replica is needed for a write; write min_replicas_to_write: 1"
@@ -149,9 +152,9 @@ class RedisCache(CacheStore):
                 if self.shards > 1
                 else "there is no replica; write replicas: 1"
             )
-            idle |= dict.fromkeys(("sentinels", *OF_SENTINELS), why)
+            idle |= dict.fromkeys(("sentinels", *SENTINEL_KEYS), why)
         elif not self.sentinels:
-            idle |= dict.fromkeys(OF_SENTINELS, "there is no sentinel; write sentinels: 3")
+            idle |= dict.fromkeys(SENTINEL_KEYS, "there is no sentinel; write sentinels: 3")
         for key in (key for key in idle if key in given):
             yield InputProblem((key,), f"{idle[key]}, or remove it", is_idle=True)
 
@@ -167,7 +170,10 @@ class RedisCache(CacheStore):
         return "hash_slots" if self.members > 1 else ""
 
     def services(self, scope: RegistryScope) -> tuple[Service, ...]:
-        """The primaries come first, then a replica of each, and so on. One who waits for replicas holds nobody up."""
+        """Return the server and sentinel services. Primaries come first, then one replica of each, and so on.
+
+        A command that waits for replicas does not block other commands.
+        """
         serving = EventLoop() if self.wait else Threads(workers=1)
         servers = scope.servers(self.members, self.nodes)
         servers = replace(servers, concurrency=serving, replicas=self.members - self.shards)
@@ -177,9 +183,9 @@ class RedisCache(CacheStore):
         )
 
     def start(self, cluster: Cluster) -> None:
-        from sim.systems.stores.redis.deployment import Running
+        from sim.systems.stores.redis.deployment import RedisDeployment
 
-        cluster.components[self.name] = Running(cluster, self)
+        cluster.components[self.name] = RedisDeployment(cluster, self)
 
     @property
     def room_bytes(self) -> float:
@@ -199,5 +205,5 @@ class RedisCache(CacheStore):
             "expiring_buckets": 4,
         }
         work = Cpu(Constant(self.command_s))
-        confirm = [Hooked(Confirm.name, memory)] if self.members > 1 else []
-        return (work, Hooked(Get.name, memory)), (work, Hooked(Set.name, memory), *confirm)
+        confirm = [Hooked(ConfirmReplication.name, memory)] if self.members > 1 else []
+        return (work, Hooked(RedisGet.name, memory)), (work, Hooked(RedisSet.name, memory), *confirm)

@@ -1,7 +1,7 @@
-"""Redis Cluster: servers ping each other, agree that a primary has failed, and vote for one of its replicas.
+"""The Redis Cluster bus: servers ping each other, agree that a primary has failed, and elect one of its replicas.
 
-Redis 7.4, `cluster_legacy.c`, whose functions are named at ours. Departures: each ping tells of all servers and all
-shards; slots never move, and neither do replicas.
+Follows `cluster_legacy.c` of Redis 7.4; docstrings name the corresponding functions. Departures: each ping reports on
+all servers and shards; slots and replicas never migrate.
 """
 
 from __future__ import annotations
@@ -14,19 +14,20 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from sim.engine.daemons import Answer
 from sim.systems.registries.redis.event_loop import FOREVER_S
 from sim.systems.registries.redis.server import NAME
-from sim.systems.stores.redis.server import Server
+from sim.systems.stores.redis.server import RedisServer
 
 if TYPE_CHECKING:
-    from sim.systems.stores.redis.deployment import Running
+    from sim.systems.stores.redis.deployment import RedisDeployment
 
 CRON_S = 0.1
 REPORTS_HOLD, FAIL_HOLDS, VALIDITY = 2.0, 2.0, 10.0
-"""In node timeouts: FAIL_REPORT_VALIDITY_MULT, FAIL_UNDO_TIME_MULT and `cluster-replica-validity-factor`."""
+"""Multiples of the node timeout: FAIL_REPORT_VALIDITY_MULT, FAIL_UNDO_TIME_MULT and
+`cluster-replica-validity-factor`."""
 WRITABLE_DELAY_S, REJOIN_S, REPLICA_PING_S = 2.0, (0.5, 5.0), 10.0
 
 
 class Gossip(NamedTuple):
-    """A ping or a pong. `primaries`: of each shard, with the epoch in which it took over."""
+    """A ping or pong message. `primaries` lists each shard's primary with the epoch in which it took over."""
 
     epoch: int
     primaries: tuple[tuple[int, str], ...]
@@ -43,10 +44,10 @@ class WantsVote(NamedTuple):
     shard: int
 
 
-class Node(Server):
-    """What stands in `kept` is its nodes.conf."""
+class ClusterServer(RedisServer):
+    """A server of a Redis Cluster. Its persistent state (`kept`) corresponds to nodes.conf."""
 
-    def __init__(self, running: Running, host: str, first_primary: str) -> None:
+    def __init__(self, running: RedisDeployment, host: str, first_primary: str) -> None:
         super().__init__(running, host, first_primary)
         hosts, shards = self.settings.hosts, self.settings.shards
         self.shard, self.timeout_s, self.majority = (
@@ -72,7 +73,7 @@ class Node(Server):
             peer: now_s - self.is_old * self.uniform() * min(len(self.peers), self.timeout_s / 2) for peer in self.peers
         }
         self._ping_s: dict[str, float] = {}
-        """Since when a ping is unanswered."""
+        """Send time of the oldest unanswered ping, by peer."""
         self._asking, self._held, self._suspected = set[str](), set[str](), set[str]()
         self._failed: dict[str, float] = {}
         self._reports: dict[str, dict[str, float]] = {peer: {} for peer in self.peers}
@@ -81,13 +82,13 @@ class Node(Server):
         self._election_s, self._has_asked, self._votes, self._ticks = -inf, True, 0, int(10 * self.uniform())
         self._serves_from_s, self._is_down = now_s + WRITABLE_DELAY_S * (not self.is_old), not self.is_old
         for peer in self.peers if self.is_old else ():
-            self._hold(peer)
+            self._open_link(peer)
         self.every(CRON_S, self._cron, CRON_S * self.uniform())
 
     def asked(self, sender: str, message: Any, reply: Callable[[Any], None]) -> None:
         match message:
             case Gossip():
-                self._take(sender.partition("/")[0], message)
+                self._merge_gossip(sender.partition("/")[0], message)
                 reply(self._gossip())
             case Failed(host):
                 self._failed.setdefault(host, self.clock_s)
@@ -103,11 +104,13 @@ class Node(Server):
     # Pings
 
     def _cron(self) -> None:
-        """clusterCron: each second a ping for the longest silent of five at random; and for all that are overdue."""
+        """Ping all overdue peers and, once a second, the longest silent of five random ones (`clusterCron`)."""
         now_s, self._ticks = self.clock_s, self._ticks + 1
         if self._ticks % 10 == 0:
             drawn = [self.peers[int(self.uniform() * len(self.peers))] for _ in range(5)]
-            for peer in sorted((of for of in drawn if of not in self._ping_s), key=self._pong_s.__getitem__)[:1]:
+            for peer in sorted(
+                (candidate for candidate in drawn if candidate not in self._ping_s), key=self._pong_s.__getitem__
+            )[:1]:
                 self._ping(peer)
         for peer in self.peers:
             if peer not in self._held or peer in self._ping_s or now_s - self._pong_s[peer] > self.timeout_s / 2.0:
@@ -118,8 +121,8 @@ class Node(Server):
             self._campaign()
             self._update_state()
 
-    def _hold(self, peer: str) -> None:
-        """A link, whose end is noticed at once where only the process dies."""
+    def _open_link(self, peer: str) -> None:
+        """Open a link to a peer. Its loss is noticed immediately if the peer's process dies but its host stays up."""
         self._held.add(peer)
         self.ask(f"{peer}/{NAME}", "hold", lambda _: self._held.discard(peer), FOREVER_S)
 
@@ -142,14 +145,15 @@ class Node(Server):
         self._ping_s.pop(peer, None)
         self._suspected.discard(peer)
         if peer not in self._held:
-            self._hold(peer)
-        self._take(peer, answer.message)
+            self._open_link(peer)
+        self._merge_gossip(peer, answer.message)
         is_old = self.clock_s - self._failed.get(peer, inf) > FAIL_HOLDS * self.timeout_s
         if peer not in self._owners() or is_old:  # clearNodeFailureIfNeeded
             self._failed.pop(peer, None)
 
-    def _take(self, peer: str, gossip: Gossip) -> None:
-        """clusterUpdateSlotsConfigWith, clusterProcessGossipSection"""
+    def _merge_gossip(self, peer: str, gossip: Gossip) -> None:
+        """Merge a peer's view of the primaries and suspected servers (`clusterUpdateSlotsConfigWith`,
+        `clusterProcessGossipSection`)."""
         self._offsets[peer] = gossip.offset
         self.kept["epoch"] = max(self.kept["epoch"], gossip.epoch)
         if (primaries := tuple(map(max, self.kept["primaries"], gossip.primaries))) != self.kept["primaries"]:
@@ -164,55 +168,58 @@ class Node(Server):
                 self._reports[other].pop(peer, None)
 
     def _fail_if_agreed(self, host: str) -> None:
-        """markNodeAsFailingIfNeeded"""
+        """Mark a suspected server as failed once a majority of primaries agrees (`markNodeAsFailingIfNeeded`)."""
         recent = sum(self.clock_s - at_s <= REPORTS_HOLD * self.timeout_s for at_s in self._reports[host].values())
         if host in self._suspected and host not in self._failed and recent + self.is_primary >= self.majority:
             self._failed[host] = self.clock_s
             self.record("objectively_down", host)
-            self._tell_all(Failed(host), lambda _: None)
+            self._broadcast(Failed(host), lambda _: None)
             self._update_state()
 
-    def _tell_all(self, message: Any, then: Callable[[Answer], None]) -> None:
+    def _broadcast(self, message: Any, then: Callable[[Answer], None]) -> None:
         for peer in self.peers:
             self.ask(f"{peer}/{NAME}", message, then, self.timeout_s)
 
     def _update_state(self) -> None:
-        """clusterUpdateState: down while a slot has no server, or most primaries are out of reach."""
+        """Mark the cluster down while a slot has no server or most primaries are unreachable (`clusterUpdateState`)."""
         owners = self._owners()
         if sum(name not in self._suspected and name not in self._failed for name in owners) < self.majority:
             self._serves_from_s = self.clock_s + CRON_S + min(max(self.timeout_s, REJOIN_S[0]), REJOIN_S[1])
         is_uncovered = self.settings.full_coverage and any(name in self._failed for name in owners)
         if (is_down := is_uncovered or self.clock_s < self._serves_from_s) != self._is_down:
             self._is_down = is_down
-            self.look()
+            self.reconcile()
 
     # Elections
 
     def _campaign(self) -> None:
-        """clusterHandleSlaveFailover: the replica with most of the data asks first."""
+        """Request votes to replace a failed primary. The most up-to-date replica asks first
+        (`clusterHandleSlaveFailover`)."""
         too_old_s = REPLICA_PING_S + (VALIDITY + 1.0) * self.timeout_s
         if self.is_primary or self.kept["primary"] not in self._failed or self.silence_s > too_old_s:
             return
         if self.clock_s - self._election_s > 2.0 * max(2.0 * self.timeout_s, 2.0):
             siblings = self.settings.hosts[self.shard :: self.settings.shards]
-            rank = sum(self._offsets.get(of, 0) > self.offset for of in siblings if of != self.kept["primary"])
+            rank = sum(
+                self._offsets.get(sibling, 0) > self.offset for sibling in siblings if sibling != self.kept["primary"]
+            )
             self._election_s, self._has_asked = self.clock_s + 0.5 + 0.5 * self.uniform() + rank, False
         elif self.clock_s >= self._election_s and not self._has_asked:
             self.kept["epoch"] += 1
             self._has_asked, self._votes = True, 0
-            self._tell_all(WantsVote(self.kept["epoch"], self.shard), partial(self._count, self.kept["epoch"]))
+            self._broadcast(WantsVote(self.kept["epoch"], self.shard), partial(self._count_vote, self.kept["epoch"]))
 
-    def _vote(self, wish: WantsVote) -> bool:
-        """clusterSendFailoverAuthIfNeeded"""
-        self.kept["epoch"] = max(self.kept["epoch"], wish.epoch)
-        is_free = wish.epoch == self.kept["epoch"] > self.kept["voted"]
-        is_free &= self.clock_s - self._voted_s.get(wish.shard, -inf) >= 2.0 * self.timeout_s
-        if not (self.is_primary and is_free and self._owners()[wish.shard] in self._failed):
+    def _vote(self, request: WantsVote) -> bool:
+        """Return whether this server grants a replica's vote request (`clusterSendFailoverAuthIfNeeded`)."""
+        self.kept["epoch"] = max(self.kept["epoch"], request.epoch)
+        is_free = request.epoch == self.kept["epoch"] > self.kept["voted"]
+        is_free &= self.clock_s - self._voted_s.get(request.shard, -inf) >= 2.0 * self.timeout_s
+        if not (self.is_primary and is_free and self._owners()[request.shard] in self._failed):
             return False
-        self.kept["voted"], self._voted_s[wish.shard] = wish.epoch, self.clock_s
+        self.kept["voted"], self._voted_s[request.shard] = request.epoch, self.clock_s
         return True
 
-    def _count(self, epoch: int, answer: Answer) -> None:
+    def _count_vote(self, epoch: int, answer: Answer) -> None:
         self._votes += answer.outcome == "ok" and answer.message
         if self._votes >= self.majority and not self.is_primary and epoch > self.kept["primaries"][self.shard][0]:
             primaries = list(self.kept["primaries"])
@@ -220,4 +227,4 @@ class Node(Server):
             self.kept["primaries"] = tuple(primaries)
             self.follow(self.host)
             self._update_state()
-            self._tell_all(self._gossip(), lambda _: None)
+            self._broadcast(self._gossip(), lambda _: None)

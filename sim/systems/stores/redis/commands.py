@@ -1,7 +1,7 @@
-"""What Redis does on `GET` and `SET`: entries in memory, their clock, and which ones go when there is no room.
+"""Redis's `GET` and `SET` commands: memory accounting, expiry and eviction.
 
-Read in `evict.c`, `expire.c`, `db.c` and `dict.c` of Redis 7.4. Departs from them in two ways: a sample of keys is
-drawn one by one, where Redis takes neighbours in its hash table; and the search for expired keys takes no time.
+Follows `evict.c`, `expire.c`, `db.c` and `dict.c` of Redis 7.4, with two departures: sampled keys are drawn
+independently, whereas Redis takes neighbours in its hash table; and the search for expired keys takes no time.
 """
 
 from __future__ import annotations
@@ -21,17 +21,19 @@ from sim.model.steps.hooked import STEPS
 from sim.systems.stores.commands import Command, expiry_of, memory_row, name_of, tell_found, value_bytes
 
 SAMPLES, POOL = 5, 16
-"""`maxmemory-samples`, and `EVPOOL_SIZE`: keys drawn at a time, and the best candidates so far."""
+"""Keys per eviction sample (`maxmemory-samples`), and size of the pool of best candidates (`EVPOOL_SIZE`)."""
 FREE = -1
-"""In place of the second in which an entry was last used: there is none."""
+"""Value of `visited`, normally the time of last use, that marks an unused entry."""
 SWEEP_S, SWEEP_KEYS, SWEEP_BUCKETS = 0.1, 20, 400
-"""`hz 10`; keys that are looked at in one go, and buckets at most (`activeExpireCycle`)."""
+"""Interval of active expiry (`hz 10`), and the most keys and buckets checked per round (`activeExpireCycle`)."""
 STRING_BYTES = 6.0
-"""Header and end of a text."""
+"""Size of a string's header and terminator."""
 NEVER, LRU, LFU, RANDOM = range(4)
 NEW_COUNT, LOG_FACTOR = 5, 10
-"""LFU_INIT_VAL and `lfu-log-factor`. With LFU, an entry's `visited` is the minute of its last use, and below that its
-counter in 8 bits."""
+"""Initial LFU counter (`LFU_INIT_VAL`) and `lfu-log-factor`.
+
+With LFU, an entry's `visited` holds the minute of its last use, above an 8-bit counter.
+"""
 
 ROLE = row_type(
     ("serves", "i8"),  # 0: it is a replica, or its cluster is down
@@ -42,7 +44,7 @@ ROLE = row_type(
     ("confirmed", "i8"),  # the last one of them that a client was told is done
     ("touched", "i8"),  # entries that were ever used
 )
-"""Of a server among others (`sim.systems.stores.redis.server`). It outlives a crash."""
+"""Replication state of a server in a multi-server store (`sim.systems.stores.redis.server`). It survives a crash."""
 role_at = record_at(ROLE)
 
 MEMORY = {
@@ -65,8 +67,8 @@ MEMORY = {
 
 
 @kernel(f8, f8)
-def allocated(size):
-    """What jemalloc takes for so many bytes: multiples of 16 up to 128, then four sizes in each doubling."""
+def jemalloc_size(size):
+    """Return the bytes that jemalloc allocates for `size`: multiples of 16 up to 128, then four sizes per doubling."""
     step = 16.0
     while size > 8.0 * step:
         step *= 2.0
@@ -74,15 +76,15 @@ def allocated(size):
 
 
 @kernel()
-def bytes_of(memory, size, expires):
-    return memory.entry + allocated(size + STRING_BYTES) + (memory.expiry if expires < np.inf else 0.0)
+def entry_bytes_used(memory, size, expires):
+    return memory.entry + jemalloc_size(size + STRING_BYTES) + (memory.expiry if expires < np.inf else 0.0)
 
 
 @kernel()
-def forget(S, row, memory, entry):
+def delete_key(S, row, memory, entry):
     """Delete a key."""
     kept = entries_of(S)[entry]
-    memory.used -= bytes_of(memory, kept.size, kept.expires)
+    memory.used -= entry_bytes_used(memory, kept.size, kept.expires)
     memory.count -= 1
     memory.expiring -= kept.expires < np.inf
     drop_entry(S, row, entry)
@@ -90,17 +92,17 @@ def forget(S, row, memory, entry):
 
 
 @kernel()
-def count_of(S, visited):
-    """An entry's counter, less one for each minute without use (`LFUDecrAndReturn`)."""
+def lfu_counter(S, visited):
+    """Return an entry's LFU counter, reduced by one per idle minute (`LFUDecrAndReturn`)."""
     return max((visited & 255) - (int(S.now / 60.0) - (visited >> 8)), 0)
 
 
 @kernel()
-def used_now(S, memory, visited, seed):
-    """`visited` of an entry that is used now; FREE: that is new (`updateLFU`, `LFULogIncr`)."""
+def updated_access_stamp(S, memory, visited, seed):
+    """Return an entry's `visited` value after an access; pass FREE for a new entry (`updateLFU`, `LFULogIncr`)."""
     if memory.evicts != LFU:
         return int(S.now)
-    count = NEW_COUNT if visited == FREE else count_of(S, visited)
+    count = NEW_COUNT if visited == FREE else lfu_counter(S, visited)
     if visited != FREE and count < 255 and uniform(seed, 1 << 40) * (max(count - NEW_COUNT, 0) * LOG_FACTOR + 1) < 1.0:
         count += 1
     return int(S.now / 60.0) << 8 | count
@@ -108,8 +110,10 @@ def used_now(S, memory, visited, seed):
 
 @kernel()
 def pool_candidates(S, row, memory, seed):
-    """Draw some keys, and keep those that were idle for longest, or used least (`evictionPoolPopulate`). At random,
-    one key is all that is drawn."""
+    """Sample keys and keep the least recently or frequently used in the eviction pool (`evictionPoolPopulate`).
+
+    Random eviction samples a single key.
+    """
     cache, entries = S.cache[row], entries_of(S)
     draws = 0
     for _ in range(1 if memory.evicts == RANDOM else SAMPLES):
@@ -118,7 +122,7 @@ def pool_candidates(S, row, memory, seed):
             entry = cache.first + int(uniform(seed, draws) * cache.touched)
             draws += 1
         visited, place = entries[entry].visited, 0
-        idle = 255 - count_of(S, visited) if memory.evicts == LFU else int(S.now) - visited
+        idle = 255 - lfu_counter(S, visited) if memory.evicts == LFU else int(S.now) - visited
         while place < memory.pooled and memory.pool_idle[place] < idle:
             place += 1
         if memory.pooled < POOL:
@@ -139,8 +143,7 @@ def pool_candidates(S, row, memory, seed):
 
 @kernel()
 def make_room(S, row, memory, seed):
-    """Before each command: evict until the memory suffices (`performEvictions`). A candidate goes even if it was used
-    after it was drawn."""
+    """Evict keys until the memory is within its limit (`performEvictions`), even keys used since they were sampled."""
     turn = 0
     while memory.used > memory.memory and memory.count > 0:
         pool_candidates(S, row, memory, derive(seed, np.uint64(turn)))
@@ -150,12 +153,12 @@ def make_room(S, row, memory, seed):
             memory.pooled -= 1
             entry = find_entry(S, row, np.uint64(memory.pool_key[memory.pooled]))
         if entry != 0:
-            forget(S, row, memory, entry)
+            delete_key(S, row, memory, entry)
 
 
 @kernel()
-def sweep(S, row, memory):
-    """Ten times a second: delete expired keys, and go on for as long as they are more than a tenth."""
+def delete_expired_keys(S, row, memory):
+    """Delete expired keys in rounds, while more than a tenth of those checked have expired. Runs ten times a second."""
     cache, entries, buckets = S.cache[row], entries_of(S), buckets_of(S)
     memory.swept = S.now
     seen, expired = 1, 1
@@ -168,66 +171,66 @@ def sweep(S, row, memory):
                 seen += entries[entry].expires < np.inf
                 if entries[entry].expires <= S.now:
                     expired += 1
-                    forget(S, row, memory, entry)
+                    delete_key(S, row, memory, entry)
                 entry = following
             memory.cursor = (memory.cursor + 1) % cache.buckets
             looked += 1
 
 
 @kernel()
-def begin(S, row, memory, seed):
-    """What precedes every command."""
+def before_command(S, row, memory, seed):
+    """Expire and evict keys, as Redis does before every command."""
     if memory.expiring > 0 and S.now >= memory.swept + SWEEP_S:
-        sweep(S, row, memory)
+        delete_expired_keys(S, row, memory)
     if memory.evicts:
         make_room(S, row, memory, seed)
 
 
-class Get(Command):
+class RedisGet(Command):
     name = "redis_get"
     client_state = MEMORY
 
     def enter(S, task, memory, seed):
-        """Tells its caller whether there was an answer."""
+        """Look up a key and report the hit or miss to the caller."""
         if memory.role and not role_at(np.uint64(memory.role)).serves:
             return -1.0
         row = memory_row(S, task)
-        begin(S, row, memory, seed)
+        before_command(S, row, memory, seed)
         entry = find_entry(S, row, name_of(S, task))
         if entry != 0 and entries_of(S)[entry].expires <= S.now:
-            forget(S, row, memory, entry)
+            delete_key(S, row, memory, entry)
             entry = 0
         if entry != 0:
-            entries_of(S)[entry].visited = used_now(S, memory, entries_of(S)[entry].visited, seed)
+            entries_of(S)[entry].visited = updated_access_stamp(S, memory, entries_of(S)[entry].visited, seed)
         tell_found(S, task, entry != 0)
         return 0.0
 
 
-class Set(Command):
+class RedisSet(Command):
     name = "redis_set"
     client_state = MEMORY
 
     def enter(S, task, memory, seed):
-        """Fails where the memory is full and nothing may go. With WAIT it returns how long that takes."""
+        """Store a value, or fail if the memory is full and eviction is off. Return the duration of WAIT, if any."""
         if memory.role and not (
             role_at(np.uint64(memory.role)).serves and role_at(np.uint64(memory.role)).takes_writes
         ):
             return -1.0
         row = memory_row(S, task)
-        begin(S, row, memory, seed)
+        before_command(S, row, memory, seed)
         if memory.used > memory.memory:
             return -1.0
         key = name_of(S, task)
         entry, visited = find_entry(S, row, key), FREE
         if entry != 0:
             visited = entries_of(S)[entry].visited
-            forget(S, row, memory, entry)
+            delete_key(S, row, memory, entry)
         size, entries = value_bytes(S, task), entries_of(S)
         store_entry(S, row, key, size)
         kept = entries[S.cache[row].newest]
-        kept.visited = used_now(S, memory, visited, seed)
+        kept.visited = updated_access_stamp(S, memory, visited, seed)
         kept.expires = expiry_of(S, task)
-        memory.used += bytes_of(memory, size, kept.expires)
+        memory.used += entry_bytes_used(memory, size, kept.expires)
         memory.count += 1
         if memory.count > memory.buckets:
             memory.used += 8.0 * memory.buckets
@@ -244,12 +247,12 @@ class Set(Command):
         return role.wait_s
 
 
-class Confirm(Command):
+class ConfirmReplication(Command):
     name = "redis_confirm"
     client_state = MEMORY
 
     def enter(memory):
-        """Fails where WAIT has ended with too few replicas. The write stays all the same."""
+        """Fail if WAIT has ended with too few replicas. The write is not undone."""
         if memory.role:
             role = role_at(np.uint64(memory.role))
             if not role.confirms:
@@ -258,5 +261,5 @@ class Confirm(Command):
         return 0.0
 
 
-for command in (Get, Set, Confirm):
+for command in (RedisGet, RedisSet, ConfirmReplication):
     hooked.register_hooked(command, STEPS)

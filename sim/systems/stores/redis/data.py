@@ -1,7 +1,7 @@
-"""What a server holds: its entries in the kernel's table, its locks, and what commands have to know of its role.
+"""A Redis server's dataset: its entries in the kernel's table, its locks, and the role state that commands read.
 
-Only primaries keep their tables up. A replica whose link flows has what its primary has, so nothing is copied until
-that link stops; and a copy becomes a table when the replica is promoted.
+Only primaries maintain their tables. A replica with a working link has the same data as its primary, so a snapshot is
+taken only when the link breaks, and it is loaded into the table when the replica is promoted.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ import numpy as np
 from sim.core.compiled.addresses import address_in_python
 from sim.core.compiled.draws import GOLDEN
 from sim.kernel.state.service_tables import ENTRY
-from sim.systems.stores.redis.commands import FREE, ROLE, Get, bytes_of
+from sim.systems.stores.redis.commands import FREE, ROLE, RedisGet, entry_bytes_used
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
@@ -23,16 +23,16 @@ _HALF = np.uint64(32)
 
 
 @dataclass
-class Copy:
-    """All that a server held at one moment. `offset` counts the writes of its history."""
+class DatasetSnapshot:
+    """A snapshot of a server's dataset. `offset` is the number of writes in its replication history."""
 
     offset: int = 0
     entries: np.ndarray = field(default_factory=lambda: np.zeros(0, ENTRY))
     locks: dict[str, tuple[str, float]] = field(default_factory=dict)
 
 
-class Data:
-    """Of one server. `locks`: by key, who has it and until when."""
+class Dataset:
+    """The dataset of one server. `locks` maps each key to its holder and expiry time."""
 
     def __init__(self, cluster: Cluster, host: str) -> None:
         self.role: Any = np.zeros(1, ROLE)[0]
@@ -43,23 +43,23 @@ class Data:
         instance = self._state["instance"][row]
         service = self._state["service"][instance["service"]]
         self._cache = None
-        """None where nobody keeps entries in it."""
+        """The server's row in the kernel's cache table, or None if no service uses it as a cache."""
         if tables.model.services[instance["service"]].cache_bytes is not None:
             self._cache = self._state["cache"][service["cache"] + row - service["first_instance"]]
-            word, kind = int(self._state["cell"][instance["cells"]]["client"]), Get.client_type()
+            word, kind = int(self._state["cell"][instance["cells"]]["client"]), RedisGet.client_type()
             self._memory = self._state["arena"][word : word + kind.itemsize // 8].view(kind, np.recarray)[0]
             self._empty = self._memory.copy()
 
-    def copy(self) -> Copy:
-        """Also right after a crash, which leaves the rows of entries as they were."""
-        found = Copy(int(self.role["offset"]), locks=dict(self.locks))
+    def copy(self) -> DatasetSnapshot:
+        """Return a snapshot of the dataset. This also works right after a crash, which leaves the entry rows intact."""
+        found = DatasetSnapshot(int(self.role["offset"]), locks=dict(self.locks))
         if self._cache is not None:
             rows = self._entries[self._cache["first"] :][: self.role["touched"]]
             found.entries = np.array(rows[rows["visited"] != FREE], ENTRY)
         return found
 
-    def become(self, copy: Copy) -> None:
-        """Hold exactly this from now on."""
+    def become(self, copy: DatasetSnapshot) -> None:
+        """Replace the dataset with a snapshot."""
         self.locks = dict(copy.locks)
         self.role["offset"] = self.role["confirmed"] = copy.offset
         self.role["touched"] = len(copy.entries)
@@ -68,7 +68,7 @@ class Data:
             self._count(copy.entries)
 
     def _fill(self, entries: np.ndarray) -> None:
-        """The list and the chains of `sim.kernel.rpc.caches`."""
+        """Rebuild the recency list and hash chains of `sim.kernel.rpc.caches` from `entries`."""
         cache, count = self._cache, len(entries)
         assert cache is not None
         first, buckets = int(cache["first"]), self._buckets
@@ -89,15 +89,17 @@ class Data:
         cache["oldest"], cache["newest"] = (first, first + count - 1) if count else (0, 0)
 
     def _count(self, entries: np.ndarray) -> None:
-        """The memory that they take, as `Set` would have counted it."""
+        """Recompute the memory used by `entries`, as `RedisSet` would have counted it."""
         memory = self._memory
         for name in memory.dtype.names:
             memory[name] = self._empty[name]
         memory["role"] = address_in_python(self.role)
         expires = np.isfinite(entries["expires"])
-        for of, ends_s in ((entries[expires], 0.0), (entries[~expires], np.inf)):
-            sizes, counts = np.unique(of["size"], return_counts=True)
-            memory["used"] += sum(bytes_of(memory, size, ends_s) * n for size, n in zip(sizes, counts, strict=True))
+        for subset, ends_s in ((entries[expires], 0.0), (entries[~expires], np.inf)):
+            sizes, counts = np.unique(subset["size"], return_counts=True)
+            memory["used"] += sum(
+                entry_bytes_used(memory, size, ends_s) * n for size, n in zip(sizes, counts, strict=True)
+            )
         memory["count"], memory["expiring"] = len(entries), expires.sum()
         for keys, table in (("count", "buckets"), ("expiring", "expiring_buckets")):
             while memory[keys] > memory[table]:

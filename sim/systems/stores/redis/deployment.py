@@ -1,4 +1,4 @@
-"""A Redis store as it runs: its servers, who watches them, and how clients find the primaries."""
+"""A running Redis store: its servers, its sentinels, and the clients that discover its primaries."""
 
 from __future__ import annotations
 
@@ -13,83 +13,93 @@ from sim.systems.registries.locks import users_of
 from sim.systems.registries.redis import Redis
 from sim.systems.registries.redis import sentinel as watching
 from sim.systems.registries.redis.server import NAME
-from sim.systems.stores.redis.bus import Node
+from sim.systems.stores.redis.bus import ClusterServer
 from sim.systems.stores.redis.locks import KeyLocks
-from sim.systems.stores.redis.server import Server
+from sim.systems.stores.redis.server import RedisServer
 
 if TYPE_CHECKING:
     from sim.systems.stores.redis import RedisCache
 
 ASK_AGAIN_S, ASK_TIMEOUT_S = 0.2, 0.5
-"""How often a client whose commands fail asks where the primaries are, and how long it waits for one answer: go-redis
-9, `clusterStateHolder.LazyReload`; redis.io, "Sentinel client spec" ("a few hundreds of milliseconds")."""
+"""Interval and timeout of a failing client's requests for the current primaries.
+
+Sources: go-redis 9, `clusterStateHolder.LazyReload`; redis.io, "Sentinel client spec" ("a few hundreds of
+milliseconds").
+"""
 SAMPLED_BYTES = range(100, 108)
-"""Messages from which the mean time of a way is taken."""
+"""Message sizes sampled to estimate the mean latency of a route."""
 
 
-class Running:
+class RedisDeployment:
     def __init__(self, cluster: Cluster, settings: RedisCache) -> None:
         self.cluster, self.settings = cluster, settings
-        self.servers: dict[str, Server] = {}
-        self.clients: dict[str, Client] = {}
+        self.servers: dict[str, RedisServer] = {}
+        self.clients: dict[str, RedisClient] = {}
         self.locks = KeyLocks(self)
         self._is_due = False
         lockers = users_of(settings.name, cluster)
         if settings.members == 1 and not lockers:
             return
-        kind = Node if settings.shards > 1 else Server
+        kind = ClusterServer if settings.shards > 1 else RedisServer
         for number, host in enumerate(settings.hosts):
             self.servers[host] = kind(self, host, settings.hosts[number % settings.shards])
         self.clients = {
-            host: Client(self, host) for host in dict.fromkeys([*cluster.clients_of(settings.name), *lockers])
+            host: RedisClient(self, host) for host in dict.fromkeys([*cluster.clients_of(settings.name), *lockers])
         }
-        sentinels = [Sentinel(self, host) for host in settings.agents]
+        sentinels = [PublishingSentinel(self, host) for host in settings.agents]
         if settings.failover_at_s is not None:
             cluster.env.call_later(settings.failover_at_s, self._fail_over, sentinels)
-        cluster.quiescence.listeners.append(self.look_soon)
+        cluster.quiescence.listeners.append(self.reconcile_soon)
 
     def leader(self) -> str | None:
-        """The primary of the first shard that lives; of two, the one with more replicas."""
+        """Return the first shard's live primary, or None. If there are two, prefer the one that has lost fewer
+        writes."""
         hosts = self.settings.hosts[:: self.settings.shards]
         if not self.servers:
             return hosts[0] if self.cluster.is_up(hosts[0]) else None
-        alive = [of for of in map(self.servers.__getitem__, hosts) if of.is_up and of.is_primary]
-        return max(alive, key=lambda of: of.history.kept).host if alive else None
+        alive = [server for server in map(self.servers.__getitem__, hosts) if server.is_up and server.is_primary]
+        return max(alive, key=lambda server: server.history.kept).host if alive else None
 
-    def _fail_over(self, sentinels: Sequence[Sentinel]) -> None:
-        """An operator tells the first sentinel that runs."""
-        for sentinel in [of for of in sentinels if of.is_up][:1]:
+    def _fail_over(self, sentinels: Sequence[PublishingSentinel]) -> None:
+        """Send a manual failover command to the first running sentinel."""
+        for sentinel in [candidate for candidate in sentinels if candidate.is_up][:1]:
             sentinel.fail_over()
 
-    def look_soon(self) -> None:
-        """Once what is just being changed has been."""
+    def reconcile_soon(self) -> None:
+        """Schedule an update of all servers and clients for after the current change."""
         if not self._is_due:
             self._is_due = True
-            self.cluster.env.call_later(0.0, self.look)
+            self.cluster.env.call_later(0.0, self.reconcile)
 
-    def look(self) -> None:
+    def reconcile(self) -> None:
         self._is_due = False
         for server in self.servers.values():
-            server.look()
+            server.reconcile()
         for client in self.clients.values():
-            client.look()
+            client.reconcile()
 
     def round_trip_s(self, one: Daemon, other: Daemon) -> float:
-        """As the network is now; inf where no message arrives."""
-        ends, total_s = [self.cluster.hosts.find(of.host) for of in (one, other)], 0.0
-        for way in (self.cluster.messages.route(*ends), self.cluster.messages.route(*reversed(ends))):
-            times_s = [time_s for size in SAMPLED_BYTES if (time_s := way.latency_s(size)) >= 0.0]
-            total_s += fmean(times_s) if times_s and way.receiver.node_up else inf
+        """Return the current round-trip time between two daemons in seconds, or inf if no message arrives."""
+        ends, total_s = [self.cluster.hosts.find(daemon.host) for daemon in (one, other)], 0.0
+        for route in (self.cluster.messages.route(*ends), self.cluster.messages.route(*reversed(ends))):
+            times_s = [time_s for size in SAMPLED_BYTES if (time_s := route.latency_s(size)) >= 0.0]
+            total_s += fmean(times_s) if times_s and route.receiver.node_up else inf
         return total_s
 
 
-class Sentinel(watching.Sentinel):
-    """One that publishes `+switch-master`."""
+class PublishingSentinel(watching.Sentinel):
+    """A sentinel that also announces a new primary to clients (`+switch-master`)."""
 
-    def __init__(self, running: Running, host: str) -> None:
-        of = running.settings
-        timers = {"quorum": of.quorum, "down_after_s": of.down_after_s, "failover_timeout_s": of.failover_timeout_s}
-        super().__init__(running.cluster, host, Redis(name=of.name, hosts=of.hosts, agents=of.agents, **timers))  # type: ignore[arg-type]
+    def __init__(self, running: RedisDeployment, host: str) -> None:
+        settings = running.settings
+        timers = {
+            "quorum": settings.quorum,
+            "down_after_s": settings.down_after_s,
+            "failover_timeout_s": settings.failover_timeout_s,
+        }
+        super().__init__(
+            running.cluster, host, Redis(name=settings.name, hosts=settings.hosts, agents=settings.agents, **timers)
+        )  # type: ignore[arg-type]
         self._running = running
 
     def _switch(self, primary: str) -> None:
@@ -104,19 +114,19 @@ class Sentinel(watching.Sentinel):
             super()._answer(message, reply)
 
 
-class Client(Daemon):
-    """The library in a process that uses the store. It keeps to the primaries that it knows while they serve it.
+class RedisClient(Daemon):
+    """The Redis client library of one process, which keeps using its known primaries while they serve it.
 
-    When one is dead, out of reach or a replica, commands fail or are redirected (MOVED), and it asks where the
-    primaries are. Departure: it does so at once, not at its next command.
+    When one is dead, unreachable or a replica, commands fail or are redirected (MOVED), and the client asks for the
+    current primaries. Departure: it does so immediately, not at its next command.
     """
 
-    def __init__(self, running: Running, host: str) -> None:
+    def __init__(self, running: RedisDeployment, host: str) -> None:
         settings = running.settings
         super().__init__(running.cluster, host, f"{settings.name}/client")
         self.running, self._is_asking, self._turn = running, False, 0
         self.primaries = [(0, name) for name in settings.hosts[: settings.shards]]
-        """Of each shard, with the epoch in which it took over."""
+        """Each shard's primary, as a pair of the epoch in which it took over and its name."""
         self._informed = [f"{name}/{watching.NAME}" for name in settings.agents]
         self._informed += [f"{name}/{NAME}" for name in settings.hosts if settings.shards > 1]
         self._calls = host in running.cluster.clients_of(settings.name)
@@ -130,14 +140,14 @@ class Client(Daemon):
     def received(self, sender: str, message: Any) -> None:
         self._learn([message])
 
-    def look(self) -> None:
+    def reconcile(self) -> None:
         if self.is_up and not self._is_asking and not self._is_served():
             self._ask()
 
     def _is_served(self) -> bool:
         servers = [self.running.servers[name] for _, name in self.primaries]
-        runs = all(of.is_primary and self.cluster.hosts.find(of.host).is_running for of in servers)
-        return runs and all(self.running.round_trip_s(self, of) < inf for of in servers)
+        runs = all(server.is_primary and self.cluster.hosts.find(server.host).is_running for server in servers)
+        return runs and all(self.running.round_trip_s(self, server) < inf for server in servers)
 
     def _ask(self) -> None:
         def ended(answer: Answer) -> None:
@@ -151,10 +161,10 @@ class Client(Daemon):
             self._is_asking = True
             self.ask(self._informed[self._turn % len(self._informed)], "primaries", ended, ASK_TIMEOUT_S)
 
-    def _learn(self, told: Sequence[tuple[int, str]]) -> bool:
-        """Was any of it new?"""
+    def _learn(self, reported: Sequence[tuple[int, str]]) -> bool:
+        """Adopt the reported primaries that have a newer epoch. Return whether any changed."""
         before = self.primaries
-        self.primaries = [new if new[0] > old[0] else old for old, new in zip(before, told, strict=True)]
+        self.primaries = [new if new[0] > old[0] else old for old, new in zip(before, reported, strict=True)]
         if self.primaries != before:
             self._publish()
         for (_, old), (_, new) in zip(before, self.primaries, strict=True):

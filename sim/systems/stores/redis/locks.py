@@ -1,8 +1,8 @@
-"""A lock as one key: `SET key value NX PX lease`, and a script that deletes it if it is still one's own.
+"""A Redis lock as one key: `SET key value NX PX lease`, and a script that deletes it only for its holder.
 
-Source: redis.io, "Distributed Locks with Redis", "Correct Implementation with a Single Instance"; clients try again as
-redis-py 5's `Lock` does. The key is replicated like any write, so after a failover two may hold the lock. It gives no
-fencing token.
+Source: redis.io, "Distributed Locks with Redis", "Correct Implementation with a Single Instance"; clients retry like
+redis-py 5's `Lock`. The key is replicated like any write, so two clients may hold the lock after a failover. There is
+no fencing token.
 """
 
 from __future__ import annotations
@@ -17,11 +17,11 @@ from sim.systems.registries.locks import Holding, Locks, Steps
 from sim.systems.registries.redis.server import NAME
 
 if TYPE_CHECKING:
-    from sim.systems.stores.redis.deployment import Client, Running
-    from sim.systems.stores.redis.server import Server
+    from sim.systems.stores.redis.deployment import RedisClient, RedisDeployment
+    from sim.systems.stores.redis.server import RedisServer
 
 SLEEP_S, TIMEOUT_S = 0.1, 1.0
-"""Between two tries; and for one answer."""
+"""Seconds between attempts to acquire a lock, and timeout of one request."""
 
 
 class Take(NamedTuple):
@@ -36,14 +36,14 @@ class GiveBack(NamedTuple):
 
 
 class KeyLocks(Locks):
-    def __init__(self, running: Running) -> None:
+    def __init__(self, running: RedisDeployment) -> None:
         self.running = running
         self._tries = self._holders = 0
         self._held: dict[str, KeyHolding] = {}
-        """For the record, by their values."""
+        """Held locks by their unique value, for the journal."""
 
-    def execute(self, server: Server, command: Any) -> bool:
-        """At a server: was it done? Anything else is a ping."""
+    def execute(self, server: RedisServer, command: Any) -> bool:
+        """Execute a lock command at a server and return whether it succeeded. Any other message is a ping."""
         if not isinstance(command, Take | GiveBack):
             return True
         role, locks = server.data.role, server.data.locks
@@ -78,10 +78,10 @@ class KeyLocks(Locks):
         self._record("acquired", holding)
         return holding
 
-    def _address(self, client: Client, key: str) -> str:
+    def _address(self, client: RedisClient, key: str) -> str:
         return f"{client.primaries[zlib.crc32(key.encode()) % len(client.primaries)][1]}/{NAME}"
 
-    def _ask(self, client: Client, command: Take | GiveBack) -> Steps:
+    def _ask(self, client: RedisClient, command: Take | GiveBack) -> Steps:
         event = self.running.cluster.env.event()
 
         def ended(answer: Answer) -> None:
@@ -90,8 +90,8 @@ class KeyLocks(Locks):
         client.ask(self._address(client, command.key), command, ended, TIMEOUT_S)
         return (yield event)
 
-    def give_back(self, client: Client, key: str, value: str) -> None:
-        """Without waiting."""
+    def give_back(self, client: RedisClient, key: str, value: str) -> None:
+        """Release a lock without waiting for the response."""
         client.ask(self._address(client, key), GiveBack(key, value), lambda _: None, TIMEOUT_S)
 
     def _end(self, event: str, value: str) -> None:
@@ -105,7 +105,7 @@ class KeyLocks(Locks):
 @dataclass(slots=True)
 class KeyHolding(Holding):
     locks: KeyLocks
-    client: Client
+    client: RedisClient
     value: str
 
     def released(self) -> Steps:

@@ -1,10 +1,11 @@
-"""A Redis server as a process: whom it follows, what its replicas have, and what is lost when roles change.
+"""A Redis server process: its role, its replication links, and the writes lost when roles change.
 
-Redis 7.4, `replication.c`. A primary answers before a replica has a write, but hands it to the network at the same
-time. So a dead primary loses nothing that a reachable replica would have got, and one that is cut off loses all that it
-confirms meanwhile. Nothing is saved: a server that restarts is empty, and so are replicas that follow it then.
+Follows `replication.c` of Redis 7.4. A primary acknowledges a write before its replicas have it, but sends it to them
+at the same time. So a crashed primary loses nothing that a reachable replica would have received, whereas a partitioned
+one loses all that it acknowledges meanwhile. Nothing is persisted: a restarted server is empty, and so are the replicas
+that then follow it.
 
-Departures: a copy of all data takes no time; a link that loses only some packets counts as whole.
+Departures from Redis: a full resynchronization takes no time; a link with partial packet loss counts as intact.
 """
 
 from __future__ import annotations
@@ -17,46 +18,49 @@ from typing import TYPE_CHECKING, Any
 from sim.engine.daemons import Answer, Daemon
 from sim.engine.measures.lost_writes import EVENT as LOST_WRITES
 from sim.systems.registries.redis.server import NAME, REPLICATION_CRON_S, REPLICATION_TIMEOUT_S, Info, SlaveOf
-from sim.systems.stores.redis.data import Copy, Data
+from sim.systems.stores.redis.data import Dataset, DatasetSnapshot
 
 if TYPE_CHECKING:
-    from sim.systems.stores.redis.deployment import Running
+    from sim.systems.stores.redis.deployment import RedisDeployment
 
 
 @dataclass(eq=False)
-class History:
-    """The writes of one primary in one life. Those behind `kept` are lost once another one has taken over."""
+class ReplicationHistory:
+    """The writes of one primary between its start or promotion and its end. Those after `kept` are lost in a
+    failover."""
 
-    owner: Server
+    owner: RedisServer
     kept: float = inf
     confirmed: int = 0
 
 
-LAG_SEEN_S = 0.5
-"""So much later, on average, a primary finds that a silent replica lags (`refreshGoodSlavesCount`): it counts whole
-seconds since the last acknowledgement, and looks once a second."""
+LAG_DETECTION_DELAY_S = 0.5
+"""Mean delay until a primary detects that a silent replica lags (`refreshGoodSlavesCount`).
+
+It counts whole seconds since the last acknowledgement, and checks once a second.
+"""
 
 
-class Server(Daemon):
-    """`first_primary` is whom it follows at time 0; itself: nobody."""
+class RedisServer(Daemon):
+    """A Redis server. It follows `first_primary` at time 0, or is a primary if that is its own name."""
 
-    def __init__(self, running: Running, host: str, first_primary: str) -> None:
+    def __init__(self, running: RedisDeployment, host: str, first_primary: str) -> None:
         super().__init__(running.cluster, host, NAME)
-        self.running, self.settings, self.data = running, running.settings, Data(running.cluster, host)
+        self.running, self.settings, self.data = running, running.settings, Dataset(running.cluster, host)
         self.kept["primary"] = first_primary
-        self.history = History(self)
-        """That of what it holds."""
-        self.copy: Copy | None = None
-        """Of a replica: what it holds; None while that is what its primary has."""
+        self.history = ReplicationHistory(self)
+        """The replication history that its data belongs to."""
+        self.copy: DatasetSnapshot | None = None
+        """A replica's own snapshot of the data, or None while it is in sync with its primary."""
         self._acked_s: dict[str, float] = {}
-        """By replica: until when it has confirmed; inf while it does."""
+        """Time of each replica's last acknowledgement; inf while it keeps acknowledging."""
 
     @property
     def is_primary(self) -> bool:
         return bool(self.kept["primary"] == self.host)
 
     @property
-    def primary(self) -> Server:
+    def primary(self) -> RedisServer:
         return self.running.servers[self.kept["primary"]]
 
     @property
@@ -69,19 +73,19 @@ class Server(Daemon):
 
     @property
     def silence_s(self) -> float:
-        """How long a replica has been without its primary."""
+        """Seconds since a replica lost contact with its primary."""
         return 0.0 if self.copy is None else self.now - self._heard_s
 
     def started(self) -> None:
         self._heard_s = self.now if self.is_old else -inf
         self.is_linked = self.is_old and not self.is_primary
-        self.data.become(Copy())
+        self.data.become(DatasetSnapshot())
         self._acked_s = {}
-        self.copy = None if self.is_primary or self.is_old else Copy()
-        self.history = self.primary.history if self.is_old else History(self)
+        self.copy = None if self.is_primary or self.is_old else DatasetSnapshot()
+        self.history = self.primary.history if self.is_old else ReplicationHistory(self)
         if not self.is_old:
             self._connect()
-        self.running.look_soon()
+        self.running.reconcile_soon()
 
     def crashed(self) -> None:
         if self.is_primary:
@@ -93,13 +97,13 @@ class Server(Daemon):
         self.cluster.record(self.settings.name, event, self.host, detail)
 
     def asked(self, sender: str, message: Any, reply: Callable[[Any], None]) -> None:
-        """`hold` is a connection that stands."""
+        """Handle a request. `hold` represents a persistent connection and is never answered."""
         match message:
             case "hold":
                 return
             case "info":
                 is_down = not self.is_primary and (not self.is_linked or self.silence_s > REPLICATION_TIMEOUT_S)
-                down_ms = max(1, int(1000 * min(self.silence_s, 1e9))) * is_down
+                down_ms = max(1, int(1000 * min(self.silence_s, 1e9))) if is_down else 0
                 reply(Info(self.is_primary, self.kept["primary"], self.offset, down_ms))
             case SlaveOf(primary):
                 self.follow(primary or self.host)
@@ -112,7 +116,7 @@ class Server(Daemon):
     # Roles
 
     def follow(self, primary: str) -> None:
-        """REPLICAOF; itself: nobody."""
+        """Become a replica of `primary` (REPLICAOF), or a primary if that is this server's own name."""
         if primary == self.kept["primary"]:
             return
         if self.is_primary:
@@ -120,13 +124,13 @@ class Server(Daemon):
             self._count_lost()
             self.copy, self._heard_s = self.data.copy(), self.now
             self.record("unwritable", "follows another")
-        self._freeze()
+        self._snapshot_primary()
         self.kept["primary"], self.is_linked = primary, False
         if self.is_primary:
             self._promote()
         else:
             self._connect()
-        self.running.look()
+        self.running.reconcile()
 
     def _promote(self) -> None:
         assert self.copy is not None
@@ -135,12 +139,12 @@ class Server(Daemon):
             old.kept = min(old.kept, copy.offset)
             old.owner._count_lost(old)
         self.data.become(copy)
-        self.copy, self.history, self._acked_s = None, History(self), {}
+        self.copy, self.history, self._acked_s = None, ReplicationHistory(self), {}
         self.record("promoted")
         self.record("writable")
 
-    def _count_lost(self, history: History | None = None) -> None:
-        """What was confirmed to clients beyond what the next primary had, and has not been counted yet."""
+    def _count_lost(self, history: ReplicationHistory | None = None) -> None:
+        """Record the acknowledged writes that the next primary lacks and that are not counted yet."""
         history = history or self.history
         if history is self.history and self.is_primary:
             history.confirmed = int(self.data.role["confirmed"])
@@ -150,21 +154,25 @@ class Server(Daemon):
 
     # Replication
 
-    def _freeze(self) -> None:
+    def _snapshot_primary(self) -> None:
         if self.copy is None:
             self.copy, self._heard_s = self.primary.data.copy(), self.now
 
     def _unlink_replicas(self) -> None:
         for replica in self.replicas():
-            replica._freeze()
+            replica._snapshot_primary()
             replica.is_linked = False
             replica.after(REPLICATION_CRON_S * replica.uniform(), replica._connect)
 
-    def replicas(self) -> list[Server]:
-        return [of for of in self.running.servers.values() if of.is_up and of.is_linked and of.primary is self]
+    def replicas(self) -> list[RedisServer]:
+        return [
+            server
+            for server in self.running.servers.values()
+            if server.is_up and server.is_linked and server.primary is self
+        ]
 
     def _connect(self) -> None:
-        """Once a second, until it is linked."""
+        """Try to connect to the primary, once a second until it succeeds."""
         wanted = self.kept["primary"]
 
         def ended(answer: Answer) -> None:
@@ -179,7 +187,7 @@ class Server(Daemon):
             self.ask(f"{wanted}/{NAME}", "sync", ended, REPLICATION_TIMEOUT_S)
 
     def _synchronize(self) -> None:
-        """Who follows its old primary after that has restarted gives up the last copy of all keys."""
+        """Adopt the primary's data. If the old primary has restarted empty, this discards the last copy of all keys."""
         assert self.copy is not None
         old, new = self.history, self.primary.history
         if old.owner is new.owner and old is not new and old.kept == inf and len(self.copy.entries):
@@ -187,15 +195,15 @@ class Server(Daemon):
             self.record(LOST_WRITES, str(len(self.copy.entries)))
             old.confirmed = 0
         self.copy, self.history, self.is_linked = None, new, True
-        self.running.look()
+        self.running.reconcile()
 
-    def look(self) -> None:
-        """The network, a process or a role has changed: which links flow now, and what do commands meet?"""
+    def reconcile(self) -> None:
+        """Update the replication links and the role state of commands after a network, process or role change."""
         trips_s, linked = [], self.replicas() if self.is_up else []
         for replica in dict.fromkeys([*linked, *map(self.running.servers.__getitem__, self._acked_s)]):
             trip_s = self.running.round_trip_s(self, replica)
             if replica in linked and trip_s == inf:
-                replica._freeze()
+                replica._snapshot_primary()
             elif replica in linked:
                 replica.copy = None
             if trip_s == inf or (replica in linked and replica._at.paused):
@@ -205,17 +213,17 @@ class Server(Daemon):
                 trips_s.append(trip_s)
             else:  # it has closed its connection
                 del self._acked_s[replica.host]
-        self._tell_commands(sorted(trips_s))
+        self._update_role_state(sorted(trips_s))
 
-    def _tell_commands(self, trips_s: list[float]) -> None:
+    def _update_role_state(self, trips_s: list[float]) -> None:
         role, settings = self.data.role, self.settings
         wanted, lag_s = settings.wait.replicas if settings.wait else 0, settings.min_replicas_max_lag_s
-        left_s = [acked_s + lag_s + LAG_SEEN_S - self.now for acked_s in self._acked_s.values()]
+        left_s = [acked_s + lag_s + LAG_DETECTION_DELAY_S - self.now for acked_s in self._acked_s.values()]
         role["serves"] = self.serves
         role["takes_writes"] = sum(time_s > 1e-9 for time_s in left_s) >= settings.min_replicas_to_write
         role["confirms"] = len(trips_s) >= wanted
         if settings.wait:
             role["wait_s"] = min([*trips_s[wanted - 1 : wanted], settings.wait.timeout_s])
             role["confirms"] &= role["wait_s"] < settings.wait.timeout_s
-        if settings.min_replicas_to_write and (soon_s := [of for of in left_s if 1e-9 < of < inf]):
-            self.cluster.env.call_later(min(soon_s), self.look)
+        if settings.min_replicas_to_write and (soon_s := [time_s for time_s in left_s if 1e-9 < time_s < inf]):
+            self.cluster.env.call_later(min(soon_s), self.reconcile)

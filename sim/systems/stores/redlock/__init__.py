@@ -1,11 +1,10 @@
 """`redlock`: a lock on a majority of several independent Redis servers.
 
-Source: redis.io, "Distributed Locks with Redis" (the algorithm), with the drift factor, the timeout, the retries and
-the delays of redlock-rb 1.3 (lib/redlock/client.rb), by its author: who has not got a lock after four tries gives up.
-Servers are Redis 7.0 without persistence: a key is set if it is absent, and lapses by the server's *wall* clock
-(`expire.c`, `mstime`), so a clock that is set forward ends locks early. The lock's validity is counted by the client.
-The algorithm gives no fencing token (Kleppmann 2016), and keeps nothing alive: the lease is all the time that a holder
-has.
+Source: redis.io, "Distributed Locks with Redis" (the algorithm), with the drift factor, timeout, retries and delays of
+its author's redlock-rb 1.3 (lib/redlock/client.rb): a client gives up after four attempts. Servers are Redis 7.0
+without persistence: a key is set if it is absent, and expires by the server's *wall* clock (`expire.c`, `mstime`), so a
+clock that jumps forward ends locks early. The client computes the lock's validity. The algorithm gives no fencing token
+(Kleppmann 2016) and never renews a lease.
 """
 
 from __future__ import annotations
@@ -24,16 +23,16 @@ if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
 
 DRIFT_S = 0.002
-"""What Redis's own rounding of times to milliseconds may cost (redlock-rb)."""
+"""Allowance for Redis's rounding of times to milliseconds (redlock-rb)."""
 
 
 RETRIES, FOR_EVER = 3, -1
-"""`DEFAULT_RETRY_COUNT`; and no limit."""
+"""Default number of retries (`DEFAULT_RETRY_COUNT`), and the value for unlimited retries."""
 
 
 @dataclass(frozen=True)
 class Redlock(Store):
-    """Servers that are independent of each other."""
+    """A Redlock store: locks held on a majority of independent Redis servers."""
 
     kind = "redlock"
     versions: ClassVar = {"1.3": {}}
@@ -54,15 +53,15 @@ class Redlock(Store):
         words={"none": FOR_EVER},
         example="3",
     )
-    retry_delay_s: float = setting("duration", "from a try that failed to the next", 0.2, above=0)
-    retry_jitter_s: float = setting("duration", "up to so much longer, at random", 0.05, at_least=0)
+    retry_delay_s: float = setting("duration", "delay between a failed attempt and the next", 0.2, above=0)
+    retry_jitter_s: float = setting("duration", "maximum random addition to the retry delay", 0.05, at_least=0)
 
     def validity_s(self, lease_s: float, elapsed_s: float) -> float:
-        """How long a lock may be relied on, once most servers have said yes."""
+        """Return the seconds for which a lock remains valid after a majority of servers has granted it."""
         return lease_s - elapsed_s - (lease_s * self.drift + DRIFT_S)
 
     def retries(self, wait_s: float | None) -> int:
-        """How often a client tries again, which may also say for how long it does."""
+        """Return the retry limit. By default it is unlimited if the step sets a time limit `wait_s`."""
         usual = RETRIES if wait_s is None else FOR_EVER
         return usual if self.retry_limit is None else self.retry_limit
 

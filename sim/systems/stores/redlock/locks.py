@@ -1,4 +1,4 @@
-"""Redlock's servers and clients, as they run."""
+"""The server and client processes of a Redlock store."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 
 class SetIfAbsent(NamedTuple):
-    """SET key value NX PX ttl → whether it was set."""
+    """The command `SET key value NX PX ttl`. The reply says whether the key was set."""
 
     key: str
     value: str
@@ -25,14 +25,14 @@ class SetIfAbsent(NamedTuple):
 
 
 class DeleteIfEqual(NamedTuple):
-    """A script that deletes a key whose value is still this one → whether it did."""
+    """A script that deletes a key if it still has this value. The reply says whether it was deleted."""
 
     key: str
     value: str
 
 
-class Server(Daemon):
-    """One Redis. What it holds is gone when it dies."""
+class RedlockServer(Daemon):
+    """One Redis server of a Redlock store. It loses its keys when it crashes."""
 
     def __init__(self, cluster: Cluster, host: str, locks: Redlocks) -> None:
         super().__init__(cluster, host, locks.name)
@@ -60,18 +60,18 @@ class Server(Daemon):
 
 
 class Redlocks(Locks):
-    """The locks of one store; it is its own runtime object."""
+    """The locks of one Redlock store; also the store's runtime component."""
 
     def __init__(self, cluster: Cluster, redlock: Redlock) -> None:
         self.cluster, self.name, self.settings = cluster, redlock.name, redlock
         self.locks = self
         self.addresses = [f"{host}/{self.name}" for host in redlock.hosts]
         for host in redlock.hosts:
-            Server(cluster, host, self)
+            RedlockServer(cluster, host, self)
         self._clients = {host: Daemon(cluster, host, self.name) for host in users_of(self.name, cluster)}
         self._tries = self._holders = 0
         self._held: dict[str, tuple[RedlockHolding, set[str]]] = {}
-        """For the record: by value, on which servers each lock stands."""
+        """Each held lock and the servers that have it, by its unique value, for the journal."""
 
     @property
     def majority(self) -> int:
@@ -113,7 +113,7 @@ class Redlocks(Locks):
         return holding
 
     def _ask(self, client: Daemon, address: str, message: Any) -> Steps:
-        """Whether a server said yes in time."""
+        """Send a command to one server and return whether it succeeded before the timeout."""
         event = self.cluster.env.event()
 
         def ended(answer: Answer) -> None:
@@ -124,17 +124,17 @@ class Redlocks(Locks):
         return answer.outcome == "ok" and answer.message
 
     def give_back(self, client: Daemon, key: str, value: str) -> None:
-        """At all servers, without waiting."""
+        """Release a lock at all servers without waiting for their responses."""
         if client.is_up:
             for address in self.addresses:
                 client.ask(address, DeleteIfEqual(key, value), lambda _: None, self.settings.request_timeout_s)
 
     def released(self, holding: RedlockHolding) -> None:
-        """Most servers said that they deleted its keys, or that these were gone."""
+        """Record a lock's release in the journal, or its loss if it had already expired."""
         self.record("released" if self._held.pop(holding.value, None) is not None else "lost", holding)
 
     def lapsed(self, key: str, value: str, server: str) -> None:
-        """For the record: a key's time was over on one server. The lock is lost with the majority."""
+        """Note that a key has expired on one server. The lock expires when a majority no longer has it."""
         if value not in self._held:
             return
         holding, servers = self._held[value]
@@ -149,7 +149,7 @@ class Redlocks(Locks):
 
 @dataclass(slots=True)
 class RedlockHolding(Holding):
-    """Keys with one value on most servers."""
+    """A held Redlock lock: keys with the same value on a majority of servers."""
 
     locks: Redlocks
     client: Daemon
