@@ -4,6 +4,7 @@
   these paths, so they give no warning.
 - `modules`: a module that was renamed, by its released path. Importing it gives a `DeprecationWarning`.
 - `names`: a class, function or constant that was renamed or moved, under the current path of the module that had it.
+- `members`: a renamed method or attribute of a public class, under the current path of that class.
 """
 
 from __future__ import annotations
@@ -15,11 +16,13 @@ import warnings
 from collections.abc import Sequence
 from importlib import import_module
 from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
+from operator import attrgetter
 from types import ModuleType
 
 with open(os.path.join(os.path.dirname(__file__), "moved.json"), encoding="utf-8") as _file:
     _TABLES: dict[str, dict[str, str]] = json.load(_file)
 MOVED_PACKAGES, MOVED, MOVED_CLASSES = _TABLES["packages"], _TABLES["modules"], _TABLES["names"]
+MOVED_MEMBERS = _TABLES["members"]
 
 
 def _in_current_package(path: str) -> str:
@@ -29,6 +32,7 @@ def _in_current_package(path: str) -> str:
 
 _RENAMED_MODULES = {_in_current_package(old): new for old, new in MOVED.items()}
 _HAVE_OLD_NAMES = {path.rpartition(".")[0] for path in (*_RENAMED_MODULES, *MOVED_CLASSES)}
+_HAVE_OLD_NAMES |= {path.rsplit(".", 2)[0] for path in MOVED_MEMBERS}
 
 
 def current_path(path: str) -> str:
@@ -56,10 +60,19 @@ def keep_old_classes(module: str) -> None:
     namespace["__getattr__"] = find
 
 
+def _keep_old_members(module: ModuleType) -> None:
+    """Add a read-only property for each renamed member of the module's classes."""
+    for path, new in MOVED_MEMBERS.items():
+        home, owner, old = path.rsplit(".", 2)
+        if home == module.__name__:
+            setattr(getattr(module, owner), old, property(attrgetter(new), doc=f"The earlier name of `{new}`."))
+
+
 class _LoaderWithOldNames(SourceFileLoader):
     def exec_module(self, module: ModuleType) -> None:
         super().exec_module(module)
         keep_old_classes(module.__name__)
+        _keep_old_members(module)
 
 
 class OldNames:

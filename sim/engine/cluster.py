@@ -75,16 +75,6 @@ class Cluster(FaultInjector):
         """The network for the daemons' messages."""
         return ControlNetwork(self.env, self._network)
 
-    @property
-    def mail(self) -> ControlNetwork:
-        """The earlier name of `messages`."""
-        return self.messages
-
-    @property
-    def calm(self) -> Quiescence:
-        """The earlier name of `quiescence`."""
-        return self.quiescence
-
     @cached_property
     def stops(self) -> Stops:
         """Terminates instances gracefully, as Kubernetes terminates pods."""

@@ -2,15 +2,16 @@
 
 from __future__ import annotations
 
+import inspect
 from importlib import import_module
 from importlib.util import find_spec
 from pathlib import Path
 
 import pytest
-from sim.moved import MOVED, MOVED_CLASSES, MOVED_PACKAGES
+from sim.moved import MOVED, MOVED_CLASSES, MOVED_MEMBERS, MOVED_PACKAGES
 from sim.plugins import load_plugin
 
-from sim.engine import simulate
+from sim.engine import Simulation, simulate
 from sim.scenario import load_text
 from tests.compatibility.surface import surface
 
@@ -118,3 +119,15 @@ def test_a_module_that_never_existed_is_not_found() -> None:
     assert find_spec("sim.balancing.nonexistent") is None
     with pytest.raises(ModuleNotFoundError):
         import_module("sim.balancing.nonexistent")
+
+
+def test_renamed_members_are_found_by_their_old_names() -> None:
+    for path, new in MOVED_MEMBERS.items():
+        module, owner, old = path.rsplit(".", 2)
+        kind = getattr(import_module(module), owner)
+        assert isinstance(getattr(kind, old), property)
+        assert hasattr(kind, new) or f"self.{new}" in inspect.getsource(kind), path
+    text = "services: {api: {cpu: 1ms}}\ntraffic: {users: {to: api, arrivals: poisson(1/s)}}"
+    simulation = Simulation(load_text(text, "small.yaml").resolve("baseline"))
+    assert simulation.cluster.mail is simulation.cluster.messages
+    assert simulation.model.crowds == simulation.model.client_groups
