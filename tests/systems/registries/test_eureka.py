@@ -5,7 +5,7 @@ from __future__ import annotations
 import numpy as np
 import pytest
 
-from sim.systems.registries.eureka.server import Lease, Renewals, Server, eviction_limit
+from sim.systems.registries.eureka.server import EurekaServer, Lease, RenewalCounter, eviction_limit
 from tests.systems.registries.story import Story, model_of, stories
 
 TWO = "{eureka: {servers: 2, nodes: control}}"
@@ -61,7 +61,7 @@ def test_a_lease_that_was_never_renewed_lasts_once() -> None:
 
 
 def test_how_many_renewals_are_enough() -> None:
-    renewals = Renewals(30.0, 0.85, last=17, clients=10)
+    renewals = RenewalCounter(30.0, 0.85, last=17, clients=10)
     assert (renewals.threshold, renewals.are_enough) == (17, False)
     renewals.left()
     assert (renewals.threshold, renewals.are_enough) == (15, True)
@@ -69,7 +69,7 @@ def test_how_many_renewals_are_enough() -> None:
     assert renewals.clients == 9, "seven of nine are too few to be believed"
     renewals.recount(8, preserves=True)
     assert renewals.clients == 8
-    empty = Renewals(30.0, 0.85)
+    empty = RenewalCounter(30.0, 0.85)
     empty.joined()
     assert (empty.clients, empty.are_enough) == (0, False)
     assert [eviction_limit(known, 0.85) for known in (1, 10, 100)] == [1, 2, 15]
@@ -188,11 +188,11 @@ def test_partitioned_servers_tell_each_other_afterwards() -> None:
     assert story.times("expired") == [] or min(story.times("expired")) > 250.0
 
 
-def without_replication(self: Server, act: object) -> None:
+def without_replication(self: EurekaServer, act: object) -> None:
     return None
 
 
 def test_mutant_without_replication(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(Server, "_replicate", without_replication)
+    monkeypatch.setattr(EurekaServer, "_replicate", without_replication)
     story = Story(model_of(TWO, f"{{at: {AT_S}s, restart: api-3, graceful: true, for: 60s}}", duration="150s"))
     assert len(story.times("deregistered")) == 1

@@ -5,7 +5,7 @@ from __future__ import annotations
 import numpy as np
 import pytest
 
-from sim.systems.registries.go_micro.processes import Cached, Client
+from sim.systems.registries.go_micro.processes import GoMicroClient, ServiceCache
 from tests.systems.registries.story import Story, model_of, stories
 
 AT_S = 100.0
@@ -77,7 +77,7 @@ def test_a_client_that_starts_knows_nobody_until_it_has_asked() -> None:
 
 def test_versions_differ_in_what_an_event_renews() -> None:
     """In v2 whoever comes and goes keeps a list from ever being over; since v5 its other nodes are."""
-    cache = Cached(["a", "b"])
+    cache = ServiceCache(["a", "b"])
     cache.fetched(["a", "b"], until_s=60.0)
     cache.changed("b", True, until_s=110.0)
     assert (cache.due_s(node_times=False), cache.due_s(node_times=True)) == (110.0, 60.0)
@@ -94,13 +94,13 @@ def test_churn_hides_the_dead_in_v2(version: str, missed: bool) -> None:
 
 
 def test_mutant_that_drops_its_list_with_the_registry(monkeypatch: pytest.MonkeyPatch) -> None:
-    get = Client._get
+    get = GoMicroClient._get
 
-    def forgetful(self: Client, service: str) -> None:
+    def forgetful(self: GoMicroClient, service: str) -> None:
         self.caches[service].fetched((), self.clock_s)
         self._show(service)
         get(self, service)
 
-    monkeypatch.setattr(Client, "_get", forgetful)
+    monkeypatch.setattr(GoMicroClient, "_get", forgetful)
     faults = "{at: 50s, crash: go_micro-1}", f"{{at: {AT_S}s, crash: api-1}}"
     assert Story(model_of(registry(), *faults, duration="400s")).without("api-1", 50.0) != {}

@@ -10,7 +10,7 @@ import numpy as np
 import pytest
 
 from sim.systems.registries.kubernetes.node import Kubelet
-from sim.systems.registries.kubernetes.store import Endpoints, Lead, Lose, Store
+from sim.systems.registries.kubernetes.store import Endpoints, KubernetesStore, Lead, Lose
 from sim.systems.registries.raft_group import RaftResult, Then
 from sim.systems.registries.raft_member import RaftMember
 from tests.systems.registries.story import Story, model_of, stories
@@ -249,7 +249,7 @@ def test_an_api_server_without_its_peers_sends_kubelets_away_and_keeps_its_watch
 
 
 def test_a_write_made_from_what_is_not_so_any_more_is_refused() -> None:
-    store = Store.founding({"api": ("api-1", "api-2")}, {"api-1": "app-1", "api-2": "app-2"}, "control-1")
+    store = KubernetesStore.founding({"api": ("api-1", "api-2")}, {"api-1": "app-1", "api-2": "app-2"}, "control-1")
     assert store.apply(Lead("control-2", 1)) == (True, [])
     assert store.apply(Lead("control-3", 1)) == (False, [])
     assert store.leader.holder == "control-2"

@@ -19,7 +19,7 @@ import pytest
 from sim.engine import Simulation
 from sim.scenario import load
 from sim.systems.registries.redis import sentinel
-from sim.systems.registries.redis.event_loop import Link
+from sim.systems.registries.redis.event_loop import InstanceLink
 
 FILE = Path(__file__).parent / "sentinel.yaml"
 KILLED_S = 1.0
@@ -65,7 +65,7 @@ def test_a_failover_goes_as_measured_with_narrower_intervals() -> None:
     assert missed(200) == []
 
 
-def without_a_ping(self: Link) -> None:
+def without_a_ping(self: InstanceLink) -> None:
     """A mutant: a link that is made anew counts its silence from the last answer, not from a ping of its own."""
     if not self.is_connected and self.owner.ms - self.dialled_at >= 1000:
         self.dialled_at = self.owner.ms
@@ -73,7 +73,7 @@ def without_a_ping(self: Link) -> None:
 
 
 def test_mutant_without_a_ping_at_once(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(Link, "reconnect", without_a_ping)
+    monkeypatch.setattr(InstanceLink, "reconnect", without_a_ping)
     assert "subjectively_down" in missed(5)
 
 

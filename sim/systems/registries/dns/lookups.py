@@ -112,9 +112,9 @@ class DnsClient(DnsDaemon):
             self.after(keep_s * self.uniform(), self._ask)
 
     def _ask(self) -> None:
-        self.look_up(self.service, self.servers * self.settings.attempts, self.settings.try_s, self._heard)
+        self.look_up(self.service, self.servers * self.settings.attempts, self.settings.try_s, self._on_answer)
 
-    def _heard(self, records: Records) -> None:
+    def _on_answer(self, records: Records) -> None:
         self.cluster.publish(self.host, self.service, records.members or ())
         if records.members is None:
             self.after(max(self.settings.negative_keep_s, FAILURE_RETRY_S), self._ask)
@@ -154,10 +154,10 @@ class Resolver(DnsDaemon):
         waiting = self._waiting.setdefault(message.service, [])
         waiting.append((sender, message))
         if len(waiting) == 1:
-            heard = partial(self._heard, message.service)
+            heard = partial(self._on_answer, message.service)
             self.look_up(message.service, self.servers * 2, RESOLVER_TRY_S, heard)
 
-    def _heard(self, service: str, records: Records) -> None:
+    def _on_answer(self, service: str, records: Records) -> None:
         if records.members is not None:
             ttl_s = max(records.ttl_s, self.settings.minimum_ttl_s)
             self._cache[service] = records.members, self.clock_s + ttl_s

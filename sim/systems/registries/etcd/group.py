@@ -160,7 +160,7 @@ class ServiceWatch:
     def resume(self, members: Sequence[str], revision: int) -> None:
         """Start from a list that was read before time 0 and is still current."""
         self._members = set(members)
-        self._client.watch(self._prefix, revision, self._heard)
+        self._client.watch(self._prefix, revision, self._on_events)
 
     def begin(self) -> None:
         """Start with an empty list and read the current one."""
@@ -174,11 +174,11 @@ class ServiceWatch:
         if isinstance(answer, Ranged):
             self._members = {found.value for found in answer.key_values}
             self._publish()
-            self._client.watch(self._prefix, answer.revision + 1, self._heard)
+            self._client.watch(self._prefix, answer.revision + 1, self._on_events)
         else:
             self._client.after(self._client.settings.retry_s, self._read)
 
-    def _heard(self, events: Sequence[Event]) -> None:
+    def _on_events(self, events: Sequence[Event]) -> None:
         for event in events:
             if event.after is not None:
                 self._members.add(event.after.value)

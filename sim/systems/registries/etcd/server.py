@@ -157,7 +157,7 @@ class EtcdServer(Daemon, StateMachine):
         phase = self.uniform() if self.is_old else 1.0
         self._first_check_s = self.clock_s + self.settings.election_s * phase
         first_s = CHECK_EVERY_S * self.uniform() if self.is_old else 0.0
-        self._expiry_timer = self.every(CHECK_EVERY_S, self._end_leases, first_s, lambda: self.lessor.due_s)
+        self._expiry_timer = self.every(CHECK_EVERY_S, self._revoke_expired, first_s, lambda: self.lessor.due_s)
 
     def stopping(self) -> None:
         self.member.hand_over()
@@ -180,7 +180,7 @@ class EtcdServer(Daemon, StateMachine):
             self._on_applied(index, data, events)
             watchers = self._watchers.values()
             for to in [to for to in watchers for event in events if event.key.startswith(to.watch.prefix)]:
-                self._feed(to)
+                self._send_events(to)
         return result
 
     def snapshot(self) -> KeyValueStore:
@@ -191,7 +191,7 @@ class EtcdServer(Daemon, StateMachine):
         self.lessor = Lessor(self.settings.minimum_ttl_s)
         self.lessor.restore(self.store.leases)
         for watcher in list(self._watchers.values()):
-            self._feed(watcher)
+            self._send_events(watcher)
 
     def size_bytes(self, data: Any) -> float:
         return KEY_BYTES
@@ -226,7 +226,7 @@ class EtcdServer(Daemon, StateMachine):
             case Watch():
                 watcher = Watcher(sender, message, message.revision)
                 self._watchers[sender, message.number] = watcher
-                self._feed(watcher)
+                self._send_events(watcher)
             case Hello():
                 reply(True)
             case _:
@@ -301,7 +301,7 @@ class EtcdServer(Daemon, StateMachine):
         if self._expiry_timer is not None and self.lessor.is_primary:
             self._expiry_timer.reschedule(end_s)
 
-    def _end_leases(self) -> None:
+    def _revoke_expired(self) -> None:
         for lease in self.lessor.expired(self.clock_s):
             self.member.propose(Revoke(lease, is_over=True), lambda _: None)
 
@@ -338,7 +338,7 @@ class EtcdServer(Daemon, StateMachine):
 
     # Watches
 
-    def _feed(self, watcher: Watcher) -> None:
+    def _send_events(self, watcher: Watcher) -> None:
         if watcher.is_waiting:
             return
         events = self.store.since(watcher.revision, watcher.watch.prefix)
@@ -353,7 +353,7 @@ class EtcdServer(Daemon, StateMachine):
             if self._watchers.get(key) is not watcher:
                 return
             if answer.outcome == "ok" and answer.message:
-                self._feed(watcher)
+                self._send_events(watcher)
             else:
                 del self._watchers[key]
 

@@ -70,12 +70,12 @@ class Eureka(Registry):
 
     def start(self, cluster: Cluster) -> None:
         from sim.systems.registries.eureka.client import EurekaClient
-        from sim.systems.registries.eureka.server import NAME, Server
+        from sim.systems.registries.eureka.server import NAME, EurekaServer
 
         addresses = [f"{host}/{NAME}" for host in self.hosts]
         clients = [EurekaClient(cluster, self, addresses, party) for party in self.parties(cluster)]
         first = {one.host: self.renew_s - one.renew_phase_s for one in clients if one.registers and one.is_up}
-        peers = [Server(cluster, host, self, first) for host in self.hosts]
+        peers = [EurekaServer(cluster, host, self, first) for host in self.hosts]
         cache_phase_s = peers[0].uniform() * (self.response_cache_s or 0.0)
         for peer in peers:
             peer.peers = tuple(address for address in addresses if address != peer.address)

@@ -22,31 +22,31 @@ NAME = "eureka-server"
 Members = tuple[str, ...]
 """Names of instances, in the order of the model."""
 READ_TIMEOUT_S = 8.0
-"""`eurekaServerReadTimeoutSeconds`: of a client's request, over a connection of its pool."""
+"""Timeout of a client's request (`eurekaServerReadTimeoutSeconds`)."""
 PEER_TIMEOUT_S = 0.2
 PEER_RETRY_S = 0.1
 BATCH_DELAY_S = 0.5
 REPLICATION_EXPIRY_S = 30.0
-"""`PeerEurekaNode`, `TaskExecutors`: a batch is sent half a second after its first task; one that meets a failure of
-the network is tried again after 0.1 s; a task that is 30 s old is dropped."""
+"""Peer replication timing (`PeerEurekaNode`, `TaskExecutors`): a batch is sent 0.5 s after its first task, and retried
+0.1 s after a network failure; tasks older than 30 s are dropped."""
 SYNC_TRIES = 5
 SYNC_RETRY_S = 30.0
-"""`registrySyncRetries`, `registrySyncRetryWaitMs`: how a server that starts copies the registry of a peer."""
+"""Retries of a starting server that copies a peer's registry (`registrySyncRetries`, `registrySyncRetryWaitMs`)."""
 RATE_S = 60.0
-"""Renewals are counted by the minute, and the count that is used is the one of the last full minute."""
+"""Length of the window in which renewals are counted; the last complete window is used."""
 
 
 class Act(NamedTuple):
-    """What a client tells a server about an instance, or a server its peers."""
+    """A register, renew or cancel request, sent by a client or replicated between servers."""
 
     kind: Literal["register", "renew", "cancel"]
     instance: str
     since_s: float = 0.0
-    """When a server took it on, for its peers."""
+    """Time at which a server accepted the request; set for replication."""
 
 
 class Replicated(NamedTuple):
-    """Acts that another server has taken on."""
+    """A batch of requests that a peer server has accepted."""
 
     acts: tuple[Act, ...]
 
@@ -56,18 +56,21 @@ class Fetch(NamedTuple):
 
 
 class Status(NamedTuple):
-    """An answer: 200, 404 for an instance that is not known, 503 of a server that is not ready; with the registry."""
+    """An HTTP response: 200 (with the registry for a fetch), 404 for an unknown instance, or 503 if not ready."""
 
     code: int
     members: Members = ()
     unknown: Members = ()
-    """Of a batch: instances whose renewals found no lease."""
+    """For a replication batch, the instances whose renewals found no lease."""
 
 
 @dataclass(slots=True)
 class Lease:
-    """`updated_s` is when it was registered; at a renewal, the time of it *and a duration*. Since expiry adds the
-    duration again, a lease that was renewed once lasts twice as long as the documentation says. On the wall clock."""
+    """An instance's lease, on the wall clock. `updated_s` is the registration time, or the renewal time *plus a
+    duration*.
+
+    Expiry adds the duration again, so a renewed lease lasts twice as long as Eureka's documentation says.
+    """
 
     duration_s: float
     updated_s: float
@@ -80,31 +83,31 @@ class Lease:
 
 
 @dataclass(slots=True)
-class Renewals:
-    """How many renewals came in the last full minute, and how many have to."""
+class RenewalCounter:
+    """Counts renewals per minute and compares them with the self-preservation threshold."""
 
     expected_interval_s: float
     share: float
     last: int = 0
     current: int = 0
     clients: int = 0
-    """Who is expected to renew."""
+    """Number of clients that are expected to renew."""
 
     def roll(self) -> None:
         self.last, self.current = self.current, 0
 
     @property
     def threshold(self) -> int:
-        """So many renewals a minute are too few."""
+        """Renewals per minute at or below which self-preservation starts."""
         return int(self.clients * (60.0 / self.expected_interval_s) * self.share)
 
     @property
     def are_enough(self) -> bool:
-        """Else the server takes the network for broken, and keeps all that it knows (self-preservation)."""
+        """Whether the last minute had enough renewals; if not, the server stops evicting (self-preservation)."""
         return self.threshold > 0 and self.last > self.threshold
 
     def joined(self) -> None:
-        """A new instance has registered. A server that expects nobody goes on doing so until it counts again."""
+        """Count a new registration. A count of zero stays zero until the next `recount`."""
         if self.clients > 0:
             self.clients += 1
 
@@ -113,35 +116,34 @@ class Renewals:
             self.clients -= 1
 
     def recount(self, known: int, preserves: bool) -> None:
-        """Every quarter of an hour: a fall by more than the share is not believed."""
+        """Update the expected number of clients; under self-preservation, ignore a drop to `share` of it or less."""
         if known > self.share * self.clients or not preserves:
             self.clients = known
 
 
 def eviction_limit(known: int, share: float) -> int:
-    """How many leases one round may end."""
+    """Return the maximum number of leases that one eviction run may expire."""
     return known - int(known * share)
 
 
-class Server(Daemon):
+class EurekaServer(Daemon):
     """One peer of a Eureka cluster. All peers take registrations, and none waits for another."""
 
     def __init__(self, cluster: Cluster, host: str, settings: Eureka, first: Mapping[str, float]) -> None:
         super().__init__(cluster, host, NAME)
         self.settings, self.first = settings, first
-        """`first`: at time 0, who is registered, and how long ago each renewed last."""
+        """`first` maps each instance registered at time 0 to the time since its last renewal."""
         registered = (instance for service in settings.registered for instance in cluster.instances_of(service))
-        self._order = {instance: place for place, instance in enumerate(registered)}
+        self._order = {instance: position for position, instance in enumerate(registered)}
         self.peers: tuple[str, ...] = ()
         """Addresses of the other servers."""
         self.cache_phase_s = 0.0
-        """When the response caches of all servers are filled for the first time: at multiples of the interval of the
-        wall clock."""
+        """Phase of the response cache refresh on the wall clock, shared by all servers."""
 
     def started(self) -> None:
         settings = self.settings
         self.leases: dict[str, Lease] = {}
-        self.renewals = Renewals(settings.expected_renewal_s, settings.threshold)
+        self.renewals = RenewalCounter(settings.expected_renewal_s, settings.threshold)
         self._outboxes: dict[str, list[Act]] = {peer: [] for peer in self.peers}
         self._cached: Members | None = None
         self._opens_s = self._evicted_s = 0.0
@@ -151,7 +153,7 @@ class Server(Daemon):
             wait_s = (self.cache_phase_s - self.clock_s - offset_s) % settings.response_cache_s
             self.every(settings.response_cache_s, self._fill_cache, first_s=wait_s)
         if self.is_old:
-            self._begin_in_the_middle()
+            self._start_in_steady_state()
         else:
             self.every(RATE_S, self.renewals.roll)
             self._sync(1, self.peers)
@@ -162,19 +164,19 @@ class Server(Daemon):
             return
         match message:
             case Fetch():
-                reply(self._fetched())
+                reply(self._fetch_response())
             case Replicated(acts):
-                unknown = [act.instance for act in acts if self._take(act).code == 404 and act.kind == "renew"]
+                unknown = [act.instance for act in acts if self._apply(act).code == 404 and act.kind == "renew"]
                 reply(Status(200, unknown=tuple(unknown)))
             case Act():
-                status = self._take(message)
+                status = self._apply(message)
                 if status.code == 200:
                     self._replicate(Act(message.kind, message.instance, self.clock_s))
                 reply(status)
 
     # The registry
 
-    def _take(self, act: Act) -> Status:
+    def _apply(self, act: Act) -> Status:
         now_s, lease = self._at.clock.wall(), self.leases.get(act.instance)
         if act.kind == "register":
             if lease is None:
@@ -197,14 +199,16 @@ class Server(Daemon):
         self.renewals.left()
 
     def _evict(self) -> None:
-        """A round later than planned lets leases last that much longer, and of those that are over it ends at most
-        the share that self-preservation would bear, at random."""
+        """Evict a random subset of the expired leases, up to the eviction limit.
+
+        If this run is late, leases are extended by the delay.
+        """
         elapsed_s, self._evicted_s = self.clock_s - self._evicted_s, self.clock_s
         self.after(self.settings.evict_s, self._evict)
         if self.settings.self_preservation and not self.renewals.are_enough:
-            self._preserve(True)
+            self._set_self_preservation(True)
             return
-        self._preserve(False)
+        self._set_self_preservation(False)
         now_s, compensation_s = self._at.clock.wall(), max(0.0, elapsed_s - self.settings.evict_s)
         expired = [name for name, lease in self.leases.items() if lease.is_expired(now_s, compensation_s)]
         limit = min(len(expired), eviction_limit(len(self.leases), self.settings.threshold))
@@ -213,32 +217,35 @@ class Server(Daemon):
             self._cancel(instance)
             self.cluster.record(self.settings.name, "expired", instance, self.host)
 
-    def _preserve(self, preserves: bool) -> None:
+    def _set_self_preservation(self, preserves: bool) -> None:
         if preserves != self._preserves:
             self._preserves = preserves
             self.cluster.record(self.settings.name, "preserving" if preserves else "evicting", self.host)
 
     def _recount(self) -> None:
-        """A real server counts what its own client has fetched from its peers, which is what it knows itself or will
-        within half a minute."""
+        """Update the expected renewals from the local registry.
+
+        A real server counts what its client fetched from its peers, which matches the local registry within 30 s.
+        """
         self.renewals.recount(len(self.leases), self.settings.self_preservation)
 
-    # Answers
+    # Responses
 
-    def _known(self) -> Members:
+    def _registered(self) -> Members:
         return tuple(sorted(self.leases, key=self._order.__getitem__))
 
-    def _fetched(self) -> Status:
+    def _fetch_response(self) -> Status:
         if self.clock_s < self._opens_s:
             return Status(503)
         if self._cached is None or self.settings.response_cache_s is None:
-            self._cached = self._known()
+            self._cached = self._registered()
         return Status(200, self._cached)
 
     def _fill_cache(self) -> None:
-        """The cache behind the one that clients read is emptied at each change, so this reads the registry."""
+        """Refresh the read-only cache straight from the registry, since the cache behind it is invalidated at each
+        change."""
         if self._cached is not None:
-            self._cached = self._known()
+            self._cached = self._registered()
 
     # Peers
 
@@ -267,27 +274,27 @@ class Server(Daemon):
 
         self.ask(peer, Replicated(tuple(sent)), ended, PEER_TIMEOUT_S)
 
-    # Beginnings
+    # Startup
 
-    def _begin_in_the_middle(self) -> None:
-        """As if it had run for long: every lease is where its last renewal left it."""
+    def _start_in_steady_state(self) -> None:
+        """Start at time 0 in steady state, with each lease as its last renewal left it."""
         settings, now_s = self.settings, self._at.clock.wall()
         for instance, ago_s in self.first.items():
             self.leases[instance] = Lease(settings.lease_s, now_s - ago_s)
             self.leases[instance].renew(now_s - ago_s)
         minute_s = RATE_S * self.uniform()
         into_s = RATE_S - minute_s
-        turns = range(int(2 * RATE_S / settings.renew_s) + 2)  # back from the last one, over two minutes
-        ages = [ago_s + turn * settings.renew_s for ago_s in self.first.values() for turn in turns]
+        renewals = range(int(2 * RATE_S / settings.renew_s) + 2)  # back from the last one, over two minutes
+        ages = [ago_s + renewal * settings.renew_s for ago_s in self.first.values() for renewal in renewals]
         self.renewals.current = sum(age_s < into_s for age_s in ages)
         self.renewals.last = sum(into_s <= age_s < into_s + RATE_S for age_s in ages)
         self.renewals.clients = len(self.first)
         self.every(RATE_S, self.renewals.roll, first_s=minute_s)
         self._open(is_old=True)
-        self._cached = self._known()
+        self._cached = self._registered()
 
     def _sync(self, attempt: int, peers: Sequence[str]) -> None:
-        """A server that starts copies what a peer knows, before it answers anybody."""
+        """Copy a peer's registry before serving any requests."""
         if not peers:
             if attempt < SYNC_TRIES and self.peers:
                 self.after(SYNC_RETRY_S, self._sync, attempt + 1, self.peers)

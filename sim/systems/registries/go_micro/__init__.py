@@ -1,13 +1,13 @@
 """`go_micro`: instances register periodically with one registry process, and each client has a cache.
 
-A client takes whom it calls from its own list, which is a minute old at most while the registry answers, and which
-events of a watch put right sooner. While the registry does not answer, or does not know the service, the old list
-stays. An instance that dies is there until its time to live is over; a memory registry tells nobody of that (see
-`expiry_events`), so that clients notice when their lists are over.
+A client calls the instances in its cached list, which is at most a minute old while the registry answers, and which
+watch events update sooner. If the registry does not answer, or does not know the service, the old list stays. A crashed
+instance stays registered until its TTL expires. The memory registry sends no event for that (see `expiry_events`), so
+clients notice only when their caches expire.
 
-go-micro v5 and v2, whose sources the modules of this folder name. v5 gives each node in a cache a time to live of its
-own and asks a registry that failed again after 5 s; a v2 client would ask at every call, here once a second.
-Departures: one registry process, as `registry/memory` is; multicast DNS, go-micro's default for development, is absent.
+Models go-micro v5 and v2; each module here names its sources. v5 gives each cached node its own TTL, and retries a
+failed registry after 5 s; a v2 client would retry at every call, here once a second. Departures: there is one registry
+process, like `registry/memory`; multicast DNS, go-micro's default for development, is not modelled.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True)
 class GoMicro(Registry):
-    """The registry and its clients."""
+    """Settings of the go-micro registry and its clients."""
 
     kind = "go_micro"
     versions: ClassVar = {"5": {}, "2": {"retry_s": 1.0, "node_times": False}}
@@ -36,11 +36,11 @@ class GoMicro(Registry):
     ttl_s: float = setting("duration", "time to live of a registration", 90.0, above=0)
     interval_s: float = setting("duration", "how often instances register again", 30.0, above=0)
     cache_s: float = setting("duration", "how long clients use their list without an update", 60.0, above=0)
-    retry_s: float = setting("duration", "how long they wait after a request that failed", 5.0, above=0)
-    timeout_s: float = setting("duration", "how long they wait for an answer", 5.0, above=0)
+    retry_s: float = setting("duration", "how long clients wait after a request that failed", 5.0, above=0)
+    timeout_s: float = setting("duration", "how long clients wait for an answer", 5.0, above=0)
     expiry_events: bool = setting("flag", "the registry tells clients when a registration expires", False)
     node_times: bool = True
-    """Does each node in a cache have a time to live of its own, as since v5? In v2 any event renews the whole list."""
+    """Whether each cached node has its own TTL, as since v5. In v2 any event renews the whole list."""
 
     def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
         yield from check_outlasts_renewal("ttl", self.ttl_s, "interval", self.interval_s)
@@ -49,12 +49,12 @@ class GoMicro(Registry):
         return (scope.servers(1, self.nodes),)
 
     def start(self, cluster: Cluster) -> None:
-        from sim.systems.registries.go_micro.processes import Client, Registry
+        from sim.systems.registries.go_micro.processes import GoMicroClient, MemoryRegistry
 
-        registry = Registry(cluster, self.hosts[0], self)
+        registry = MemoryRegistry(cluster, self.hosts[0], self)
         registry.first = {service: {} for service in self.registered}
         for party in self.parties(cluster):
-            client = Client(cluster, self, party)
+            client = GoMicroClient(cluster, self, party)
             if party.service is not None and client.is_up:
                 registry.first[party.service][party.host] = client.register_phase_s - self.interval_s
         cluster.components[self.name] = registry

@@ -1,10 +1,8 @@
-"""The registry process of go-micro, with instances that have a time to live and with watchers; and a process that
-registers again and again, and finds others through a cache of the registry.
+"""go-micro's daemons: the registry, with TTLs and watchers, and the client, which re-registers and caches lookups.
 
-go-micro v2 and v5, `registry/memory.go`: a registration that was not renewed is pruned within a second of its end, and
-nobody is told, where registries such as etcd tell their watchers; a renewal is no event either. `server/rpc_server.go`
-(Start, Register), `registry/cache/cache.go` (get, set, update, run): a cache that is over is asked for at the next
-call; here a client is taken to call all the time.
+Sources, in go-micro v2 and v5: `registry/memory.go` (an expired registration is pruned within a second; unlike in etcd,
+neither that nor a renewal is sent to watchers), `server/rpc_server.go` (Start, Register) and `registry/cache/cache.go`
+(get, set, update, run). An expired cache is refreshed at the next call; here clients are assumed to call constantly.
 """
 
 from __future__ import annotations
@@ -33,7 +31,7 @@ Action = Literal["update", "delete"]
 
 
 class Change(NamedTuple):
-    """What a process tells of itself, and the registry its watchers."""
+    """A registration or deregistration, sent by a process to the registry and by the registry to its watchers."""
 
     action: Action
     service: str
@@ -45,22 +43,22 @@ class GetService(NamedTuple):
 
 
 class Watch(NamedTuple):
-    """Never answered: its end is the end of the watch."""
+    """Opens a watch. It is never answered; the watch ends when this request fails."""
 
 
-class Registry(Daemon):
-    """One process, whose memory is all that it has."""
+class MemoryRegistry(Daemon):
+    """go-micro's in-memory registry process; a restart loses all registrations."""
 
     def __init__(self, cluster: Cluster, host: str, settings: GoMicro) -> None:
         super().__init__(cluster, host, REGISTRY)
         self.settings = settings
         self.order = {service: cluster.instances_of(service) for service in settings.registered}
         self.first: dict[str, dict[str, float]] = {}
-        """What `seen` is at time 0."""
+        """The value of `last_registered_s` at time 0."""
 
     def started(self) -> None:
         self.seen = {service: dict(nodes) for service, nodes in self.first.items()} if self.is_old else {}
-        """By service and node, when it registered last."""
+        """Time of the last registration, by service and node."""
         self._watchers: set[str] = set()
         self.every(PRUNE_S, self._prune, PRUNE_S * self.uniform() if self.is_old else PRUNE_S)
 
@@ -103,8 +101,8 @@ class Registry(Daemon):
             self.tell(watcher, change)
 
 
-class Cached:
-    """The nodes of one service, and until when each is good."""
+class ServiceCache:
+    """A client's cached nodes of one service, each with its expiry time."""
 
     def __init__(self, order: Sequence[str]) -> None:
         self.order = tuple(order)
@@ -117,9 +115,9 @@ class Cached:
     def fetched(self, nodes: Sequence[str], until_s: float) -> None:
         self.until, self.list_until = dict.fromkeys(nodes, until_s), until_s
 
-    def changed(self, node: str, is_there: bool, until_s: float) -> None:
-        """An event renews the list, and the node that it is about."""
-        if is_there:
+    def changed(self, node: str, is_present: bool, until_s: float) -> None:
+        """Apply a watch event, which renews the list and the node that it is about."""
+        if is_present:
             self.until[node] = until_s
         else:
             self.until.pop(node, None)
@@ -130,8 +128,8 @@ class Cached:
         return [node for node in self.order if node in self.until]
 
 
-class Client(Daemon):
-    """A process that is registered, or that calls services that are."""
+class GoMicroClient(Daemon):
+    """The go-micro client of a process that is registered, or that calls registered services."""
 
     def __init__(self, cluster: Cluster, settings: GoMicro, party: RegistryUser) -> None:
         super().__init__(cluster, party.host, CLIENT)
@@ -141,7 +139,7 @@ class Client(Daemon):
 
     def started(self) -> None:
         self._timers: dict[str, Timer] = {}
-        self.caches = {service: Cached(members) for service, members in self.wanted.items()}
+        self.caches = {service: ServiceCache(members) for service, members in self.wanted.items()}
         if self.service is not None:
             first_s = self.register_phase_s if self.is_old else 0.0
             self._registering = self.every(self.settings.interval_s, partial(self._tell, "update"), first_s)
@@ -149,9 +147,9 @@ class Client(Daemon):
             if self.is_old:
                 running = self.cluster.instances_of(service, spare=False)
                 cache.fetched(running, self.clock_s + self.settings.cache_s * self.uniform())
-                self._plan(service)
+                self._schedule_refresh(service)
             else:
-                self._show(service)
+                self._update_balancer(service)
                 self._get(service)
         if self.wanted:
             self._watch(0, 0.0 if self.is_old else WATCH_JITTER_S)
@@ -167,8 +165,8 @@ class Client(Daemon):
 
     # The cache
 
-    def _plan(self, service: str, wait_s: float | None = None) -> None:
-        """Ask again when the cache is over."""
+    def _schedule_refresh(self, service: str, wait_s: float | None = None) -> None:
+        """Schedule the next lookup for when the cache expires, or after `wait_s`."""
         if service in self._timers:
             self._timers[service].cancel()
         due_s = self.caches[service].due_s(self.settings.node_times) - self.clock_s
@@ -177,11 +175,11 @@ class Client(Daemon):
     def _get(self, service: str) -> None:
         def ended(answer: Answer) -> None:
             if answer.outcome != "ok" or answer.message is None:
-                self._plan(service, self.settings.retry_s)
+                self._schedule_refresh(service, self.settings.retry_s)
                 return
             self.caches[service].fetched(answer.message, self.clock_s + self.settings.cache_s)
-            self._plan(service)
-            self._show(service)
+            self._schedule_refresh(service)
+            self._update_balancer(service)
 
         self.ask(self._server, GetService(service), ended, self.settings.timeout_s)
 
@@ -189,16 +187,16 @@ class Client(Daemon):
         cache = self.caches.get(message.service)
         if cache is not None and cache.list_until > -inf:
             cache.changed(message.node, message.action == "update", self.clock_s + self.settings.cache_s)
-            self._plan(message.service)
-            self._show(message.service)
+            self._schedule_refresh(message.service)
+            self._update_balancer(message.service)
 
-    def _show(self, service: str) -> None:
+    def _update_balancer(self, service: str) -> None:
         self.cluster.publish(self.host, service, self.caches[service].nodes)
 
     # Watching
 
     def _watch(self, attempt: int, jitter_s: float) -> None:
-        """After a failure at once, then after 10 ms, 100 ms, 1 s, and from the beginning; each time a little more."""
+        """Open a watch. After failures, retry in a cycle of 0, 10 ms, 100 ms and 1 s, plus jitter."""
 
         def ended(answer: Answer) -> None:
             wait_s = 10.0**attempt / 1000.0 if attempt else 0.0

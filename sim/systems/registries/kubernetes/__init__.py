@@ -1,25 +1,24 @@
 """`kubernetes`: a kubelet on each node probes its instances, and a proxy on each node forwards to those that are ready.
 
-API servers keep all in an etcd cluster, of which each has a member in its process (kubeadm's stacked topology): they
-write and read through it, and tell watchers what their member has applied. Without a quorum nothing is written, and an
-API server that is cut off with some clients goes on serving them what it has.
+API servers store everything in an etcd cluster, each with a member in its own process (kubeadm's stacked topology).
+They write and read through that member, and serve watches from what it has applied. Without a quorum nothing is
+written, and a partitioned API server keeps serving its last state.
 
-Controllers keep the lists. An instance leaves them when its process has died, when its readiness probe has failed three
-times, when it is told to stop, or with its node, whose lease nobody renews for a grace period (40 s up to 1.31, 50 s
-since 1.32: kubernetes/kubernetes#126287). While nothing can be written the lists stand still, and kubelets go on
-probing and report later. Controllers stand beside each API server and act where they hold a lease in the store (15 s,
-as `--leader-elect-lease-duration` has it), wherever the etcd member that leads may be.
+Controllers maintain the endpoint lists. An instance is removed when its process dies, its readiness probe fails three
+times, it is told to stop, or its node's lease is not renewed for a grace period (40 s up to 1.31, 50 s since 1.32:
+kubernetes/kubernetes#126287). While writes fail the lists are frozen; kubelets keep probing and report later. A
+controller manager runs beside each API server, and is active while it holds a lease in the store (15 s, the default of
+`--leader-elect-lease-duration`), independently of the etcd leader.
 
 A kubelet lists its containers every second (`relist`, `genericPlegRelistPeriod` in pkg/kubelet/kubelet.go), so an
-instance whose process has died leaves the lists at once. With `relist: none` what dies is a process behind the one that
-the runtime watches, as under a supervisor, and only probes notice it. A `crash` keeps a process down for as long as it
-says, where a kubelet would start it again.
+instance whose process has died is removed promptly. `relist: none` models a process under a supervisor, whose death
+only probes notice. A `crash` keeps a process down for its whole duration, although a real kubelet would restart it.
 
-Departures: an API server, its etcd member and its controllers are one process, which talks to itself in no time;
-kubelets and proxies choose API servers themselves and leave one that cannot write, as a balancer in front that looks
-at `/readyz` would make them; pods are never evicted to other nodes (after 300 s they would be); clients outside all
-nodes have a proxy of their own; API servers see requests at once, without priority and fairness; a pod without a
-readiness probe is ready when its process is up, where a real one gets requests while it boots.
+Departures: an API server, its etcd member and its controllers are one process, without internal latency; kubelets and
+proxies choose API servers themselves and leave one that cannot write, as a load balancer that checks `/readyz` would;
+pods are never evicted to other nodes (really after 300 s); clients outside all nodes have their own proxy; API servers
+have no priority and fairness queues; a pod without a readiness probe is ready once its process is up, whereas a real
+one gets requests while it boots.
 """
 
 from __future__ import annotations
@@ -85,23 +84,25 @@ class Kubernetes(Registry):
         return tuple(found)
 
     def readiness_of(self, own: ReadinessProbe | None) -> ReadinessProbe:
-        """A service's own probe takes the place of the registry's, as a whole."""
+        """Return a service's own readiness probe if it has one, else the registry's default."""
         return own or ReadinessProbe(self.period_s, self.timeout_s, self.failures, self.successes)
 
     def start(self, cluster: Cluster) -> None:
-        from sim.systems.registries.kubernetes.api import ApiServer, Controllers
+        from sim.systems.registries.kubernetes.api import ApiServer, ControllerManager
         from sim.systems.registries.kubernetes.node import Kubelet, Pod
-        from sim.systems.registries.kubernetes.store import Store
+        from sim.systems.registries.kubernetes.store import KubernetesStore
         from sim.systems.registries.raft_group import RaftGroup, etcd_timers
 
         services = {service: tuple(cluster.instances_of(service)) for service in self.registered}
         nodes = {pod: cluster.node_of(pod) for pods in services.values() for pod in pods}
         agents = {cluster.node_of(agent): agent for agent in self.agents}
-        founding = Store.founding(services, nodes, self.hosts[0], [pod for pod in nodes if not cluster.is_up(pod)])
+        founding = KubernetesStore.founding(
+            services, nodes, self.hosts[0], [pod for pod in nodes if not cluster.is_up(pod)]
+        )
         group = cluster.components[self.name] = RaftGroup(cluster, self.name, self.hosts, etcd_timers())
         servers = [ApiServer(cluster, host, group, founding) for host in self.hosts]
         for server in servers:
-            Controllers(cluster, server.host, self, server)
+            ControllerManager(cluster, server.host, self, server)
         group.found()
         own = {service.name: service.readiness for service in cluster.env.tables.model.services}
         pods: dict[str, dict[str, tuple[str, ReadinessProbe]]] = {node: {} for node in agents}

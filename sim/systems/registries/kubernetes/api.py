@@ -4,9 +4,9 @@ Kubernetes 1.31: `staging/src/k8s.io/apiserver/pkg/storage/cacher` (watch cache)
 watches its pods; where one differs from its own result, it reads the pod linearizably and patches it). The topology is
 kubeadm's stacked one.
 
-Of the controller managers beside them one acts: `pkg/controller/nodelifecycle` (tryUpdateNodeHealth,
+Only one of their controller managers is active: `pkg/controller/nodelifecycle` (tryUpdateNodeHealth,
 markPodsNotReady), `pkg/controller/endpointslice`, client-go `leaderelection`. They talk to their own API server alone,
-in no time, and know what it knows.
+without latency, and share its state.
 """
 
 from __future__ import annotations
@@ -17,7 +17,16 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Daemon
 from sim.engine.timers import Timer
-from sim.systems.registries.kubernetes.store import Command, Delete, Endpoints, Lead, Lose, Renew, Report, Store
+from sim.systems.registries.kubernetes.store import (
+    Command,
+    Delete,
+    Endpoints,
+    KubernetesStore,
+    Lead,
+    Lose,
+    Renew,
+    Report,
+)
 from sim.systems.registries.raft_group import RaftGroup, RaftResult, Then
 from sim.systems.registries.raft_member import RaftMember, StateMachine
 
@@ -26,40 +35,44 @@ if TYPE_CHECKING:
 
 
 Reply = Callable[[Any], None]
-Waiting = tuple[int, Reply]
+PendingWatch = tuple[int, Reply]
 API = "api"
 """The name of the daemon."""
 WATCH_BEHIND_S = 3.0
-"""Who is asked for later than what it has waits so long (`blockTimeout` of the watch cache), then refuses ("Too large
-resource version")."""
+"""Time that a server waits for a version newer than its own (the watch cache's `blockTimeout`) before it refuses with
+"Too large resource version"."""
 RELIST_FIRST_S = 0.8
-"""A reflector whose watch broke waits so long at first."""
+"""Initial backoff of a reflector whose watch broke."""
 CONFLICT_RETRY_S = 1.0
-"""The endpoint slice controller tries again after an error (`defaultSyncBackOff`)."""
+"""Delay before the endpoint slice controller retries after an error (`defaultSyncBackOff`)."""
 LEADER_LEASE_S, LEADER_DEADLINE_S, LEADER_RETRY_S = 15.0, 10.0, 2.0
 """`--leader-elect-lease-duration`, `-renew-deadline`, `-retry-period`."""
 
 
 class Watch(NamedTuple):
-    """A proxy asks for endpoints that are newer than what it has. The answer is None where an API server has none.
-    `idle_s`: after which it is answered with what it has."""
+    """A proxy's request for endpoints newer than `version`.
+
+    After `idle_s` the reply is the unchanged endpoints. It is None if the API server is not ready or lags behind.
+    """
 
     version: int
     idle_s: float
 
 
 class ApiServer(Daemon, StateMachine):
-    """Answers kubelets and proxies. `founding`: what the store is where its log begins. `changed` is told when pods may
-    have become ready, or not."""
+    """An API server for kubelets and proxies. `founding` is the initial state of the store.
 
-    def __init__(self, cluster: Cluster, host: str, group: RaftGroup, founding: Store) -> None:
+    `changed` is called whenever the readiness of pods may have changed.
+    """
+
+    def __init__(self, cluster: Cluster, host: str, group: RaftGroup, founding: KubernetesStore) -> None:
         super().__init__(cluster, host, API)
         self._founding = founding
         self.store = founding.copy()
         self.changed: Callable[[], None] = lambda: None
-        self._watches: list[Waiting] = []
+        self._watches: list[PendingWatch] = []
         self.is_filled = False
-        """Has its watch cache been filled by a linearizable read? Until then it serves no watch."""
+        """Whether a linearizable read has filled the watch cache; until then no watch is served."""
         self.member = RaftMember(cluster, host, group, self)
 
     def started(self) -> None:
@@ -84,17 +97,17 @@ class ApiServer(Daemon, StateMachine):
         for event in events if self.member.group.is_first_to_apply(index) else ():
             self.cluster.record(self.member.group.name, *event)
         if self.store.endpoints is not known:
-            self._tell_watchers()
+            self._notify_watchers()
         elif not isinstance(data, Renew | Lead):
             self.changed()
         return accepted
 
-    def snapshot(self) -> Store:
+    def snapshot(self) -> KubernetesStore:
         return self.store.copy()
 
-    def restore(self, snapshot: Store | None) -> None:
+    def restore(self, snapshot: KubernetesStore | None) -> None:
         self.store = (snapshot or self._founding).copy()
-        self._tell_watchers()
+        self._notify_watchers()
         self.changed()
 
     # Requests
@@ -139,16 +152,17 @@ class ApiServer(Daemon, StateMachine):
         else:
             waiting = version, reply
             self._watches.append(waiting)
-            self.after(watch.idle_s if version == known.version else WATCH_BEHIND_S, self._give_up, waiting)
+            self.after(watch.idle_s if version == known.version else WATCH_BEHIND_S, self._on_watch_timeout, waiting)
 
-    def _give_up(self, waiting: Waiting) -> None:
-        """Nothing has come: what the watcher has is still the last, or this server is behind it."""
+    def _on_watch_timeout(self, waiting: PendingWatch) -> None:
+        """End a watch without changes: reply with the current endpoints, or None if this server lags behind the
+        watcher."""
         if waiting in self._watches:
             self._watches.remove(waiting)
             version, reply = waiting
             reply(self.store.endpoints if version <= self.store.endpoints.version else None)
 
-    def _tell_watchers(self) -> None:
+    def _notify_watchers(self) -> None:
         endpoints: Endpoints = self.store.endpoints
         watches = self._watches
         self._watches = [waiting for waiting in watches if waiting[0] >= endpoints.version]
@@ -157,35 +171,37 @@ class ApiServer(Daemon, StateMachine):
                 reply(endpoints)
 
 
-class Controllers(Daemon):
-    """The controller manager beside an API server. `acts`: it holds the lease, which it renews through the store. Who
-    has not seen it renewed for a whole lease time of its own clock may take it; the holder that has not managed to
-    renew it acts no more a while before that."""
+class ControllerManager(Daemon):
+    """The controller manager beside an API server. `acts` is true while it holds the leader lease in the store.
+
+    A standby may take the lease after seeing no renewal for a whole lease duration on its own clock. A holder that
+    cannot renew it stops acting before that.
+    """
 
     def __init__(self, cluster: Cluster, host: str, settings: Kubernetes, api: ApiServer) -> None:
         super().__init__(cluster, host, "controllers")
         self.settings, self._api = settings, api
         api.changed = self._changed
-        self._forget()
+        self._reset_volatile_state()
 
-    def _forget(self) -> None:
+    def _reset_volatile_state(self) -> None:
         self.acts = self._is_asking = self._is_batching = self._is_publishing = False
-        self._seen: Lead | None = None
-        self._seen_s = self._renewed_s = self.clock_s
+        self._observed_lease: Lead | None = None
+        self._observed_lease_s = self._renewed_s = self.clock_s
         self._probed: dict[str, tuple[int, float]] = {}
-        """By node: the last renewal that the monitor saw, and when it saw it."""
+        """The last renewal count that the monitor observed, and when, by node."""
         self._monitoring: Timer | None = None
 
     def started(self) -> None:
-        self._forget()
+        self._reset_volatile_state()
         phase = self.uniform() if self.is_old else 1.0
         if self.is_old:
-            self._seen = self._api.store.leader
-            self._seen_s = self._renewed_s = self.clock_s - (1.0 - phase) * LEADER_RETRY_S
-            if self._seen.holder == self.host:
+            self._observed_lease = self._api.store.leader
+            self._observed_lease_s = self._renewed_s = self.clock_s - (1.0 - phase) * LEADER_RETRY_S
+            if self._observed_lease.holder == self.host:
                 nodes = self._api.store.renewals
                 self._probed = {node: (0, self.clock_s - self.uniform() * self.settings.lease_s) for node in nodes}
-                self._act(self.uniform() * self.settings.monitor_s)
+                self._activate(self.uniform() * self.settings.monitor_s)
         self.every(LEADER_RETRY_S, self._campaign, first_s=phase * LEADER_RETRY_S)
 
     def crashed(self) -> None:
@@ -197,14 +213,14 @@ class Controllers(Daemon):
         leader = self._api.store.leader
         if self.acts:
             self.acts = self.clock_s - self._renewed_s < LEADER_DEADLINE_S
-        elif leader != self._seen:
-            self._seen, self._seen_s = leader, self.clock_s
-        may_have = self.acts or self.clock_s - self._seen_s >= LEADER_LEASE_S
+        elif leader != self._observed_lease:
+            self._observed_lease, self._observed_lease_s = leader, self.clock_s
+        may_have = self.acts or self.clock_s - self._observed_lease_s >= LEADER_LEASE_S
         if may_have and self._api.is_filled and not self._is_asking:
             self._is_asking = True
-            self._api.write(Lead(self.host, leader.renewals + 1), self._answered_lease)
+            self._api.write(Lead(self.host, leader.renewals + 1), self._on_lease_result)
 
-    def _answered_lease(self, done: RaftResult) -> None:
+    def _on_lease_result(self, done: RaftResult) -> None:
         self._is_asking = False
         if done.outcome != "ok":
             return
@@ -215,10 +231,10 @@ class Controllers(Daemon):
         if not self.acts:
             self.cluster.record(self.settings.name, "controls", self.host)
             self._probed = {}
-            self._act(0.0)
+            self._activate(0.0)
             self._changed()
 
-    def _act(self, monitor_s: float) -> None:
+    def _activate(self, monitor_s: float) -> None:
         self.acts = True
         if self._monitoring is not None:
             self._monitoring.cancel()
@@ -227,8 +243,10 @@ class Controllers(Daemon):
     # Nodes
 
     def _monitor(self) -> None:
-        """A node whose lease has not changed since the round that was a grace period ago takes its pods with it. The
-        comparison holds at equality: a real round comes a little more than its period after the last."""
+        """Mark a node's pods as not ready if its lease has not been renewed for the grace period.
+
+        The comparison includes equality, because real monitor runs are slightly more than a period apart.
+        """
         if not self.acts:
             return
         self._monitoring = self.after(self.settings.monitor_s, self._monitor)
@@ -237,9 +255,9 @@ class Controllers(Daemon):
             if renewed != renewals:
                 self._probed[node] = renewed, self.clock_s
             elif self.clock_s - since_s >= self.settings.grace_s - 1e-6:
-                self._lose(node)
+                self._mark_not_ready(node)
 
-    def _lose(self, node: str) -> None:
+    def _mark_not_ready(self, node: str) -> None:
         store = self._api.store
         if any(store.ready[pod] for pod, at in store.nodes.items() if at == node):
             self._api.write(Lose(node), lambda done: None)

@@ -16,25 +16,27 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True)
 class Kubelets(Component):
-    """`agents` probe the instances of their nodes."""
+    """The model component for liveness and startup probes. Each of `agents` probes the instances on its node."""
 
     agents: tuple[str, ...]
     name: str = KUBELETS
 
     def start(self, cluster: Cluster) -> None:
-        from sim.systems.registries.kubernetes.probes import Container, Prober
+        from sim.systems.registries.kubernetes.probes import ContainerProber, ProbedContainer
 
-        probers = {cluster.node_of(agent): Prober(cluster, agent) for agent in self.agents}
+        probers = {cluster.node_of(agent): ContainerProber(cluster, agent) for agent in self.agents}
         containers = cluster.components[self.name] = {}
         for service in cluster.env.tables.model.services:
             for runs, instance in service.versioned_instances:
                 if runs.probes:
                     requests = {kind: _request_name(service, runs, kind) for kind in runs.probes}
-                    containers[instance.name] = Container(probers[instance.node], instance.name, runs.probes, requests)
+                    containers[instance.name] = ProbedContainer(
+                        probers[instance.node], instance.name, runs.probes, requests
+                    )
 
 
 def requests_of(service: Service, agents: str, scope: RegistryScope) -> Iterator[Probe]:
-    """What the service `agents` sends to the instances of a service, and to those of its new version."""
+    """Yield the probe requests that the service `agents` sends to a service and to its new version."""
     for runs in filter(None, (service, service.version)):
         for kind, probe in runs.probes.items():
             if probe.endpoint is not None:

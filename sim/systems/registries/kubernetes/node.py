@@ -1,4 +1,4 @@
-"""What runs on each node: a kubelet with readiness probes and the node's lease, a process in each pod, and a proxy. The
+"""Per-node daemons: a kubelet with readiness probes and the node's lease, a process in each pod, and a proxy. The
 proxy sends the requests of the node's clients to the instances that the endpoint slices list.
 
 Kubernetes 1.31: `pkg/kubelet/prober` (worker.doProbe), `pkg/kubelet/status` (syncBatch), `pkg/kubelet/pleg` (Relist),
@@ -18,7 +18,7 @@ from sim.engine.timers import PeriodicTimer, Timer
 from sim.model.machines import UNPROBED, ReadinessProbe
 from sim.systems.registries.kubernetes.api import API, RELIST_FIRST_S, Watch
 from sim.systems.registries.kubernetes.names import KUBELETS
-from sim.systems.registries.kubernetes.probes import Container
+from sim.systems.registries.kubernetes.probes import ProbedContainer
 from sim.systems.registries.kubernetes.store import Delete, Endpoints, Renew, Report
 from sim.systems.registries.probing import HealthState
 
@@ -29,20 +29,20 @@ if TYPE_CHECKING:
 KUBELET, POD = "kubelet", "pod"
 """Names of daemons."""
 REQUEST_TIMEOUT_S = 10.0
-"""Of a request to an API server (its lease: a quarter of 40 s)."""
+"""Timeout of a request to an API server (a quarter of the node lease's 40 s)."""
 WATCH_IDLE_S, WATCH_PING_S = 30.0, 15.0
 """A watch on which nothing came for 30 s is pinged, and given up 15 s later (`http2.Transport` in client-go:
 ReadIdleTimeout, PingTimeout)."""
-RELIST_MOST_S = 30.0
-"""A reflector whose watch broke again waits twice as long, up to this, times U(1, 2)."""
+MAX_RELIST_BACKOFF_S = 30.0
+"""Maximum backoff of a reflector. The backoff doubles each time the watch breaks, and is multiplied by U(1, 2)."""
 SYNC_BURST = 2
-"""It may write its rules so often at once before `proxy_sync` holds it up (`BoundedFrequencyRunner`)."""
-SEEN_S = 1.0
-"""Within this time a kubelet sees that a container runs (relistPeriod of its pod lifecycle event generator)."""
+"""Number of rule syncs that a proxy may run in a burst before `proxy_sync` limits it (`BoundedFrequencyRunner`)."""
+CONTAINER_DETECTION_S = 1.0
+"""Maximum time until a kubelet detects a running container (relistPeriod of its pod lifecycle event generator)."""
 
 
 class Life(NamedTuple):
-    """What a pod's process tells its kubelet: that it begins, or was asked to end."""
+    """Message from a pod to its kubelet: its process has started (`begins`), or was asked to stop."""
 
     instance: str
     begins: bool
@@ -50,8 +50,8 @@ class Life(NamedTuple):
     """How long its container has run."""
 
 
-class Caller(Daemon):
-    """Somebody who talks to one API server, and to the next when that one does not answer, or cannot do it."""
+class ApiClient(Daemon):
+    """Base class of daemons that use one API server, and fail over to the next if it is silent or fails."""
 
     def __init__(self, cluster: Cluster, host: str, name: str, settings: Kubernetes) -> None:
         super().__init__(cluster, host, name)
@@ -63,12 +63,12 @@ class Caller(Daemon):
         return f"{self.settings.hosts[self._server]}/{API}"
 
     def leave_server(self, server: str) -> None:
-        """It was of no use. Of several requests that failed there only the first moves on."""
+        """Fail over from `server` to the next API server, unless another failed request already did."""
         if server == self.server:
             self._server = (self._server + 1) % len(self.settings.hosts)
 
 
-class Kubelet(Caller):
+class Kubelet(ApiClient):
     """Probes the pods of its node and reports them."""
 
     def __init__(
@@ -82,19 +82,19 @@ class Kubelet(Caller):
         super().__init__(cluster, host, KUBELET, settings)
         self.node, self._requests = node, {pod: request for pod, (request, _) in pods.items()}
         self._probes = {pod: probe for pod, (_, probe) in pods.items()}
-        """`pods`: instances of the node, each with the name of its probe's requests, and that probe."""
+        """`pods` maps each instance on the node to the name of its probe requests and its readiness probe."""
 
     def started(self) -> None:
         settings = self.settings
-        self._containers: Mapping[str, Container] = self.cluster.components.get(KUBELETS, {})
-        """Of pods with other probes. Those with a startup probe are asked only once it has passed, and then at once."""
-        self._beats: dict[str, Timer] = {}
+        self._containers: Mapping[str, ProbedContainer] = self.cluster.components.get(KUBELETS, {})
+        """Containers with liveness or startup probes. Readiness probing starts as soon as the startup probe passes."""
+        self._probe_timers: dict[str, Timer] = {}
         self._asked_from_s: dict[str, float] = {}
         self.readiness: dict[str, HealthState] = {}
-        """Of pods that were not told to end."""
+        """Readiness of each pod that is not terminating."""
         for pod in self._probes:
             if not self.is_old or self.cluster.is_up(pod):  # a spare process will tell when it begins
-                self.readiness[pod] = self._verdict(pod, self.is_old)
+                self.readiness[pod] = self._new_health_state(pod, self.is_old)
             self._probe_from(pod, self._period_s(pod) * self.uniform())
             if pod in self._containers:
                 self._containers[pod].on_started = partial(self._probe, pod)
@@ -108,11 +108,11 @@ class Kubelet(Caller):
             first_s = settings.relist_s * self.uniform()
             self._relists = self.every(settings.relist_s, self._relist, first_s, self._relist_due_s)
 
-    def _verdict(self, pod: str, is_ready: bool) -> HealthState:
+    def _new_health_state(self, pod: str, is_ready: bool) -> HealthState:
         return HealthState(self._probes[pod].successes, self._probes[pod].failures, is_ready)
 
     def _period_s(self, pod: str) -> float:
-        return SEEN_S if self._probes[pod] == UNPROBED else self._probes[pod].period_s
+        return CONTAINER_DETECTION_S if self._probes[pod] == UNPROBED else self._probes[pod].period_s
 
     def received(self, sender: str, message: Any) -> None:
         pod = message.instance
@@ -120,19 +120,19 @@ class Kubelet(Caller):
             self.readiness.pop(pod, None)
             self._call(Delete(pod))
         elif pod not in self.readiness or self.settings.relist_s is not None:
-            self._end(pod)
+            self._mark_exited(pod)
             self._exited.discard(pod)
-            self.readiness[pod] = self._verdict(pod, False)
-            self._beats[pod].cancel()
+            self.readiness[pod] = self._new_health_state(pod, False)
+            self._probe_timers[pod].cancel()
             self._asked_from_s[pod] = self.now - message.age_s + self._probes[pod].initial_delay_s
-            self._probe_from(pod, (SEEN_S * self.uniform() - message.age_s) % self._period_s(pod))
+            self._probe_from(pod, (CONTAINER_DETECTION_S * self.uniform() - message.age_s) % self._period_s(pod))
 
     def _probe_from(self, pod: str, first_s: float) -> None:
-        """A new container is probed as soon as it is seen (`manualTriggerCh`), and a period after that again."""
+        """Schedule a pod's probes: once when it is detected (`manualTriggerCh`), and periodically after that."""
         if self._probes[pod] == UNPROBED:
-            self._beats[pod] = self.after(first_s, self._probe, pod)
+            self._probe_timers[pod] = self.after(first_s, self._probe, pod)
         else:
-            self._beats[pod] = self.every(self._probes[pod].period_s, partial(self._probe, pod), first_s)
+            self._probe_timers[pod] = self.every(self._probes[pod].period_s, partial(self._probe, pod), first_s)
 
     def _probe(self, pod: str) -> None:
         verdict = self.readiness.get(pod)
@@ -143,19 +143,19 @@ class Kubelet(Caller):
 
         def ended(outcome: str, taken_s: float) -> None:
             if self.readiness.get(pod) is verdict and verdict.record_result(outcome == "ok"):
-                self._turned(pod, verdict.is_healthy)
+                self._on_readiness_change(pod, verdict.is_healthy)
 
         if self._probes[pod].endpoint is None:  # the machine accepts a connection for any process that listens
             ended("ok" if self.cluster.hosts.find(pod).up else "refused", 0.0)
         else:
             self.issue(self._requests[pod], ended, pod)
 
-    def _turned(self, pod: str, is_ready: bool) -> None:
+    def _on_readiness_change(self, pod: str, is_ready: bool) -> None:
         self.cluster.record(self.settings.name, "healthy" if is_ready else "unhealthy", pod)
         self._call(Report(((pod, is_ready),)))
 
     def exited(self, pod: str) -> None:
-        """The container runtime has seen that a process died. The kubelet learns of it when it next asks."""
+        """Record that a pod's process has died; the kubelet notices at its next relist."""
         if self._relists is not None and self.is_up:
             self._exited.add(pod)
             self._relists.reschedule()
@@ -167,17 +167,17 @@ class Kubelet(Caller):
         exited, self._exited = self._exited, set()
         for pod in self._probes:
             if pod in exited:
-                self._end(pod)
+                self._mark_exited(pod)
 
-    def _end(self, pod: str) -> None:
-        """A pod whose container has ended is not ready."""
+    def _mark_exited(self, pod: str) -> None:
+        """Mark a pod as not ready because its container has exited."""
         verdict = self.readiness.get(pod)
         if verdict is not None and verdict.is_healthy:
-            self.readiness[pod] = self._verdict(pod, False)
-            self._turned(pod, False)
+            self.readiness[pod] = self._new_health_state(pod, False)
+            self._on_readiness_change(pod, False)
 
     def _sync(self) -> None:
-        """What the API servers have missed, or was changed there meanwhile, is put right."""
+        """Report the readiness of all pods, to correct missed updates and changes made at the API servers."""
         ready = {pod for pod, verdict in self.readiness.items() if verdict.is_healthy}
         self._call(Report(tuple((pod, pod in ready) for pod in self._probes)))
 
@@ -192,8 +192,11 @@ class Kubelet(Caller):
 
 
 class Pod(Daemon):
-    """The process of an instance, as its node sees it. A pod is deleted at an API server, which the kubelet there
-    learns: here the kubelet is told first, and tells the API server at once, while the process goes on to its end."""
+    """Reports the start, stop and crash of an instance's process to its kubelet.
+
+    Real pods are deleted at an API server, which notifies the kubelet. Here the kubelet is notified first, and tells
+    the API server immediately while the process shuts down.
+    """
 
     is_of_pod = True
 
@@ -212,13 +215,13 @@ class Pod(Daemon):
         self.tell(self._kubelet.address, Life(self.host, False))
 
 
-class Proxy(Caller):
-    """Watches one API server. What it wrote last stands while it hears nothing, and while it is down."""
+class Proxy(ApiClient):
+    """A node's kube-proxy, which watches one API server. Its last rules stay in effect while it is cut off or down."""
 
     def __init__(self, cluster: Cluster, host: str, settings: Kubernetes, clients: Mapping[str, Sequence[str]]) -> None:
         super().__init__(cluster, host, "proxy", settings)
         self._sync_s, self._clients = settings.proxy_sync_s, clients
-        """`clients`: who on this node calls which services."""
+        """`clients` maps each service to its callers on this node."""
 
     def started(self) -> None:
         self._known = Endpoints(0 if self.is_old else -1, ())
@@ -231,21 +234,21 @@ class Proxy(Caller):
 
         def ended(answer: Answer) -> None:
             if answer.outcome == "ok" and answer.message is not None:
-                self._heard(answer.message)
+                self._on_endpoints(answer.message)
                 self._watch(RELIST_FIRST_S)
             else:
                 self.leave_server(server)
-                later_s = min(2.0 * wait_s, RELIST_MOST_S)
+                later_s = min(2.0 * wait_s, MAX_RELIST_BACKOFF_S)
                 self.after(wait_s * (1.0 + self.uniform()), self._watch, later_s)
 
         self.ask(server, Watch(self._known.version, idle_s), ended, idle_s + WATCH_PING_S)
 
-    def _heard(self, endpoints: Endpoints) -> None:
+    def _on_endpoints(self, endpoints: Endpoints) -> None:
         if endpoints.version != self._known.version:
             self._known = endpoints
-            self._run()
+            self._sync_rules()
 
-    def _run(self) -> None:
+    def _sync_rules(self) -> None:
         """Write the rules now, or when there is a token again."""
         if self._is_due:
             return
@@ -254,13 +257,13 @@ class Proxy(Caller):
             self._filled_s = self.clock_s
             if self._tokens < 1.0 - 1e-9:
                 self._is_due = True
-                self.after((1.0 - self._tokens) * self._sync_s, self._run_late)
+                self.after((1.0 - self._tokens) * self._sync_s, self._run_delayed_sync)
                 return
             self._tokens -= 1.0
         for service, ready in self._known.ready:
             for client in self._clients.get(service, ()):
                 self.cluster.publish(client, service, ready)
 
-    def _run_late(self) -> None:
+    def _run_delayed_sync(self) -> None:
         self._is_due = False
-        self._run()
+        self._sync_rules()

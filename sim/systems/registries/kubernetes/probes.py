@@ -21,50 +21,50 @@ from sim.systems.registries.kubernetes.names import KUBELETS
 LIVENESS, STARTUP = "liveness", "startup"
 
 
-class Prober(Daemon):
-    """The part of a node's kubelet that runs these probes."""
+class ContainerProber(Daemon):
+    """The part of a node's kubelet that runs liveness and startup probes."""
 
     def __init__(self, cluster: Cluster, host: str) -> None:
         super().__init__(cluster, host, "prober")
-        self.containers: list[Container] = []
+        self.containers: list[ProbedContainer] = []
 
     def started(self) -> None:
         for container in self.containers:
             container.watch()
 
 
-class Container:
-    """What the kubelet knows of one instance. `requests`: the name of each probe's requests."""
+class ProbedContainer:
+    """A kubelet's probe state for one instance. `requests` names the requests of each kind of probe."""
 
     def __init__(
-        self, prober: Prober, name: str, probes: Mapping[str, ContainerProbe], requests: Mapping[str, str]
+        self, prober: ContainerProber, name: str, probes: Mapping[str, ContainerProbe], requests: Mapping[str, str]
     ) -> None:
         self._prober, self._cluster, self._name = prober, prober.cluster, name
         self._probes, self._requests = probes, requests
         self.on_started: Callable[[], None] = lambda: None
-        """Told when a startup probe has passed."""
+        """Called when a startup probe has passed."""
         self._passed_s = self._began_s
-        """When the last container began that passed its startup probe. At time 0 all have."""
+        """Start time of the last container that passed its startup probe. At time 0 all have passed."""
         self._condemned_s: float | None = None
-        """And the last one that failed a probe too often."""
+        """Start time of the last container that reached a probe's failure threshold."""
         prober.containers.append(self)
 
     @property
     def _began_s(self) -> float:
-        """When the present container began, which tells it from the others."""
+        """Start time of the current container, which also identifies it."""
         return self._cluster.starts.began_s(self._name)
 
     @property
     def has_started(self) -> bool:
-        """May liveness and readiness probes ask it?"""
+        """Whether the startup probe has passed (or there is none), so that liveness and readiness probes may run."""
         return STARTUP not in self._probes or self._passed_s == self._began_s
 
     def watch(self) -> None:
-        """The kubelet begins."""
+        """Start the probe timers; called when the kubelet starts."""
         self._failures: dict[str, tuple[float, int]] = {}
-        """By kind: of which container, and how many in a row."""
+        """The container's start time and its consecutive failures, by kind of probe."""
         self._ticks = dict.fromkeys(self._probes, 0)
-        """By kind, those that are not done with: 1 while a probe is under way, 2 if the next is due too."""
+        """Pending ticks by kind of probe: 1 while a probe is in flight, 2 if the next is also due."""
         for kind, probe in self._probes.items():
             self._prober.every(probe.period_s, partial(self._tick, kind), probe.period_s * self._prober.uniform())
 
@@ -80,22 +80,22 @@ class Container:
             self._ticks[kind] = 2
         elif self._is_probed(kind):
             self._ticks[kind] = 1
-            ended = partial(self._ended, kind, self._began_s)
+            ended = partial(self._on_probe_end, kind, self._began_s)
             if self._probes[kind].endpoint is None:  # the machine accepts a connection for any process that listens
                 ended("ok" if self._cluster.hosts.find(self._name).up else "refused", 0.0)
             else:
                 self._prober.issue(self._requests[kind], ended, self._name)
 
-    def _ended(self, kind: str, began_s: float, outcome: str, _: float) -> None:
+    def _on_probe_end(self, kind: str, began_s: float, outcome: str, _: float) -> None:
         is_late, self._ticks[kind] = self._ticks[kind] > 1, 0
         if began_s == self._began_s and self._is_probed(kind):
-            self._judge(kind, began_s, outcome == "ok")
+            self._record_result(kind, began_s, outcome == "ok")
         if is_late:
             self._tick(kind)
 
-    def _judge(self, kind: str, began_s: float, passed: bool) -> None:
-        of_s, before = self._failures.get(kind, (began_s, 0))
-        failures = 0 if passed else 1 + (before if of_s == began_s else 0)
+    def _record_result(self, kind: str, began_s: float, passed: bool) -> None:
+        container_s, before = self._failures.get(kind, (began_s, 0))
+        failures = 0 if passed else 1 + (before if container_s == began_s else 0)
         self._failures[kind] = began_s, failures
         if passed and kind == STARTUP:
             self._passed_s = began_s

@@ -1,7 +1,7 @@
-"""What the etcd cluster behind the API servers holds, and what is written to it.
+"""Kubernetes' state in etcd, and the commands that change it.
 
-Kubernetes 1.31. A write that was made from what somebody had read holds only if nobody has written since, as a
-`resourceVersion` demands: `Endpoints` by their version, `Lead` by the record of the lease.
+As in Kubernetes 1.31, a read-modify-write succeeds only if there was no write in between (`resourceVersion`):
+`Endpoints` are checked by their version, `Lead` by the lease's renewal count.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ Selected = tuple[tuple[str, tuple[str, ...]], ...]
 
 
 class Report(NamedTuple):
-    """A kubelet's answer to which of its pods are ready."""
+    """A kubelet's report of which of its pods are ready."""
 
     ready: tuple[tuple[str, bool], ...]
 
@@ -26,7 +26,7 @@ class Renew(NamedTuple):
 
 
 class Delete(NamedTuple):
-    """A pod is to end: it is terminating from now on."""
+    """Command that marks a pod as terminating."""
 
     instance: str
 
@@ -39,13 +39,13 @@ class Endpoints(NamedTuple):
 
 
 class Lose(NamedTuple):
-    """The node's lease is over: none of its pods is ready."""
+    """Command that marks all pods of a node as not ready, because its lease has expired."""
 
     node: str
 
 
 class Lead(NamedTuple):
-    """Who holds the controllers' lease, and how often it has been renewed by anybody."""
+    """The controller managers' leader lease: its holder and its total number of renewals."""
 
     holder: str
     renewals: int
@@ -53,11 +53,11 @@ class Lead(NamedTuple):
 
 Command = Report | Renew | Delete | Lose | Endpoints | Lead
 Event = tuple[str, str, str]
-"""For the log: event, subject, detail."""
+"""A journal entry: (event, subject, detail)."""
 
 
 @dataclass(eq=False)
-class Store:
+class KubernetesStore:
     services: Mapping[str, tuple[str, ...]]
     nodes: Mapping[str, str]
     """The node of each pod."""
@@ -71,18 +71,18 @@ class Store:
     @classmethod
     def founding(
         cls, services: Mapping[str, tuple[str, ...]], nodes: Mapping[str, str], leader: str, spare: Collection[str] = ()
-    ) -> Store:
-        """Where its log begins: all pods are ready and in the slices, but those that do not run yet."""
+    ) -> KubernetesStore:
+        """Return the initial state: all pods except `spare` are ready and in the endpoint slices."""
         ready = {pod: pod not in spare for pod in nodes}
         store = cls(services, nodes, ready, set(), dict.fromkeys(nodes.values(), 0), Lead(leader, 0), Endpoints(0, ()))
         return replace(store, endpoints=Endpoints(0, store.selected()))
 
-    def copy(self) -> Store:
+    def copy(self) -> KubernetesStore:
         ready, terminating, renewals = dict(self.ready), set(self.terminating), dict(self.renewals)
         return replace(self, ready=ready, terminating=terminating, renewals=renewals)
 
     def selected(self) -> Selected:
-        """What the endpoint slices should say: terminating pods are not ready."""
+        """Return the desired endpoints of each service: its ready pods that are not terminating."""
         return tuple(
             (service, tuple(pod for pod in pods if self.ready[pod] and pod not in self.terminating))
             for service, pods in self.services.items()
@@ -92,7 +92,7 @@ class Store:
         return any(self.ready[pod] != ready or (ready and pod in self.terminating) for pod, ready in report.ready)
 
     def apply(self, command: Command) -> tuple[bool, list[Event]]:
-        """Was it accepted, and what happened?"""
+        """Apply a command. Return whether it was accepted, and the resulting journal entries."""
         match command:
             case Renew(node):
                 self.renewals[node] = self.renewals.get(node, 0) + 1

@@ -6,7 +6,7 @@ that.
 
 Redis 7.0 and its Sentinel, read in the sources that the modules of this folder name; defaults of `sentinel.conf` and
 `sentinel.c`. Redis says nothing about how services are registered in it: a key for each instance with a TTL of 30 s
-that is set again every 10 s, and clients that scan for them every 5 s, are this registry's own.
+that is set again every 10 s, and clients that scan for them every 5 s, are this model's own choices.
 """
 
 from __future__ import annotations
@@ -40,7 +40,9 @@ class Redis(Registry):
     servers: int = setting("integer", "the primary and its replicas", 3, at_least=1, at_most=MAX_SERVERS)
     nodes: tuple[str, ...] | None = setting("names", "groups of nodes that they run on", None)
     sentinels: int = setting("integer", "the sentinels that watch them", 3, at_least=1, at_most=MAX_SERVERS)
-    sentinel_nodes: tuple[str, ...] | None = setting("names", "where these run", None, left_out="`nodes`")
+    sentinel_nodes: tuple[str, ...] | None = setting(
+        "names", "node groups that run the sentinels", None, left_out="`nodes`"
+    )
     quorum: int = setting("integer", "sentinels that must agree that the primary is down", 2, at_least=1)
     down_after_s: float = setting("duration", "silence after which a sentinel considers it down", 30.0, above=0)
     failover_timeout_s: float = setting("duration", "how long a failover may take", 180.0, above=0)
@@ -62,8 +64,8 @@ class Redis(Registry):
     def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
         if self.quorum > self.sentinels:
             text = f"got {self.quorum} of {self.sentinels} sentinels; must be at most {self.sentinels}"
-            yield InputProblem(("quorum",), f"{text}, or nobody is ever found down")
-        alone = "there is one server, so nobody follows it; write servers: 3, or remove it"
+            yield InputProblem(("quorum",), f"{text}, or the primary can never be declared down")
+        alone = "there is one server, so there are no replicas; write servers: 3, or remove it"
         for key in ("read_from", "parallel_syncs") if self.servers == 1 else ():
             if given.get(key, "primary") != "primary":
                 yield InputProblem((key,), alone, is_idle=True)
@@ -75,25 +77,26 @@ class Redis(Registry):
         return servers, scope.servers(self.sentinels, nodes, role="sentinel", key=key)
 
     def start(self, cluster: Cluster) -> None:
-        from sim.systems.registries.redis.client import Client
+        from sim.systems.registries.redis.client import RedisRegistryClient
         from sim.systems.registries.redis.sentinel import Sentinel
         from sim.systems.registries.redis.server import Ledger, Server
 
-        clients = [Client(cluster, self, party) for party in self.parties(cluster)]
+        clients = [RedisRegistryClient(cluster, self, party) for party in self.parties(cluster)]
         last_s = self.ttl_s - self.refresh_s
         keys = {one.key: one.refresh_phase_s + last_s for one in clients if one.key is not None and one.is_up}
         ledger = Ledger()
         servers = tuple(Server(cluster, host, self, ledger, keys) for host in self.hosts)
         sentinels = tuple(Sentinel(cluster, host, self) for host in self.agents)
-        cluster.components[self.name] = Running(servers, sentinels)
+        cluster.components[self.name] = RedisDeployment(servers, sentinels)
 
 
 @dataclass(eq=False)
-class Running:
+class RedisDeployment:
     servers: tuple[Server, ...]
     sentinels: tuple[Sentinel, ...]
 
     def leader(self) -> str | None:
-        """A primary that lives, the newest where there are two; faults ask for it."""
+        """Return the host of the live primary (the newest if there are two), or None. Faults use it to find the
+        leader."""
         alive = [one for one in self.servers if one.is_up and one.is_primary]
         return max(alive, key=lambda one: one.branch.count("-")).host if alive else None

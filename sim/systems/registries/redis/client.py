@@ -1,8 +1,8 @@
-"""What instances and their callers do with Redis: keys that are set again and again, and lists that are read now and
-then.
+"""Redis client for service discovery: instances refresh their keys, and callers scan for them periodically.
 
-A client asks a sentinel where the primary is (redis.io, Guidelines for Redis clients with support for Sentinel), keeps
-to it, and asks again when a command fails or is refused as on a replica. It does not listen for what sentinels publish.
+A client asks a sentinel for the primary (redis.io, Guidelines for Redis clients with support for Sentinel), sticks to
+it, and asks again when a command fails or is rejected as read-only. It does not subscribe to the sentinels'
+notifications.
 """
 
 from __future__ import annotations
@@ -28,8 +28,9 @@ def key_of(service: str, instance: str) -> str:
     return f"{service}/{instance}"
 
 
-class Client(Daemon):
-    """A process that is registered, or that calls such. `key`: the one that it sets again and again, if registered."""
+class RedisRegistryClient(Daemon):
+    """The Redis client of a process that is registered, or that calls registered services. It refreshes `key`, if
+    any."""
 
     def __init__(self, cluster: Cluster, settings: Redis, party: RegistryUser) -> None:
         super().__init__(cluster, party.host, NAME)
@@ -64,14 +65,14 @@ class Client(Daemon):
         self.cluster.publish(self.host, service, [n for n in self.wanted[service] if key_of(service, n) in found])
 
     def _request(self, command: Command, then: Callable[[Value], object] = lambda _: None, tries: int = 2) -> None:
-        """Once more where a sentinel names another primary."""
+        """Send a command, and retry it once if a sentinel names a different primary."""
         at = self._server(command)
 
         def ended(answer: Answer) -> None:
             if answer.outcome == "ok" and not answer.message.read_only:
                 then(answer.message)
             elif isinstance(command, Scan) and self.settings.read_from == "replica":
-                self._leave(at)
+                self._next_replica(at)
             else:
                 self._ask_primary(lambda: self._request(command, then, tries - 1) if tries > 1 else None, at)
 
@@ -84,11 +85,11 @@ class Client(Daemon):
 
     @property
     def _replicas(self) -> list[str]:
-        """Those that it reads from: the primary too, where it is alone."""
+        """The replicas to read from, or the primary if it is the only server."""
         return [host for host in self.settings.hosts if host != self._primary] or [self._primary]
 
-    def _leave(self, replica: str) -> None:
-        """It did not answer. Of several requests that failed there only the first moves on."""
+    def _next_replica(self, replica: str) -> None:
+        """Fail over from a silent replica to the next, unless another failed request already did."""
         if replica == self._replicas[self._replica]:
             self._replica = (self._replica + 1) % len(self._replicas)
 

@@ -1,5 +1,4 @@
-"""The event loop of a sentinel, which does one thing at a time, and nothing while it writes its configuration; and its
-connections to servers and other sentinels, with what it knows of them.
+"""A sentinel's single-threaded event loop, which blocks while it saves its configuration, and its connections.
 
 Redis 7.0: `ae.c`, `ae_epoll.c`, `serverCron`; `sentinel.c`: sentinelFlushConfig, instanceLink,
 sentinelReconnectInstance, sentinelSendPing, sentinelPingReplyCallback, sentinelCheckSubjectivelyDown. All times of
@@ -22,16 +21,16 @@ if TYPE_CHECKING:
     from sim.systems.registries.redis.sentinel import Sentinel
 
 CONFIG_WRITES = 2
-"""fsyncs of a change of the configuration: of the new file, and again after it has its name."""
+"""Number of fsyncs per configuration change: one for the new file, and one after it is renamed."""
 PING_MS = 1000
 MIN_RECONNECT_MS = 15_000
 COMMAND_TIMEOUT_S = 15.0
 FOREVER_S = 1e8
-MOST_PENDING = 100
+MAX_PENDING = 100
 
 
-class EventLoop(Daemon, ABC):
-    """Subclasses have a timer, `tick`, and a configuration that is kept."""
+class SentinelEventLoop(Daemon, ABC):
+    """A single-threaded event loop with a periodic `tick` and a persistent configuration."""
 
     def __init__(self, cluster: Cluster, host: str, name: str) -> None:
         super().__init__(cluster, host, name)
@@ -39,11 +38,11 @@ class EventLoop(Daemon, ABC):
 
     @abstractmethod
     def tick(self) -> None:
-        """The timer runs. Plans its next run."""
+        """Run the periodic timer, and schedule its next run."""
 
     @abstractmethod
     def config(self) -> tuple[Any, ...]:
-        """What is on the disk after `save`, as `kept["config"]`."""
+        """Return the configuration that `save` persists as `kept["config"]`."""
 
     def reset_loop(self) -> None:
         self._waiting: deque[Callable[[], None]] = deque()
@@ -52,28 +51,29 @@ class EventLoop(Daemon, ABC):
         self._is_busy = False
         self._due_s = 0.0
         """When the timer runs, by the monotonic clock."""
-        self._look_at_clock()
+        self._update_time()
 
-    def _look_at_clock(self) -> None:
-        """`ms` is `mstime()` of what is being done; an hour at time 0, so that 0 is long ago."""
+    def _update_time(self) -> None:
+        """Set `ms` to Redis's `mstime()`. It is one hour at time 0, so that a timestamp of 0 is far in the past."""
         self.ms = int(1000.0 * (3600.0 + self._at.clock.wall()) + 1e-6)
 
-    def loop(self, act: Callable[[], None]) -> None:
-        """Do something as soon as nothing else is being done; what it sends leaves when it is through."""
-        self._waiting.append(act)
-        self._turn()
+    def loop(self, callback: Callable[[], None]) -> None:
+        """Queue a callback to run when the loop is free. Its messages are sent after it and its disk writes
+        complete."""
+        self._waiting.append(callback)
+        self._run_pending()
 
     def post(self, send: Callable[[], object]) -> None:
         self._outbox.append(send)
 
     def save(self) -> None:
-        """sentinelFlushConfig"""
+        """Persist the configuration before pending messages are sent (`sentinelFlushConfig`)."""
         self._writes += CONFIG_WRITES
 
-    def _turn(self) -> None:
+    def _run_pending(self) -> None:
         while self._waiting and not self._is_busy:
             self._is_busy = True
-            self._look_at_clock()
+            self._update_time()
             self._waiting.popleft()()
             self.settle()
 
@@ -89,29 +89,29 @@ class EventLoop(Daemon, ABC):
         self._sleep()
 
     def _sleep(self) -> None:
-        """Until the timer is due, in whole milliseconds rounded up, as `ae_epoll.c` waits."""
+        """Round the wait for the next timer up to whole milliseconds, as `ae_epoll.c` does."""
         left_s = self._due_s - self.clock_s
         if left_s > 0.0:
             self._due_s = self.clock_s + ceil(1000.0 * left_s - 1e-6) / 1000.0
 
     def plan_tick(self, wait_s: float) -> None:
         self._due_s = self.clock_s + wait_s
-        self.after(wait_s, self._ring)
+        self.after(wait_s, self._on_timer)
 
-    def _ring(self) -> None:
+    def _on_timer(self) -> None:
         if (left_s := self._due_s - self.clock_s) > 1e-9:
-            self.after(left_s, self._ring)
+            self.after(left_s, self._on_timer)
         else:
             self.loop(self.tick)
 
     def _saved(self) -> None:
         self.kept["config"] = self.config()
         self.settle()
-        self._turn()
+        self._run_pending()
 
 
 class IsDown(NamedTuple):
-    """Is the primary down, and (with `candidate`) would you vote for me in this epoch?"""
+    """Asks another sentinel whether the primary is down and, with `candidate`, for its vote in `epoch`."""
 
     primary: str
     epoch: int
@@ -125,29 +125,28 @@ class Opinion(NamedTuple):
 
 
 class Hello(NamedTuple):
-    """What a sentinel believes."""
+    """A sentinel's periodic announcement of its epoch and its current primary."""
 
     epoch: int
     primary: str
     config_epoch: int
 
 
-class Link:
-    """Commands and their answers, in the sentinel's event loop."""
+class InstanceLink:
+    """A sentinel's command connection to a server or another sentinel (`instanceLink`)."""
 
     def __init__(self, owner: Sentinel, host: str, name: str) -> None:
         self.owner, self.host, self.to = owner, host, f"{host}/{name}"
         self.is_connected = False
         self.pending = self._generation = 0
         self.act_ping = owner.ms
-        """When the ping was sent that is still unanswered; 0: none. It begins before there is a connection."""
+        """Send time of the oldest unanswered ping, or 0. It starts counting before the connection exists."""
         self.last_ping = self.last_pong = self.last_available = owner.ms
         self.last_hello = owner.ms
         self.dialled_at = 0
 
     def reconnect(self) -> None:
-        """Dial, at most once a second, and send a ping at once. A refusal comes after the ping was sent, which counts
-        from then on."""
+        """Reconnect, at most once a second, and ping immediately. The ping counts as unanswered even if refused."""
         if self.is_connected or self.owner.ms - self.dialled_at < PING_MS:
             return
         self.dialled_at = self.owner.ms
@@ -164,7 +163,7 @@ class Link:
         self._generation += 1
 
     def command(self, message: Any, then: Callable[[Any], None] = lambda _: None) -> None:
-        if self.is_connected and self.pending < MOST_PENDING:
+        if self.is_connected and self.pending < MAX_PENDING:
             self.pending += 1
             self._ask(message, then, COMMAND_TIMEOUT_S)
 
@@ -179,7 +178,7 @@ class Link:
             self.ping()
 
     def elapsed_ms(self, down_after_ms: int) -> int:
-        """For how long nothing was heard. A connection that seems to be dead is closed, so that it is made anew."""
+        """Return how long the peer has been unresponsive, in ms. Close a connection that seems dead, to reopen it."""
         now, elapsed = self.owner.ms, 0
         if self.act_ping:
             elapsed = now - self.act_ping
@@ -213,13 +212,17 @@ class Link:
             self.close()
 
 
-class Watched(Link):
-    """A server. `info_at`, `role_at`, `primary_at`: when INFO came last, told another role, and another primary."""
+class MonitoredServer(InstanceLink):
+    """A sentinel's view of a Redis server.
+
+    `info_at` is the time of the last INFO reply; `role_at` and `primary_at` are when its reported role and primary last
+    changed.
+    """
 
     is_down = is_promoted = False
     info_at = reconf_at = 0
     reconf = ""
-    """`sent`, `in progress`, `done`: on its way to the new primary."""
+    """Progress of switching this replica to the new primary: `sent`, `in progress`, `done`, or empty."""
 
     def __init__(self, owner: Sentinel, host: str, name: str, is_replica: bool) -> None:
         super().__init__(owner, host, name)
@@ -228,7 +231,7 @@ class Watched(Link):
         self.role_at = self.primary_at = self.down_since = owner.ms
 
 
-class Peer(Link):
+class PeerSentinel(InstanceLink):
     says_down = False
     replied_at = leader_epoch = 0
     leader: str | None = None

@@ -1,11 +1,11 @@
-"""Sentinel: who finds that the primary is down, agrees with the others, and makes a replica the primary.
+"""Redis Sentinel: detects that the primary is down, agrees with the other sentinels, and promotes a replica.
 
-Redis 7.0, `sentinel.c`, function by function, whose names stand at ours. Its timer runs 10 to 19 times a second, at
-random anew each time (`server.hz`), so that sentinels do not stay in step; every stage of a failover waits for the next
-run.
+Follows `sentinel.c` of Redis 7.0 function by function; docstrings name the originals. The timer runs 10 to 19 times a
+second, with a new random rate each time (`server.hz`), so that sentinels do not stay synchronized; each stage of a
+failover waits for the next run.
 
-Departures: sentinels know each other and all servers from the start and tell each other their beliefs directly, not
-through the servers' channels as well; scripts and priorities are absent.
+Departures: sentinels know each other and all servers from the start, and send hello messages directly rather than also
+through the servers' channels; scripts and priorities are not modelled.
 """
 
 from __future__ import annotations
@@ -16,7 +16,15 @@ from typing import TYPE_CHECKING, Any, Literal
 
 from sim.engine.cluster import Cluster
 from sim.systems.registries.redis import server
-from sim.systems.registries.redis.event_loop import PING_MS, EventLoop, Hello, IsDown, Opinion, Peer, Watched
+from sim.systems.registries.redis.event_loop import (
+    PING_MS,
+    Hello,
+    IsDown,
+    MonitoredServer,
+    Opinion,
+    PeerSentinel,
+    SentinelEventLoop,
+)
 from sim.systems.registries.redis.server import Info, SlaveOf
 
 if TYPE_CHECKING:
@@ -33,7 +41,7 @@ RECONF_TIMEOUT_MS = 10_000
 State = Literal["none", "wait_start", "select", "send", "wait_promotion", "reconf", "update"]
 
 
-class Sentinel(EventLoop):
+class Sentinel(SentinelEventLoop):
     """One sentinel, which watches one primary and its replicas."""
 
     def __init__(self, cluster: Cluster, host: str, settings: Redis) -> None:
@@ -43,12 +51,12 @@ class Sentinel(EventLoop):
         self.primary = settings.hosts[0]
         self.kept["config"] = (self.primary, 0, 0, None, 0)
 
-    # Life
+    # Lifecycle
 
     def started(self) -> None:
         self.reset_loop()
         self.primary, self.epoch, self.config_epoch, self.leader, self.leader_epoch = self.kept["config"]
-        self.peers = {other: Peer(self, other, NAME) for other in self._others}
+        self.peers = {other: PeerSentinel(self, other, NAME) for other in self._others}
         self._tilt_at: int | None = None
         self._ticked = self.ms
         self._watch(self.primary)
@@ -58,27 +66,27 @@ class Sentinel(EventLoop):
                 link.last_hello -= int(PUBLISH_MS * self.uniform())
                 link.act_ping = 0
                 link.open()
-            for one in self.watched.values():
-                one.info_at = self.ms - int(INFO_MS * self.uniform())
+            for instance in self.watched.values():
+                instance.info_at = self.ms - int(INFO_MS * self.uniform())
             self.settle()
         self.plan_tick(self.uniform() / DEFAULT_HZ if self.is_old else 0.0)
 
     def _watch(self, primary: str) -> None:
-        """sentinelResetMasterAndChangeAddress"""
+        """Reset all monitoring state for a new primary (`sentinelResetMasterAndChangeAddress`)."""
         self.primary = primary
-        self.watched = {host: Watched(self, host, server.NAME, host != primary) for host in self.settings.hosts}
+        self.watched = {host: MonitoredServer(self, host, server.NAME, host != primary) for host in self.settings.hosts}
         self.master = self.watched[primary]
-        self.replicas = [one for one in self.watched.values() if one.is_replica]
+        self.replicas = [instance for instance in self.watched.values() if instance.is_replica]
         self.is_objectively_down = False
         self.state: State = "none"
         self.state_at = self.ms
         self.failover_epoch = 0
-        self.promoted: Watched | None = None
+        self.promoted: MonitoredServer | None = None
         self.failover_start = 0
 
     @property
     def current_primary(self) -> str:
-        """sentinelGetCurrentMasterAddress: the promoted one as soon as it says so itself."""
+        """The primary's host; the promoted replica once it reports that role (`sentinelGetCurrentMasterAddress`)."""
         return self.promoted.host if self.promoted is not None and self.state in ("reconf", "update") else self.primary
 
     def config(self) -> tuple[Any, ...]:
@@ -94,7 +102,7 @@ class Sentinel(EventLoop):
                 opinion = self._opinion(message)
                 self.post(lambda: reply(opinion))
             case Hello():
-                self._hear_hello(message)
+                self._on_hello(message)
                 self.post(lambda: reply(True))
             case "primary":
                 self.post(lambda: reply(self.current_primary))
@@ -134,20 +142,20 @@ class Sentinel(EventLoop):
             case "wait_start":
                 self._wait_start()
             case "select":
-                self._select()
+                self._select_replica()
             case "send" | "wait_promotion":
                 self._promote()
             case "reconf":
-                self._reconf_next()
+                self._reconfigure_replicas()
         self._ask_others(forced=False)
 
-    def _handle(self, one: Watched) -> None:
-        one.reconnect()
-        self._send_periodic(one)
+    def _handle(self, instance: MonitoredServer) -> None:
+        instance.reconnect()
+        self._send_periodic(instance)
         if self._tilt_at is None:
-            self._check_subjectively_down(one)
+            self._check_subjectively_down(instance)
 
-    def _handle_peer(self, peer: Peer) -> None:
+    def _handle_peer(self, peer: PeerSentinel) -> None:
         peer.reconnect()
         if peer.is_connected:
             peer.ping_if_due(self.settings.down_after_ms)
@@ -156,27 +164,29 @@ class Sentinel(EventLoop):
                 peer.command(Hello(self.epoch, self.current_primary, self.config_epoch))
         peer.elapsed_ms(self.settings.down_after_ms)
 
-    def _send_periodic(self, one: Watched) -> None:
-        """sentinelSendPeriodicCommands"""
-        if not one.is_connected:
+    def _send_periodic(self, instance: MonitoredServer) -> None:
+        """Send INFO and PING to a server when they are due (`sentinelSendPeriodicCommands`)."""
+        if not instance.is_connected:
             return
-        is_close = one.is_replica and (self.is_objectively_down or self.state != "none" or one.info.link_down_ms != 0)
-        if self.ms - one.info_at > (INFO_SOON_MS if is_close else INFO_MS):
-            one.command("info", lambda info: self._refresh(one, info))
-        one.ping_if_due(self.settings.down_after_ms)
+        is_close = instance.is_replica and (
+            self.is_objectively_down or self.state != "none" or instance.info.link_down_ms != 0
+        )
+        if self.ms - instance.info_at > (INFO_SOON_MS if is_close else INFO_MS):
+            instance.command("info", lambda info: self._refresh(instance, info))
+        instance.ping_if_due(self.settings.down_after_ms)
 
-    # Down?
+    # Failure detection
 
-    def _check_subjectively_down(self, one: Watched) -> None:
-        elapsed = one.elapsed_ms(self.settings.down_after_ms)
-        strayed = one is self.master and not one.info.is_primary
+    def _check_subjectively_down(self, instance: MonitoredServer) -> None:
+        elapsed = instance.elapsed_ms(self.settings.down_after_ms)
+        strayed = instance is self.master and not instance.info.is_primary
         too_long = self.settings.down_after_ms + 2 * INFO_MS
-        is_down = elapsed > self.settings.down_after_ms or (strayed and self.ms - one.role_at > too_long)
-        if is_down and not one.is_down:
-            one.down_since = self.ms
-            if one is self.master:
-                self._event("subjectively_down", one.host)
-        one.is_down = is_down
+        is_down = elapsed > self.settings.down_after_ms or (strayed and self.ms - instance.role_at > too_long)
+        if is_down and not instance.is_down:
+            instance.down_since = self.ms
+            if instance is self.master:
+                self._event("subjectively_down", instance.host)
+        instance.is_down = is_down
 
     def _check_objectively_down(self) -> None:
         agreeing = 1 + sum(peer.says_down for peer in self.peers.values())
@@ -186,7 +196,8 @@ class Sentinel(EventLoop):
         self.is_objectively_down = is_down
 
     def _ask_others(self, *, forced: bool) -> None:
-        """sentinelAskMasterStateToOtherSentinels"""
+        """Ask the other sentinels whether the primary is down, and for votes
+        (`sentinelAskMasterStateToOtherSentinels`)."""
         for peer in self.peers.values():
             if self.ms - peer.replied_at > 5 * ASK_MS:
                 peer.says_down, peer.leader = False, None
@@ -195,25 +206,25 @@ class Sentinel(EventLoop):
             if forced or self.ms - peer.replied_at >= ASK_MS:
                 candidate = self.host if self.state != "none" else None
                 ask = IsDown(self.primary, self.epoch, candidate)
-                peer.command(ask, lambda opinion, peer=peer: self._hear_opinion(peer, opinion))  # type: ignore[misc]
+                peer.command(ask, lambda opinion, peer=peer: self._on_opinion(peer, opinion))  # type: ignore[misc]
 
-    def _hear_opinion(self, peer: Peer, opinion: Opinion) -> None:
+    def _on_opinion(self, peer: PeerSentinel, opinion: Opinion) -> None:
         peer.replied_at = self.ms
         peer.says_down = opinion.is_down
         if opinion.leader is not None:
             peer.leader, peer.leader_epoch = opinion.leader, opinion.leader_epoch
 
     def _opinion(self, ask: IsDown) -> Opinion:
-        """SENTINEL IS-MASTER-DOWN-BY-ADDR"""
+        """Answer the command `SENTINEL IS-MASTER-DOWN-BY-ADDR`."""
         is_down = self._tilt_at is None and ask.primary == self.primary and self.master.is_down
         if ask.primary != self.primary or ask.candidate is None:
             return Opinion(is_down)
         return Opinion(is_down, *self._vote(ask.epoch, ask.candidate))
 
-    # Who leads?
+    # Leader election
 
     def _vote(self, epoch: int, candidate: str) -> tuple[str | None, int]:
-        """sentinelVoteLeader: once an epoch, for whoever asks first."""
+        """Vote once per epoch, for the first candidate that asks (`sentinelVoteLeader`)."""
         if epoch > self.epoch:
             self.epoch = epoch
             self.save()
@@ -225,7 +236,7 @@ class Sentinel(EventLoop):
         return self.leader, self.leader_epoch
 
     def _leader(self) -> str | None:
-        """sentinelGetLeader: who has a majority of all sentinels, and the quorum."""
+        """Return the sentinel with both a majority and the quorum of votes, or None (`sentinelGetLeader`)."""
         votes = Counter(
             peer.leader for peer in self.peers.values() if peer.leader is not None and peer.leader_epoch == self.epoch
         )
@@ -251,9 +262,9 @@ class Sentinel(EventLoop):
         return True
 
     def fail_over(self) -> None:
-        """SENTINEL FAILOVER: as if the primary were down, and without asking the others."""
+        """Force a failover without asking the other sentinels (`SENTINEL FAILOVER`)."""
         if self.state == "none":
-            self._look_at_clock()
+            self._update_time()
             self.epoch += 1
             self.failover_epoch, self.failover_start = self.epoch, self.ms
             self._enter("select")
@@ -275,31 +286,32 @@ class Sentinel(EventLoop):
         elif self.ms - self.failover_start > min(ELECTION_TIMEOUT_MS, self.settings.failover_timeout_ms):
             self._abort("not elected")
 
-    # Whom to promote
+    # Promotion
 
-    def _select(self) -> None:
-        """sentinelSelectSlave: who has the most of the primary's history."""
+    def _select_replica(self) -> None:
+        """Select the healthy replica with the highest replication offset (`sentinelSelectSlave`)."""
         most_down = 10 * self.settings.down_after_ms
         most_down += self.ms - self.master.down_since if self.master.is_down else 0
         info_age = 5 * PING_MS if self.master.is_down else 3 * INFO_MS
         able = [
-            one
-            for one in self.replicas
-            if one.is_connected
-            and not one.is_down
-            and self.ms - one.last_available <= 5 * PING_MS
-            and self.ms - one.info_at <= info_age
-            and one.info.link_down_ms <= most_down
+            instance
+            for instance in self.replicas
+            if instance.is_connected
+            and not instance.is_down
+            and self.ms - instance.last_available <= 5 * PING_MS
+            and self.ms - instance.info_at <= info_age
+            and instance.info.link_down_ms <= most_down
         ]
         if not able:
             self._abort("no good replica")
             return
-        self.promoted = min(able, key=lambda one: (-one.info.offset, one.host))
+        self.promoted = min(able, key=lambda instance: (-instance.info.offset, instance.host))
         self.promoted.is_promoted = True
         self._enter("send")
 
     def _promote(self) -> None:
-        """sentinelFailoverSendSlaveOfNoOne, sentinelFailoverWaitPromotion"""
+        """Promote the selected replica, or time out (`sentinelFailoverSendSlaveOfNoOne`,
+        `sentinelFailoverWaitPromotion`)."""
         assert self.promoted is not None
         if self.state == "send" and self.promoted.is_connected:
             self.promoted.command(SlaveOf(None))
@@ -307,76 +319,78 @@ class Sentinel(EventLoop):
         elif self.ms - self.state_at > self.settings.failover_timeout_ms:
             self._abort("replica timeout")
 
-    def _refresh(self, one: Watched, info: Info) -> None:
-        """sentinelRefreshInstanceInfo"""
-        before, one.info, one.info_at = one.info, info, self.ms
+    def _refresh(self, instance: MonitoredServer, info: Info) -> None:
+        """Process a server's INFO reply (`sentinelRefreshInstanceInfo`)."""
+        before, instance.info, instance.info_at = instance.info, info, self.ms
         if info.is_primary != before.is_primary:
-            one.role_at = self.ms
+            instance.role_at = self.ms
         if info.primary != before.primary or (before.is_primary and not info.is_primary):
-            one.primary_at = self.ms
-        if self._tilt_at is not None or not one.is_replica:
+            instance.primary_at = self.ms
+        if self._tilt_at is not None or not instance.is_replica:
             return
         if info.is_primary:
-            self._refresh_promoted(one)
+            self._refresh_promoted(instance)
             return
         if info.primary != self.primary:
-            self._put_right(one, one.primary_at, self.settings.failover_timeout_ms)
-        if one.reconf == "sent" and self.promoted is not None and info.primary == self.promoted.host:
-            one.reconf = "in progress"
-        if one.reconf == "in progress" and info.link_down_ms == 0:
-            one.reconf = "done"
+            self._fix_replica_config(instance, instance.primary_at, self.settings.failover_timeout_ms)
+        if instance.reconf == "sent" and self.promoted is not None and info.primary == self.promoted.host:
+            instance.reconf = "in progress"
+        if instance.reconf == "in progress" and info.link_down_ms == 0:
+            instance.reconf = "done"
 
-    def _refresh_promoted(self, one: Watched) -> None:
-        """A replica says that it is a primary: as it was told to, or it has to be told better."""
-        if one.is_promoted and self.state == "wait_promotion":
+    def _refresh_promoted(self, instance: MonitoredServer) -> None:
+        """Handle a replica that reports being a primary: confirm its promotion, or turn it back into a replica."""
+        if instance.is_promoted and self.state == "wait_promotion":
             self.config_epoch = self.failover_epoch
             self._enter("reconf")
             self.save()
             for peer in self.peers.values():
                 peer.last_hello = 0
-        elif not one.is_promoted:
-            self._put_right(one, one.role_at, 4 * PUBLISH_MS)
+        elif not instance.is_promoted:
+            self._fix_replica_config(instance, instance.role_at, 4 * PUBLISH_MS)
 
-    def _put_right(self, one: Watched, since: int, wait: int) -> None:
-        """It has not followed the primary for so long, which looks sane (sentinelMasterLooksSane)."""
+    def _fix_replica_config(self, instance: MonitoredServer, since: int, wait: int) -> None:
+        """Point a replica at the primary after `wait` ms of misconfiguration, if that is healthy
+        (`sentinelMasterLooksSane`)."""
         master = self.master
         is_up = not master.is_down and not self.is_objectively_down
         is_sane = master.info.is_primary and is_up and self.ms - master.info_at < 2 * INFO_MS
-        if is_sane and self.ms - since > wait and not one.is_down:
-            one.command(SlaveOf(self.primary))
+        if is_sane and self.ms - since > wait and not instance.is_down:
+            instance.command(SlaveOf(self.primary))
 
-    # The rest follow
+    # Reconfiguring the other replicas
 
-    def _reconf_next(self) -> None:
-        """sentinelFailoverReconfNextSlave, sentinelFailoverDetectEnd"""
+    def _reconfigure_replicas(self) -> None:
+        """Point the other replicas at the new primary (`sentinelFailoverReconfNextSlave`,
+        `sentinelFailoverDetectEnd`)."""
         assert self.promoted is not None
-        others = [one for one in self.replicas if not one.is_promoted]
-        busy = sum(one.reconf in ("sent", "in progress") for one in others)
-        for one in others:
-            if one.reconf == "sent" and self.ms - one.reconf_at > RECONF_TIMEOUT_MS:
-                one.reconf = "done"
-            if busy < self.settings.parallel_syncs and not one.reconf and one.is_connected:
-                one.command(SlaveOf(self.promoted.host))
-                one.reconf, one.reconf_at = "sent", self.ms
+        others = [instance for instance in self.replicas if not instance.is_promoted]
+        busy = sum(instance.reconf in ("sent", "in progress") for instance in others)
+        for instance in others:
+            if instance.reconf == "sent" and self.ms - instance.reconf_at > RECONF_TIMEOUT_MS:
+                instance.reconf = "done"
+            if busy < self.settings.parallel_syncs and not instance.reconf and instance.is_connected:
+                instance.command(SlaveOf(self.promoted.host))
+                instance.reconf, instance.reconf_at = "sent", self.ms
                 busy += 1
         if self.promoted.is_down:
             return
-        missing = [one for one in others if one.reconf != "done" and not one.is_down]
+        missing = [instance for instance in others if instance.reconf != "done" and not instance.is_down]
         if self.ms - self.state_at > self.settings.failover_timeout_ms:
-            for one in missing:
-                if not one.reconf:
-                    one.command(SlaveOf(self.promoted.host))
+            for instance in missing:
+                if not instance.reconf:
+                    instance.command(SlaveOf(self.promoted.host))
             missing = []
         if not missing:
             self._enter("update")
 
     def _switch(self, primary: str) -> None:
-        """+switch-master"""
+        """Switch to a new primary (Sentinel's `+switch-master` event)."""
         self._event("switched", primary)
         self._watch(primary)
         self.save()
 
-    def _hear_hello(self, hello: Hello) -> None:
+    def _on_hello(self, hello: Hello) -> None:
         if hello.epoch > self.epoch:
             self.epoch = hello.epoch
             self.save()
