@@ -1,4 +1,4 @@
-"""The files of the project and what their Python says, for the tidy tests."""
+"""Helpers that list and parse the project's source files for the tidy tests."""
 
 from __future__ import annotations
 

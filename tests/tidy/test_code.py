@@ -112,7 +112,7 @@ def test_no_module_is_dead() -> None:
     assert not dead, f"nothing imports {', '.join(dead)}"
 
 
-def test_every_module_says_what_it_is() -> None:
+def test_every_module_has_a_docstring() -> None:
     silent = [module for module, path in modules().items() if not ast.get_docstring(tree_of(path))]
     assert not silent, f"no docstring: {', '.join(silent)}"
 
@@ -122,6 +122,6 @@ def test_no_leftovers() -> None:
     assert not hits, "\n".join(hits)
 
 
-def test_no_file_knows_a_machine() -> None:
+def test_no_file_contains_a_machine_specific_path() -> None:
     hits = [f"{name_of(p)}: {m.group()}" for p in project_files() for m in MACHINE_PATH.finditer(p.read_text())]
     assert not hits, "\n".join(hits)

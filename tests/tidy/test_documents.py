@@ -16,7 +16,7 @@ DOTTED = re.compile(r"`(sim(?:\.\w+)+)(?:\(.*?\))?`")
 TARGET = re.compile(r"`make ([a-z]+)[a-z-]*`")
 
 
-def test_links_lead_somewhere() -> None:
+def test_links_resolve() -> None:
     dead = [
         f"{name_of(document)}: {link}"
         for document in DOCUMENTS

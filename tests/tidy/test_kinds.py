@@ -1,4 +1,4 @@
-"""Every registered kind is whole: it does what its base only promises."""
+"""Every registered kind implements all abstract parts of its base class."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from sim.systems import failures
 from sim.systems.failures.form import FAULT_FORMS
 
 
-def test_registered_kinds_are_whole() -> None:
+def test_registered_kinds_are_fully_implemented() -> None:
     assert sim.model.steps.KINDS and load_text
     faults = [kind for kind in vars(failures).values() if inspect.isclass(kind) and issubclass(kind, Fault)]
     kinds = [*DISTRIBUTIONS.values(), *STEP_FORMS.values(), *FAULT_FORMS.values(), *faults]

@@ -42,13 +42,13 @@ def undefined_names(code: CodeType, module: ModuleType) -> Iterator[str]:
             yield from undefined_names(name, module)
 
 
-def test_each_replaces_something() -> None:
+def test_each_mutant_matches_the_source() -> None:
     assert len(sources()) > 100
     stale = [f"{m.module} {m.function}: {m.right}" for m, source in sources().items() if m.right not in source]
     assert not stale, "\n".join(stale)
 
 
-def test_none_uses_an_undefined_name() -> None:
+def test_no_mutant_uses_an_undefined_name() -> None:
     """Such a mutant would be caught for the wrong reason."""
     undefined = [
         f"{mutant.module} {mutant.function}: {name}"

@@ -1,4 +1,4 @@
-"""Names of what was measured are taken apart in one place."""
+"""Names of measurements are parsed in only one place."""
 
 from __future__ import annotations
 
@@ -29,12 +29,12 @@ def cuts_in(tree: ast.AST) -> list[str]:
     return found
 
 
-def test_nobody_cuts_names_apart() -> None:
+def test_no_other_code_splits_measurement_names() -> None:
     files = [path for module, path in modules().items() if module.startswith(READERS) and "linting" not in module]
     hits = [f"{name_of(path)}: {cut}" for path in files for cut in cuts_in(tree_of(path))]
     assert not hits, "\n".join([*hits, "Read names with sim.core.names, and lines by the fields of Line."])
 
 
 @pytest.mark.parametrize("code", ["scope.name.partition('.')", "call.split(' → ')", "who.endswith(')')", "line[4]"])
-def test_cuts_are_found(code: str) -> None:
+def test_the_check_detects_name_splitting(code: str) -> None:
     assert cuts_in(ast.parse(code)) == [code]

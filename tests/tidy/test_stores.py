@@ -48,12 +48,12 @@ def test_no_code_outside_its_folder_names_a_store() -> None:
 @pytest.mark.parametrize(
     "code", ["kind == 'redis'", "from sim.systems.stores.redis import x", "RedisCache()", "x.REDIS_PORT"]
 )
-def test_a_name_is_seen(code: str) -> None:
+def test_the_check_detects_a_store_name(code: str) -> None:
     assert "redis" in words_in(ast.parse(code))
 
 
 def test_each_folder_is_the_store_of_its_name() -> None:
     own = {name: kind.__module__ for name, kind in STORES.items() if issubclass(kind, Store)}
-    assert {name: of for name, of in own.items() if of.startswith("sim.")} == {
+    assert {name: module for name, module in own.items() if module.startswith("sim.")} == {
         n: f"sim.systems.stores.{n}" for n in FOLDERS
     }

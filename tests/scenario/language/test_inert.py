@@ -170,7 +170,9 @@ PARAMETERS: tuple[tuple[Mapping[str, Any], Case, Ways], ...] = (
 def test_every_key_has_a_case() -> None:
     assert set(FORM_CASES) | ELSEWHERE == keys_of_forms()
     for registry, _, _ in PARAMETERS:
-        assert keys_of(registry) == {key for of, _, parameters in PARAMETERS if of is registry for key in parameters}
+        assert keys_of(registry) == {
+            key for owner, _, parameters in PARAMETERS if owner is registry for key in parameters
+        }
 
 
 @pytest.fixture(scope="module")
@@ -248,7 +250,7 @@ def check(case: Case, folder: Path) -> None:
 
 
 @pytest.mark.parametrize("key", FORM_CASES)
-def test_keys_of_forms(key: str, folder: Path) -> None:
+def test_every_form_key_has_an_effect(key: str, folder: Path) -> None:
     case = FORM_CASES[key]
     check(replace(case, values=case.values[: 2 - case.as_is]) if key in OWN_SYSTEMS else case, folder)
 
@@ -267,11 +269,11 @@ def test_all_values_of_keys_of_registries_and_stores(key: str, folder: Path) -> 
         for key, ways in parameters.items()
     ],
 )
-def test_parameters_of_what_is_chosen_by_name(where: Case, ways: Sequence[str], folder: Path) -> None:
+def test_parameters_of_named_kinds_have_an_effect(where: Case, ways: Sequence[str], folder: Path) -> None:
     check(replace(where, values=tuple(ways), as_is=False), folder)
 
 
-def test_every_balancing_policy_is_another(folder: Path) -> None:
+def test_every_balancing_policy_behaves_differently(folder: Path) -> None:
     """But for round robins: with equal weights they differ in where they begin, or after failures."""
     assert set(cases.POLICIES) == {
         name for name, cls in balancing.POLICIES.items() if cls.__module__.startswith("sim.")
@@ -283,7 +285,7 @@ def test_every_balancing_policy_is_another(folder: Path) -> None:
 
 
 @pytest.mark.parametrize("outcome", ["error", "timeout", "refused", "reset", "shed"])
-def test_every_outcome_that_is_retried(outcome: str, folder: Path) -> None:
+def test_every_retryable_outcome_has_an_effect(outcome: str, folder: Path) -> None:
     """`unavailable` has no cause in this version: every client knows an instance."""
     text = cases.SYSTEM.replace("{call: db}", "{call: db, timeout: 30ms, retry: {attempts: 3, on: [unavailable]}}")
     text = text.replace("fail: 10%", "fail: 10%, concurrency: {threads: {workers: 2, queue: 1}}")
@@ -291,7 +293,7 @@ def test_every_outcome_that_is_retried(outcome: str, folder: Path) -> None:
     check(Case(text, "services.api.steps.1.retry.on", (f"[{outcome}]",)), folder)
 
 
-def test_variants_and_their_baseline_show() -> None:
+def test_variants_and_their_baseline_have_an_effect() -> None:
     def variants(more: str) -> tuple[str, ...]:
         return load_text(PLAIN + more, "f.yaml").variants
 
@@ -301,7 +303,7 @@ def test_variants_and_their_baseline_show() -> None:
     assert (one, two, turned) == (("baseline",), ("plain", "other"), ("other", "plain"))
 
 
-def test_claims_show() -> None:
+def test_claims_have_an_effect() -> None:
     claims = [
         "p99 < 9ms",
         "p99 < 8ms",
@@ -321,7 +323,7 @@ def test_claims_show() -> None:
         ] or one[0].variant != other[0].variant
 
 
-def test_what_readers_may_change_shows() -> None:
+def test_adjustable_settings_have_an_effect() -> None:
     """In the scenario, and not in what is simulated."""
     ways = ["run.load: 50%..300%", "run.load: 50%..200%", "run.load: {log: 50%..300%}", "Users: {run.load: 50%..300%}"]
     read = [load_text(f"{PLAIN}play: {{{way}}}\n", "f.yaml") for way in ways]
@@ -330,10 +332,13 @@ def test_what_readers_may_change_shows() -> None:
 
 def test_a_shorter_run_may_lose_claims_about_its_end() -> None:
     text = f"{cases.VARIED}expect: [p99 < 9ms, {{after: 1s, that: p99 < 9ms}}]\n"
-    assert [len(load_text(text, "f.yaml", of).expectations) for of in ((), ["run.duration=900ms"])] == [2, 1]
+    assert [len(load_text(text, "f.yaml", overrides).expectations) for overrides in ((), ["run.duration=900ms"])] == [
+        2,
+        1,
+    ]
 
 
-def test_included_files_show(tmp_path: Path) -> None:
+def test_included_files_have_an_effect(tmp_path: Path) -> None:
     (tmp_path / "s.yaml").write_text(f"include: more.yaml\n{PLAIN}")
     seen = set()
     for seed in (1, 2):

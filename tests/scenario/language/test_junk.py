@@ -1,4 +1,4 @@
-"""Whatever the text, reading it ends in a scenario or in sentences, never in another exception."""
+"""Fuzz tests: loading any text yields a scenario or a readable error, never another exception."""
 
 from __future__ import annotations
 
@@ -63,13 +63,13 @@ def read(text: str) -> None:
 @example("a: &a\nb: *a")
 @example("---\n...\n---\n")
 @example("!<tag:x> {}")
-def test_any_text(text: str) -> None:
+def test_arbitrary_text_loads_or_is_rejected_cleanly(text: str) -> None:
     read(text)
 
 
 @RELAXED
 @given(st.sampled_from(VALID_TEXTS), st.data())
-def test_scenarios_with_a_scratch(text: str, data: st.DataObject) -> None:
+def test_slightly_corrupted_scenarios_load_or_are_rejected_cleanly(text: str, data: st.DataObject) -> None:
     """A valid file in which a piece was cut out, doubled, or overwritten."""
     start = data.draw(st.integers(0, len(text)))
     end = min(len(text), start + data.draw(st.integers(0, 30)))
@@ -81,13 +81,13 @@ def test_scenarios_with_a_scratch(text: str, data: st.DataObject) -> None:
 
 @RELAXED
 @given(TREES)
-def test_any_value(tree: Any) -> None:
+def test_arbitrary_values_load_or_are_rejected_cleanly(tree: Any) -> None:
     read(json.dumps(tree))
 
 
 @RELAXED
 @given(st.sampled_from([*ScenarioForm.model_fields][1:]), TREES)
-def test_any_section(name: str, tree: Any) -> None:
+def test_arbitrary_sections_load_or_are_rejected_cleanly(name: str, tree: Any) -> None:
     document = {
         "scenario": "s",
         "nodes": {"app": {"count": 2, "zones": ["a", "b"]}},
@@ -99,7 +99,7 @@ def test_any_section(name: str, tree: Any) -> None:
 
 @RELAXED
 @given(st.sampled_from(["services", "traffic", "nodes", "failures", "variants"]), TREES)
-def test_any_entry(section: str, tree: Any) -> None:
+def test_arbitrary_entries_load_or_are_rejected_cleanly(section: str, tree: Any) -> None:
     document: dict[str, Any] = {
         "scenario": "s",
         "services": {"api": {"steps": [{"call": "db"}]}, "db": {"io": "5ms"}},

@@ -1,4 +1,4 @@
-"""A patch that names another kind of thing replaces what was there; one of the same kind is merged."""
+"""A patch that names a different kind replaces the old value; a patch of the same kind is merged into it."""
 
 from __future__ import annotations
 
@@ -78,7 +78,7 @@ def given(scenario: Scenario, variant: str, key: str) -> Any:
 
 
 @pytest.mark.parametrize("key, old, new", KINDS)
-def test_another_kind_replaces(key: str, old: str, new: str) -> None:
+def test_a_patch_of_a_different_kind_replaces_the_value(key: str, old: str, new: str) -> None:
     """Without a null for the old one."""
     tree, _ = read_tree(SHOP, "f.yaml")
     for value in (old, new):
@@ -101,13 +101,13 @@ def test_another_kind_replaces_in_files_that_include_others(tmp_path: Path) -> N
     assert given(scenario, "baseline", "failures.x.crash") == {"instance": "db-1"}
 
 
-def test_the_same_kind_is_merged() -> None:
+def test_a_patch_of_the_same_kind_is_merged() -> None:
     text = SHOP.replace("cpu: 5ms", "cpu: 5ms, limit: {codel: {target: 5ms}}")
     changed = load_text(text, "f.yaml", {"services.db.limit.codel.interval": "90ms"})
     assert given(changed, "baseline", "services.db.limit") == {"codel": {"target": "5ms", "interval": "90ms"}}
 
 
-def test_options_replace_too() -> None:
+def test_overrides_of_a_different_kind_replace_the_value_too() -> None:
     changes = {
         "services.db.steps": "[{io: 5ms}]",
         "traffic.users.arrivals.constant": "9/s",
@@ -133,6 +133,6 @@ def test_a_part_of_a_handler_replaces_no_steps() -> None:
         load_text(SHOP, "f.yaml", {"services.web.fail": "2%"})
 
 
-def test_to_delete_nothing_has_no_effect() -> None:
+def test_deleting_a_missing_key_has_no_effect() -> None:
     scenario = load_text(SHOP, "f.yaml", {"rollouts": "null"})
     assert str(scenario.notes[-1]) == "No effect: rollouts, since there is nothing to delete."

@@ -1,4 +1,4 @@
-"""Scenario files as editors, chats, wikis and word processors save them mean what their author sees."""
+"""Scenario files keep their meaning when editors, chats, wikis and word processors alter their formatting."""
 
 from __future__ import annotations
 
@@ -56,7 +56,7 @@ def refusal(text: str) -> str:
         "\ufeff" + PLAIN,
     ],
 )
-def test_means_the_same(text: str) -> None:
+def test_pasted_text_means_the_same_as_the_original(text: str) -> None:
     assert tree_of(text) == tree_of(PLAIN)
 
 
@@ -67,7 +67,7 @@ def test_a_step_of_several_lines_keeps_its_indentation(dash: str) -> None:
 
 
 @pytest.mark.parametrize("encoding", ["utf-16", "utf-16-le", "utf-16-be", "utf-32", "utf-8-sig"])
-def test_encodings_of_windows(tmp_path: Path, encoding: str) -> None:
+def test_windows_encodings_are_read(tmp_path: Path, encoding: str) -> None:
     path = tmp_path / "windows.yaml"
     path.write_bytes(PLAIN.replace("zones", "Zönes").replace("\n", "\r\n").encode(encoding))
     assert load(path).title == "Two Zönes"
@@ -102,13 +102,13 @@ def test_merge_keys() -> None:
     assert tree["<<"] == 5
 
 
-def test_a_merged_mistake_is_told_where_it_stands() -> None:
+def test_an_error_in_a_merged_mapping_is_reported_at_its_source_line() -> None:
     text = PLAIN.replace("services:\n", "x-base: &base {cpus: 5ms}\nservices:\n  db:\n    <<: *base\n    cpu: 1ms\n")
     assert refusal(text).startswith("f.yaml:3: services.db.cpus: unknown key cpus")
     assert "must be a mapping" in refusal(PLAIN.replace("    instances: 2\n", "    <<: 3\n"))
 
 
-def test_extensions_are_left_out() -> None:
+def test_extension_keys_are_ignored() -> None:
     assert tree_of(f"x-owner: team {{a}}\n{PLAIN}") == tree_of(PLAIN)
 
 

@@ -33,7 +33,7 @@ def spread(counts: Counter[str], over: set[str]) -> int:
 
 
 @given(POOL, COUNTS)
-def test_each_service_is_even_over_nodes(pool: tuple[int, list[str]], counts: list[int]) -> None:
+def test_each_service_is_spread_evenly_over_nodes(pool: tuple[int, list[str]], counts: list[int]) -> None:
     model = placed(pool, counts)
     nodes = {node.name for node in model.nodes}
     for service in model.services:
@@ -69,7 +69,7 @@ def test_placement_of_ten_thousand_is_quick() -> None:
     assert len({instance.node for instance in model.services[0].instances}) == 10_000
 
 
-def test_a_zone_without_the_service_goes_before_one_that_has_it() -> None:
+def test_placement_prefers_a_zone_without_the_service() -> None:
     text = (
         "scenario: s\nnodes: {big: {count: 3, zones: [a]}, small: {zones: [b]}}\n"
         "services: {api: {nodes: [big, small], instances: 3, cpu: 1ms}}\n"

@@ -1,4 +1,4 @@
-"""Policies and behaviours of a user's own file, by name."""
+"""Scenarios refer by name to policies and behaviours from a user's plugin file."""
 
 from __future__ import annotations
 
@@ -73,7 +73,7 @@ def test_a_plugin_is_found_by_its_names(files: tuple[Path, Path]) -> None:
     assert behaviour.calls[0].policy.balance == Balance("sticky_first", {"patience": 0.5})
 
 
-def test_what_is_not_loaded_is_named_with_the_option(files: tuple[Path, Path]) -> None:
+def test_an_unloaded_plugin_name_is_reported_with_the_plugin_option(files: tuple[Path, Path]) -> None:
     scenario, plugin = files
     with pytest.raises(ScenarioErrors) as caught:
         load(scenario)
@@ -84,7 +84,7 @@ def test_what_is_not_loaded_is_named_with_the_option(files: tuple[Path, Path]) -
     assert "a balancing policy of your own needs --plugin FILE.py" in at_the_source
 
 
-def test_a_function_that_the_plugin_lacks(files: tuple[Path, Path]) -> None:
+def test_a_function_missing_from_the_plugin_is_reported(files: tuple[Path, Path]) -> None:
     scenario, plugin = files
     scenario.write_text(scenario.read_text().replace(":handle", ":handel"))
     with pytest.raises(ScenarioErrors, match=rf"{plugin.stem}\.py has no function handel; did you mean handle\?"):
@@ -102,13 +102,13 @@ def test_variants_without_the_plugins_names_load_without_it(files: tuple[Path, P
     assert load(scenario, plugins=[plugin]).resolve("own").sources[0].policy.balance.policy == "sticky_first"
 
 
-def test_a_plugins_policy_may_be_called_almost_as_another(files: tuple[Path, Path]) -> None:
+def test_a_plugin_policy_may_have_a_name_similar_to_another(files: tuple[Path, Path]) -> None:
     scenario, _ = files
     scenario.write_text(variants("{balance: my_random}"))
     assert load(scenario).resolve("plain").sources[0].policy.balance == Balance("round_robin")
 
 
-def test_other_mistakes_beside_a_missing_plugin_are_told(files: tuple[Path, Path]) -> None:
+def test_other_errors_are_reported_along_with_a_missing_plugin(files: tuple[Path, Path]) -> None:
     scenario, _ = files
     scenario.write_text(variants("{balance: sticky_first, timeout: soon}"))
     with pytest.raises(ScenarioErrors) as caught:

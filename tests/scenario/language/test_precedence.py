@@ -1,4 +1,4 @@
-"""Of two policies that exclude each other the narrower one holds, and a default holds where it can."""
+"""Of two mutually exclusive policies the more specific one wins, and a default applies wherever it can."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ def policies(scenario: Scenario) -> dict[str, CallPolicy]:
         ("locality: envoy", "subset: {random: {size: 2}}"),
     ],
 )
-def test_the_narrower_of_two_that_exclude_each_other_holds(default: str, own: str) -> None:
+def test_the_more_specific_of_two_exclusive_policies_wins(default: str, own: str) -> None:
     """Hedge all reads, but retry payments."""
 
     def has(policy: CallPolicy, key: str) -> bool:
@@ -51,8 +51,8 @@ def test_the_narrower_of_two_that_exclude_each_other_holds(default: str, own: st
     scenario = loaded(f"{{{default}}}", f"{{pay: {{{own}}}}}")
     wide, narrow = default.partition(":")[0], own.partition(":")[0]
     found = policies(scenario)
-    assert [has(found[of], wide) for of in ("stock", "pay")] == [True, False]
-    assert [has(found[of], narrow) for of in ("stock", "pay")] == [False, True]
+    assert [has(found[service], wide) for service in ("stock", "pay")] == [True, False]
+    assert [has(found[service], narrow) for service in ("stock", "pay")] == [False, True]
     assert not scenario.notes
 
 
@@ -71,13 +71,13 @@ def test_connections_are_balanced_where_there_are_some() -> None:
     }  # fmt: skip
 
 
-def test_defaults_of_retries_hold_for_calls_that_are_retried() -> None:
+def test_retry_defaults_apply_to_calls_that_are_retried() -> None:
     found = policies(loaded("{retry: {backoff: 7ms}}", "{pay: {retry: {attempts: 3}}}"))
     assert found["stock"].retry is None
     assert found["pay"].retry is not None and found["pay"].retry.initial_s == 0.007
 
 
-def test_a_default_for_lists_of_servers_holds_where_it_fits() -> None:
+def test_a_server_list_default_applies_where_it_fits() -> None:
     found = policies(loaded("{balance: {weighted_round_robin: {weights: [3, 1]}}}"))
     assert {service: policy.balance.policy for service, policy in found.items()} == {
         "stock": "round_robin", "pay": "weighted_round_robin", "db": "weighted_round_robin",
@@ -112,7 +112,7 @@ def test_messages_are_not_answered_from_a_cache() -> None:
     assert not scenario.notes
 
 
-def test_a_default_for_near_servers_holds_beside_canaries() -> None:
+def test_a_locality_default_applies_alongside_canaries() -> None:
     canary = "{at: 9s, service: stock, change: {cpu: 6ms}, by: {flagger: {step: 9%, while: errors < 1%}}}"
     text = f"{SHOP}rollouts: {{two: {canary}}}\n".replace("DEFAULTS", "{locality: envoy}")
     scenario = load_text(text.replace("CALLS", "{}"), "f.yaml")

@@ -1,4 +1,4 @@
-"""The grammar of ranges."""
+"""Parsing of value ranges."""
 
 from __future__ import annotations
 
@@ -61,7 +61,11 @@ def test_items_of_a_list_stay_as_they_were_written() -> None:
 
 def test_numbers_can_be_drawn() -> None:
     ranges = read_ranges(["a=100ms..0.3s:3", "b=[1/s, 5/s]", "c=[random, 3]"])
-    assert [(of.numbers, of.unit) for of in ranges] == [((0.1, 0.2, 0.3), "s"), ((1.0, 5.0), "/s"), ((), "")]
+    assert [(parsed.numbers, parsed.unit) for parsed in ranges] == [
+        ((0.1, 0.2, 0.3), "s"),
+        ((1.0, 5.0), "/s"),
+        ((), ""),
+    ]
 
 
 @pytest.mark.parametrize(
@@ -83,7 +87,7 @@ def test_numbers_can_be_drawn() -> None:
         ("", "must be KEY=RANGE"),
     ],
 )
-def test_mistakes_are_sentences(text: str, sentence: str) -> None:
+def test_invalid_ranges_get_readable_errors(text: str, sentence: str) -> None:
     with pytest.raises(DsimError, match="--over key: ") as told:
         values(text)
     assert sentence in str(told.value)

@@ -1,4 +1,4 @@
-"""A service that a variant or a change leaves alone is not read again, and nobody can tell."""
+"""Services that a variant or override does not touch are not parsed again, and the result is the same."""
 
 import sim
 
@@ -27,7 +27,7 @@ def test_only_what_was_changed_is_read_again():
     assert [note.place.split(":")[1] for note in changed.notes] == ["4", "9"]
 
 
-def test_a_file_of_numbers_is_read_anew(tmp_path):
+def test_a_data_file_is_read_again(tmp_path):
     file, times = tmp_path / "two.yaml", tmp_path / "times.txt"
     file.write_text(TWO.replace("cpu: 2ms", "cpu: {empirical: {file: times.txt, unit: ms}}"))
     times.write_text("1\n3\n")

@@ -56,7 +56,7 @@ def keys_in(value: Any) -> Iterator[str]:
 
 
 @pytest.mark.slow
-def test_the_valid_scenarios_have_every_kind_of_thing() -> None:
+def test_the_valid_scenarios_cover_every_model_class() -> None:
     """So that the tests below say something about all of them, but for behaviours, which need a plugin, and what only
     they can see."""
     seen = {type(thing) for model in models() for thing in objects_in(model)}
@@ -71,7 +71,7 @@ def test_the_valid_scenarios_have_every_kind_of_thing() -> None:
     assert {*STEP_FORMS, *FAULT_FORMS} - {"behaviour", "clock_jump"} - written_otherwise <= kinds
 
 
-def test_it_is_plain_data() -> None:
+def test_the_resolved_model_is_plain_data() -> None:
     """JSON and YAML hold it, and give it back as it was. (YAML is slow, and shown every tenth.)"""
     for number, model in enumerate(models()):
         written = plain(model)
@@ -80,7 +80,7 @@ def test_it_is_plain_data() -> None:
             assert data_of(as_yaml(model, 120)) == written, model.scenario
 
 
-def test_every_field_of_every_object_is_in_it() -> None:
+def test_the_plain_model_has_every_field_of_every_object() -> None:
     """Under its own name; of a distribution or an arrival process under the name that people write, with the unit."""
     for model in models():
         keys = set(keys_in(plain(model)))
@@ -112,7 +112,7 @@ def test_quantities_carry_their_unit() -> None:
     assert model["sources"][0]["policy"]["timeout_s"] == 0.25
 
 
-def test_two_models_that_differ_differ_in_plain() -> None:
+def test_different_models_have_different_plain_data() -> None:
     """Equal plain data means an equal model: over all pairs of the valid scenarios."""
     written = [json.dumps(plain(model), sort_keys=True) for model in models()]
     for i, text in enumerate(written):
@@ -137,7 +137,7 @@ def vars_of(thing: Any) -> Iterator[Any]:
         yield getattr(thing, field.name)
 
 
-def test_recorded_values_stand_in_it_or_are_told_by_their_hash() -> None:
+def test_recorded_values_are_inlined_or_identified_by_their_hash() -> None:
     given = load_text(
         "scenario: s\nservices: {api: {cpu: {empirical: {values: [1ms, 2ms]}}}}\n"
         "traffic: {users: {to: api, arrivals: poisson(1/s)}}\n",

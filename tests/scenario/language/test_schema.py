@@ -1,4 +1,4 @@
-"""The JSON schema: complete, accepts what is valid, refuses most of what is not, and is red about no plugin."""
+"""The JSON schema is complete, accepts valid scenarios and plugin names, and rejects most invalid scenarios."""
 
 from __future__ import annotations
 
@@ -72,17 +72,17 @@ def scenario(section: str = "", *, services: str = "{api: {cpu: 5ms}}", users: s
 
 
 @pytest.mark.slow
-def test_it_is_a_schema() -> None:
+def test_the_schema_is_a_valid_json_schema() -> None:
     Draft202012Validator.check_schema(schema())
 
 
 @pytest.mark.parametrize("name", ACCEPTED)
-def test_it_accepts_what_is_valid(name: str) -> None:
+def test_the_schema_accepts_valid_scenarios(name: str) -> None:
     error = next(iter(VALIDATOR.iter_errors(as_json(ACCEPTED[name]))), None)
     assert error is None, f"{error.json_path}: {error.message[:300]}" if error else ""
 
 
-def test_it_refuses_most_of_what_is_invalid() -> None:
+def test_the_schema_rejects_most_invalid_scenarios() -> None:
     shown = [name for name, text in REFUSED.items() if shows_by_itself(text)]
     passed = [name for name in shown if not is_refused(REFUSED[name])]
     share = 1 - len(passed) / len(shown)
@@ -90,28 +90,28 @@ def test_it_refuses_most_of_what_is_invalid() -> None:
     assert share >= LEAST_REFUSED, f"{share:.1%} of {len(shown)} refused, but not {', '.join(passed)}"
 
 
-def test_every_reference_leads_somewhere_and_every_part_is_used() -> None:
+def test_every_reference_resolves_and_every_definition_is_used() -> None:
     written = schema()
     text = json.dumps(written)
     assert "x-schema-of" not in text
     assert set(re.findall(r'"#/\$defs/([\w.]+)"', text)) == set(written["$defs"])
 
 
-def test_every_registered_name_is_in_it() -> None:
+def test_the_schema_has_every_registered_name() -> None:
     text = json.dumps(schema())
     for registry in (POLICIES, DISTRIBUTIONS, ARRIVALS, STEP_FORMS, CLAIMED):
         assert all(name in text for name in registry)
 
 
 @pytest.mark.parametrize("balance", ["my_policy", "{my_policy: {}}", "{my_policy: {patience: 5ms}}"])
-def test_a_policy_of_a_plugin_is_not_red(balance: str) -> None:
+def test_the_schema_accepts_a_plugin_policy(balance: str) -> None:
     assert not complaints(scenario(users=f"arrivals: poisson(9/s), balance: {balance}"))
 
 
 @pytest.mark.parametrize(
     "balance", ["{power_of_two: {choice: 2}}", "weighted_round_robin", "{a: {}, b: {}}", "my policy"]
 )
-def test_a_known_policy_is_checked_all_the_same(balance: str) -> None:
+def test_a_known_policy_is_still_validated(balance: str) -> None:
     assert complaints(scenario(users=f"arrivals: poisson(9/s), balance: {balance}"))
 
 
@@ -154,7 +154,7 @@ def test_a_file_that_includes_others_need_not_be_complete() -> None:
 
 
 @pytest.mark.parametrize("family", [DISTRIBUTION, ARRIVAL], ids=lambda family: family.noun)
-def test_the_examples_of_the_sentences_are_valid(family: ClassFamily) -> None:
+def test_the_examples_in_error_messages_are_valid(family: ClassFamily) -> None:
     """`write e.g.` of every distribution and arrival process: by the reader, but for files, and by the schema."""
     for cls in family.entries.values():
         example = canonical_example(cls)

@@ -1,4 +1,4 @@
-"""Quantities and names as people and other tools write them: what has one reading is read, what has two is asked."""
+"""Alternative spellings of quantities and names: unambiguous ones are accepted, ambiguous ones are rejected."""
 
 from __future__ import annotations
 
@@ -87,7 +87,7 @@ CPU, ARRIVALS, BALANCE = "services.api.cpu", "traffic.users.arrivals", "traffic.
         (TLS, "'True'", "true"),
     ],
 )
-def test_one_reading_is_read(key: str, written: str, usual: str) -> None:
+def test_unambiguous_spellings_are_accepted(key: str, written: str, usual: str) -> None:
     usual_key = {"services.api.Replicas": INSTANCES, "Traffic.users.on-timeout": "traffic.users.on_timeout"}.get(
         key, key
     )
@@ -119,7 +119,7 @@ def test_one_reading_is_read(key: str, written: str, usual: str) -> None:
         (BALANCE, "least-conn", "envoy_least_request, haproxy_leastconn or nginx_least_conn"),
     ],
 )
-def test_two_readings_are_asked_about(key: str, written: str, meanings: str) -> None:
+def test_ambiguous_spellings_ask_for_clarification(key: str, written: str, meanings: str) -> None:
     with pytest.raises(ScenarioErrors, match=re.escape(f"; write {meanings}")):
         load_text(SCENARIO, "f.yaml", [f"{key}={written}"])
 
@@ -137,7 +137,7 @@ variants: {few: {}, many: {Services: {api: {Replicas: 5}}}}
 """
 
 
-def test_keys_have_no_case_and_no_separators() -> None:
+def test_keys_ignore_case_and_separators() -> None:
     usual = KEYS.replace("replicas", "instances").replace("Replicas", "instances").replace("on-timeout", "on_timeout")
     usual = re.sub(r"\b[A-Z]\w*(?=: )", lambda key: key[0].lower(), usual)
     assert load_text(KEYS, "f.yaml").models == load_text(usual, "f.yaml").models
@@ -149,7 +149,7 @@ def test_keys_have_no_case_and_no_separators() -> None:
 
 
 @pytest.mark.parametrize("key", ["Instances", "replicas", "in-stances"])
-def test_two_keys_that_become_the_same_are_a_mistake(key: str) -> None:
+def test_two_keys_that_normalize_to_the_same_are_an_error(key: str) -> None:
     text = SCENARIO.replace("instances: 2", f"instances: 2, {key}: 3")
     with pytest.raises(ScenarioErrors, match=f"f.yaml:5: services.api.{key}: is another name of instances"):
         load_text(text, "f.yaml")

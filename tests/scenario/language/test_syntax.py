@@ -1,4 +1,4 @@
-"""The quick parser and the thorough one read the same: values, lines and mistakes, also of badly edited files."""
+"""The fast and the full parser agree on values, line numbers and errors, also for malformed files."""
 
 from __future__ import annotations
 
@@ -76,7 +76,7 @@ def test_files_are_yaml_1_2(text: str, meant: Any, quick: Any, monkeypatch: pyte
     assert reader.parse(text, "f.yaml") == (meant, [])
 
 
-def test_places_count_characters() -> None:
+def test_error_positions_count_characters() -> None:
     """`dsim format` and the page cut the text there."""
     text = "käufe: 😀 →\nb: 1m30s\n"
     [event] = [event for event in syntax.events(text) if getattr(event, "value", "") == "1m30s"]

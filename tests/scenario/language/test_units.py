@@ -1,4 +1,4 @@
-"""Quantities: what parses to what, round trips, and what is said about the rest."""
+"""Parsing and formatting of quantities: accepted forms, round trips and error messages."""
 
 from __future__ import annotations
 
@@ -126,13 +126,13 @@ def test_rates_shares_and_counts_are_written_as_people_write_them() -> None:
         ("1:30", "got 1:30, which can mean two things; write 1m30s or 1h30m"),
     ],
 )
-def test_what_is_said_about_durations(text: str, sentence: str) -> None:
+def test_error_messages_for_durations(text: str, sentence: str) -> None:
     with pytest.raises(UnitError) as caught:
         parse_duration(text)
     assert str(caught.value) == sentence.replace("…", "ns, us, ms, s, min, h or d")
 
 
-def test_what_is_said_about_rates_and_shares() -> None:
+def test_error_messages_for_rates_and_shares() -> None:
     with pytest.raises(UnitError, match=r"unknown unit rpx.*write e\.g\. 400/s"):
         parse_rate("9 rpx")
     with pytest.raises(UnitError, match=r"has no unit; write 0\.5% or 50%"):
@@ -183,13 +183,13 @@ def test_sizes_and_bit_rates_are_written_as_people_write_them() -> None:
         ("2", "write 2B or 2kB"),
     ],
 )
-def test_what_is_said_about_sizes(text: str, hint: str) -> None:
+def test_error_messages_for_sizes(text: str, hint: str) -> None:
     with pytest.raises(UnitError) as caught:
         parse_size(text)
     assert str(caught.value).endswith(hint)
 
 
-def test_what_is_said_about_bit_rates() -> None:
+def test_error_messages_for_bit_rates() -> None:
     """A byte is not a bit."""
     for text, hint in (("2GB", "write 2Gbps or 16Gbps"), ("5 mb/s", "write 5Mbps or 40Mbps"), ("9MP/s", "e.g. 10Gbps")):
         with pytest.raises(UnitError) as caught:

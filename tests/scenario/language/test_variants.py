@@ -1,4 +1,4 @@
-"""Merge patch (RFC 7396), sections replaced whole, overrides, and whom their mistakes name."""
+"""Merge patches (RFC 7396), section replacement, overrides, and the location that their errors report."""
 
 from __future__ import annotations
 
@@ -65,7 +65,7 @@ def merged_by_the_rfc(target: Any, patch: Any) -> Any:
 
 
 @given(DOCUMENTS, DOCUMENTS)
-def test_merge_is_that_of_the_rfc(base: dict[str, Any], patch: dict[str, Any]) -> None:
+def test_merge_follows_rfc_7396(base: dict[str, Any], patch: dict[str, Any]) -> None:
     tree, _ = read_tree(json.dumps(base), "f.yaml")
     changes, _ = read_tree(json.dumps(patch), "f.yaml")
     merged, problems = apply_variant(tree, changes)
@@ -86,7 +86,7 @@ def test_replace_takes_whole_sections() -> None:
     assert apply_variant(tree, patch) == ({"a": {"x": 1}, "d": {"e": 1, "f": 2}}, [])
 
 
-def test_overrides_hold_for_every_variant() -> None:
+def test_overrides_apply_to_every_variant() -> None:
     scenario = with_overrides("services.db.instances=3", "run.seed=9")
     assert [len(scenario.resolve(name).services[1].instances) for name in scenario.variants] == [3, 3]
     assert {scenario.resolve(name).run.seed for name in scenario.variants} == {9}
@@ -136,7 +136,7 @@ def test_overrides_are_yaml_and_null_deletes() -> None:
         ("services.db.instances=[", "--set services.db.instances: not valid YAML at column 2"),
     ],
 )
-def test_mistakes_of_overrides_name_the_option(change: str, sentence: str) -> None:
+def test_override_errors_name_the_option(change: str, sentence: str) -> None:
     [message] = told(change)
     assert message.startswith(sentence)
 
@@ -147,19 +147,19 @@ def test_a_key_without_its_section_is_shown_with_it() -> None:
     assert message.endswith("did you mean run.duration?")
 
 
-def test_an_unknown_variant_is_a_sentence() -> None:
+def test_an_unknown_variant_gets_a_readable_error() -> None:
     with pytest.raises(
         DsimError, match=r"s: got the unknown variant mny; must be one of many or plain; did you mean many"
     ):
         with_overrides().resolve("mny")
 
 
-def test_a_mistake_of_the_file_is_told_once() -> None:
+def test_an_error_in_the_file_is_reported_once() -> None:
     [message] = told(text=SCENARIO.replace("io: 5ms", "io: 5"))
     assert message.startswith("f.yaml:10: services.db.endpoints.read[0].io: got 5")
 
 
-def test_a_mistake_that_a_variant_causes_elsewhere_names_the_variant() -> None:
+def test_an_error_that_a_variant_causes_elsewhere_names_the_variant() -> None:
     text = SCENARIO.replace("  many: {services: {db: {instances: 4}}}", "  one: {nodes: {app: {count: 1}}}")
     [message] = told(text=text)
     assert message.startswith("f.yaml:14: failures.app 2 dies.crash: got the unknown node or instance app-2")

@@ -1,4 +1,4 @@
-"""One system whose workers take turns under a lock, and what its log says."""
+"""Test system whose workers compete for a lock, and helpers that read its log."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Locks of etcd's concurrency package: who has them, when they are handed on, what a holder that stood still does."""
+"""Locks of etcd's concurrency package: ownership, handover, and the behaviour of a paused holder."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ GC = "{at: 2.1s, pause: worker-1, for: 10s}"
 """worker-1 has had the lock for 0.1 s, of 1 s."""
 
 
-def test_one_after_the_other() -> None:
+def test_workers_hold_the_lock_one_after_the_other() -> None:
     """All want it at once: it is held by one at a time, in the order in which their keys were created."""
     turns = Turns(model_of(arrivals="constant(6/s)", duration="1s"))
     acquired, released = turns.times("acquired"), turns.times("released")
@@ -30,12 +30,12 @@ def test_one_after_the_other() -> None:
     assert turns.outcomes == {"ok": 6}
 
 
-def test_who_does_not_get_it_in_time_fails() -> None:
+def test_acquiring_the_lock_can_time_out() -> None:
     turns = Turns(model_of(arrivals="constant(6/s)", duration="1s", wait="2s"))
     assert turns.outcomes == {"ok": 3, "error": 3}
 
 
-def test_steps_that_fail_give_it_back() -> None:
+def test_failing_steps_release_the_lock() -> None:
     turns = Turns(model_of(steps="[{io: 100ms}, {fail: 100%}]", duration="10s"))
     assert turns.outcomes == {"error": 5}
     assert len(turns.times("released")) == 5
@@ -51,7 +51,7 @@ def test_a_handler_that_is_cancelled_releases_what_it_held() -> None:
         assert 0.4 < free_s - taken_s < 0.5 + TRIP_S
 
 
-def test_a_holder_that_dies_keeps_it_for_the_rest_of_its_lease() -> None:
+def test_a_dead_holder_keeps_the_lock_for_the_rest_of_its_lease() -> None:
     """Its process is killed 0.1 s after it got the lock; its lease was granted a little before that."""
     turns = Turns(model_of("{at: 2.1s, crash: worker-1, for: 2s}"))
     [expired_s] = turns.times("expired", "worker-1")
@@ -62,14 +62,14 @@ def test_a_holder_that_dies_keeps_it_for_the_rest_of_its_lease() -> None:
     assert turns.run.violations == []
 
 
-def test_a_holder_that_lives_keeps_it_for_longer_than_its_lease() -> None:
+def test_a_live_holder_keeps_the_lock_beyond_its_lease_time() -> None:
     turns = Turns(model_of(steps="[{io: 12s}]", duration="3s", wait="1min"))
     [held] = [b - a for a, b in zip(turns.times("acquired"), turns.times("released"), strict=True)]
     assert held == pytest.approx(12.0, abs=TRIP_S)
     assert turns.times("expired") == turns.times("lost") == []
 
 
-def test_a_holder_that_stood_still_writes_after_the_next() -> None:
+def test_a_paused_holder_writes_after_the_next_holder() -> None:
     turns = Turns(model_of(GC))
     [expired_s] = turns.times("expired")
     assert 5.0 - TRIP_S < expired_s - 2.0 < 5.0 + 0.5 + TRIP_S
@@ -80,7 +80,7 @@ def test_a_holder_that_stood_still_writes_after_the_next() -> None:
     assert "a stale write of worker-1" in sentence
 
 
-def test_its_token_gives_it_away() -> None:
+def test_the_fencing_token_exposes_a_stale_holder() -> None:
     turns = Turns(model_of(GC, fencing="true"))
     assert turns.times("stale") == []
     [token] = turns.tokens("fenced")
@@ -95,7 +95,7 @@ def test_a_pause_shorter_than_the_lease_harms_nobody() -> None:
     assert turns.run.violations == []
 
 
-def test_without_a_quorum_nobody_gets_it_and_the_holder_loses_it_unknown_to_all() -> None:
+def test_without_a_quorum_nobody_acquires_the_lock_and_the_holder_loses_it_unnoticed() -> None:
     """What the holder does meanwhile is done under a lock that nobody else can have."""
     turns = Turns(model_of("{at: 2.1s, crash: [locks-1, locks-2], for: 20s}", wait="5s"))
     assert not [at_s for at_s in turns.times("acquired") if 2.1 < at_s < 22.0]
@@ -103,7 +103,7 @@ def test_without_a_quorum_nobody_gets_it_and_the_holder_loses_it_unknown_to_all(
     assert [at_s for at_s in turns.times("acquired") if at_s > 22.0]
 
 
-def test_a_leader_that_dies_takes_nothing_along() -> None:
+def test_an_etcd_leader_crash_loses_no_lock() -> None:
     """The group still knows who has the lock; the lease is extended. A release that a follower had passed on to the
     dead leader is lost, and the session is ended 5 s later, when the request has timed out."""
     turns = Turns(model_of("{at: 2.1s, crash: {leader: locks}, for: 20s}"))
@@ -113,7 +113,7 @@ def test_a_leader_that_dies_takes_nothing_along() -> None:
     assert turns.outcomes == {"ok": 20}
 
 
-def test_the_token_goes_with_what_is_called() -> None:
+def test_the_token_propagates_to_downstream_calls() -> None:
     """Through a branch, and a turn of a loop, within the steps of the lock."""
     nested = "[{repeat: {times: 2, steps: [{parallel: [[{io: 200ms}, {call: ledger.write}], {io: 10ms}]}]}}]"
     turns = Turns(model_of(GC, fencing="true", steps=nested))
@@ -121,7 +121,7 @@ def test_the_token_goes_with_what_is_called() -> None:
     assert len(turns.times("fenced")) == 1, "its handler ends with the first refusal"
 
 
-def test_a_write_on_its_way_when_its_sender_dies_has_its_token() -> None:
+def test_a_write_in_flight_keeps_its_token_when_its_sender_dies() -> None:
     """The worker dies 20 ms before its write arrives at a ledger that is far away."""
     model = model_of("{at: 3.02s, crash: worker-1, for: 1s}", "{at: 1s, latency: 100ms, to: {node: books-1}}")
     turns = Turns(model)
@@ -172,15 +172,15 @@ class Forgetful(HighestToken):
 MUTANTS: dict[str, tuple[Callable[[pytest.MonkeyPatch], object], Callable[[], None]]] = {
     "whoever creates a key has the lock": (
         lambda patch: patch.setattr(KeyValueStore, "_create", always_mine),
-        test_one_after_the_other,
+        test_workers_hold_the_lock_one_after_the_other,
     ),
     "who waits does not": (
         lambda patch: patch.setattr(EtcdAttempt, "_wait_for", never_watches),
-        test_one_after_the_other,
+        test_workers_hold_the_lock_one_after_the_other,
     ),
     "nothing is given back": (
         lambda patch: patch.setattr(SessionHolding, "released", never_released),
-        test_steps_that_fail_give_it_back,
+        test_failing_steps_release_the_lock,
     ),
     "nothing is given back on the way out": (
         lambda patch: patch.setattr(SessionHolding, "abandon", lambda self: None),
@@ -188,18 +188,18 @@ MUTANTS: dict[str, tuple[Callable[[pytest.MonkeyPatch], object], Callable[[], No
     ),
     "the fencing check is skipped": (
         lambda patch: patch.setattr("sim.model.steps.guard.HighestToken", Forgetful),
-        test_its_token_gives_it_away,
+        test_the_fencing_token_exposes_a_stale_holder,
     ),
     "tokens stay at home": (
         lambda patch: patch.setattr("sim.engine.behaviours.LockTokens.token_of", lambda self, task: None),
-        test_the_token_goes_with_what_is_called,
+        test_the_token_propagates_to_downstream_calls,
     ),
 }
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("mutant", MUTANTS)
-def test_mutants_are_found_out(mutant: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_etcd_lock_mutants_are_caught(mutant: str, monkeypatch: pytest.MonkeyPatch) -> None:
     break_it, law = MUTANTS[mutant]
     break_it(monkeypatch)
     with pytest.raises((AssertionError, ValueError)):

@@ -1,6 +1,6 @@
-"""Locks and registrations in one etcd under faults at random: whatever happens, the checks find nothing.
+"""Locks and registrations in one etcd cluster violate no invariant under random faults.
 
-The seed draws the faults, and all else. Replay: `swarm(SEED).run.violations`.
+The seed determines the faults and everything else. Replay with `swarm(SEED).run.violations`.
 """
 
 from __future__ import annotations
@@ -60,12 +60,12 @@ def check(seeds: Sequence[int]) -> None:
 
 
 @pytest.mark.slow
-def test_nothing_goes_wrong() -> None:
+def test_no_invariant_is_violated_under_random_faults() -> None:
     check(FAST)
 
 
 @pytest.mark.slow
-def test_nothing_goes_wrong_for_long() -> None:
+def test_no_invariant_is_violated_in_the_long_fuzz_run() -> None:
     check(SLOW)
 
 
@@ -108,7 +108,7 @@ def test_pauses_alone_do_no_harm() -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("mutant", MUTANTS)
-def test_mutants_are_found_out(mutant: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_etcd_mutants_are_caught(mutant: str, monkeypatch: pytest.MonkeyPatch) -> None:
     break_it, check_name = MUTANTS[mutant]
     break_it(monkeypatch)
     assert any(sentence.startswith(check_name) for seed in range(1, 5) for sentence in swarm(seed, PAUSES).violations)

@@ -1,4 +1,4 @@
-"""Services that elect a leader: who leads when, and what standbys and former leaders do."""
+"""Leader election among the instances of a service: handover, standbys and former leaders."""
 
 from __future__ import annotations
 
@@ -100,7 +100,7 @@ def test_one_leads_and_the_others_refuse() -> None:
     assert reigns.run.violations == []
 
 
-def test_a_leader_that_is_killed_is_followed_when_its_lease_is_over() -> None:
+def test_a_killed_leader_is_replaced_when_its_lease_expires() -> None:
     """It was kept alive at most a third of its time and one look (500 ms) ago."""
     reigns = Reigns("{at: 20s, crash: scheduler-1, for: 2s}")
     [_, (next_s, leader)] = reigns.of("elected")
@@ -115,7 +115,7 @@ def test_a_leader_that_is_killed_is_followed_when_its_lease_is_over() -> None:
     assert reigns.run.violations == []
 
 
-def test_a_leader_that_is_told_to_stop_hands_over_at_once() -> None:
+def test_a_leader_that_stops_gracefully_hands_over_at_once() -> None:
     reigns = Reigns("{at: 20s, restart: scheduler-1, graceful: true, for: 2s}")
     [(left_s, left)] = reigns.of("stepped_down")
     [_, (next_s, leader)] = reigns.of("elected")
@@ -125,14 +125,14 @@ def test_a_leader_that_is_told_to_stop_hands_over_at_once() -> None:
     assert reigns.run.violations == []
 
 
-def test_a_standby_that_stops_stands_for_nothing() -> None:
+def test_a_stopping_standby_is_not_a_candidate() -> None:
     """The next in the queue has gone by its own will; the third follows."""
     faults = "{at: 20s, restart: scheduler-2, graceful: true, for: 30s}", "{at: 22s, crash: scheduler-1, for: 30s}"
     reigns = Reigns(*faults)
     assert [leader for _, leader in reigns.of("elected")] == [FIRST, "scheduler-3"]
 
 
-def test_a_leader_that_stood_still_leads_on_until_it_looks() -> None:
+def test_a_paused_leader_keeps_leading_until_it_checks_its_lease() -> None:
     """Jobs that it had begun write after its successor's; what comes later it refuses."""
     reigns = Reigns(PAUSE)
     [_, (next_s, leader)] = reigns.of("elected")
@@ -146,7 +146,7 @@ def test_a_leader_that_stood_still_leads_on_until_it_looks() -> None:
         reigns.check_one_at_a_time()
 
 
-def test_its_token_gives_a_former_leader_away() -> None:
+def test_the_fencing_token_exposes_a_former_leader() -> None:
     reigns = Reigns(PAUSE, fencing="true")
     assert reigns.of("stale", "ledger") == []
     assert {holder for _, holder in reigns.of("fenced", "ledger")} == {FIRST}
@@ -197,7 +197,7 @@ FAULTS = (
 
 
 @pytest.mark.parametrize("seed", [1, 2, 3])
-def test_through_stops_and_deaths_one_leads_at_a_time(seed: int) -> None:
+def test_at_most_one_leader_through_stops_and_crashes(seed: int) -> None:
     reigns = Reigns(*FAULTS, seed=seed, duration="1min")
     assert len(reigns.of("elected")) >= 3
     reigns.check_one_at_a_time()
@@ -219,15 +219,15 @@ MUTANTS: dict[str, tuple[Callable[[pytest.MonkeyPatch], object], Callable[[], No
     ),
     "a former leader does not look": (
         lambda patch: patch.setattr(Candidate, "_lost", lambda self: None),
-        test_a_leader_that_stood_still_leads_on_until_it_looks,
+        test_a_paused_leader_keeps_leading_until_it_checks_its_lease,
     ),
     "nobody resigns": (
         lambda patch: patch.setattr(Candidate, "stopping", lambda self: None),
-        test_a_leader_that_is_told_to_stop_hands_over_at_once,
+        test_a_leader_that_stops_gracefully_hands_over_at_once,
     ),
     "the dead still lead": (
         lambda patch: patch.setattr(Candidate, "crashed", lambda self: None),
-        test_a_leader_that_is_killed_is_followed_when_its_lease_is_over,
+        test_a_killed_leader_is_replaced_when_its_lease_expires,
     ),
     "who lost does not hear of it": (
         lambda patch: patch.setattr("sim.systems.registries.locks.Holding.lose", lambda self: None),
@@ -238,7 +238,7 @@ MUTANTS: dict[str, tuple[Callable[[pytest.MonkeyPatch], object], Callable[[], No
 
 @pytest.mark.slow
 @pytest.mark.parametrize("mutant", MUTANTS)
-def test_mutants_are_found_out(mutant: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_leader_election_mutants_are_caught(mutant: str, monkeypatch: pytest.MonkeyPatch) -> None:
     break_it, law = MUTANTS[mutant]
     break_it(monkeypatch)
     with pytest.raises((AssertionError, ValueError)):

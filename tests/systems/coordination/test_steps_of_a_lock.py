@@ -1,4 +1,4 @@
-"""Guards and further locks among the steps of a lock, in the same process; and who else takes locks."""
+"""Guards and nested locks in the steps of a lock, and locks that are taken outside entry handlers."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def told(run: Run, event: str) -> Counter[str]:
 
 
 @pytest.mark.parametrize("store", STORES)
-def test_a_guard_takes_each_write_of_the_holder(store: str) -> None:
+def test_a_guard_accepts_each_write_of_the_holder(store: str) -> None:
     run = run_of(store, "{guard: {resource: ledger, fencing: true}}")
     users = run.scope("source", "users").total
     assert users.offered == users.outcomes["ok"] >= 20
@@ -45,7 +45,7 @@ def test_a_lock_inside_another_is_taken_once_and_so_is_the_outer_one(store: str)
     assert told(run, "acquired") == {"orders": users.offered, "stock": users.offered}
 
 
-def test_a_cancelled_request_gives_both_locks_back() -> None:
+def test_a_cancelled_request_releases_both_locks() -> None:
     run = run_of("etcd", "{lock: {store: locks, key: stock, steps: [{io: 1h}]}}")
     sent = run.scope("source", "users").total.offered
     assert told(run, "acquired") == {"orders": sent, "stock": sent}

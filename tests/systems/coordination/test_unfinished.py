@@ -1,4 +1,4 @@
-"""Whoever holds a lock when the run ends is closed without a word."""
+"""A handler that holds a lock when the run ends is closed silently."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ traffic: {jobs: {to: worker, arrivals: constant(1/s)}}
 """
 
 
-def test_nothing_is_said_after_the_end(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_lock_held_at_the_end_of_the_run_is_closed_silently(monkeypatch: pytest.MonkeyPatch) -> None:
     said: list[Any] = []
     monkeypatch.setattr(sys, "unraisablehook", said.append)
     simulate(load_text(SCENARIO, "s.yaml").resolve("baseline"))

@@ -1,4 +1,4 @@
-"""A cluster that only writes down what it is told to do."""
+"""A fake cluster that only records the actions requested of it."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What each kind of fault does to the running system, act by act, and how it is undone."""
+"""The actions that each kind of fault applies to the running system, and how they are undone."""
 
 from __future__ import annotations
 
@@ -48,12 +48,12 @@ ACTS: dict[str, Acts] = {
 
 
 @pytest.mark.parametrize("entry", ACTS)
-def test_what_it_does_and_undoes(entry: str) -> None:
+def test_each_fault_applies_and_undoes_its_actions(entry: str) -> None:
     [fault] = model_with(f"{{at: 5s, for: 1s, {entry}}}").faults
     assert acts_of(fault) == (ACTS[entry], [("undo", *act) for act in ACTS[entry]])
 
 
-def test_no_kind_is_left_out() -> None:
+def test_every_fault_kind_is_covered() -> None:
     shown = {entry.partition(":")[0] for entry in ACTS}
     assert shown | {"restart", "rolling_restart", "drain", "clock_jump"} == set(FAULT_FORMS)
 
@@ -63,18 +63,18 @@ def test_a_restarted_process_is_killed_and_started_again() -> None:
     assert acts_of(fault) == ([("crash_instance", "api-1")], [("restore_instance", "api-1")])
 
 
-def test_a_clock_is_set_and_set_right_again() -> None:
+def test_a_clock_is_shifted_and_restored() -> None:
     fault = ClockJump("x", "x", "node", "n", Once(1.0), -0.5)
     assert acts_of(fault) == ([("jump", "n", -0.5)], [("jump", "n", 0.5)])
 
 
-def test_a_rolling_restart_takes_turns() -> None:
+def test_a_rolling_restart_is_sequential() -> None:
     faults = model_with("{at: 5s, rolling_restart: api, every: 10s, for: 1s}").faults
     assert [fault.when.at_s for fault in faults] == [5.0, 15.0, 25.0]
     assert [acts_of(fault)[0] for fault in faults] == [[("crash_instance", f"api-{n}")] for n in (1, 2, 3)]
 
 
-def test_a_shared_cause_strikes_all_at_once() -> None:
+def test_a_common_cause_fails_all_targets_at_once() -> None:
     entry = "{crash: [app-1, app-2], mtbf: exponential(10s), mttr: 1s, common_cause: 10%}"
     *own, shared = model_with(entry).faults
     assert [acts_of(fault)[0] for fault in own] == [[("crash", "node", "app-1")], [("crash", "node", "app-2")]]
@@ -85,7 +85,7 @@ def test_a_shared_cause_strikes_all_at_once() -> None:
     assert shared.takes_down == (("node", "app-1"), ("node", "app-2"))
 
 
-def test_faults_of_one_kind_that_overlap_end_on_their_own() -> None:
+def test_overlapping_faults_of_one_kind_end_independently() -> None:
     first, second = model_with("{at: 5s, loss: 5%}", "{at: 6s, loss: 10%}").faults
     cluster = Recorder()
     ends = [first.start(cluster), second.start(cluster)]

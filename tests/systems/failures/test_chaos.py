@@ -1,4 +1,4 @@
-"""Chaos: what a seed draws, that it replays, and that what was drawn can be written down."""
+"""Chaos faults: sampling from a seed, replay, and export as explicit faults."""
 
 from __future__ import annotations
 
@@ -28,12 +28,12 @@ def times(model: Model) -> list[Once]:
 STORM = "every: exponential(2s), lasting: exponential(1s), seed: 7"
 
 
-def test_the_same_seed_draws_the_same() -> None:
+def test_the_same_seed_draws_the_same_faults() -> None:
     assert drawn(STORM).faults == drawn(STORM).faults
     assert drawn(STORM).faults != drawn(STORM.replace("7", "8")).faults
 
 
-def test_without_a_seed_it_is_the_runs() -> None:
+def test_the_chaos_seed_defaults_to_the_run_seed() -> None:
     model = drawn("every: exponential(2s), lasting: exponential(1s)")
     assert model.chaos is not None
     assert model.chaos.seed == model.run.seed
@@ -41,7 +41,7 @@ def test_without_a_seed_it_is_the_runs() -> None:
 
 
 @pytest.mark.parametrize("mix", MIXES)
-def test_what_was_drawn_is_the_same_when_written_down(mix: str) -> None:
+def test_drawn_faults_are_the_same_when_written_explicitly(mix: str) -> None:
     """Pasted as entries of `failures` it makes the same faults, without chaos: names, times and places."""
     storm = drawn(f"mix: {mix}, {STORM}")
     assert storm.chaos is not None
@@ -60,7 +60,7 @@ def test_every_kind_may_be_drawn_and_happens() -> None:
     assert {name.rpartition(" ")[2] for name, _ in model.chaos.entries} == kinds
 
 
-def test_kinds_come_by_weight() -> None:
+def test_fault_kinds_are_drawn_by_weight() -> None:
     model = drawn("mix: {crash: 3, pause: 1}, every: 1s, lasting: 500ms", duration="2000s")
     kinds = Counter(type(fault).__name__ for fault in model.faults)
     total = sum(kinds.values())
@@ -69,7 +69,7 @@ def test_kinds_come_by_weight() -> None:
     assert abs(kinds["Crash"] / total - 0.75) < 3.5 * error
 
 
-def test_times_do_not_depend_on_what_strikes() -> None:
+def test_fault_times_do_not_depend_on_the_fault_drawn() -> None:
     """Nor does the length; neither another mix nor other places move a fault."""
     one = drawn(f"mix: {{crash: 3, pause: 1}}, {STORM}")
     assert times(one) == times(drawn(f"mix: gray, {STORM}")) == times(drawn(f"mix: {{slow: 1}}, {STORM}"))
@@ -82,7 +82,7 @@ def test_times_do_not_depend_on_what_strikes() -> None:
     assert {fault.target for fault in there.faults} <= {"app-2", "api-2"}
 
 
-def test_gaps_and_lengths_follow_their_laws() -> None:
+def test_gaps_and_durations_follow_their_distributions() -> None:
     found = times(drawn("mix: {slow: 1}, every: exponential(1s), lasting: exponential(200ms)", duration="2000s"))
     gaps = np.diff([when.at_s for when in found])
     lengths = np.array([when.for_s for when in found])
@@ -109,7 +109,7 @@ def test_nothing_that_is_down_is_restarted() -> None:
     assert any(late - early > 1 for early, late in pairwise(drawn_again)), "some could not happen anywhere"
 
 
-def test_a_mix_by_name_leaves_out_what_cannot_strike() -> None:
+def test_a_named_mix_omits_faults_without_a_target() -> None:
     """One zone has no outage, one node no partition."""
     one = "scenario: s\nnodes: {app: {cores: 2}}\nservices: {api: {nodes: app, cpu: 1ms}}\n"
     model = drawn(STORM, base=one + "traffic: {users: {to: api, arrivals: poisson(9/s)}}\n")
@@ -135,7 +135,7 @@ traffic: {users: {to: api, arrivals: poisson(10/s), timeout: 1s}}
 """
 
 
-def test_links_of_one_way_and_between_any_vertices_are_struck_as_they_are() -> None:
+def test_chaos_targets_one_way_links_and_links_between_any_vertices() -> None:
     """A link without a way back is struck one way, one that takes no time is not slowed, and names need no letters."""
 
     def load(text: str) -> Model:

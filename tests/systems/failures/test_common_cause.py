@@ -1,4 +1,4 @@
-"""The beta-factor model: how often each fails, how much of it together, and for how long it is well."""
+"""The beta-factor model of common-cause failures: failure rates, the shared fraction, and availability."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ def holds(samples: list[float], expected: float) -> bool:
 
 
 @pytest.mark.parametrize("law", LAWS)
-def test_shares_of_failures_per_time_of_health(law: str) -> None:
+def test_failure_shares_per_unit_of_uptime(law: str) -> None:
     """Own ones (1 − β) / mtbf, shared ones β / mtbf, per time in which the stream itself is well."""
     *own, shared = failing(law)
     for fault, expected in ((own[0], (1 - BETA) / MTBF_S), (own[1], (1 - BETA) / MTBF_S), (shared, BETA / MTBF_S)):
@@ -60,7 +60,7 @@ def test_shares_of_failures_per_time_of_health(law: str) -> None:
 
 
 @pytest.mark.parametrize("law", LAWS)
-def test_share_of_time_in_which_one_is_well(law: str) -> None:
+def test_availability_of_one_target(law: str) -> None:
     own, _, shared = failing(law)
     well = [1 - union_s(spans(own, r), spans(shared, r)) / RUN_S for r in range(REPLICATIONS)]
     expected = MTBF_S / (MTBF_S + (1 - BETA) * MTTR_S) * MTBF_S / (MTBF_S + BETA * MTTR_S)
@@ -81,7 +81,7 @@ def test_both_are_down_together_mostly_from_the_shared_cause() -> None:
     assert holds(both, q + (1 - q) * p**2)
 
 
-def test_own_failures_keep_their_draws() -> None:
+def test_independent_failures_keep_their_random_draws() -> None:
     """Another share scales their times and draws nothing anew; another target changes neither theirs nor the shared."""
     few, *_, shared_few = failing("exponential", "10%")
     many, *_, shared_many = failing("exponential", "55%")

@@ -1,4 +1,4 @@
-"""A process that is told to stop: it serves on for its drain, then ends, and is started again."""
+"""Graceful shutdown: a process keeps serving while it drains, then exits and is restarted."""
 
 from __future__ import annotations
 
@@ -34,12 +34,12 @@ def outcomes(run: Run) -> dict[str, int]:
     return {outcome: count for outcome, count in found.items() if count}
 
 
-def test_its_life() -> None:
+def test_lifecycle_of_a_graceful_restart() -> None:
     assert life(run_with()) == [(10.03, "stopping"), (14.03, "down"), (19.03, "up")]
     assert run_with().faults == [("x", 10.03, pytest.approx(19.03))]
 
 
-def test_it_serves_on_while_it_drains() -> None:
+def test_a_process_keeps_serving_while_it_drains() -> None:
     """Clients with a list that never changes: nothing fails until the process ends; one request is in it then."""
     kept = run_with()
     assert outcomes(kept) == {"ok": 800 - 51, "reset": 1, "refused": 50}
@@ -57,7 +57,7 @@ def test_with_a_registry_nothing_fails() -> None:
     assert run.control.query("event == 'registered' and time_s > 19.0")["subject"].tolist() == ["api-1"]
 
 
-def test_a_kill_is_found_out_when_the_lease_is_over() -> None:
+def test_a_kill_is_detected_when_the_lease_expires() -> None:
     """The mutant: without SIGTERM nobody is told."""
     run = run_with(
         registry="{etcd: {members: 3, lease: 2s}}", failures__x__graceful="false", services__api__drain="null"
@@ -66,20 +66,20 @@ def test_a_kill_is_found_out_when_the_lease_is_over() -> None:
     assert outcomes(run)["refused"] > 10
 
 
-def test_without_a_drain_it_ends_at_once() -> None:
+def test_without_a_drain_the_process_exits_at_once() -> None:
     run = run_with(services__api__drain="null", registry=REGISTRY)
     assert life(run) == [(10.03, "stopping"), (10.03, "down"), (15.03, "up")]
     assert run.control.query("event == 'deregistered'")["subject"].tolist() == ["api-1"]
     assert outcomes(run)["reset"] == 1
 
 
-def test_a_crash_meanwhile_takes_the_rest() -> None:
+def test_a_crash_cuts_the_drain_short() -> None:
     """The host dies during the drain and is back before the stop is over: the process stays down until that ends."""
     run = run_with(failures__host="{at: 11s, crash: {node: api-host-1}, for: 1s}")
     assert life(run) == [(10.03, "stopping"), (11.0, "down"), (12.0, "up"), (14.03, "down"), (19.03, "up")]
 
 
-def test_rolling() -> None:
+def test_rolling_graceful_restart() -> None:
     run = run_with(
         failures="{x: {at: 5s, rolling_restart: api, every: 12s, graceful: true, for: 3s}}", registry=REGISTRY
     )

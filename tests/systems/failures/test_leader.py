@@ -1,4 +1,4 @@
-"""Faults that strike whoever leads: the same entry under every kind of registry."""
+"""Faults that target the current leader work the same under every kind of registry."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ def test_the_leader_dies_and_another_is_elected() -> None:
     assert run.control.query("event == 'up'")["time_s"].tolist() == [30.0]
 
 
-def test_who_leads_is_asked_when_it_strikes() -> None:
+def test_the_leader_is_resolved_when_the_fault_starts() -> None:
     """The second time it is the one that was elected after the first, not the one that led at the start."""
     run = run_with("crash: {leader: etcd}, mtbf: 15s, mttr: 5s")
     elected = run.control.query("component == 'etcd' and event == 'elected'")["subject"].tolist()
@@ -53,7 +53,7 @@ def test_a_store_has_a_leader_of_its_own() -> None:
     assert dead.startswith("locks-")
 
 
-def test_faults_of_nodes_strike_where_it_stands() -> None:
+def test_node_faults_target_the_node_of_the_leader() -> None:
     """`slow_disk` strikes nodes: the one of the leader."""
     model = load_text(FILE, "s.yaml", {"failures": "{x: {at: 20s, slow_disk: {leader: registry}, factor: 0.1}}"})
     [fault] = model.resolve("baseline").faults
@@ -63,7 +63,7 @@ def test_faults_of_nodes_strike_where_it_stands() -> None:
 
 
 @pytest.mark.parametrize("registry", ["static", "dns", "eureka"])
-def test_where_nobody_leads_nothing_is_struck(registry: str) -> None:
+def test_without_a_leader_the_fault_has_no_target(registry: str) -> None:
     """The log says so, and there is no episode."""
     run = run_with(registry=registry)
     assert died(run) == [] and run.faults == []

@@ -55,14 +55,14 @@ def test_without_a_fault() -> None:
     assert told("{at: 1ms, pause: app-1, for: 1ms}") == CALM
 
 
-def test_a_partition_cuts_both_ways_and_what_is_on_its_way() -> None:
+def test_a_partition_drops_both_directions_and_messages_in_flight() -> None:
     """From 3.28 on: the answer to 3 of b is on its way then. At 8.1 it ends: what was sent at 8 was lost before."""
     assert told("{at: 3280ms, partition: [{zone: a}, {zone: b}], for: 4820ms}") == with_ends(
         in_a={4: -4.9, 6: -6.9, 8: -8.9}, in_b={3: -3.9, 5: -5.9, 7: -7.9}
     )
 
 
-def test_one_way_the_answers_are_lost_of_one_side_and_the_requests_of_the_other() -> None:
+def test_a_one_way_partition_drops_responses_of_one_side_and_requests_of_the_other() -> None:
     """What b sends does not reach a: answers to a's requests, and b's requests. The answer to 3 of b comes from a; that
     to 8 of a is sent at 8.25, when all is over."""
     assert told("{at: 3280ms, partition: {from: {zone: b}, to: {zone: a}}, for: 4820ms}") == with_ends(
@@ -115,7 +115,7 @@ def test_a_link_with_less_bandwidth_takes_longer_to_send() -> None:
     assert slowed["in_b"][4] == pytest.approx(5.3 + 0.08 + 0.008)
 
 
-def test_messages_within_a_node_and_at_the_door_suffer_nothing() -> None:
+def test_messages_within_a_node_and_from_unplaced_sources_are_unaffected() -> None:
     base = """
 scenario: near
 run: {duration: 5500ms, warmup: 0s, record: all}
@@ -154,14 +154,14 @@ def test_loss_takes_its_share_of_requests_and_of_answers() -> None:
     assert share_ok("in_a", slice(0, None, 2), entry) == (1.0, 0.0)
 
 
-def test_losses_strike_one_beside_the_other() -> None:
+def test_overlapping_losses_apply_independently() -> None:
     """From a to b, 30 % and 20 %: 0.56 pass, the answers all."""
     entries = [f"{{at: 0s, loss: {share}, from: {{zone: a}}, to: {{zone: b}}}}" for share in ("30%", "20%")]
     share, error = share_ok("in_a", slice(1, None, 2), *entries)
     assert abs(share - 0.56) < 3.5 * error
 
 
-def test_a_link_of_a_graph_that_is_down_is_gone_round() -> None:
+def test_traffic_is_routed_around_a_failed_link() -> None:
     """A ring of four: one hop of 10 ms, or three. While v1 – v2 is down, both ways, the way is the longer one."""
     base = """
 scenario: ring

@@ -1,4 +1,4 @@
-"""Faults on a schedule that may overlap: crashes nest, and what outlasts a crash is felt."""
+"""Scheduled faults may overlap: crashes nest, and a fault that outlasts a crash still has its effect."""
 
 from __future__ import annotations
 
@@ -20,5 +20,5 @@ from tests.systems.failures.recorder import model_with
         ("{at: 5s, link_slow: {between: [a, b]}, latency_factor: 5}", "{at: 4s, link_down: {from: a, to: b}}"),
     ],
 )
-def test_these_may_overlap(one: str, other: str) -> None:
+def test_scheduled_faults_may_overlap(one: str, other: str) -> None:
     assert model_with(one, other).faults

@@ -29,7 +29,7 @@ traffic:
 """api-1 on app-1 calls db-1 on app-2; web-1 stands alone on app-3."""
 
 
-def test_the_example(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_documented_python_fault_example_works(monkeypatch: pytest.MonkeyPatch) -> None:
     [example] = re.findall(r"```python\n(.*?)```", TEXT, re.DOTALL)
     monkeypatch.setattr(sim, "load", lambda path: load_text(SHOP, path))
     names: dict[str, Any] = {}

@@ -1,6 +1,6 @@
-"""Faults end to end: what callers see when, in scenarios whose times are worked out by hand.
+"""Faults end to end: what callers observe, in scenarios whose times are worked out by hand.
 
-A request a second, from 1 s on, one after the other to the instances in turn.
+One request is sent per second from 1 s on, round robin across the instances.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ def ok(*ends_s: float) -> list[tuple[str, float]]:
     return [("ok", end_s) for end_s in ends_s]
 
 
-def test_an_outage_is_silence() -> None:
+def test_a_host_outage_gives_no_response() -> None:
     """Zone b is dark in [3.5, 8.1): requests of 4, 6 and 8 find nobody; that of 10 is answered."""
     assert told("{at: 3500ms, outage: {zone: b}, for: 4600ms}") == [
         *ok(1.2, 2.2, 3.2),
@@ -73,7 +73,7 @@ def test_a_rolling_restart_goes_from_one_to_the_next() -> None:
     assert refused == [3.0, 6.0]
 
 
-def test_a_neighbour_takes_half_a_core() -> None:
+def test_a_noisy_neighbour_takes_half_a_core() -> None:
     """On one core, which a neighbour wants too, 200 ms of work take 400 ms in [4.5, 8.1): a quarter of that of 8
     is done by then."""
     assert told("{at: 4500ms, stress: app-2, cores: 3, for: 3600ms}")[5:8] == ok(6.4, 7.2, 8.25)
@@ -95,7 +95,7 @@ def test_a_slow_disk_takes_longer() -> None:
     )
 
 
-def test_a_leak_kills_once_it_is_over_the_limit() -> None:
+def test_a_memory_leak_kills_the_process_at_its_limit() -> None:
     """80 MB of 100 are taken from 3.5 on, beside a base of 10 and 6 for a request. Another 20 at 4.1, with a request in
     service, make 116: api-2 is killed, and back at once without its leaks, so that the request of 6 is answered."""
     limited = {"services__api__memory": "{limit: 100MB, base: 10MB, per_request: 6MB}"}
@@ -116,7 +116,7 @@ def test_crashes_of_a_process_on_a_host_that_loses_power_nest() -> None:
     ]
 
 
-def test_a_shared_cause_strikes_both_at_once() -> None:
+def test_a_common_cause_fails_both_targets_at_once() -> None:
     """With β = 1 the two hosts are down at the same times: mtbf 4 s, mttr 1.5 s: in [4, 5.5) and [9.5, 11)."""
     entry = "{crash: [app-1, app-2], mtbf: 4s, mttr: 1500ms, common_cause: 100%}"
     assert [end_s for outcome, end_s in told(entry) if outcome != "ok"] == [4.9, 5.9, 10.9]

@@ -1,4 +1,4 @@
-"""Runs of one system under a registry, and what the journal says of them."""
+"""Helpers that run one system under a registry and query its journal."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Checks only watch: the same run, with and without them. (Members hand out messages in a shorter way without.)"""
+"""Invariant checks do not change a run, although members deliver messages by a shortcut without them."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ def test_a_run_is_the_same_with_checks_and_without() -> None:
     assert not watched.violations
 
 
-def test_a_check_watches_only_where_there_is_something_to_watch() -> None:
+def test_a_check_is_active_only_where_it_applies() -> None:
     registry = "registry: {etcd: {members: 3, nodes: reg, lease: 5s}}"
     variants = "variants: {etcd: {}, eureka: {registry: {eureka: {nodes: reg}}}}\nbaseline: etcd"
     text = FILE.replace(registry, f"{registry}\ninvariants: [views, raft]\n{variants}").replace(

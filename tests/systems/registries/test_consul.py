@@ -1,4 +1,4 @@
-"""`consul`: who is known when. Expectations are worked out here from the timers of its sources."""
+"""Timing of service discovery with `consul`. Expected values are derived from the timers in its source code."""
 
 from __future__ import annotations
 
@@ -65,13 +65,13 @@ def test_a_killed_process_is_found_by_the_next_check() -> None:
     check_finds_the_dead()
 
 
-def test_so_many_failures_in_a_row_take_so_many_intervals_more() -> None:
+def test_requiring_more_consecutive_failures_takes_as_many_more_intervals() -> None:
     seen = removals_of_processes("{consul: {nodes: control, failures_before_critical: 3, interval: 5s}}", 20.0, runs=3)
     assert abs(seen.mean() - (2.5 + 10.0)) < 2.576 * 5 / np.sqrt(12 * 30)
     assert seen.min() > 10.0 and seen.max() < 15.0 + SOON_S
 
 
-def test_one_that_is_silent_fails_its_check_after_the_timeout() -> None:
+def test_an_unresponsive_instance_fails_its_check_after_the_timeout() -> None:
     """The process stands still: the check waits for its whole timeout."""
     story = story_of(
         "{consul: {nodes: control, timeout: 4s}}", f"{{at: {AT_S}s, pause: api-3, for: 40s}}", duration="2min"
@@ -82,7 +82,7 @@ def test_one_that_is_silent_fails_its_check_after_the_timeout() -> None:
     assert AT_S + 40.0 <= healthy_s < AT_S + 40.0 + INTERVAL_S + 4.0
 
 
-def test_one_that_comes_back_is_listed_after_a_check_that_passes() -> None:
+def test_a_recovered_instance_is_listed_after_a_passing_check() -> None:
     story = story_of(THREE, f"{{at: {AT_S}s, crash: api-3, for: 30s}}", duration="3min")
     [healthy_s] = story.times("healthy", "api-3")
     assert AT_S + 30.0 < healthy_s < AT_S + 40.0 + SOON_S
@@ -90,7 +90,7 @@ def test_one_that_comes_back_is_listed_after_a_check_that_passes() -> None:
     assert len(back) == 3 and all(0.0 < at_s - healthy_s < SOON_S for at_s in back)
 
 
-def test_an_instance_that_stops_in_order_is_gone_at_once_and_comes_back_critical() -> None:
+def test_a_gracefully_stopped_instance_leaves_at_once_and_returns_as_critical() -> None:
     story = story_of(THREE, f"{{at: {AT_S}s, restart: api-3, for: 5s, graceful: true}}", duration="3min")
     [gone_s], [back_s] = story.times("deregistered", "api-3"), story.times("registered", "api-3")
     up_s = story.times("up", "api-3")[0]
@@ -101,7 +101,7 @@ def test_an_instance_that_stops_in_order_is_gone_at_once_and_comes_back_critical
 
 
 @pytest.mark.parametrize("dies_s, is_kept", [(2.5, False), (3.5, True)])
-def test_an_agent_keeps_what_its_disk_has_had_time_to_take(dies_s: float, is_kept: bool) -> None:
+def test_an_agent_keeps_only_what_was_flushed_to_disk(dies_s: float, is_kept: bool) -> None:
     """Each write takes a second. api-3 is withdrawn, and registers again 2 s later."""
     stop = f"{{at: {AT_S}s, restart: api-3, for: 2s, graceful: true}}"
     model = model_of(THREE, stop, f"{{at: {AT_S + dies_s}s, crash: consul-agent-app-3}}", duration="70s")
@@ -121,10 +121,10 @@ def keeps_at_once(self: Agent, change: Callable[[dict[str, Entry]], object], the
 def test_an_agent_that_does_not_wait_for_its_disk_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Agent, "_keep", keeps_at_once)
     with pytest.raises(AssertionError):
-        test_an_agent_keeps_what_its_disk_has_had_time_to_take(2.5, False)
+        test_an_agent_keeps_only_what_was_flushed_to_disk(2.5, False)
 
 
-def test_who_is_critical_for_too_long_is_deregistered() -> None:
+def test_an_instance_that_is_critical_for_too_long_is_deregistered() -> None:
     """At the first look, every 30 s, at which it has been critical for more than a minute."""
     registry = "{consul: {nodes: control, deregister_critical_after: 1min}}"
     story = story_of(registry, f"{{at: {AT_S}s, crash: api-3}}", duration="4min")
@@ -216,7 +216,7 @@ def test_an_agent_that_dies_takes_what_runs_on_its_node_with_it() -> None:
 # Servers
 
 
-def test_without_a_quorum_views_stand_still_and_changes_come_when_it_is_back() -> None:
+def test_without_a_quorum_views_freeze_until_it_returns() -> None:
     """The agent tries to tell of its check's failure for 7 s, then again after 15 to 30 s."""
     story = story_of(
         THREE,
@@ -252,7 +252,7 @@ def test_raft_is_faster_with_a_smaller_multiplier() -> None:
     assert next(at_s for at_s in story.times("elected") if at_s > AT_S) - AT_S < 6.0
 
 
-def test_calm_runs_change_nothing_and_queries_are_renewed() -> None:
+def test_fault_free_runs_change_nothing_and_queries_are_renewed() -> None:
     story = story_of(THREE, duration="15min")
     assert not list(story.views()) and not story.times("unhealthy") and not story.times("registered")
 
@@ -260,7 +260,7 @@ def test_calm_runs_change_nothing_and_queries_are_renewed() -> None:
 # Mutants
 
 
-def test_agents_that_tell_nobody_are_caught(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_agents_that_report_no_changes_are_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Agent, "_turned", lambda self, local: None)
     with pytest.raises(AssertionError):
         check_finds_the_dead(runs=1)

@@ -1,4 +1,4 @@
-"""Consul's locks: who has them when. Expectations are worked out here from the timers of its sources."""
+"""Timing of Consul's locks. Expected values are derived from the timers in its source code."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ class Contest:
         return list(found["time_s"])
 
 
-def test_one_holds_it_and_the_next_gets_it_when_it_is_released():
+def test_the_next_waiter_acquires_the_lock_on_release():
     contest = Contest(("api-1", 10.0, 40.0), ("api-2", 11.0, 5.0), ("api-3", 12.0, 5.0))
     (first, first_s, _), (_, second_s, _), (_, third_s, _) = contest.held
     assert first == "api-1" and 10.0 < first_s < 10.0 + SOON_S
@@ -68,17 +68,17 @@ def ends_after_twice_its_time() -> None:
     assert DELAY_S - SOON_S < delay_s < DELAY_S + RETRY_S + SOON_S
 
 
-def test_a_dead_process_keeps_the_lock_for_twice_its_time_and_the_delay():
+def test_a_dead_process_keeps_the_lock_for_twice_its_ttl_plus_the_lock_delay():
     ends_after_twice_its_time()
 
 
-def test_a_dead_host_loses_it_with_its_node():
+def test_a_dead_host_loses_the_lock_with_its_node():
     ended_s, delay_s = freed_after_death("app-1")
     assert 4.8 < ended_s < 15.0, "SWIM's verdict, before the time to live is over"
     assert DELAY_S - SOON_S < delay_s < DELAY_S + RETRY_S + SOON_S
 
 
-def test_a_holder_that_stood_still_learns_of_it_afterwards():
+def test_a_paused_holder_learns_of_the_lost_lock_afterwards():
     contest = Contest(
         ("api-1", 10.0, 500.0), ("api-2", 20.0, 10.0), faults=("{at: 60s, pause: api-1, for: 60s}",), duration="4min"
     )
@@ -94,7 +94,7 @@ def test_a_release_that_comes_too_late_does_not_make_the_next_holder_wrong():
     assert len(contest.times("expired")) == len(contest.times("released")) == 1
 
 
-def test_a_new_leader_gives_sessions_their_whole_time_again():
+def test_a_new_leader_resets_session_ttls():
     contest = Contest(
         ("api-1", 10.0, 500.0),
         faults=("{at: 59s, crash: api-1}", "{at: 60s, crash: {leader: consul}}"),
@@ -125,7 +125,7 @@ Step = tuple[Any, Any]
         [(NodeHealth("n", "critical"), True), (CreateSession("s", "n", 10, 15), False)],
     ],
 )
-def test_commands_in_the_order_of_the_log(steps: list[Step]):
+def test_commands_apply_in_log_order(steps: list[Step]):
     catalog = Catalog()
     for index, (command, result) in enumerate(steps, 1):
         assert catalog.apply(index, command, 0.0) == result, command

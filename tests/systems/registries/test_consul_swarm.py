@@ -1,4 +1,4 @@
-"""Consul under random faults: the checks hold, and when all is quiet every client knows every instance again."""
+"""Consul under random faults: invariants hold, and all clients rediscover all instances after the faults end."""
 
 from __future__ import annotations
 
@@ -58,10 +58,10 @@ def run(seed: int) -> bool:
     return True
 
 
-def test_a_few_seeds():
+def test_consul_invariants_hold_for_a_few_seeds():
     assert sum(run(seed) for seed in range(2)) >= 1
 
 
 @pytest.mark.slow
-def test_many_seeds():
+def test_consul_invariants_hold_for_many_seeds():
     assert sum(run(seed) for seed in range(2, 80)) >= 50

@@ -62,7 +62,7 @@ def test_clients_of_one_resolver_follow_together() -> None:
     assert len(times) == 8 and np.ptp(times) < 0.02
 
 
-def test_a_resolver_may_keep_it_longer() -> None:
+def test_a_resolver_may_cache_beyond_the_ttl() -> None:
     assert 25.0 < lags_s({f"{DNS}.minimum_ttl": "30s"}).max() < 30.1
 
 
@@ -73,14 +73,14 @@ def test_java_asks_every_30_s_whatever_the_time_to_live() -> None:
     assert 30.1 < lags_s({"registry": java.replace("CACHE", "shared")}).max() < 50.1
 
 
-def test_who_never_asks_again_never_knows() -> None:
+def test_a_client_that_never_resolves_again_stays_stale() -> None:
     run = run_with(DIES, {f"{DNS}.keep": "forever"})
     assert zone_s(run) > 100.0
     assert views(run).empty
     assert run.scope("call", "web.main → api.main").cohort.outcomes["refused"] == pytest.approx(150 * 8 / 4, abs=8)
 
 
-def test_but_asks_when_it_is_started() -> None:
+def test_a_client_resolves_when_it_starts() -> None:
     run = run_with(
         "{dies: {at: 100s, crash: api-1}, client: {at: 200s, crash: web-1, for: 1s}}", {f"{DNS}.keep": "forever"}
     )
@@ -100,7 +100,7 @@ def test_without_health_checks_the_zone_stays() -> None:
     assert views(run).empty
 
 
-def test_nothing_is_an_answer_too() -> None:
+def test_empty_answers_are_cached_too() -> None:
     """All dead for a minute: the answer that there is nothing is kept for its own time (RFC 2308, section 5): a client
     asks again 47 s after it, and perhaps once more."""
     all_die = "{die: {at: 100s, crash: [api-1, api-2, api-3, api-4], for: 60s}}"
@@ -118,7 +118,7 @@ def test_route53_gives_all_where_none_is_healthy() -> None:
     assert "api: " not in set(views(run)["detail"])
 
 
-def test_an_outage_is_felt_when_caches_run_out() -> None:
+def test_a_dns_outage_takes_effect_when_caches_expire() -> None:
     """Nobody answers from 100 s on: within a time to live each client asks in vain, tells after its tries, and is well
     a second or a try after the end."""
     run = run_with("{silent: {at: 100s, dns_outage: api, for: 60s}}")

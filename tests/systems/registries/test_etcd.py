@@ -1,4 +1,4 @@
-"""`etcd`: who is known when. Expectations are worked out here from the timers of its sources."""
+"""Timing of service discovery with `etcd`. Expected values are derived from the timers in its source code."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ def removal_s(runs: int = 40_000) -> np.ndarray:
 
 
 @pytest.mark.parametrize("place", ["api", "app"], ids=["process", "host"])
-def test_who_dies_is_known_until_the_lease_ends_and_the_leader_looks(place: str) -> None:
+def test_a_dead_instance_is_listed_until_the_leader_finds_its_lease_expired(place: str) -> None:
     everybody = ", ".join(f"{place}-{number}" for number in range(1, 11))
     model = model_of(THREE, f"{{at: {AT_S}s, crash: [{everybody}]}}", duration="42s")
     told = [story.without(f"api-{n}", AT_S) for story in stories(model, 12) for n in range(1, 11)]
@@ -44,7 +44,7 @@ def test_who_dies_is_known_until_the_lease_ends_and_the_leader_looks(place: str)
     assert TTL_S - EVERY_S < seen.min() < seen.max() < TTL_S + 0.5 + RAFT_S
 
 
-def test_clients_hear_within_a_round_trip_of_each_other() -> None:
+def test_clients_are_notified_within_a_round_trip_of_each_other() -> None:
     story = Story(model_of(THREE, f"{{at: {AT_S}s, crash: api-3}}", duration="42s", clients=6))
     [expired_s] = story.times("expired", "api-3")
     heard = story.without("api-3", AT_S).values()
@@ -52,7 +52,7 @@ def test_clients_hear_within_a_round_trip_of_each_other() -> None:
     assert all(0.0 < at_s - expired_s < 0.001 for at_s in heard)
 
 
-def test_an_instance_that_stops_in_order_is_forgotten_at_once() -> None:
+def test_a_gracefully_stopped_instance_is_removed_at_once() -> None:
     story = Story(model_of(THREE, f"{{at: {AT_S}s, restart: api-3, for: 5s, graceful: true}}", duration="60s"))
     [gone_s] = story.times("deregistered", "api-3")
     assert AT_S < gone_s < AT_S + RAFT_S
@@ -101,7 +101,7 @@ def unwritable_s(story: Story) -> float:
 
 
 @pytest.mark.parametrize("dead", ["", "etcd-2"], ids=["all", "one is dead"])
-def test_a_leader_that_stops_in_order_hands_over_first(dead: str) -> None:
+def test_a_leader_that_stops_gracefully_hands_over_first(dead: str) -> None:
     """Within the last heartbeat, and a few ways of 0.1 ms; who is left without a leader waits for 1 s and more."""
     before = (f"{{at: {AT_S - 20.0}s, crash: {dead}}}",) if dead else ()
     for fault, hands_over in ((f"restart: etcd-1, for: 5s, graceful: {str(g).lower()}", g) for g in (True, False)):
@@ -189,7 +189,7 @@ def test_a_member_whose_host_is_dead_is_noticed_by_keep_alives(keep_alive: str, 
     assert all(silent_s[0] <= letter.sent_s - AT_S - 0.1 <= silent_s[1] for letter in later)
 
 
-def test_a_restarted_caller_knows_nobody_until_it_has_read() -> None:
+def test_a_restarted_caller_has_an_empty_view_until_its_first_read() -> None:
     """And while nobody can answer a linearizable read, it has nobody to call."""
     crashed = f"{{at: {AT_S}s, crash: [etcd-1, etcd-2], for: 30s}}"
     model = model_of(THREE, crashed, f"{{at: {AT_S + 5}s, restart: web-1, for: 1s}}", duration="90s")
@@ -218,10 +218,10 @@ def never_extends(self: Lessor, extend_s: float, now_s: float) -> None:
 MUTANTS: dict[str, tuple[Callable[[pytest.MonkeyPatch], None], Callable[..., None]]] = {
     "leases end without the leader's look": (
         lambda patch: patch.setattr("sim.systems.registries.etcd.server.CHECK_EVERY_S", 5.0),
-        test_who_dies_is_known_until_the_lease_ends_and_the_leader_looks,
+        test_a_dead_instance_is_listed_until_the_leader_finds_its_lease_expired,
     ),
     "nobody renews a lease": (
-        lambda patch: patch.setattr(LeaseKeeper, "keep", lambda *of, **more: None),
+        lambda patch: patch.setattr(LeaseKeeper, "keep", lambda *args, **more: None),
         test_a_pause_shorter_than_the_lease_goes_unnoticed,
     ),
     "a new leader ends what the old one kept": (
@@ -230,11 +230,11 @@ MUTANTS: dict[str, tuple[Callable[[pytest.MonkeyPatch], None], Callable[..., Non
     ),
     "who stops says nothing": (
         lambda patch: patch.setattr(EtcdClient, "stopping", lambda self: None),
-        test_an_instance_that_stops_in_order_is_forgotten_at_once,
+        test_a_gracefully_stopped_instance_is_removed_at_once,
     ),
     "a leader stops as if it were killed": (
         lambda patch: patch.setattr(EtcdServer, "stopping", lambda self: None),
-        test_a_leader_that_stops_in_order_hands_over_first,
+        test_a_leader_that_stops_gracefully_hands_over_first,
     ),
     "a lost lease is never granted again": (
         lambda patch: patch.setattr(Session, "_end", lambda self: None),
@@ -245,7 +245,7 @@ MUTANTS: dict[str, tuple[Callable[[pytest.MonkeyPatch], None], Callable[..., Non
 
 @pytest.mark.slow
 @pytest.mark.parametrize("mutant", MUTANTS)
-def test_mutants_are_found_out(mutant: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_etcd_registry_mutants_are_caught(mutant: str, monkeypatch: pytest.MonkeyPatch) -> None:
     break_it, law = MUTANTS[mutant]
     break_it(monkeypatch)
     arguments = ("api",) if "place" in law.__code__.co_varnames else ("",) * law.__code__.co_argcount

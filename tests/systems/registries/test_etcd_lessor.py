@@ -31,14 +31,14 @@ def test_a_shorter_lease_is_granted_the_shortest() -> None:
     assert lessor.expired(2.0) == ["short"]
 
 
-def test_a_keep_alive_begins_the_time_anew() -> None:
+def test_a_keep_alive_resets_the_ttl() -> None:
     lessor = led("a")
     assert lessor.renew("a", 9.0) == "renewed"
     assert lessor.expired(18.9) == []
     assert lessor.expired(19.0) == ["a"]
 
 
-def test_a_lease_that_is_over_is_not_kept_alive_any_more() -> None:
+def test_an_expired_lease_cannot_be_renewed() -> None:
     """`Renew` of an expired lease waits for its end to be committed."""
     lessor = led("a")
     assert lessor.renew("a", 10.1) == "expired"
@@ -47,12 +47,12 @@ def test_a_lease_that_is_over_is_not_kept_alive_any_more() -> None:
     assert lessor.renew("a", 10.3) == "not found"
 
 
-def test_its_end_is_asked_for_again_after_three_seconds() -> None:
+def test_revocation_is_retried_after_three_seconds() -> None:
     lessor = led("a")
     assert [lessor.expired(at_s) for at_s in (10.0, 10.5, 12.9, 13.0, 13.5)] == [["a"], [], [], ["a"], []]
 
 
-def test_a_look_ends_at_most_half_of_a_seconds_worth() -> None:
+def test_one_expiry_scan_revokes_at_most_half_the_rate_limit() -> None:
     lessor = led(*(f"lease-{number}" for number in range(700)))
     assert len(lessor.expired(10.0)) == 500
     assert len(lessor.expired(10.5)) == 200
@@ -65,7 +65,7 @@ def test_only_the_primary_counts_time() -> None:
     assert lessor.expired(1000.0) == []
 
 
-def test_a_new_leader_extends_every_lease_by_its_whole_time_and_an_election() -> None:
+def test_a_new_leader_extends_every_lease_by_its_ttl_plus_an_election_timeout() -> None:
     """`Promote(extend)`: the keep-alives were the old leader's alone."""
     lessor = Lessor(2.0)
     lessor.granted("a", 10.0, 0.0)
@@ -90,7 +90,7 @@ def test_revisions() -> None:
     assert store.apply(Delete("nothing")).revision == 5
 
 
-def test_create_puts_only_where_there_is_nothing() -> None:
+def test_create_writes_only_absent_keys() -> None:
     store = KeyValueStore()
     store.apply(Grant("a", 10.0))
     store.apply(Grant("b", 10.0))
@@ -100,7 +100,7 @@ def test_create_puts_only_where_there_is_nothing() -> None:
     assert mine.key_value is not None and mine.key_value.value == "me"
 
 
-def test_a_lease_takes_its_keys_along_at_once() -> None:
+def test_revoking_a_lease_deletes_its_keys_at_once() -> None:
     store = KeyValueStore()
     store.apply(Grant("l", 10.0))
     store.apply(Put("b", "1", "l"))
@@ -132,7 +132,7 @@ def test_a_key_belongs_to_the_lease_of_its_last_write() -> None:
     assert store.range("") == ()
 
 
-def test_a_copy_is_apart() -> None:
+def test_a_copy_is_independent() -> None:
     store = KeyValueStore()
     store.apply(Grant("l", 10.0))
     store.apply(Put("k", "1", "l"))

@@ -1,4 +1,4 @@
-"""Writes and reads of the scenario at an etcd cluster: replicated by the kernel, led by whom its Raft elects."""
+"""Scenario reads and writes on an etcd cluster: the kernel replicates them, and Raft elects the leader."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""`eureka`: who is known when, by the rules of its sources. Expectations are worked out here from the timers."""
+"""Timing of service discovery with `eureka`. Expected values are derived from the timers in its source code."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ def removal_s(runs: int = 40_000) -> np.ndarray:
 
 
 @pytest.mark.parametrize("victim, runs", [("api-3", 24), ("app-3", 1)], ids=("process", "host"))
-def test_who_dies_stays_for_two_lease_times_and_all_the_caches(victim: str, runs: int) -> None:
+def test_a_dead_instance_stays_listed_for_two_lease_times_plus_all_cache_delays(victim: str, runs: int) -> None:
     model = model_of(TWO, f"{{at: {AT_S}s, crash: {victim}}}", duration="450s")
     waits = [list(story.without("api-3", AT_S).values()) for story in stories(model, runs)]
     assert all(len(clients) == 3 for clients in waits)
@@ -45,14 +45,14 @@ def documented(lease: Lease, now_s: float) -> None:
     lease.updated_s = now_s
 
 
-def test_the_documented_arithmetic_is_found_out(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_mutant_with_the_documented_lease_arithmetic_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     """A mutant: leases that last 90 s, as the documentation has it."""
     monkeypatch.setattr(Lease, "renew", documented)
     story = Story(model_of(TWO, f"{{at: {AT_S}s, crash: api-3}}", duration="350s"))
     assert max(story.times("expired")) - AT_S < 150.1
 
 
-def test_a_lease_that_was_never_renewed_lasts_once() -> None:
+def test_a_lease_that_was_never_renewed_lasts_one_lease_time() -> None:
     lease = Lease(90.0, 1000.0)
     assert [lease.is_expired(at) for at in (1090.0, 1090.1)] == [False, True]
     lease.renew(1030.0)
@@ -80,7 +80,7 @@ def three_die(keys: str = "", duration: str = "500s") -> Story:
     return Story(model_of(registry, f"{{at: {AT_S}s, crash: [api-1, api-2, api-3]}}", duration=duration))
 
 
-def test_three_of_ten_are_kept_for_ever() -> None:
+def test_self_preservation_keeps_three_dead_of_ten_forever() -> None:
     """14 renewals a minute of the 20 that are expected are not more than int(0.85 · 20) = 17."""
     story = three_die()
     assert story.times("expired") == []
@@ -88,7 +88,7 @@ def test_three_of_ten_are_kept_for_ever() -> None:
     assert story.without("api-1", AT_S) == {}
 
 
-def test_without_self_preservation_they_go_two_at_a_time() -> None:
+def test_without_self_preservation_instances_are_evicted_two_at_a_time() -> None:
     assert at_once() == [2, 2]
 
 
@@ -108,7 +108,7 @@ def test_mutant_without_the_limit(monkeypatch: pytest.MonkeyPatch) -> None:
     assert max(at_once()) == 3
 
 
-def test_who_stops_gracefully_is_gone_when_the_caches_are_through() -> None:
+def test_a_gracefully_stopped_instance_is_gone_once_the_caches_refresh() -> None:
     model = model_of(TWO, f"{{at: {AT_S}s, restart: api-3, graceful: true, for: 100s}}", duration="360s")
     away, back = [], []
     for story in stories(model, 16):
@@ -127,13 +127,13 @@ def test_spring_registers_at_once() -> None:
     assert min(story.times("registered", "api-3")) == pytest.approx(AT_S + 100.0, abs=0.01)
 
 
-def test_who_is_back_before_its_lease_is_over_was_never_missed() -> None:
+def test_an_instance_that_returns_before_its_lease_expires_is_never_missed() -> None:
     story = Story(model_of(TWO, f"{{at: {AT_S}s, crash: api-3, for: 60s}}"))
     assert story.without("api-3", AT_S) == {}
     assert story.times("expired") + story.times("registered") == []
 
 
-def test_who_is_paused_for_long_is_evicted_and_comes_back() -> None:
+def test_a_long_paused_instance_is_evicted_and_returns() -> None:
     story = Story(model_of(TWO, f"{{at: {AT_S}s, pause: api-3, for: 250s}}", duration="500s"))
     assert len(story.times("expired", "api-3")) == 2
     assert min(story.times("registered", "api-3")) == pytest.approx(AT_S + 250.0, abs=0.01), "a renewal was due"
@@ -152,7 +152,7 @@ def test_without_servers_clients_keep_what_they_have() -> None:
     assert story.without("api-3", AT_S) == {}
 
 
-def test_a_client_that_starts_without_servers_knows_nobody() -> None:
+def test_a_client_that_starts_without_servers_has_an_empty_view() -> None:
     down = ["{at: 50s, crash: [eureka-1, eureka-2]}", "{at: 100s, crash: web-1, for: 5s}"]
     story = Story(model_of(TWO, *down, duration="300s"))
     assert list(story.without("api-3", AT_S)) == ["web-1"]
@@ -176,7 +176,7 @@ def test_a_lone_server_that_starts_empty(version: str, kept: bool) -> None:
     assert kept == (not any(lost))
 
 
-def test_partitioned_servers_tell_each_other_afterwards() -> None:
+def test_partitioned_servers_synchronize_afterwards() -> None:
     faults = (
         "{at: 50s, partition: [{node: control-1}, {node: control-2}], for: 100s}",
         f"{{at: {AT_S}s, restart: api-3, graceful: true, for: 200s}}",

@@ -1,4 +1,4 @@
-"""`go_micro`: lists in clients that are a minute old. Expectations are worked out here from the timers."""
+"""`go_micro`: client caches that are up to a minute old. Expected values are derived from its timers."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ def waits(keys: str = "", fault: str = KILLED, duration: str = "260s", runs: int
     return np.array(expired), np.array(seen)
 
 
-def test_who_dies_stays_until_registration_and_cache_are_over() -> None:
+def test_a_dead_instance_stays_listed_until_registration_and_cache_expire() -> None:
     """A registration was up to 30 s old, lasts 90 s, and is pruned within a second; nobody tells the clients."""
     expired, seen = waits()
     assert abs(expired.mean() / (90.0 - 15.0 + 0.5) - 1.0) < 0.05
@@ -38,13 +38,13 @@ def test_who_dies_stays_until_registration_and_cache_are_over() -> None:
     assert 60.0 < seen.min() < seen.max() < 151.01
 
 
-def test_a_registry_that_tells_its_watchers() -> None:
+def test_a_registry_that_notifies_its_watchers() -> None:
     expired, seen = waits(", expiry_events: true", runs=6)
     assert seen.mean() == pytest.approx(expired.mean(), abs=0.01)
     assert abs(seen.mean() / 75.5 - 1.0) < 0.05
 
 
-def test_who_stops_gracefully_is_gone_at_once_and_back_at_once() -> None:
+def test_a_gracefully_stopped_instance_leaves_and_returns_at_once() -> None:
     story = Story(
         model_of(registry(), f"{{at: {AT_S}s, restart: api-3, graceful: true, for: 20s}}", duration="130s", clients=4)
     )
@@ -58,7 +58,7 @@ def test_without_a_registry_lists_stay() -> None:
     assert Story(model_of(registry(), *faults, duration="400s")).without("api-1", 50.0) == {}
 
 
-def test_a_registry_that_forgot_all_gives_away_parts() -> None:
+def test_a_registry_that_lost_its_state_returns_partial_lists() -> None:
     """It does not know the service until one instance registers again, and then that one alone, for up to 30 s."""
     story = Story(model_of(registry(), f"{{at: {AT_S}s, crash: go_micro-1, for: 1s}}", duration="240s", clients=6))
     sizes = [len(known) for at, _, known in story.views() if at > AT_S]
@@ -68,7 +68,7 @@ def test_a_registry_that_forgot_all_gives_away_parts() -> None:
     assert set(last.values()) == {10}, "its events put the lists right"
 
 
-def test_a_client_that_starts_knows_nobody_until_it_has_asked() -> None:
+def test_a_new_client_has_an_empty_view_until_its_first_query() -> None:
     story = Story(model_of(registry(), f"{{at: {AT_S}s, crash: web-1, for: 5s}}", duration="110s"))
     mine = [(at, len(known)) for at, client, known in story.views() if client == "web-1" and at > AT_S]
     assert [size for _, size in mine] == [0, 10]

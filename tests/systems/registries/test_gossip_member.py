@@ -1,4 +1,4 @@
-"""Gossip over the simulated network: deaths, farewells, restarts, partitions and pauses of hosts."""
+"""Gossip over the simulated network: crashes, graceful leaves, restarts, partitions and pauses of hosts."""
 
 from __future__ import annotations
 
@@ -84,7 +84,7 @@ def played(script: Script, text: str = FILE) -> Log:
 ALL = tuple(f"web-{number}" for number in range(1, 9))
 
 
-def test_a_healthy_group_says_nothing():
+def test_a_healthy_group_reports_no_changes():
     log = played({})
     assert not log.learned and log.views() == {ALL}
 
@@ -97,7 +97,7 @@ def test_a_host_that_dies_is_suspected_then_dead_at_all():
     assert log.views() == {tuple(name for name in ALL if name != "web-3")}
 
 
-def test_one_that_says_farewell_is_never_suspected():
+def test_a_member_that_leaves_gracefully_is_never_suspected():
     def stop(cluster: Cluster) -> None:
         cluster.terminate_instance("web-3")
 
@@ -106,13 +106,13 @@ def test_one_that_says_farewell_is_never_suspected():
     assert max(log.times("web-3", "left")) < 52.0
 
 
-def test_one_that_comes_back_joins_and_is_alive_with_a_higher_incarnation():
+def test_a_restarted_member_rejoins_with_a_higher_incarnation():
     log = played({50.0: lambda cluster: cluster.crash_node("n-3"), 70.0: lambda cluster: cluster.restore_node("n-3")})
     assert log.views() == {ALL} and log.members["web-3"].member.incarnation >= 2
     assert max(log.times("web-3", "alive")) < 72.0
 
 
-def test_the_halves_of_a_partition_bury_each_other_and_meet_again():
+def test_the_halves_of_a_partition_declare_each_other_dead_and_merge_again():
     left, right = frozenset({"n-1", "n-3"}), frozenset({"n-2", "n-4", "n-5", "n-6", "n-7", "n-8"})
 
     def cut(cluster: Cluster) -> None:
@@ -130,7 +130,7 @@ def test_a_short_pause_is_refuted():
     assert log.views() == {ALL} and log.members["web-3"].member.incarnation > 1
 
 
-def test_a_member_that_begins_in_a_pause_does_not_keep_the_others_from_their_rest():
+def test_a_member_that_starts_paused_does_not_prevent_fast_forwarding():
     """It knows nobody yet. The others look ahead for their next late message, because latencies are random."""
     script: Script = {
         50.0: lambda cluster: cluster.crash_instance("web-3"),
@@ -142,7 +142,7 @@ def test_a_member_that_begins_in_a_pause_does_not_keep_the_others_from_their_res
 
 
 @pytest.mark.parametrize("seed", [4, 6])
-def test_members_that_rest_learn_the_same_at_the_same_times(seed: int, monkeypatch: pytest.MonkeyPatch):
+def test_fast_forwarded_members_learn_the_same_at_the_same_times(seed: int, monkeypatch: pytest.MonkeyPatch):
     """A death; pauses, while all still remember it; and Serf tries the dead member again. Much is under way."""
     slow = FILE.replace("latency: 1ms", "latency: 80ms").replace("latency: 5ms", "latency: 240ms")
     slow = slow.replace("seed: 3", f"seed: {seed}")

@@ -1,4 +1,4 @@
-"""Health checks of HAProxy 2.6: when they come, and what they do to a client's view."""
+"""Health checks of HAProxy 2.6: their timing, and their effect on a client's view."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def changes(run: Run, client: str) -> pd.DataFrame:
     return log[(log["component"] == health_watch.NAME) & (log["detail"] == client)]
 
 
-def test_intervals() -> None:
+def test_health_check_intervals() -> None:
     """`srv_getinter`: inter while nothing speaks for a change, downinter if it is out, fastinter in between."""
     prober = checker(interval="2s", fast_interval="500ms", down_interval="7s")
     seen = []
@@ -50,7 +50,7 @@ def test_intervals() -> None:
     assert seen == [0.5, 0.5, 7.0, 0.5, 2.0]
 
 
-def test_each_client_finds_out_by_itself() -> None:
+def test_each_client_detects_failures_independently() -> None:
     """At its own phase; others' views are theirs."""
     run = run_with("{dies: {at: 20s, crash: api-1, for: 20s}}")
     found = {client: changes(run, client)["time_s"].tolist() for client in ("proxy-1", "proxy-2")}

@@ -1,4 +1,4 @@
-"""`kubernetes`: who is ready when, by the rules of its sources. Expectations are worked out here from the timers."""
+"""Pod readiness with `kubernetes`. Expected values are derived from the timers in its source code."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ def test_without_the_runtime_a_process_that_died_fails_three_probes() -> None:
     check(waits(killed(), ", relist: none"), 20.0, 25.0, 30.0)
 
 
-def test_a_process_that_stands_still_is_given_a_second_each_time() -> None:
+def test_each_probe_of_a_paused_process_times_out_after_a_second() -> None:
     check(waits(f"{{at: {AT_S}s, pause: [api-1, api-2, api-3, api-4, api-5]}}"), 21.0, 26.0, 31.0)
 
 
@@ -56,7 +56,7 @@ HOSTS = "[app-1, app-2, app-3, app-4, app-5]"
 
 
 @pytest.mark.parametrize("version, grace_s", [pytest.param("1.31", 40.0, marks=pytest.mark.slow), ("1.32", 50.0)])
-def test_a_host_that_died_is_found_out_by_its_lease(version: str, grace_s: float) -> None:
+def test_a_dead_host_is_detected_by_its_lease(version: str, grace_s: float) -> None:
     """Its lease was renewed up to 10 s before, which the monitor saw up to 5 s after that."""
     rng = np.random.default_rng(1)
     ago, seen_after = rng.uniform(0, 10, 50_000), rng.uniform(0, 5, 50_000)
@@ -92,7 +92,7 @@ def test_a_container_that_is_back_at_once_is_not_ready_until_it_was_probed() -> 
         assert AT_S <= out <= back < AT_S + 1.03
 
 
-def test_who_is_told_to_stop_leaves_at_once_and_returns_with_its_first_probe() -> None:
+def test_a_terminating_pod_leaves_at_once_and_returns_with_its_first_probe() -> None:
     fault = f"{{at: {AT_S}s, restart: [api-1, api-2, api-3, api-4, api-5], graceful: true, for: 20s}}"
     back = []
     for story in stories(model_of(registry(", proxy_sync: 0s", servers=1), fault, duration="80s"), 10):
@@ -118,7 +118,7 @@ def test_a_short_pause_is_not_noticed() -> None:
     assert story.times("unhealthy") == []
 
 
-def test_while_api_servers_are_down_lists_stand_still() -> None:
+def test_endpoint_lists_freeze_while_api_servers_are_down() -> None:
     """The kubelet finds out and cannot report. Afterwards somebody has to lead: 15 s without a renewal. A proxy that
     has failed for long tries again every 30 to 60 s."""
     faults = "{at: 20s, crash: [kubernetes-1, kubernetes-2, kubernetes-3], for: 100s}", f"{{at: {AT_S}s, crash: api-1}}"
@@ -193,7 +193,7 @@ def cut_off() -> Story:
 
 
 @pytest.mark.slow
-def test_in_a_zone_that_is_cut_off_the_api_server_tells_what_it_knew() -> None:
+def test_a_partitioned_api_server_serves_its_stale_state() -> None:
     """Outside, the node's lease ends and the other instance's container is missing; a kubelet that had used the API
     server inside reports it with its next status. Inside, a proxy that begins anew, and comes to the API server there,
     is given the list of before. When all is over it hears of what has happened."""
@@ -248,7 +248,7 @@ def test_an_api_server_without_its_peers_sends_kubelets_away_and_keeps_its_watch
     assert 0 < left < 12
 
 
-def test_a_write_made_from_what_is_not_so_any_more_is_refused() -> None:
+def test_a_write_based_on_stale_state_is_refused() -> None:
     store = KubernetesStore.founding({"api": ("api-1", "api-2")}, {"api-1": "app-1", "api-2": "app-2"}, "control-1")
     assert store.apply(Lead("control-2", 1)) == (True, [])
     assert store.apply(Lead("control-3", 1)) == (False, [])
@@ -268,7 +268,7 @@ def test_one_api_server_is_a_cluster_of_one() -> None:
     assert len(story.without("api-1", AT_S)) == 3
 
 
-def test_faults_strike_whoever_leads() -> None:
+def test_faults_target_the_current_leader() -> None:
     story = Story(model_of(registry(), "{at: 50s, crash: {leader: registry}}", duration="70s"))
     assert ("down", "kubernetes-1") in story.events("truth")
     assert len(story.times("elected")) == 2, "the first one before the beginning"

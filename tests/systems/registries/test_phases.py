@@ -1,4 +1,4 @@
-"""At time 0 every periodic timer stands at a phase of its own, drawn from the seed (docs/reference/registries.md)."""
+"""Every periodic timer starts at its own random phase, drawn from the seed (docs/reference/registries.md)."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ def first_times(registry: str, seed: int) -> dict[Kind, float]:
 
 
 @pytest.mark.parametrize("registry", ["consul", "dns", "etcd", "eureka", "go_micro", "kubernetes", "redis"])
-def test_nothing_periodic_begins_with_the_run(registry: str) -> None:
+def test_no_periodic_timer_is_aligned_with_the_start_of_the_run(registry: str) -> None:
     runs = [first_times(registry, seed) for seed in range(3)]
     kinds = set.intersection(*(set(run) for run in runs))
     assert kinds

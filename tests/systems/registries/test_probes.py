@@ -123,7 +123,7 @@ def test_the_kubelet_follows_its_source(check: Callable[[], None]) -> None:
 
 
 @pytest.mark.parametrize("check, mutant", MUTANTS)
-def test_a_planted_mistake_is_noticed(check: Callable[[], None], mutant: Mutant) -> None:
+def test_kubelet_mutants_are_caught(check: Callable[[], None], mutant: Mutant) -> None:
     with planted(mutant), pytest.raises(AssertionError):
         check()
 

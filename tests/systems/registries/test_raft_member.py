@@ -1,4 +1,4 @@
-"""Raft members as processes: crashes, partitions, slow disks and pauses strike them as they would strike a server."""
+"""Raft members as simulated processes, under crashes, partitions, slow disks and pauses."""
 
 from __future__ import annotations
 
@@ -33,13 +33,13 @@ def restore(host: str):
     return lambda story: story.cluster.restore_instance(host)
 
 
-def test_at_time_0_the_group_is_old() -> None:
+def test_the_group_starts_in_steady_state() -> None:
     story, run = play({}, duration_s=20.0)
     assert lines(run, "elected", "ready", "stepped_down") == [(0.0, "elected", "kv-1"), (0.0, "ready", "kv-1")]
     assert {member.leader for member in story.members.values()} == {"kv-1"}
 
 
-def test_a_write_takes_the_way_there_and_back_and_the_disk() -> None:
+def test_a_write_takes_a_round_trip_plus_a_disk_write() -> None:
     """Hops of 1 ms, fsync 1 ms; the leader's own write runs beside its followers'."""
     story, _ = play({1.0: lambda s: s.propose("kv-1", "x"), 2.0: lambda s: s.propose("kv-2", "y")}, duration_s=5.0)
     assert story.told == [(1.003, "x", "ok"), (2.005, "y", "ok")]
@@ -79,7 +79,7 @@ def test_a_dead_leader_is_replaced_after_an_election_timeout(seed: int) -> None:
     assert time_s < end_s < time_s + 0.01
 
 
-def test_what_was_acknowledged_survives_and_the_dead_catches_up() -> None:
+def test_acknowledged_writes_survive_and_the_crashed_member_catches_up() -> None:
     acts = {1.0 + at / 10: lambda s, at=at: s.propose("kv-2", at) for at in range(10)}
     acts |= {1.95: crash("kv-2"), 5.0: crash("kv-1"), 10.0: restore("kv-2"), 11.0: restore("kv-1")}
     story, _ = play(acts, duration_s=15.0)
@@ -123,7 +123,7 @@ def test_an_isolated_leader_steps_down_at_any_phase_of_its_quorum_checks() -> No
 
 
 @pytest.mark.slow
-def test_consuls_followers_stand_at_any_phase_of_their_looks() -> None:
+def test_consul_followers_campaign_at_any_phase_of_their_timeout_checks() -> None:
     """They look at random intervals whether a leader was heard. From any moment the next look is E[L²] / 2 E[L] away on
     average, with intervals L uniform in [1, 2) election timeouts: 7/9 of one."""
     timers = hashicorp_timers(1)
@@ -159,7 +159,7 @@ def test_a_leader_in_the_minority_is_replaced_and_gives_up_what_it_could_not_com
     assert 6.0 <= end_s < 8.0
 
 
-def test_a_read_at_a_deposed_leader_does_not_return_the_past() -> None:
+def test_a_deposed_leader_serves_no_stale_read() -> None:
     acts = {
         5.0: lambda s: s.cut("kv-1", "kv-2"),
         5.2: lambda s: s.read("kv-1", "stale"),
@@ -169,7 +169,7 @@ def test_a_read_at_a_deposed_leader_does_not_return_the_past() -> None:
     assert {what: outcome for _, what, outcome in story.told} == {"stale": "timeout", "fresh": "ok"}
 
 
-def test_reads_under_way_end_when_the_leader_changes() -> None:
+def test_reads_in_flight_end_when_the_leader_changes() -> None:
     """etcd answers them with an error; here their round had no answer because of the partition."""
     acts = {5.0: lambda s: s.cut("kv-1", "kv-2"), 5.1: lambda s: s.read("kv-3", "r")}
     story, run = play(acts, duration_s=15.0)
@@ -179,7 +179,7 @@ def test_reads_under_way_end_when_the_leader_changes() -> None:
     assert new <= time_s < new + 0.01
 
 
-def test_a_leader_that_keeps_its_office_without_a_quorum_cannot_commit() -> None:
+def test_a_leader_without_a_quorum_cannot_commit() -> None:
     """Without CheckQuorum it steps down for nobody; what it says of itself is not what is recorded."""
     acts = {5.0: lambda s: [crash(host)(s) for host in HOSTS[1:3]], 15.0: restore("kv-2")}
     _, run = play(acts, size=3, duration_s=20.0, pre_vote=False, check_quorum=False)
@@ -189,7 +189,7 @@ def test_a_leader_that_keeps_its_office_without_a_quorum_cannot_commit() -> None
     assert 15.0 < end_s < 15.0 + 2 * HEARTBEAT_S
 
 
-def test_a_paused_leader_does_not_stand_up_as_leader_for_long() -> None:
+def test_a_paused_leader_steps_down_soon_after_resuming() -> None:
     """The others replace it; when it goes on, the answers to its heartbeats tell it."""
     acts = {
         5.0: lambda s: s.cluster.pause_instance("kv-1"),
@@ -203,7 +203,7 @@ def test_a_paused_leader_does_not_stand_up_as_leader_for_long() -> None:
 
 
 @pytest.mark.parametrize("checks", [("raft",), ()], ids=["heartbeats do not rest", "heartbeats may rest"])
-def test_a_leader_that_goes_on_sends_the_heartbeat_that_fell_into_its_pause(checks: tuple[str, ...]) -> None:
+def test_a_resumed_leader_sends_the_heartbeat_it_missed(checks: tuple[str, ...]) -> None:
     """All followers have answered the heartbeat before it. Their timeouts are too long for an election."""
     acts = {
         5.0: lambda s: s.cluster.pause_instance("kv-1"),
@@ -215,7 +215,7 @@ def test_a_leader_that_goes_on_sends_the_heartbeat_that_fell_into_its_pause(chec
     assert to_s == pytest.approx(6.202)
 
 
-def test_a_paused_follower_does_not_stand() -> None:
+def test_a_paused_follower_does_not_campaign() -> None:
     """A pause is no silence: of the ticks that fell into it one counts (a Go ticker)."""
     acts = {
         5.0: lambda s: s.cluster.pause_instance("kv-3"),
@@ -300,7 +300,7 @@ class VotesForAnybody(Raft):
 
 
 @pytest.mark.parametrize("machine, is_safe", [(Raft, True), (VotesForAnybody, False)])
-def test_who_lacks_what_is_committed_is_not_elected(machine: type[Raft], is_safe: bool) -> None:
+def test_a_member_without_all_committed_entries_is_not_elected(machine: type[Raft], is_safe: bool) -> None:
     """The third member was away when the others committed an entry, and stands first when their leader dies. Its voter
     compares the logs in which the entries are."""
 
@@ -319,14 +319,14 @@ def test_who_lacks_what_is_committed_is_not_elected(machine: type[Raft], is_safe
             play(acts, size=3, duration_s=15.0, machine=machine, pre_vote=False, check_quorum=False)
 
 
-def test_runs_repeat_to_the_bit() -> None:
+def test_runs_are_bit_for_bit_reproducible() -> None:
     acts = {5.0: crash("kv-1"), 9.0: restore("kv-1"), 12.0: lambda s: s.cut("kv-2")}
     first, second, other = (play(acts, seed=seed, duration_s=15.0)[1].control for seed in (1, 1, 2))
     assert first.equals(second)
     assert not first.equals(other)
 
 
-def test_ticks_stand_at_the_start_plus_k_periods_and_pauses_drop_all_but_one() -> None:
+def test_ticks_fire_at_start_plus_k_periods_and_pauses_drop_all_but_one() -> None:
     ticker = RaftTicker(10.0, 0.1)
     assert ticker.tick(10.05, ()) == 0
     assert ticker.due_s(1) == pytest.approx(10.1)

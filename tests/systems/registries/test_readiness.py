@@ -53,6 +53,6 @@ def test_without_requests_only_a_death_is_noticed(probe: str) -> None:
     assert 15.0 <= ready_s <= 16.1
 
 
-def test_it_has_no_effect_without_kubernetes() -> None:
+def test_readiness_has_no_effect_without_kubernetes() -> None:
     [note] = load_text(SYSTEM, "s.yaml", ["registry=null", "services.db.readiness_probe={}"]).notes
     assert "readiness_probe of db" in str(note)

@@ -21,7 +21,7 @@ def registry(keys: str = "") -> str:
     return f"{{redis: {{nodes: control, down_after: 2s, failover_timeout: 20s{keys}}}}}"
 
 
-def test_who_dies_is_known_until_its_key_expires_and_is_read_again() -> None:
+def test_a_dead_instance_is_listed_until_its_key_expires_and_is_read_again() -> None:
     """The key was set up to 10 s before and lasts for 30 s; clients read every 5 s."""
     fault = f"{{at: {AT_S}s, crash: [api-1, api-2, api-3, api-4, api-5]}}"
     gone, seen = [], []
@@ -36,7 +36,7 @@ def test_who_dies_is_known_until_its_key_expires_and_is_read_again() -> None:
     assert 20.0 < min(seen) < max(seen) < 35.01
 
 
-def test_who_stops_gracefully_deletes_its_key_and_comes_back_at_once() -> None:
+def test_a_gracefully_stopped_instance_deletes_its_key_and_returns_at_once() -> None:
     fault = f"{{at: {AT_S}s, restart: [api-1, api-2, api-3, api-4, api-5], graceful: true, for: 15s}}"
     away, back = [], []
     for story in stories(model_of(registry(ALONE), fault, duration="85s"), 5):
@@ -125,7 +125,7 @@ def test_a_client_reads_from_any_replica_and_leaves_it_once() -> None:
     assert client._server(Scan("")) not in (left, client._primary)
 
 
-def test_keys_end_when_the_wall_clock_says_so() -> None:
+def test_keys_expire_by_the_wall_clock() -> None:
     """Set forward by more than any key has left, it ends them within a cycle; set back, it lets them live."""
     story = Story(model_of(registry(ALONE), f"{{at: {AT_S}s, clock_jump: control-1, by: 40s}}", duration="75s"))
     gone = {name: story.times("expired", name) for name in (f"api-{number}" for number in range(1, 11))}
@@ -153,7 +153,7 @@ def test_a_key_that_is_over_when_it_is_set_again_has_expired() -> None:
 def test_mutant_whose_keys_end_by_the_monotonic_clock(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Server, "_clock_jumped", lambda self: None)
     with pytest.raises(AssertionError):
-        test_keys_end_when_the_wall_clock_says_so()
+        test_keys_expire_by_the_wall_clock()
 
 
 def test_without_a_quorum_nobody_is_promoted() -> None:
@@ -176,7 +176,7 @@ def test_a_quorum_without_a_majority_elects_nobody() -> None:
     assert np.diff(aborted).min() > 2 * 20.0, "the next try comes after twice the failover timeout"
 
 
-def test_a_sentinel_that_stood_still_believes_nothing_for_half_a_minute() -> None:
+def test_a_paused_sentinel_distrusts_its_state_for_half_a_minute() -> None:
     faults = f"{{at: {AT_S}s, pause: redis-sentinel-1, for: 3s}}", f"{{at: {AT_S + 10.0}s, crash: redis-1}}"
     story = Story(model_of(registry(), *faults, duration="80s"))
     assert story.times("tilt", "redis-sentinel-1") == pytest.approx([AT_S + 3.0], abs=0.01)
@@ -203,7 +203,7 @@ def epochs(seeds: int) -> list[tuple[str, str]]:
 
 
 @pytest.mark.slow
-def test_one_leader_an_epoch() -> None:
+def test_one_leader_per_epoch() -> None:
     elected = epochs(2)
     assert len(elected) >= 2
     assert len({epoch for epoch, _ in elected}) == len(elected)
@@ -214,7 +214,7 @@ def votes_for_all(self: Sentinel, epoch: int, candidate: str) -> tuple[str, int]
     return candidate, epoch
 
 
-def test_a_vote_is_given_once_an_epoch() -> None:
+def test_one_vote_per_epoch() -> None:
     sentinel = Story(model_of(registry(), duration="2s")).cluster.components["redis"].sentinels[0]
     assert [sentinel._vote(5, one) for one in ("a", "b")] == [("a", 5), ("a", 5)]
     assert sentinel._vote(4, "b") == ("a", 5)

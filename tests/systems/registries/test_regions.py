@@ -35,7 +35,7 @@ def requests(run: Run) -> dict[str, int]:
 
 
 @pytest.mark.parametrize("registry", ["", "registry: {dns: {cache: shared, health: route53@2024}}\n"])
-def test_each_region_sends_its_share_and_is_served_at_home(registry: str) -> None:
+def test_each_region_sends_its_share_and_is_served_locally(registry: str) -> None:
     run = run_with(registry)
     offered = requests(run)
     assert offered["users in eu → web.main"] / 30_000 == pytest.approx(0.7, abs=0.01)
@@ -68,11 +68,11 @@ def check_when_users_move() -> None:
     assert np.mean(found) == pytest.approx(TTL_S / 2, abs=3.0 * TTL_S / np.sqrt(12 * len(found)))
 
 
-def test_users_move_when_their_answers_expire() -> None:
+def test_users_move_when_their_dns_answers_expire() -> None:
     check_when_users_move()
 
 
-def test_clients_who_forget_their_answers_early_are_noticed(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_clients_that_expire_dns_answers_early_are_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(DnsClient, "after", lambda self, wait_s, *what: Daemon.after(self, min(wait_s, 5.0), *what))
     with pytest.raises(AssertionError):
         check_when_users_move()
@@ -89,11 +89,11 @@ def check_the_reserve() -> None:
     assert last["ok"].sum() == pytest.approx(last["offered"].sum(), abs=20)
 
 
-def test_a_reserve_serves_only_when_the_others_are_dead() -> None:
+def test_a_standby_region_serves_only_when_the_others_are_down() -> None:
     check_the_reserve()
 
 
-def test_a_reserve_that_always_serves_is_noticed(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_standby_region_that_always_serves_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Cluster, "in_use", lambda self, healthy: healthy)
     with pytest.raises(AssertionError):
         check_the_reserve()
@@ -115,7 +115,7 @@ def test_with_static_lists_users_prefer_what_is_near_as_far_as_they_know() -> No
     assert run.scope("instance", "web-1").total.outcomes["ok"] == pytest.approx(60 * 35, rel=0.1)
 
 
-def test_a_reserve_needs_the_clients_own_health_checks_where_lists_are_static() -> None:
+def test_with_static_lists_a_standby_region_needs_client_health_checks() -> None:
     text = FILE.replace("from: {region: {eu: 70%, us: 30%}}", "from: {zone: eu-1}, health: haproxy@2.6")
     run = simulate(load_text(text + DIES, "s.yaml", {"nodes.us.reserve": "true"}).resolve("baseline"))
     views = run.control.query("event == 'view'")["detail"].tolist()

@@ -1,4 +1,4 @@
-"""What daemons say, and in which order, follows from the seed alone: not from the order in which Python has sets."""
+"""The content and order of daemon messages depend only on the seed, not on Python's set ordering."""
 
 import os
 import subprocess

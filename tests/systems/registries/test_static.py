@@ -1,4 +1,4 @@
-"""`static`: the lists with which clients begin are all that they ever know."""
+"""The `static` registry: clients keep their initial server lists for the whole run."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ failures: {dies: {at: 5s, crash: api-1, for: 10s}}
 """
 
 
-def test_it_is_what_holds_without_a_registry() -> None:
+def test_static_is_the_default_registry() -> None:
     plain = load_text(FILE, "s.yaml").resolve("baseline")
     static = load_text(FILE, "s.yaml", {"registry": "static"}).resolve("baseline")
     assert static == plain

@@ -1,4 +1,4 @@
-"""Verdicts against the counter of HAProxy's source, for all results that may come."""
+"""Health verdicts match the counter in HAProxy's source code, for every sequence of probe results."""
 
 from __future__ import annotations
 

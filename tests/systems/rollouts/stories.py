@@ -1,4 +1,4 @@
-"""Small scenarios with a new version of `api`, and what their journals say."""
+"""Small scenarios that roll out a new version of `api`, and helpers that query their journals."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Canaries and A/B tests as Flagger 1.44 does them: stories whose times are worked out by hand."""
+"""Canary releases and A/B tests as in Flagger 1.44, in examples whose times are worked out by hand."""
 
 from __future__ import annotations
 
@@ -65,7 +65,9 @@ def check_what_counters_tell() -> None:
     scrapes = object.__new__(Scrapes)
     scrapes._cluster, scrapes._window_s = SimpleNamespace(env=SimpleNamespace(now=12.0)), 12.0
     scrapes._first_bins = np.zeros(1)
-    scrapes._seen = {str(k): deque((at_s, np.array([*of, 0])) for at_s, *of in of) for k, of in enumerate(said)}
+    scrapes._seen = {
+        str(k): deque((at_s, np.array([*counts, 0])) for at_s, *counts in samples) for k, samples in enumerate(said)
+    }
     assert scrapes.increase().tolist() == [20 + 2, 0 + 1, 0]
 
 
@@ -94,9 +96,7 @@ MISTAKES = [
 
 
 @pytest.mark.parametrize("module, where, right, wrong, check", MISTAKES)
-def test_planted_mistakes_are_noticed(
-    module: str, where: str, right: str, wrong: str, check: Callable[[], None]
-) -> None:
+def test_flagger_mutants_are_caught(module: str, where: str, right: str, wrong: str, check: Callable[[], None]) -> None:
     with planted(Mutant(f"sim.systems.rollouts.{module}", where, right, wrong)), pytest.raises(AssertionError):
         check()
 

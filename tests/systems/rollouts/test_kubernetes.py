@@ -92,7 +92,9 @@ MISTAKES = [
 
 
 @pytest.mark.parametrize("where, right, wrong, check", MISTAKES)
-def test_planted_mistakes_are_noticed(where: str, right: str, wrong: str, check: Callable[[], None]) -> None:
+def test_deployment_controller_mutants_are_caught(
+    where: str, right: str, wrong: str, check: Callable[[], None]
+) -> None:
     with planted(Mutant("sim.systems.rollouts.kubernetes", where, right, wrong)), pytest.raises(AssertionError):
         check()
 
@@ -113,7 +115,7 @@ def test_a_version_that_behaves_the_same_costs_capacity(change: str) -> None:
     assert two > 1.5 * none
 
 
-def test_nobody_notices_a_bad_version() -> None:
+def test_a_rolling_update_does_not_detect_a_bad_version() -> None:
     """From 10 s to 150 s all 5,600 requests go to it; only the old pods served before."""
     run = released("kubernetes", "{steps: [{io: 10ms}, {fail: 50%}]}")
     assert got(run, "new") == pytest.approx(5600, abs=2) and got(run, "") == pytest.approx(400, abs=2)

@@ -42,7 +42,7 @@ def test_canaries_take_messages_in_turn_whatever_their_share_of_the_calls() -> N
     assert got(run, "canary") == pytest.approx(40 * 48 / 2, abs=4)
 
 
-def test_the_lead_passes_to_the_new_version() -> None:
+def test_leadership_passes_to_the_new_version() -> None:
     retry = "{attempts: 8, backoff: none, server: untried}"
     run = released(
         "kubernetes", more="stores: {locks: etcd}\n", services__api__leader_elected="locks", traffic__users__retry=retry
@@ -55,7 +55,7 @@ def test_the_lead_passes_to_the_new_version() -> None:
 
 
 @pytest.mark.parametrize("locality", ["envoy", "prefer_close", "{envoy_weighted: {weights: [1, 1]}}"])
-def test_canaries_get_their_share_from_callers_who_mind_zones(locality: str) -> None:
+def test_canaries_get_their_share_from_zone_aware_callers(locality: str) -> None:
     """A fifth from 20 s on, where every check fails. Each side has its own levels, so none of them panics."""
     place = {"services__api__nodes": "app", "traffic__users__from": "{zone: a}", "traffic__users__locality": locality}
     run = released(CANARY, WORSE, ZONES, **place)

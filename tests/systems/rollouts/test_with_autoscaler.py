@@ -40,7 +40,7 @@ def test_the_new_version_is_scaled_from_then_on() -> None:
     assert len(after) == 8 and all("new" in name for name in after)
 
 
-def test_the_load_may_grow_in_the_middle_of_it() -> None:
+def test_the_load_may_grow_during_a_rollout() -> None:
     """New pods boot for 40 s, one at a time; the load has doubled when the roll-out begins."""
     grows = {"traffic__users__arrivals": "{steps: {steps: [{at: 0s, rate: 20/s}, {at: 65s, rate: 60/s}]}}"}
     run = released(
@@ -50,7 +50,7 @@ def test_the_load_may_grow_in_the_middle_of_it() -> None:
     assert len(after) >= 6 and all("new" in name for name in after)
 
 
-def test_additional_pods_of_the_roll_out_are_no_reason_to_grow() -> None:
+def test_surge_pods_do_not_trigger_a_scale_out() -> None:
     """10 requests a second use an eighth of 4 cores. New pods have no metrics yet, and count as busy."""
     calm = {
         "services__api__autoscale": "{kubernetes: {min: 4, max: 12, cpu: 70%}}",

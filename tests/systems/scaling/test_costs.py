@@ -33,13 +33,13 @@ def test_an_instance_costs_from_its_start_to_its_end() -> None:
     assert hours(run, (12.0, 20.0)) == pytest.approx(8.0)
 
 
-def test_one_that_is_stopped_while_it_boots_costs_until_then() -> None:
+def test_an_instance_stopped_while_booting_costs_until_it_stops() -> None:
     model = pair(start=Start(Constant(9.0), None))
     run = with_acts(model, (2.0, "start_instance", ("x-1",)), (6.0, "stop_instance", ("x-1",)))
     assert hours(run) == pytest.approx(30.0 + 4.0)
 
 
-def test_instances_that_run_at_first_may_be_stopped_too() -> None:
+def test_initial_instances_may_be_stopped_too() -> None:
     model = pair()
     service = replace(model.services[0], instances=model.services[0].all_instances, spare=(), stoppable=1)
     run = with_acts(replace(model, services=(service,)), (10.0, "stop_instance", ("x-1",)))

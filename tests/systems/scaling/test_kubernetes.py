@@ -1,4 +1,4 @@
-"""Kubernetes' Horizontal Pod Autoscaler: its rule for how many instances are right, and stories worked out by hand."""
+"""Kubernetes' Horizontal Pod Autoscaler: its formula for desired replicas, and examples worked out by hand."""
 
 from __future__ import annotations
 
@@ -240,7 +240,7 @@ def test_the_autoscaler_follows_its_source(check: Callable[[], None]) -> None:
         ("HorizontalPodAutoscaler._wish", "at_s <= asked_s - METRICS_EVERY_S", "False"),
     ],
 )
-def test_a_planted_mistake_is_noticed(function: str, right: str, wrong: str) -> None:
+def test_autoscaler_mutants_are_caught(function: str, right: str, wrong: str) -> None:
     module = "behavior" if function.startswith(("Pace", "ScalingPolicy")) else "kubernetes"
     with planted(Mutant(f"sim.systems.scaling.{module}", function, right, wrong)), pytest.raises(AssertionError):
         check_all()

@@ -104,7 +104,7 @@ def check_the_panic() -> None:
 
 
 @pytest.mark.parametrize("check", [check_keda, check_knative, check_the_panic])
-def test_it_follows_its_source(check: Callable[[], None]) -> None:
+def test_metric_scaling_follows_its_source(check: Callable[[], None]) -> None:
     check()
 
 
@@ -121,7 +121,7 @@ def test_it_follows_its_source(check: Callable[[], None]) -> None:
         (check_the_panic, Mutant("sim.systems.scaling.knative", "Law.wish", "ready // MOST_DOWN", "0")),
     ],
 )
-def test_a_planted_mistake_is_noticed(check: Callable[[], None], mutant: Mutant) -> None:
+def test_metric_scaling_mutants_are_caught(check: Callable[[], None], mutant: Mutant) -> None:
     with planted(mutant), pytest.raises((AssertionError, ValueError)):
         check()
 

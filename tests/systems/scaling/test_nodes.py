@@ -1,4 +1,4 @@
-"""Drains, disruption budgets and added nodes, against the rules of Kubernetes 1.35 and stories worked by hand."""
+"""Drains, disruption budgets and node scaling, against the rules of Kubernetes 1.35 and hand-worked examples."""
 
 from __future__ import annotations
 
@@ -84,7 +84,7 @@ def test_a_drain_does_not_wait_for_replacements() -> None:
     assert failed(run) == pytest.approx(2 * 9, abs=1)
 
 
-def test_a_budget_makes_it_wait() -> None:
+def test_a_disruption_budget_makes_a_drain_wait() -> None:
     """At 13 s the booting replacement on app-2 may go, since two others are ready. Its own is ready at 25 s, which the
     retry at 28 s sees. That one's is ready at 40 s; app-3 asks from 31 s on."""
     run = run_of(DRAINED, {"services.api.podDisruptionBudget": "{maxUnavailable: 1}"})
@@ -102,7 +102,7 @@ def test_a_budget_without_room_blocks_for_ever() -> None:
     )
 
 
-def test_a_drain_that_outlasts_the_run_is_told() -> None:
+def test_a_drain_that_outlasts_the_run_is_reported() -> None:
     assert blocked_drain(run_of(DRAINED, {"failures.upgrade.for": "1h"})).endswith("not complete when the run ended")
 
 
@@ -112,7 +112,7 @@ def test_force_ends_the_wait() -> None:
     assert measured(run, "drain_time_s") < math.inf
 
 
-def test_nodes_are_drained_side_by_side() -> None:
+def test_nodes_are_drained_in_parallel() -> None:
     model = model_of(DRAINED, {"failures.upgrade.at_once": "2"})
     run, node_of = simulate(model), {i.name: i.node for i in model.services[0].all_instances}
     assert times(run, "cordoned") == [10, 10, 13]
@@ -127,7 +127,7 @@ def test_a_replacement_waits_for_cores() -> None:
     assert measured(run, "pending_s") == 3
 
 
-def test_places_to_start_in_are_no_capacity() -> None:
+def test_spare_instance_slots_do_not_count_as_capacity() -> None:
     working = {"services.api.cpu": "100ms", "services.api.cores": "1"}
     calm = DRAINED.replace("failures:", "x-failures:").replace(", start: {boot: 12s}, stop: {pre_stop: 1500ms}", "")
     assert explain(model_of(DRAINED, working)).factor == explain(model_of(calm, working)).factor
@@ -168,7 +168,7 @@ def test_pending_pods_are_given_up_first() -> None:
         (GROWING, {"nodes.app.count": "5"}, "must be at least the count, 5"),
     ],
 )
-def test_mistakes_are_named(text: str, changes: dict[str, str], message: str) -> None:
+def test_invalid_node_settings_are_reported(text: str, changes: dict[str, str], message: str) -> None:
     with pytest.raises(DsimError, match=message):
         model_of(text, changes)
 
@@ -178,9 +178,21 @@ def test_mistakes_are_named(text: str, changes: dict[str, str], message: str) ->
     "module, where, right, wrong, check",
     [
         ("machines", "DisruptionBudget.needed", "math.ceil", "math.floor", test_shares_are_rounded_up),
-        ("failures.drain", "Draining._objection", "ready > needed", "ready >= needed", test_a_budget_makes_it_wait),
-        ("failures.drain", "Draining._objection", "ready == needed > 0", "False", test_a_budget_makes_it_wait),
-        ("failures.drain", "Draining._evict", "min(RETRY_S", "min(LOOK_S", test_a_budget_makes_it_wait),
+        (
+            "failures.drain",
+            "Draining._objection",
+            "ready > needed",
+            "ready >= needed",
+            test_a_disruption_budget_makes_a_drain_wait,
+        ),
+        (
+            "failures.drain",
+            "Draining._objection",
+            "ready == needed > 0",
+            "False",
+            test_a_disruption_budget_makes_a_drain_wait,
+        ),
+        ("failures.drain", "Draining._evict", "min(RETRY_S", "min(LOOK_S", test_a_disruption_budget_makes_a_drain_wait),
         ("engine.pods", "Pods._fits", "not cores or", "True or", test_a_replacement_waits_for_cores),
         ("scaling.nodes", "nodes_for", "reverse=True", "reverse=False", test_pods_are_packed_largest_first),
         (
@@ -192,7 +204,7 @@ def test_mistakes_are_named(text: str, changes: dict[str, str], message: str) ->
         ),
     ],
 )
-def test_planted_mistakes_are_noticed(
+def test_node_scaling_mutants_are_caught(
     module: str, where: str, right: str, wrong: str, check: Callable[[], None]
 ) -> None:
     with planted(Mutant(f"sim.{module}", where, right, wrong)), pytest.raises(AssertionError):

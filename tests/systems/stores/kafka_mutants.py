@@ -1,7 +1,7 @@
-"""Planted mistakes in Kafka, each with the story that must tell.
+"""Mutants of the Kafka model, each with the worked example that must catch it.
 
-`NUMBA_DISABLE_JIT=1 python -m tests.systems.stores.kafka_mutants` plants one after the other and prints what told; exit
-status 1 if one goes unnoticed.
+`NUMBA_DISABLE_JIT=1 python -m tests.systems.stores.kafka_mutants` applies them one by one and prints what caught each;
+the exit status is 1 if one survives.
 """
 
 from __future__ import annotations
@@ -27,11 +27,11 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
     ),
     "each message lingers by itself": (
         mutant("buffer.has_open_batch", "K.batch[lane.last].sent < 0.0", "False"),
-        stories.test_the_law_of_linger,
+        stories.test_distribution_of_linger_delay,
     ),
     "the high watermark waits for nobody": (
         mutant("log.advance", "high = min(high, K.replica[r].known)", "pass"),
-        stories.test_acks_say_how_many_ways_a_publisher_waits_for,
+        stories.test_acks_set_how_many_network_hops_a_publisher_waits_for,
     ),
     "every producer is idempotent": (
         mutant("producers.write", "topic.idempotent == 0", "False"),
@@ -39,7 +39,7 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
     ),
     "a leader that is cut off knows that it is replaced": (
         mutant("controller.review_partition", "if K.broker[K.replica[r].broker].in_touch:", "if True:"),
-        stories.test_a_leader_that_is_cut_off_confirms_in_vain,
+        stories.test_a_partitioned_leader_acknowledges_writes_that_are_lost,
     ),
     "every election may be unclean": (
         mutant("controller.elect", " and K.topic[partition.topic].unclean", ""),
@@ -55,11 +55,11 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
     ),
     "a new owner goes on where the last one was": (
         mutant("groups.rewind", "K.cursor[c].position = K.cursor[c].head", "pass"),
-        stories.test_offsets_after_the_work_double_it_and_before_it_lose_it,
+        stories.test_committing_after_the_work_duplicates_it_and_committing_before_loses_it,
     ),
     "a poll may take for ever": (
         mutant("consumers.watch_poll", "groups.expel(S, K, u, tables.SLOW)", "pass"),
-        stories.test_a_slow_consumer_loses_its_partitions_and_works_in_vain,
+        stories.test_a_slow_consumer_loses_its_partitions_and_wastes_its_work,
     ),
     "range is cooperative": (
         mutant("groups.revoke", "assignor == RANGE or ", ""),
@@ -67,11 +67,11 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
     ),
     "a death is known at once": (
         mutant("consumers.review_member", " + member.session", ""),
-        stories.test_a_dead_consumers_partitions_rest_for_its_session,
+        stories.test_partitions_of_a_dead_consumer_stall_for_its_session_timeout,
     ),
     "records pass only the first narrow link": (
         mutant("cargo.go_on", "beyond(S, link, cargo.goal)", "NONE"),
-        stories.test_a_consumer_gets_no_more_than_its_link_passes,
+        stories.test_a_consumer_is_limited_by_its_link_bandwidth,
     ),
     "a fetch brings all that a follower lacks": (
         mutant("log.answer_fetch", "int(FETCH_BYTES / topic.bytes)", "replica.left"),
@@ -79,7 +79,7 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
     ),
     "controllers need no election": (
         mutant("controller.active_controller", "S.now + ELECTION_S", "S.now"),
-        stories.test_a_new_controller_is_elected_and_starts_all_sessions_anew,
+        stories.test_a_new_controller_is_elected_and_resets_all_sessions,
     ),
     "batches linger while memory is short": (
         mutant("producers.send_ready", "is_ready or K.lane[buffer_of(K, n)].first_blocked != NONE", "is_ready"),

@@ -1,4 +1,4 @@
-"""What must be true of Kafka's messages at the end of every run."""
+"""Invariants of Kafka's messages that must hold at the end of every run."""
 
 from __future__ import annotations
 

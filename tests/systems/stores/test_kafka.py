@@ -1,4 +1,4 @@
-"""Stories of Kafka, with times and counts that can be worked out by hand. Rules: Kafka 4.0, its source and its KIPs."""
+"""Kafka examples whose times and counts are worked out by hand. Rules: Kafka 4.0, its source and its KIPs."""
 
 from __future__ import annotations
 
@@ -72,7 +72,7 @@ def close(seconds: float) -> object:
 # Producers ------------------------------------------------------------------------------------------------------------
 
 
-def test_acks_say_how_many_ways_a_publisher_waits_for() -> None:
+def test_acks_set_how_many_network_hops_a_publisher_waits_for() -> None:
     """Consumers wait for the followers in any case: to the leader, to them and back, and on to the consumer."""
     for acks, ways in (("0", 0), ("1", 2), ("all", 4)):
         run = story(latency="1ms", topic=f"acks: {acks}")
@@ -85,7 +85,7 @@ def test_batches_linger_since_4_0() -> None:
     assert answered(story(topic="linger.ms: 20")).latency.mean_s == close(0.020)
 
 
-def test_the_law_of_linger() -> None:
+def test_distribution_of_linger_delay() -> None:
     """Of Poisson arrivals, a batch has 1 + λL: the first waits for L, the others for L / 2 on average."""
     rate, linger_s = 100.0, 0.03
     run = story(topic="linger: 30ms", arrivals="poisson(100/s)", duration="30s", steps="[{io: 1ms}]")
@@ -143,14 +143,14 @@ def elections_s(faults: str, store: str = "") -> np.ndarray:
 
 
 @pytest.mark.slow
-def test_since_4_0_the_controller_looks_eight_times_a_session() -> None:
+def test_since_4_0_the_controller_checks_eight_times_per_session() -> None:
     """`QuorumController.maybeFenceStaleBrokerPeriodNs`. The last heartbeat was up to 2 s ago, whatever the session."""
     found_s = elections_s("x: {at: 1s, crash: log-1}", "broker.session.timeout.ms: 24000,")
     assert 22.0 < found_s.min() < 24.0 < found_s.max() < 27.0
     assert found_s.mean() == pytest.approx(24.0 - 1.0 + 1.5, abs=4.0 * np.sqrt((2.0**2 + 3.0**2) / 12.0 / 40))
 
 
-def test_a_new_controller_is_elected_and_starts_all_sessions_anew() -> None:
+def test_a_new_controller_is_elected_and_resets_all_sessions() -> None:
     """`QuorumConfig`: after 2 s. `ClusterControlManager.activate`: then a whole session of 9 s."""
     active, other = (
         story(duration="20s", version="@3.9", faults=f"x: {{at: 1s, crash: [log-1, log-controller-{n}]}}")
@@ -196,7 +196,7 @@ def test_a_retry_is_written_twice_unless_the_producer_is_idempotent() -> None:
 CUT = "x: {at: 10.05s, for: 30s, partition: [{node: [data-1, web-1]}, {node: [data-2, data-3, quorum-1]}]}"
 
 
-def test_a_leader_that_is_cut_off_confirms_in_vain() -> None:
+def test_a_partitioned_leader_acknowledges_writes_that_are_lost() -> None:
     """Kingsbury, "Jepsen: Kafka", 2013: all that it confirms during the partition is lost."""
     assert lost_writes(story(**STEADY, topic="acks: 1", faults=CUT)) == 300
     assert lost_writes(story(**STEADY, topic="acks: all", faults=CUT)) == 0
@@ -218,7 +218,7 @@ def test_min_insync_refuses_writes_rather_than_lose_them() -> None:
     assert lost_writes(run) == 0 and answered(run).cohort.outcomes["error"] >= 10 * (29 - 5)
 
 
-def test_a_follower_that_is_behind_leaves_the_replicas_in_sync() -> None:
+def test_a_lagging_follower_leaves_the_isr() -> None:
     """After 30 s, and the leader looks every 15 s. Until then `acks: all` waits for it."""
     run = story(**STEADY, faults="x: {at: 1.05s, for: 50s, partition: [{node: data-1}, {node: data-3}]}")
     assert 31.1 < times(run, "out_of_sync")[0] < 46.2 and times(run, "in_sync") == [close(51.05)]
@@ -265,7 +265,7 @@ def narrow(topic: str, bandwidth: str = "8Mbps", producers: int = 1, disk: str =
     return simulate(load_text(text, "narrow.yaml").resolve("baseline"))
 
 
-def test_a_producer_sends_no_more_than_its_link_passes() -> None:
+def test_a_producer_is_limited_by_its_link_bandwidth() -> None:
     assert answered(narrow("partitions: 3, replicas: 1")).throughput_per_s == pytest.approx(1000.0, rel=0.02)
 
 
@@ -274,12 +274,12 @@ def test_followers_and_consumers_share_the_link_of_their_leader() -> None:
         assert billing(narrow(f"replicas: {replicas}")).throughput_per_s == pytest.approx(1000.0 / replicas, rel=0.05)
 
 
-def test_a_consumer_gets_no_more_than_its_link_passes() -> None:
+def test_a_consumer_is_limited_by_its_link_bandwidth() -> None:
     run = narrow("partitions: 3, replicas: 1", producers=2)
     assert answered(run).throughput_per_s > 1500.0 and billing(run).throughput_per_s == pytest.approx(1000.0, rel=0.05)
 
 
-def test_all_of_a_zone_share_its_link() -> None:
+def test_all_hosts_of_a_zone_share_its_link() -> None:
     """A message crosses it four times: to the leader, to two followers and to the consumer."""
     told = {"latency": "0s, bandwidth: 8Mbps", "arrivals": "constant(200/s)", "duration": "10s", "steps": "[{io: 1us}]"}
     assert story(**told).gauge_of["link", "default → default"].busy_cores_mean == pytest.approx(0.8, rel=0.02)
@@ -334,7 +334,7 @@ DIES = "x: {at: 10.05s, crash: billing-2}"
 TWO = STEADY | {"instances": "2", "topic": "partitions: 4"}
 
 
-def test_a_dead_consumers_partitions_rest_for_its_session() -> None:
+def test_partitions_of_a_dead_consumer_stall_for_its_session_timeout() -> None:
     run = story(**TWO, faults=DIES)
     (silent_s,), (over_s,) = times(run, "member_silent"), times(run, "rebalanced")
     assert 10.05 + 42.0 < silent_s <= 10.05 + 45.0 and silent_s < over_s <= silent_s + 3.0
@@ -348,7 +348,7 @@ def test_a_static_member_comes_back_without_a_rebalance() -> None:
     assert billing(static).attempts["rebalances"] == 0
 
 
-def test_offsets_after_the_work_double_it_and_before_it_lose_it() -> None:
+def test_committing_after_the_work_duplicates_it_and_committing_before_loses_it() -> None:
     """A batch of ten is polled at 1 s. Its consumer dies during the fourth."""
     told = {"arrivals": "constant(10/s)", "duration": "1050ms", "topic": "batch: 10kB, linger: 10s"}
     told |= {"faults": "x: {at: 1035ms, crash: billing-1, for: 1ms}"}
@@ -366,7 +366,7 @@ def test_a_message_is_given_up_even_if_its_producer_still_waits_for_the_answer()
     assert answered(run).cohort.outcomes["ok"] == done(run).cohort.outcomes["error"] == 1
 
 
-def test_a_consumer_that_stops_in_order_leaves_nothing_twice() -> None:
+def test_a_graceful_consumer_stop_causes_no_duplicates() -> None:
     run = story(**TWO, faults="x: {at: 10.05s, restart: billing-2, graceful: true, for: 20s}")
     assert billing(run).attempts["doubled"] == 0 and done(run).latency.max_s < 3.1
 
@@ -402,7 +402,7 @@ def test_an_empty_group_waits_again_if_another_member_came() -> None:
 SLOW = {"steps": "[{io: 1s}]", "arrivals": "{spike: {base: 0.5/s, peak: 40/s, at: 5s, for: 1s}}", "duration": "120s"}
 
 
-def test_a_slow_consumer_loses_its_partitions_and_works_in_vain() -> None:
+def test_a_slow_consumer_loses_its_partitions_and_wastes_its_work() -> None:
     """A poll of 20 takes 20 s. With 15 s for it, nothing is ever committed again."""
     stuck = story(**SLOW, consume="max.poll.records: 20, max.poll.interval.ms: 15000", drain="0s")
     assert len(times(stuck, "member_slow")) >= 4 and billing(stuck).attempts["doubled"] > 60
@@ -436,7 +436,7 @@ def test_an_idle_partition_holds_windows_open() -> None:
 
 
 @pytest.mark.slow
-def test_every_planted_mistake_is_noticed() -> None:
+def test_every_kafka_mutant_is_caught() -> None:
     command, environment = (
         [sys.executable, "-m", "tests.systems.stores.kafka_mutants"],
         {**os.environ, "NUMBA_DISABLE_JIT": "1"},

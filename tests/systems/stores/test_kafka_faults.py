@@ -1,4 +1,4 @@
-"""Kafka with random settings under random faults: all adds up, and when the faults are over, all goes on."""
+"""Kafka with random settings and faults: all messages are accounted for, and it recovers when the faults end."""
 
 from __future__ import annotations
 
@@ -84,5 +84,5 @@ def troubles(seed: int, folder: Path) -> list[str]:
 
 
 @pytest.mark.parametrize("seed", [*range(3), *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(3, 200))])
-def test_all_adds_up_and_goes_on(seed: int, tmp_path: Path) -> None:
+def test_messages_are_conserved_and_kafka_recovers_after_faults(seed: int, tmp_path: Path) -> None:
     assert troubles(seed, tmp_path) == []

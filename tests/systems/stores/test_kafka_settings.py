@@ -1,4 +1,4 @@
-"""What people paste from Kafka's configuration has its effect, gets a note, or a sentence that says what to write."""
+"""A pasted Kafka setting takes effect, gets a note, or gets an error that says what to write instead."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def read(**told: str) -> Scenario:
 
 
 @pytest.mark.parametrize("place", IDLE)
-def test_a_line_without_effect_gets_a_note(place: str) -> None:
+def test_a_setting_without_effect_gets_a_note(place: str) -> None:
     keys = IDLE[place].split()
     scenario = read(**{place: "".join(f"{key}: 1, " for key in keys)})
     assert sorted(
@@ -57,7 +57,7 @@ def test_a_line_without_effect_gets_a_note(place: str) -> None:
         ("version", "@4.1.x", "@4.1"),
     ],
 )
-def test_a_line_has_its_effect(place: str, pasted: str, usual: str) -> None:
+def test_a_pasted_setting_takes_effect(place: str, pasted: str, usual: str) -> None:
     assert read(**{place: pasted}).resolve("baseline") == read(**{place: usual}).resolve("baseline")
 
 
@@ -77,7 +77,7 @@ def test_a_line_has_its_effect(place: str, pasted: str, usual: str) -> None:
         ("version", "@3.6.1", "kafka@3.9"),
     ],
 )
-def test_a_line_gets_a_sentence(place: str, pasted: str, words: str) -> None:
+def test_an_unsupported_setting_gets_a_readable_error(place: str, pasted: str, words: str) -> None:
     with pytest.raises(ScenarioErrors, match=words):
         read(**{place: pasted})
 

@@ -1,4 +1,4 @@
-"""More stories of Kafka, each held to the place in its source that its docstring names."""
+"""More Kafka examples, each checked against the part of Kafka's source that its docstring names."""
 
 from __future__ import annotations
 
@@ -101,7 +101,7 @@ def test_retention_deletes_what_nobody_has_read() -> None:
 # Consumers ------------------------------------------------------------------------------------------------------------
 
 
-def test_assignors_give_ranges_or_go_round() -> None:
+def test_range_and_round_robin_assignors() -> None:
     """`RangeAssignor`; `AbstractStickyAssignor.assignRoundRobin`."""
     for assignor, owners in (("range", [0, 0, 0, 1, 1, 2, 2]), ("cooperative", [0, 1, 2, 0, 1, 2, 0])):
         text = STORY.format(**PLAIN | {"instances": "3", "topic": "partitions: 7", "consume": f"assignor: {assignor}"})

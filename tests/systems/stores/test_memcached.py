@@ -1,6 +1,6 @@
-"""memcached between a service and its database: stories worked out by hand, and planted mistakes that they notice.
+"""memcached between a service and its database: examples worked out by hand, and the mutants that they catch.
 
-Its chunks and its hits are held to real servers in `tests/validation/real`.
+Chunk sizes and hit ratios are validated against real servers in `tests/validation/real`.
 """
 
 from __future__ import annotations
@@ -43,18 +43,18 @@ def fetched(run: Run, endpoint: str = "db.main") -> int:
     return run.scope("endpoint", endpoint).cohort.offered
 
 
-def test_a_popular_answer_survives_a_scan() -> None:
+def test_a_popular_entry_survives_a_scan() -> None:
     """In the end 40 other answers come between two requests for it, and 20 fit: a plain LRU would forget it."""
     run = simulation_of(SCAN).run()
     assert fetched(run) == run.scope("source", "scan").cohort.offered + 1
 
 
-def test_an_answer_lives_for_its_time() -> None:
+def test_an_entry_expires_after_its_ttl() -> None:
     """Stored 1 ms after a request that missed, asked for every 100 ms: fetched every 0.6 s."""
     assert fetched(simulation_of({"services.api.calls.db.cache.shared.ttl": "550ms"}).run()) == 5
 
 
-def test_a_crash_empties_it_and_frees_its_pages() -> None:
+def test_a_crash_empties_the_cache_and_frees_its_pages() -> None:
     crash = {"failures": "{dies: {at: 1.55s, crash: hot-1, for: 1ms}}"}
     assert fetched(simulation_of(crash).run()) == 2
     simulation = simulation_of(crash | SCAN)
@@ -62,7 +62,7 @@ def test_a_crash_empties_it_and_frees_its_pages() -> None:
     assert simulation.tables.state["cache"]["held"][0] == 20 * 100_000
 
 
-def test_a_class_that_comes_late_gets_one_page() -> None:
+def test_a_late_slab_class_gets_one_page() -> None:
     """The real server had 16 pages of 451 small answers, and then one of 48 large ones beyond its limit. The large
     ones push out no small one."""
     measured = json.loads((Path(__file__).parents[2] / "validation/real/data/memcached.json").read_text())["fitting"][
@@ -98,7 +98,7 @@ def test_each_thread_works_on_one_command(threads: str, per_s: int) -> None:
         ("stores.hot.memcached.largest_item", "2MB", "largest_item: got 2MB; must be at most .*half of the memory"),
     ],
 )
-def test_mistakes(key: str, value: str, text: str) -> None:
+def test_invalid_memcached_settings_are_reported(key: str, value: str, text: str) -> None:
     with pytest.raises(DsimError, match=text):
         simulation_of({key: value})
 
@@ -107,21 +107,21 @@ COMMANDS = "sim.systems.stores.memcached.commands"
 MUTANTS = {
     "no item gets active": (
         Mutant(COMMANDS, "Get.enter", "ACTIVE if item.visited & FETCHED else FETCHED", "FETCHED"),
-        test_a_popular_answer_survives_a_scan,
+        test_a_popular_entry_survives_a_scan,
     ),
     "a late class gets no page": (
         Mutant(COMMANDS, "make_room", " or memory.has_page[slab] == 0", ""),
-        test_a_class_that_comes_late_gets_one_page,
+        test_a_late_slab_class_gets_one_page,
     ),
     "expired items are found": (
         Mutant(COMMANDS, "Get.enter", "entries[entry].expires <= S.now", "False"),
-        test_an_answer_lives_for_its_time,
+        test_an_entry_expires_after_its_ttl,
     ),
 }
 
 
 @pytest.mark.slow
-def test_planted_mistakes_are_noticed() -> None:
+def test_memcached_mutants_are_caught() -> None:
     command, interpreted = [sys.executable, "-m", __name__], os.environ | {"NUMBA_DISABLE_JIT": "1"}
     done = subprocess.run(command, env=interpreted, capture_output=True, text=True, check=False)
     assert done.returncode == 0 and done.stdout.count("AssertionError") == len(MUTANTS), done.stdout + done.stderr

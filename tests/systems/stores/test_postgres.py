@@ -90,7 +90,7 @@ CUT = "partition: [[{node: db-1}, {node: front-1}], [{node: db-2}, {node: db-3},
 
 
 @pytest.mark.parametrize("seed", [1, 2])
-def test_a_primary_that_is_cut_off_loses_what_it_takes_until_it_steps_down(tmp_path: Path, seed: int) -> None:
+def test_a_partitioned_primary_loses_the_writes_it_accepts_until_it_steps_down(tmp_path: Path, seed: int) -> None:
     """It cannot renew its lock, notices that up to 10 s later, and tries for 10 s. Its client is with it: all that it
     wrote meanwhile is lost."""
     story = Story(tmp_path, CUT, seed=seed)

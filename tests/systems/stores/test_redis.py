@@ -1,5 +1,4 @@
-"""Redis as a cache between a service and its database. How well it evicts is held to real servers:
-`tests/validation/real`."""
+"""Redis as a cache between a service and its database. Eviction is validated in `tests/validation/real`."""
 
 from __future__ import annotations
 
@@ -29,7 +28,7 @@ def calls(run: Run, endpoint: str) -> int:
     return run.scope("endpoint", endpoint).cohort.offered
 
 
-def test_a_miss_asks_calls_and_stores_and_a_hit_only_asks() -> None:
+def test_a_miss_reads_calls_and_stores_while_a_hit_only_reads() -> None:
     """1 ms for a hit; 1 + 10 + 1 ms for a miss, of which there is one a key."""
     run = run_of({"traffic.users.arrivals": "constant(20/s)", "traffic.users.key": "uniform(1)"})
     latency = run.scope("source", "users").latency
@@ -38,7 +37,7 @@ def test_a_miss_asks_calls_and_stores_and_a_hit_only_asks() -> None:
     assert run.scope("call", "api.main → hot.get (db.main)").cached["hits"] == 199
 
 
-def test_an_answer_lives_for_its_time() -> None:
+def test_an_entry_expires_after_its_ttl() -> None:
     """Stored 11 ms after a request that missed, asked for every 50 ms: fetched every 1.05 s, so 10 times in 10 s."""
     run = run_of(
         {
@@ -50,14 +49,14 @@ def test_an_answer_lives_for_its_time() -> None:
     assert calls(run, "db.main") == 10
 
 
-def test_a_restart_empties_it() -> None:
+def test_a_restart_empties_the_cache() -> None:
     """All 100 keys are fetched twice: at the start, and after the restart."""
     crash = {"failures": "{restart: {at: 5s, crash: hot-1, for: 1ms}}", "traffic.users.arrivals": "constant(500/s)"}
     assert calls(run_of({"traffic.users.arrivals": "constant(500/s)"}), "db.main") < 110
     assert 200 <= calls(run_of(crash), "db.main") < 220
 
 
-def test_without_it_the_service_answers() -> None:
+def test_the_service_answers_when_the_cache_is_down() -> None:
     """A dead host does not answer: each request waits for 20 ms, calls the database, and waits again to store."""
     run = run_of({"failures": "{dies: {at: 0s, crash: cache-1}}"})
     scope = run.scope("source", "users")
@@ -72,7 +71,7 @@ def test_commands_wait_for_each_other() -> None:
     assert run.scope("source", "users").latency.mean_s > 0.5
 
 
-def test_a_full_one_stores_no_more_by_default() -> None:
+def test_a_full_cache_stores_no_more_by_default() -> None:
     """Each of 10,000 keys takes 1,088 bytes: 8,200 fit beside the server and its table. Nobody sees a failure."""
     keys = {"traffic.users.key": "uniform(10000)", "traffic.users.arrivals": "constant(4000/s)"}
     full = run_of(keys | {"stores.hot.redis.command": "10us"})
@@ -98,7 +97,7 @@ def test_answers_of_two_services_are_kept_apart() -> None:
     assert (calls(run, "db.main"), calls(run, "prices.main")) == (1, 1)
 
 
-def test_a_failure_that_is_forgiven_is_not_stored() -> None:
+def test_a_tolerated_failure_is_not_cached() -> None:
     text = SHOP.replace("{call: db}", "{call: db, optional: true}").replace("io: 10ms", "fail: 100%")
     run = run_of({}, text)
     assert calls(run, "hot.set") == 0

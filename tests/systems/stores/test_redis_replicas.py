@@ -1,4 +1,4 @@
-"""Redis with replicas, sentinels, a cluster and locks: stories whose numbers can be worked out by hand."""
+"""Redis with replicas, sentinels, a cluster and locks, in examples whose numbers are worked out by hand."""
 
 from __future__ import annotations
 
@@ -50,13 +50,13 @@ def test_a_dead_primary_is_replaced_and_loses_nothing() -> None:
     assert 200 < failed(run) < 450
 
 
-def test_a_primary_that_is_cut_off_loses_all_that_it_confirms() -> None:
+def test_a_partitioned_primary_loses_all_writes_it_acknowledges() -> None:
     """For the 10 s of the cut, and until its clients hear of the new one."""
     run = run_of(WATCHED, CUT)
     assert 1000 <= lost_writes(run) <= 1700 and failed(run) < 5
 
 
-def test_a_short_cut_loses_nothing() -> None:
+def test_a_short_partition_loses_nothing() -> None:
     run = run_of(WATCHED, CUT.replace("for: 10s", "for: 500ms") + ", dies: {at: 20s, crash: hot-1}")
     assert lost_writes(run) == 0 and len(run.logged("promoted")) == 1
 
@@ -150,12 +150,12 @@ def test_two_hold_a_lock_while_there_are_two_primaries(keys: str, faults: str, i
         ("replicas: 1, quorum: 4", "at most 3"),
     ],
 )
-def test_mistakes(keys: str, told: str) -> None:
+def test_invalid_replication_settings_are_reported(keys: str, told: str) -> None:
     with pytest.raises(ScenarioErrors, match=told):
         model_of(keys)
 
 
-def test_planted_mistakes_are_found(monkeypatch) -> None:
+def test_redis_replication_mutants_are_caught(monkeypatch) -> None:
     with monkeypatch.context() as patch:
         patch.setattr(deployment.RedisDeployment, "round_trip_s", lambda *_: 0.01)
         with pytest.raises(AssertionError):

@@ -1,4 +1,4 @@
-"""A new folder under `sim/systems/stores` is a whole store, and no list has to know it."""
+"""A new folder under `sim/systems/stores` adds a complete store, without an entry in any central list."""
 
 from __future__ import annotations
 
@@ -115,12 +115,12 @@ def pile(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
 @pytest.mark.usefixtures("pile")
 def test_a_broker_of_another_kind_runs_beside_rabbitmq() -> None:
     listed = json.loads(CliRunner().invoke(app, ["list", "stores", "--json"]).stdout)["stores"]
-    assert any(of["name"] == "pile" and "keeps it for ever" in of["does"] for of in listed)
+    assert any(entry["name"] == "pile" and "keeps it for ever" in entry["does"] for entry in listed)
     results = sim.run(load_text(SHOP, "shop.yaml"), workers=1)
     (run,) = results.runs
     sent = run.scope("source", "users").total.offered
     assert sent >= 19
     assert run.scope("done", "users").total.outcomes["ok"] == sent
     assert [run.scope("queue", name).attempts["deliveries"] for name in ("log.all", "jobs.mail")] == [0, sent]
-    assert [of.name for of in results.extra_measures()] == ["piled"]
+    assert [measure.name for measure in results.extra_measures()] == ["piled"]
     assert results.measured("baseline")["piled"].value == sent

@@ -59,7 +59,7 @@ def opened(
         tabs.on("console", lambda said: wrong.append(said.text) if said.type in ("error", "warning") else None)
         tabs.on("weberror", lambda error: wrong.append(str(error.error)))
         own = ("/".join(address.split("/")[:4]), "data:", "blob:", "file:")
-        tabs.on("request", lambda of: None if of.url.startswith(own) else wrong.append(of.url))
+        tabs.on("request", lambda request: None if request.url.startswith(own) else wrong.append(request.url))
         tab = tabs.new_page()
         tab.goto(address)
         try:
@@ -76,7 +76,7 @@ def check_access(tab: Page) -> None:
     if not tab.evaluate("'axe' in window"):
         tab.evaluate(AXE.read_text())
     found = tab.evaluate("axe.run({ resultTypes: ['violations'], preload: false }).then((found) => found.violations)")
-    assert not found, [(of["id"], [node["html"][:100] for node in of["nodes"]]) for of in found]
+    assert not found, [(violation["id"], [node["html"][:100] for node in violation["nodes"]]) for violation in found]
 
 
 def wait_until(tab: Page, true: str) -> None:

@@ -40,7 +40,7 @@ def share(tab: Page) -> float:
     return float(tab.evaluate(sums, "good")) / float(tab.evaluate(sums, "offered"))
 
 
-def test_a_person_changes_breaks_undoes_looks_closer_and_saves(address: str, file: Path) -> None:
+def test_a_user_changes_settings_injects_faults_undoes_traces_and_saves(address: str, file: Path) -> None:
     with opened(f"{address}#answer") as (tab, wrong):
         wait_for_runs(tab, 2)
         at_first = share(tab)
@@ -86,7 +86,7 @@ def test_a_person_changes_breaks_undoes_looks_closer_and_saves(address: str, fil
 
 @pytest.mark.skipif(not AXE.exists(), reason="needs axe-core: make browser installs it")
 @pytest.mark.parametrize("dark", [False, True])
-def test_everybody_can_use_it(address: str, dark: bool) -> None:
+def test_the_page_is_accessible(address: str, dark: bool) -> None:
     """axe-core finds nothing, with the question, the answer, the evidence and one request open."""
     with opened(address, (1024, 768), dark=dark) as (tab, wrong):
         tab.wait_for_selector("dialog[open]")

@@ -1,5 +1,4 @@
-"""The picture of the system: however many machines and services there are, its words can be read, and it shows who is
-to blame."""
+"""The system diagram stays legible for any number of machines and services, and marks the culprit."""
 
 from __future__ import annotations
 
@@ -112,7 +111,7 @@ def violations(tab: Page) -> list[str]:
 
 def test_the_storefront_shows_its_culprit_on_a_projector_and_on_a_phone(tab: Page, file: Path) -> None:
     show(tab, file, STOREFRONT, "gateway")
-    lefts = {of.text_content(): of.bounding_box()["x"] for of in tab.locator("#system .head").all()}
+    lefts = {heading.text_content(): heading.bounding_box()["x"] for heading in tab.locator("#system .head").all()}
     assert lefts["shoppers"] < lefts["gateway"] < lefts["web"] < lefts["payment"] < lefts["orders_db"]
     for size in (PROJECTOR, PHONE):
         resize(tab, size)
@@ -123,7 +122,7 @@ def test_the_storefront_shows_its_culprit_on_a_projector_and_on_a_phone(tab: Pag
         assert tab.evaluate(IN_SIGHT, "#system .part")
 
 
-def test_an_instance_and_a_call_break_by_keyboard_and_a_key_shows_the_machines(tab: Page, file: Path) -> None:
+def test_the_keyboard_injects_faults_and_switches_to_the_machine_view(tab: Page, file: Path) -> None:
     show(tab, file, STOREFRONT, "gateway")
     tab.get_by_role("button", name="product 2 up").focus()
     tab.keyboard.press("Enter")
@@ -142,7 +141,7 @@ def test_an_instance_and_a_call_break_by_keyboard_and_a_key_shows_the_machines(t
     tab.get_by_role("button", name="Reset").click()
 
 
-def test_two_hundred_services_fold_around_the_way_to_the_culprit(tab: Page, file: Path) -> None:
+def test_two_hundred_services_collapse_around_the_path_to_the_culprit(tab: Page, file: Path) -> None:
     show(tab, file, tree(200, slow=150, duration_s=6), "service-0")
     wait_until(tab, "page.last.cause.culprits[0] === 'service-150'")
     for size in (PHONE, PROJECTOR):

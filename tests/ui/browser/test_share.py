@@ -1,4 +1,4 @@
-"""A storefront whose `recommend` is too slow: a person sees why, tries a cure, and hands both on."""
+"""A storefront whose `recommend` is too slow: a user finds the cause, tries a fix, and shares both."""
 
 from __future__ import annotations
 
@@ -102,7 +102,7 @@ def height(tab: Page, part: str) -> float:
 
 
 @pytest.mark.parametrize("is_phone", [False, True])
-def test_the_cause_is_read_heard_and_saved(tab: Page, is_phone: bool) -> None:
+def test_the_cause_is_shown_announced_and_exported(tab: Page, is_phone: bool) -> None:
     if is_phone:
         tab.set_viewport_size(PHONE)
     tab.locator("#answer [role=status]", has_text=CAUSE).wait_for(state="attached")
@@ -124,7 +124,7 @@ def test_the_cause_is_read_heard_and_saved(tab: Page, is_phone: bool) -> None:
     assert failed.sum() > 10_000  # the area of failed requests has its colour; the key alone has some hundred pixels
 
 
-def test_a_slider_for_any_number_cures_it_and_the_link_shows_that(tab: Page, address: str) -> None:
+def test_an_added_slider_fixes_the_problem_and_the_link_shows_it(tab: Page, address: str) -> None:
     before = height(tab, "#answer")
     press(tab, "Add a slider")
     tab.get_by_label("Find a numeric setting:").wait_for()
@@ -220,19 +220,21 @@ def test_tabs_keep_their_own_changes_and_the_evidence_leaves_the_curves_their_ro
         assert height(tab, "#course") >= 300 and height(tab, "#evidence") >= 300
 
 
-def test_running_until_it_is_sure_can_be_stopped(tab: Page) -> None:
+def test_run_until_conclusive_can_be_stopped(tab: Page) -> None:
     """The question hangs, as that of a large system does."""
     tab.evaluate("page.change('', ({ set }) => Object.assign(set, { 'run.replications': '1', 'run.load': '60%' }))")
     wait_for_runs(tab, 1)
     tab.route("**/ask", lambda route: None if route.request.post_data_json["until_sure"] else route.continue_())
     press(tab, "Run until conclusive")
-    with tab.expect_response(lambda of: of.url.endswith("/ask") and not of.request.post_data_json["until_sure"]):
+    with tab.expect_response(
+        lambda response: response.url.endswith("/ask") and not response.request.post_data_json["until_sure"]
+    ):
         press(tab, "Running … Stop")
     tab.get_by_role("button", name="Run until conclusive").wait_for()
     assert tab.evaluate("[page.insisting, page.last.runs]") == [False, 1]
 
 
-def test_it_runs_until_it_is_sure_and_a_fault_goes_into_the_file(tab: Page, file: Path) -> None:
+def test_run_until_conclusive_finishes_and_a_fault_is_saved_to_the_file(tab: Page, file: Path) -> None:
     tab.evaluate("page.change('', ({ set }) => Object.assign(set, { 'run.replications': '1', 'run.load': '50%' }))")
     wait_for_runs(tab, 1)
     press(tab, "Run until conclusive")

@@ -1,4 +1,4 @@
-"""A command as a person and a script meet it."""
+"""Helpers that run a command and capture its output and exit status."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Every test stands in a folder of its own."""
+"""Fixtures that run every test in its own working directory."""
 
 from __future__ import annotations
 

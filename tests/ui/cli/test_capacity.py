@@ -1,4 +1,4 @@
-"""`dsim capacity` as a person and a script meet it."""
+"""Output and exit status of `dsim capacity`."""
 
 from __future__ import annotations
 
@@ -42,13 +42,13 @@ def test_the_first_line_is_the_answer(folder: Path) -> None:
     assert sorted(path.name for path in (folder / "kept").iterdir()) == ["capacity.csv", "capacity.png"]
 
 
-def test_a_claim_that_breaks_long_before_anything_is_full() -> None:
+def test_a_claim_that_fails_long_before_saturation() -> None:
     """The CPU time of one request is already close to the limit."""
     text = dsim("office.yaml", "p99 < 60ms", "--replications", "2").stdout
     assert "busiest, but far from saturated: the cores of api-host-1 and" in " ".join(text.split())
 
 
-def test_json() -> None:
+def test_capacity_json_output() -> None:
     written = json.loads(dsim("shop.yaml", "availability >= 99%", "--variant", "small", "--json").stdout)
     (row,) = written["variants"]
     assert 150.0 < row["rate_per_s_low"] < row["rate_per_s"] < row["rate_per_s_high"] < 210.0
@@ -80,7 +80,7 @@ def test_closed_traffic_is_counted_in_users() -> None:
         (["p99 < 1s", "--out", "shop.yaml"], "is a file"),
     ],
 )
-def test_bad_input_is_a_sentence(arguments: list[str], sentence: str) -> None:
+def test_bad_capacity_input_gets_a_readable_error(arguments: list[str], sentence: str) -> None:
     assert sentence in dsim.refused("shop.yaml", *arguments)
 
 

@@ -1,4 +1,4 @@
-"""`dsim check` as CI meets it: a line a claim, exit statuses, JUnit XML."""
+"""`dsim check` in CI: one line per claim, exit statuses and JUnit XML."""
 
 from __future__ import annotations
 
@@ -35,13 +35,13 @@ def check(*arguments: str, **files: str) -> tuple[int, list[str]]:
         ("offered > 100/s", 4, "? offered between "),
     ],
 )
-def test_the_exit_status_tells_what_was_found(claim: str, status: int, line: str) -> None:
+def test_the_exit_status_reflects_the_verdict(claim: str, status: int, line: str) -> None:
     exit_code, lines = check("a.yaml", "--replications", "5", a=f"expect: [{claim}]\n")
     assert exit_code == status
     assert len(lines) == 1 and lines[0].startswith(line)
 
 
-def test_a_folder_stands_for_the_scenarios_that_expect_something() -> None:
+def test_a_folder_expands_to_its_scenarios_with_claims() -> None:
     files = {"a": "expect: [mean < 1s]\n", "b": "", "c": "expect: [mean > 1s]\n"}
     exit_code, lines = check(".", "--replications", "2", "--junit", "out.xml", **files)
     assert exit_code == 1
@@ -50,7 +50,7 @@ def test_a_folder_stands_for_the_scenarios_that_expect_something() -> None:
     assert [(suite.get("name"), suite.get("failures")) for suite in suites] == [("a.yaml", "0"), ("c.yaml", "1")]
 
 
-def test_what_no_number_of_runs_would_decide_is_not_waited_for() -> None:
+def test_undecidable_claims_do_not_trigger_more_runs() -> None:
     """The p99 of both is infinite, because so many requests fail."""
     failing = "variants: {a: {services: {api: {fail: 5%}}}, b: {services: {api: {fail: 20%}}}}\n"
     Path("s.yaml").write_text(SCENARIO + failing)
@@ -79,7 +79,7 @@ def test_a_comparison_that_needs_more_runs_than_allowed_is_undecided() -> None:
         (["a.yaml", "--junit", "no/out.xml"], "--junit no/out.xml: there is no folder no; create it first"),
     ],
 )
-def test_bad_input_is_a_sentence(arguments: list[str], sentence: str) -> None:
+def test_bad_check_input_gets_a_readable_error(arguments: list[str], sentence: str) -> None:
     Path("empty").mkdir()
     exit_code, lines = check(*arguments, a="expect: [mean < 1s]\n", b="")
     assert exit_code == 2

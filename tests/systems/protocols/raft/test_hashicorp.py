@@ -1,4 +1,4 @@
-"""When a member of hashicorp/raft stands, and whom it refuses."""
+"""When a hashicorp/raft member starts an election, and which vote requests it rejects."""
 
 from __future__ import annotations
 
@@ -50,14 +50,14 @@ def silence(seed: int) -> int:
     return one.now - last
 
 
-def test_it_stands_one_to_three_timeouts_after_the_last_word() -> None:
+def test_a_follower_campaigns_one_to_three_timeouts_after_the_last_contact() -> None:
     """Its looks, one to two timeouts apart, do not begin with that word."""
     waits = [silence(seed) for seed in range(400)]
     assert TIMEOUT <= min(waits) < 1.15 * TIMEOUT
     assert 2.5 * TIMEOUT < max(waits) < 3 * TIMEOUT
 
 
-def test_it_does_not_stand_while_heartbeats_come() -> None:
+def test_a_follower_does_not_campaign_while_heartbeats_arrive() -> None:
     one = follower()
     for _ in range(100):
         wait(one, 3)
@@ -65,7 +65,7 @@ def test_it_does_not_stand_while_heartbeats_come() -> None:
     assert one.role == "follower"
 
 
-def test_it_refuses_votes_until_it_stands_itself() -> None:
+def test_a_follower_refuses_votes_until_it_campaigns_itself() -> None:
     """However long ago the leader was heard: it does not look yet."""
     one = follower()
     one.tick(one.due_tick - 1)
@@ -76,13 +76,13 @@ def test_it_refuses_votes_until_it_stands_itself() -> None:
     assert reply.granted
 
 
-def test_it_votes_for_the_leader_that_it_knows() -> None:
+def test_a_follower_votes_for_its_known_leader() -> None:
     one = follower()
     (reply,) = answers(one, VoteRequest("b", "a", 2, 0, 0))
     assert reply.granted
 
 
-def test_a_vote_given_is_a_contact() -> None:
+def test_granting_a_vote_counts_as_contact() -> None:
     """And like every other one it does not move the next look."""
     waits = []
     for seed in range(100):
@@ -98,7 +98,7 @@ def test_a_vote_given_is_a_contact() -> None:
     assert 2.2 * TIMEOUT < max(waits) < 3 * TIMEOUT
 
 
-def test_a_leader_gives_up_when_its_lease_has_run_out() -> None:
+def test_a_leader_steps_down_when_its_lease_expires() -> None:
     """Within a heartbeat of the lease's end, counted from the last answer of a quorum."""
     random = np.random.default_rng(1)
     config = Config("a", "abc", election_ticks=TIMEOUT, heartbeat_ticks=3, quorum_ticks=10, check_quorum=True)

@@ -1,4 +1,4 @@
-"""Quorums against a slow twin that looks at every majority; and time that passes at once."""
+"""Quorum computations match a brute-force reference, and batched ticks match single ticks."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def test_a_quorum_is_more_than_half_of_the_voters(size: int) -> None:
 
 
 @pytest.mark.parametrize("count", [1, 7, 10, 33])
-def test_ticks_one_by_one_or_at_once(count: int) -> None:
+def test_batched_ticks_equal_single_ticks(count: int) -> None:
     """A host that sleeps and then lets many ticks pass sees the same as one that ticks."""
     seen = []
     for steps in ([count], [1] * count):

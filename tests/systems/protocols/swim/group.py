@@ -1,4 +1,4 @@
-"""A group of members over a network of one latency: the obvious one, for tests."""
+"""A minimal SWIM group on a network with constant latency, for tests."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A quiet member that leaves its turns out is as it would have been, had it taken them."""
+"""Fast-forwarding a quiescent SWIM member gives the same state as running each of its ticks."""
 
 from __future__ import annotations
 
@@ -55,7 +55,7 @@ def messages(group: Group, until_s: float) -> list[tuple[float, str, str, type]]
 
 
 @pytest.mark.parametrize("seed", range(4))
-def test_turns_that_are_left_out_change_nothing(seed: int):
+def test_skipped_ticks_change_nothing(seed: int):
     awake, asleep = after_a_death(9, seed), after_a_death(9, seed)
     awake.run(1000)
     asleep.run(60.01)

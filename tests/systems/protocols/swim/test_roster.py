@@ -1,4 +1,4 @@
-"""What a member keeps of the others: the order of its probes, and the claims that it passes on."""
+"""The SWIM member list: probe order, and the queue of updates to gossip."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ def test_a_newcomer_is_as_likely_to_be_probed_in_this_pass_as_its_place_says():
     assert still / 5000 == pytest.approx(3 / 5, abs=0.03)
 
 
-def test_the_forgotten_are_not_probed_and_may_come_back():
+def test_removed_members_are_not_probed_and_may_rejoin():
     roster = roster_of(NAMES)
     roster.put(Record("b", 1, "dead", 5.0))
     roster.forget(["b"])
