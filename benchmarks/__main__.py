@@ -1,8 +1,8 @@
-"""`make bench`: how long things take, beside bare SimPy, and beside Cimba where it is installed.
+"""`make bench`: measure run times against bare SimPy, and against Cimba if it is installed.
 
-Rounds are interleaved, so that the ratios hold on a machine whose speed changes. `--gallery` prints how long
-`dsim compare` takes with each scenario of the gallery; `--control` what registries and locks cost; `--policies` what
-balancing policies cost with 1,000 servers.
+Rounds are interleaved, so that the ratios hold on a machine whose speed varies. `--gallery` times `dsim compare` on
+each gallery scenario; `--control` measures registries and locks; `--policies` measures balancing policies with 1,000
+servers.
 """
 
 from __future__ import annotations
@@ -115,4 +115,4 @@ def measure_gallery() -> None:
 if __name__ == "__main__":
     os.environ["DSIM_STORE"] = "off"  # a run that is read from the store would take no time
     modes = {"--gallery": measure_gallery, "--control": measure_control, "--policies": measure_policies}
-    next((of for mode, of in modes.items() if mode in sys.argv), measure)()
+    next((command for mode, command in modes.items() if mode in sys.argv), measure)()

@@ -1,4 +1,4 @@
-"""What is timed."""
+"""The benchmark cases."""
 
 from __future__ import annotations
 

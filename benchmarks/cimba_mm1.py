@@ -1,5 +1,5 @@
-"""Another yardstick: the same M/M/1 in Cimba, a compiled simulation engine (`pip install cimba`). Only the mean is
-measured."""
+"""A second baseline: the same M/M/1 queue in Cimba, a compiled simulation engine (`pip install cimba`). Only the mean
+is measured."""
 
 from __future__ import annotations
 

@@ -1,4 +1,5 @@
-"""The yardstick: M/M/1 in bare SimPy — a `Store`, one source, one server process — with only the mean measured."""
+"""The baseline: an M/M/1 queue in bare SimPy (a `Store`, one source, one server process), with only the mean
+measured."""
 
 from __future__ import annotations
 

@@ -1,4 +1,5 @@
-"""Compiles whatever the tests run: `make test` does so in parts, side by side with each other and with the lint."""
+"""Precompile all code that the tests run. `make test` runs this in parts, in parallel with each other and the
+linter."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Functions of tests that call the kernel's, compiled."""
+"""Compile test helper functions that call kernel functions."""
 
 from __future__ import annotations
 

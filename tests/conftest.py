@@ -1,4 +1,4 @@
-"""Isolation: what a test's plugins register is gone when the test ends, and no run comes from a store."""
+"""Test isolation: plugin registrations are undone after each test, and no run is read from a result store."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Ordinary systems in which all is well, with one culprit planted in each: `python -m tests.answer.planted 100`."""
+"""Generate healthy systems with one injected culprit each: `python -m tests.answer.planted 100`."""
 
 from __future__ import annotations
 
@@ -77,8 +77,10 @@ def plant(tree: dict, name: str, kind: str, dice: Random) -> None:
 
 def _other_hosts(tree: dict, name: str) -> list[str]:
     """Of its callers."""
-    callers = {other: of for other, of in tree["services"].items() if f"'{name}'" in repr(of["steps"])}
-    return [f"{other}-host-{number + 1}" for other, of in callers.items() for number in range(of["instances"])]
+    callers = {other: service for other, service in tree["services"].items() if f"'{name}'" in repr(service["steps"])}
+    return [
+        f"{other}-host-{number + 1}" for other, service in callers.items() for number in range(service["instances"])
+    ]
 
 
 def cause_in(tree: dict):

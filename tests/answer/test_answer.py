@@ -1,4 +1,5 @@
-"""What limits a system, why its requests failed and what averages hide, of small systems whose answers are known."""
+"""The answer reports the bottleneck, the causes of failures and hidden bimodality, in small systems with known
+answers."""
 
 from __future__ import annotations
 
@@ -49,7 +50,7 @@ def test_the_lines_are_the_answer() -> None:
     assert re.fullmatch(r"4 workers of api: 5\d % utilization.*, saturates at 400/s", lines["Bottleneck"])
 
 
-def test_what_a_breaker_stopped_is_not_laid_to_the_servers_load() -> None:
+def test_calls_rejected_by_a_breaker_are_not_attributed_to_server_load() -> None:
     """100 calls fail, and the breaker refuses the rest for a minute."""
     text = """
     services: {db: {fail: 100%}}
@@ -68,7 +69,7 @@ traffic: {users: {to: search, arrivals: poisson(100/s)}}
 """
 
 
-def test_a_service_is_full_at_a_load_of_users_whatever_they_call() -> None:
+def test_saturation_is_given_in_user_load_whatever_users_call() -> None:
     """Each request makes 20 calls of 5 ms, on 20 cores. Where most fail, only calls can be counted."""
     found = answered(FAN_OUT).bottleneck
     assert found is not None
@@ -144,7 +145,7 @@ failures: {db stalls: {pause: db-1, at: 20s, for: 5s}}
 """
 
 
-def test_an_error_is_laid_to_the_call_that_failed_deepest() -> None:
+def test_an_error_is_attributed_to_the_deepest_failed_call() -> None:
     failures = answered(DEEP).failures
     assert [(reason.ended, list(reason.at)) for reason in failures.reasons] == [("timeout", ["db"])]
     assert failures.failed == pytest.approx(4 * 500, rel=0.1)
@@ -181,7 +182,7 @@ def test_a_busy_moment_at_the_end_is_no_outage() -> None:
     assert answered(dedent(busy), *plan).stuck is None
 
 
-def test_two_fates_are_counted() -> None:
+def test_bimodal_outcomes_are_counted() -> None:
     results = run(STORM, "traffic.users.arrivals.spike.peak=620/s", "run.replications=12")
     for fates in results.fates():
         worse, better = fates.groups
@@ -191,7 +192,7 @@ def test_two_fates_are_counted() -> None:
 
 
 @pytest.mark.parametrize("consumer, what", [("io: 10ms", "prefetch of jobs.mail"), ("cpu: 10ms", "CPU of mailer")])
-def test_consumers_are_full_at_what_they_do_not_at_what_is_published(consumer: str, what: str) -> None:
+def test_consumers_saturate_at_their_processing_rate_not_the_publish_rate(consumer: str, what: str) -> None:
     """Two messages a request, and 100/s or 200/s of them for one consumer with 10 ms a message, and a prefetch of 1."""
     text = f"""
     stores: {{jobs: {{rabbitmq: {{queues: {{mail: {{}}}}}}}}}}

@@ -58,7 +58,7 @@ def test_old_and_new_consumers_of_a_roll_out_do_not_add_up() -> None:
         assert answer(results, variant).lines["Bottleneck"].endswith("80 % utilization, saturates at 20/s")
 
 
-def test_nor_do_those_of_a_queue_without_partitions() -> None:
+def test_old_and_new_consumers_of_an_unpartitioned_queue_do_not_add_up() -> None:
     text = """
 stores: {jobs: {rabbitmq: {queues: {mail: {}}}}}
 services: {mailer: {instances: 2, io: 100ms, consume: {jobs.mail: {prefetch: 1}}}}
@@ -132,7 +132,7 @@ def test_limits_are_given_per_instance() -> None:
     )
 
 
-def test_a_burst_is_told_with_its_own_rate_and_retries_that_help_are_not_blamed() -> None:
+def test_a_burst_is_reported_with_its_own_rate_and_helpful_retries_are_not_blamed() -> None:
     results = case("why-rate-limit-burst")
     for variant in ("once", "retries"):
         assert answer(results, variant).why == (

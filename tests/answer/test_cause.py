@@ -1,4 +1,4 @@
-"""The sentence that says why: against systems whose cause is known."""
+"""The root-cause sentence, checked against systems whose cause is known."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ def why(*settings: str, **more: str) -> str:
     return answer(shop(*settings, **more), "baseline").why
 
 
-def test_a_storm_of_retries_is_told_with_its_numbers_and_what_set_it_off(tmp_path) -> None:
+def test_a_retry_storm_is_reported_with_its_numbers_and_trigger(tmp_path) -> None:
     threads = "concurrency: {threads: {workers: 2}}, io: 20ms"
     hiccup = "failures: {hiccup: {at: 10s, pause: recommend, for: 1s}}"
     results = shop(threads, "timeout: 250ms, retry: {attempts: 2}", more=hiccup)
@@ -56,21 +56,21 @@ def test_a_storm_of_retries_is_told_with_its_numbers_and_what_set_it_off(tmp_pat
     assert answer(sim.load_results(tmp_path), "baseline").cause == found.cause
 
 
-def test_threads_that_only_wait_for_a_full_service_are_not_blamed(monkeypatch) -> None:
+def test_threads_that_only_wait_for_a_saturated_service_are_not_blamed(monkeypatch) -> None:
     settings = {"recommend": "cpu: 15ms", "web": "concurrency: {threads: {workers: 20}}"}
     assert why(**settings).startswith("recommend has 1 core, needs 15 ms of CPU per request and can serve 67 requests")
     monkeypatch.setattr(blame._CriticalPathWalker, "_queued", lambda self, row, found: found)
     assert why(**settings).startswith("web has")
 
 
-def test_too_few_threads_in_front_of_a_healthy_service_are() -> None:
+def test_too_few_threads_in_front_of_a_healthy_service_are_blamed() -> None:
     told = why("io: 5ms", web="concurrency: {threads: {workers: 2}}")
     assert told.startswith(
         "web has 2 threads, needs a thread for 30 ms per request (mostly waiting for catalog) and can serve 67 requests"
     )
 
 
-def test_the_busiest_service_is_not_blamed_for_that() -> None:
+def test_the_busiest_service_is_not_blamed_just_for_being_busiest() -> None:
     """An average would point at recommend, which is 90 % busy."""
     told = why(
         "cpu: 10ms", "timeout: 20ms, optional: true", more="failures: {x: {at: 9s, slow: catalog, factor: 0.08}}"
@@ -78,14 +78,14 @@ def test_the_busiest_service_is_not_blamed_for_that() -> None:
     assert told.startswith("Slow requests spend 375 ms in catalog itself, during “x”")
 
 
-def test_a_backlog_is_told_by_the_rush_that_made_it() -> None:
+def test_a_backlog_is_attributed_to_the_burst_that_caused_it() -> None:
     spike = "{spike: {base: 80/s, peak: 150/s, at: 10s, for: 20s}}"
     text = f"services: {{a: {{cpu: 10ms}}}}\ntraffic: {{u: {{to: a, arrivals: {spike}, slo: {{latency: 1s}}}}}}"
     told = answer(sim.run(sim.load_text(text, "a.yaml", {"run.duration": "90s"}), workers=1), "baseline").why
     assert re.search(r"can serve 100 requests a second; for a while 1(4[5-9]|5[0-5]) arrive", told)
 
 
-def test_a_queue_that_grows_is_laid_to_its_consumer() -> None:
+def test_a_growing_queue_is_attributed_to_its_consumer() -> None:
     text = """
 stores: {jobs: {rabbitmq: {queues: {mail: {}}}}}
 services: {mailer: {io: 1ms, consume: {jobs.mail: {}}}}
@@ -112,9 +112,9 @@ def test_two_culprits_are_no_single_cause() -> None:
     assert cause.sentence.startswith("There is no single cause") and set(cause.culprits) == {"left", "right"}
 
 
-def test_a_few_requests_tell_the_cause_if_they_agree() -> None:
+def test_a_few_requests_identify_the_cause_if_they_agree() -> None:
     results = shop("io: 20ms, fail: 0.45%")
-    assert 4 <= sum(of.followed for run in results.runs for of in run.blame if of.is_bad) < 8
+    assert 4 <= sum(blame.followed for run in results.runs for blame in run.blame if blame.is_bad) < 8
     assert answer(results, "baseline").cause.culprits == ("recommend",)
 
 
@@ -130,7 +130,7 @@ def test_without_an_objective_the_slowest_requests_are_followed() -> None:
     assert (cause := cause_in(tree)).culprits == (name,) and not cause.is_trouble
 
 
-def test_a_sample_that_is_thinned_still_stands_for_all_requests() -> None:
+def test_a_thinned_sample_still_represents_all_requests() -> None:
     text = (
         "services: {a: {fail: 50%}}\ntraffic: {u: {to: a, arrivals: poisson(2000/s)}}\nrun: {duration: 50s, warmup: 0s}"
     )
@@ -144,5 +144,5 @@ def test_each_kind_of_culprit_is_named(seed: int) -> None:
 
 
 @pytest.mark.slow
-def test_nine_of_ten_planted_culprits_are_named() -> None:
+def test_nine_of_ten_injected_culprits_are_named() -> None:
     assert sum(is_named(*tried(seed)[1:]) for seed in range(1000, 1100)) >= 90

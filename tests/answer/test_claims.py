@@ -1,4 +1,4 @@
-"""What people read of a judged claim."""
+"""The text that reports an evaluated claim."""
 
 from __future__ import annotations
 
@@ -51,20 +51,23 @@ def judged(claim: str, status: Status, value: Estimate, **given: object) -> Clai
         ),
     ],
 )
-def test_sentences(of: ClaimJudgement, sentence: str) -> None:
-    assert claim_text(of, several=False) == sentence
-    assert claim_text(of, several=True) == f"two_zones: {sentence}"
+def test_wording_of_evaluated_claims(judged_claim: ClaimJudgement, sentence: str) -> None:
+    assert claim_text(judged_claim, several=False) == sentence
+    assert claim_text(judged_claim, several=True) == f"two_zones: {sentence}"
 
 
-def test_parts_of_a_run_and_titles_stand_in_front() -> None:
-    of = judged("errors < 1%", "holds", Estimate(0.0))
-    claim = replace(of.claim, after_s=70.0, title="It recovers")
-    assert claim_text(replace(of, claim=claim), several=True) == "It recovers: two_zones, after 70 s: errors 0 % < 1 %"
-    part = replace(of, claim=replace(of.claim, after_s=0.0, before_s=90.0))
+def test_titles_and_time_ranges_precede_the_claim() -> None:
+    judged_claim = judged("errors < 1%", "holds", Estimate(0.0))
+    claim = replace(judged_claim.claim, after_s=70.0, title="It recovers")
+    assert (
+        claim_text(replace(judged_claim, claim=claim), several=True)
+        == "It recovers: two_zones, after 70 s: errors 0 % < 1 %"
+    )
+    part = replace(judged_claim, claim=replace(judged_claim.claim, after_s=0.0, before_s=90.0))
     assert claim_text(part, several=False) == "0 s to 90 s: errors 0 % < 1 %"
 
 
-def test_junit_counts_what_was_not_shown_as_a_failure() -> None:
+def test_junit_counts_an_undecided_claim_as_a_failure() -> None:
     statuses: list[Status] = ["holds", "fails", "undecided"]
     lines = [judged("p99 < 1s", status, Estimate(1.1, 0.9, 1.2)) for status in statuses]
     xml = junit_xml({"a/b.yaml": CheckResult(load_text(TEXT, "b.yaml"), lines, 3.0)})

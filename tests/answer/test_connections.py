@@ -1,4 +1,4 @@
-"""The answer names what may go wrong with connections, what the runs saw of it, and a cure that works."""
+"""The answer names connection hazards, whether the runs hit them, and a fix that works."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ def pools(keys: str) -> Scenario:
     return system(f"transport: {{tcp: {{{keys}}}}}", "io: 1ms, max_connections: 8", "3s", webs=3)
 
 
-def test_pools_that_did_not_fill_are_no_comfort() -> None:
+def test_pools_that_did_not_fill_are_still_reported_as_a_hazard() -> None:
     scenario = pools("max_connections: 4")
     fact = "An instance of api serves 8 connections, and 3 clients (web) may open 12"
     line = told(scenario).lines["Connections"]
@@ -32,15 +32,16 @@ def test_pools_that_did_not_fill_are_no_comfort() -> None:
     assert f"{fact}. Pools with max_connections: 2 would fit." in explain(scenario.resolve("baseline")).verdict
 
 
-def test_pools_that_fill_are_an_alert_and_the_cure_ends_it() -> None:
+def test_pools_that_fill_raise_an_alert_and_the_fix_removes_it() -> None:
     assert any(
-        "max_connections: 2 would fit" in of for of in told(pools("max_connections: 4, min_connections: 4")).alerts
+        "max_connections: 2 would fit" in alert
+        for alert in told(pools("max_connections: 4, min_connections: 4")).alerts
     )
     cured = told(pools("max_connections: 2, min_connections: 2"))
     assert not (cured.alerts or cured.hazards or cured.failures.failed)
 
 
-def test_a_race_that_no_request_lost_is_told() -> None:
+def test_a_race_that_affected_no_request_is_still_reported() -> None:
     policy = "transport: {tcp: {idle_timeout: 60s}}"
     line = told(system(policy, "io: 1ms, keep_alive: 5s", "2s")).lines["Connections"]
     assert "It did not happen in these runs" in line and "keep_alive above" in line
@@ -67,6 +68,8 @@ def test_keep_alive_is_said_not_to_find_a_dead_host() -> None:
         dies = "failures: {dies: {at: 1s, crash: api-host-1}}"
         return system(f"timeout: 1s, transport: {{tcp: {{streams: 9, {key}: 1s}}}}", "io: 1ms", "4s", more=dies)
 
-    assert any("keep_alive does not help" in of and "ping: 15s" in of for of in told(scenario("keep_alive")).alerts)
+    assert any(
+        "keep_alive does not help" in alert and "ping: 15s" in alert for alert in told(scenario("keep_alive")).alerts
+    )
     for key in ("ping", "ReadIdleTimeout", "keepalive_time", "http2_keep_alive_interval", "TCP_USER_TIMEOUT"):
         assert kinds(scenario(key)) == []

@@ -1,4 +1,5 @@
-"""What faults do elsewhere: databases behind an empty cache, queues behind a dead consumer, the price of a roll-out."""
+"""Side effects of faults: database load behind an empty cache, backlog behind a dead consumer, the cost of a
+rollout."""
 
 from __future__ import annotations
 
@@ -32,7 +33,7 @@ def test_an_empty_cache_leaves_the_work_to_the_database() -> None:
 
 
 @pytest.mark.parametrize("other_at", ["50s", "60s"])
-def test_faults_that_are_at_work_together_are_named_together(other_at: str) -> None:
+def test_overlapping_faults_are_named_together(other_at: str) -> None:
     """What the database feels comes from the cache, whichever began first."""
     found = answered(f"""
     stores: {{hot: {{redis: {{}}}}}}
@@ -47,10 +48,10 @@ def test_faults_that_are_at_work_together_are_named_together(other_at: str) -> N
       side dies: {{at: {other_at}, crash: side-1, for: 30s}}
       cache restarts: {{at: 60s, restart: hot-1, for: 1s}}
     """)
-    assert [(of.cause, of.service) for of in found.effects] == [("side dies and cache restarts", "db")]
+    assert [(effect.cause, effect.service) for effect in found.effects] == [("side dies and cache restarts", "db")]
 
 
-def test_a_backlog_is_gone_at_some_time() -> None:
+def test_the_time_at_which_a_backlog_clears_is_reported() -> None:
     """50 messages a second for 20 s wait for two workers, who do 200 a second: 1,000 / (200 - 50) s."""
     found = answered("""
     stores: {jobs: {rabbitmq: {queues: {mail: {}}, reconnect: 1s}}}
@@ -78,7 +79,7 @@ def test_a_roll_out_says_what_it_cost() -> None:
     assert "more requests than usual failed meanwhile" in release.sentence
 
 
-def test_what_a_fault_did_comes_first_and_a_dead_cache_fails_no_request() -> None:
+def test_a_faults_effect_is_reported_first_and_a_dead_cache_fails_no_request() -> None:
     """Both endpoints fail only by their timeouts of `pay`; many more calls to Redis are refused, and nobody minds."""
     found = answered("""
     stores: {hot: {redis: {}}}

@@ -1,4 +1,4 @@
-"""What is full first, and at which load: `run`, `explain` and `capacity` give one number, and the right one."""
+"""`run`, `explain` and `capacity` agree on the bottleneck and its saturation load, and are right."""
 
 from __future__ import annotations
 
@@ -108,7 +108,7 @@ def scenario(text: str) -> sim.Scenario:
 
 
 @pytest.mark.parametrize("name", CASES)
-def test_run_and_explain_agree(name: str) -> None:
+def test_run_and_explain_agree_on_the_saturation_load(name: str) -> None:
     text, what, full_at_per_s = CASES[name]
     measured = answer(sim.run(scenario(text), workers=1), "baseline").bottleneck
     explained = sim.explain(scenario(text))
@@ -118,7 +118,7 @@ def test_run_and_explain_agree(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", ["a bulkhead", "a server's rate limit"])
-def test_capacity_names_the_same(name: str) -> None:
+def test_capacity_names_the_same_bottleneck(name: str) -> None:
     text, what, full_at_per_s = CASES[name]
     first = answers(sim.capacity(scenario(text), "errors < 2%", workers=1))[0]
     assert f"saturates first: the {what}" in first and first.endswith(f"saturates at {full_at_per_s:.0f}/s)")
@@ -144,7 +144,7 @@ def test_a_disk_that_only_flushes_is_not_the_bottleneck_however_idle_the_rest_is
     assert answer(sim.run(scenario(text), workers=1), "baseline").bottleneck.what == "CPU of web"
 
 
-def test_users_who_wait_for_each_answer_are_held_back_by_flushes() -> None:
+def test_closed_loop_users_are_limited_by_flushes() -> None:
     text = """
     nodes: {db: {count: 2, cores: 4, disk: {fsync: 4ms}}}
     stores: {orders: {postgres: {nodes: db}}}

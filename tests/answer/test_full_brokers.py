@@ -1,4 +1,4 @@
-"""A broker's full disk or link is the bottleneck and the cause, in `run` and in `explain`."""
+"""`run` and `explain` name a broker's saturated disk or link as the bottleneck and the cause."""
 
 from __future__ import annotations
 
@@ -34,18 +34,20 @@ def lines(scenario: Scenario) -> dict[str, str]:
 
 def test_explain_counts_each_replica_at_disks_and_links() -> None:
     """A broker leads a third of the messages, and sends each to two followers and a consumer."""
-    disks, links = (explain(of.resolve("baseline")) for of in (system(disk="1MB/s"), system(link="8Mbps")))
-    assert {of.name: of.utilization for of in disks.stations if of.kind == "disk"}["data-1"] == pytest.approx(1.4)
-    assert {of.name: of.utilization for of in links.stations}["leaf-1 → hub"] == pytest.approx(1.4)
+    disks, links = (explain(scenario.resolve("baseline")) for scenario in (system(disk="1MB/s"), system(link="8Mbps")))
+    assert {station.name: station.utilization for station in disks.stations if station.kind == "disk"}[
+        "data-1"
+    ] == pytest.approx(1.4)
+    assert {station.name: station.utilization for station in links.stations}["leaf-1 → hub"] == pytest.approx(1.4)
 
 
 @pytest.mark.slow
-def test_a_disk_that_is_half_full_is_the_bottleneck() -> None:
+def test_a_disk_at_half_utilization_is_the_bottleneck() -> None:
     assert lines(system(disk="1MB/s", rate=250))["Bottleneck"].startswith("disk of data-1…3")
 
 
 @pytest.mark.slow
-def test_what_is_full_is_the_cause() -> None:
+def test_the_saturated_resource_is_the_cause() -> None:
     assert lines(system(disk="1MB/s"))["Why"].startswith("The disk of data-")
     assert lines(system(link="8Mbps"))["Why"].startswith("The link ")
     why = lines(system(link="8Mbps", replicas=1))["Why"]

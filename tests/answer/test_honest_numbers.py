@@ -74,7 +74,7 @@ def test_the_number_of_bad_runs_decides_where_the_means_cannot() -> None:
     assert not any(verdict.meaning == "worse" for verdict in verdicts(bimodal(4, 20).compare()))
 
 
-def test_few_answers_are_not_called_none() -> None:
+def test_few_successes_are_not_reported_as_none() -> None:
     lines = answered("services.api.fail=98%").lines
     assert not lines["Availability"].startswith(("0 %", "<"))
     assert lines["Latency"].startswith("too few requests succeeded")

@@ -1,4 +1,4 @@
-"""Faults that strike nothing: the first lines say so, and what to write instead."""
+"""For a fault that affects nothing, the answer says so first and suggests a correction."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ failures: {late: {at: 5s, for: 5s, FAULT}}
         ("crash: payment-1", ""),
     ],
 )
-def test_a_fault_without_effect_is_told(fault: str, said: str) -> None:
+def test_a_fault_without_effect_is_reported(fault: str, said: str) -> None:
     results = sim.run(sim.load_text(TEXT.replace("FAULT", fault), "s.yaml"))
     alerts = [alert for alert in answer(results, "baseline").alerts if alert.startswith("“late”")]
     assert bool(alerts) == bool(said)

@@ -1,4 +1,4 @@
-"""`judge_by`: all that is told goes by the measure that the question is about."""
+"""`judge_by` selects the measure that all verdicts and reports use."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def results_by(measure: str) -> sim.Results:
     return sim.run(sim.load_text(JOB % measure, "job.yaml"), workers=1)
 
 
-def test_verdicts_the_answer_the_page_and_stored_results_go_by_it(tmp_path) -> None:
+def test_verdicts_answer_page_and_stored_results_use_the_chosen_measure(tmp_path) -> None:
     results = results_by("{p50: time of a job}")
     (verdict,) = verdicts(results.compare())
     assert verdict.meaning == "worse" and verdict.text.startswith("time of a job 2.0")
@@ -39,12 +39,12 @@ def test_verdicts_the_answer_the_page_and_stored_results_go_by_it(tmp_path) -> N
 
 
 @pytest.mark.parametrize("measure", ["mean", "done", "done_p50", "instance_hours", "lost", "throughput"])
-def test_every_kind_of_measure_can_be_the_one(measure: str) -> None:
+def test_every_kind_of_measure_can_be_chosen(measure: str) -> None:
     results = results_by(measure)
     assert answer(results, "slow").lines["Answer"] and verdicts(results.compare())
     assert change_verdict(*(StateResults(results.only([name])) for name in results.variants), "slower")["text"]
 
 
-def test_a_mistake_is_told() -> None:
+def test_an_invalid_judge_by_is_reported() -> None:
     with pytest.raises(ScenarioErrors, match="did you mean throughput"):
         results_by("thruput")

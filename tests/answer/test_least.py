@@ -1,4 +1,4 @@
-"""How much is enough, where the answer is known."""
+"""The search for the smallest sufficient size, in systems where the answer is known."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ traffic: {users: {to: api, arrivals: poisson(250/s)}}
 """
 
 
-def test_as_many_instances_as_the_work_needs() -> None:
+def test_the_search_finds_as_many_instances_as_the_work_needs() -> None:
     """2.5 cores are asked for. Each of n instances is an M/M/1 queue under processor sharing: a mean of 60 ms with 3,
     27 ms with 4 and 20 ms with 5."""
     found = sim.least(sim.load_text(POOL, "pool.yaml"), "mean < 30ms", "services.api.instances=1..60", workers=1)
@@ -26,7 +26,7 @@ def test_as_many_instances_as_the_work_needs() -> None:
     assert "CPU of api" in found.sentences[1]
 
 
-def test_sometimes_nothing_is_enough() -> None:
+def test_the_search_reports_when_no_size_is_sufficient() -> None:
     """The work alone takes 10 ms."""
     found = sim.least(sim.load_text(POOL, "pool.yaml"), "mean < 5ms", "services.api.instances=3..9", workers=1)
     assert found.enough is None

@@ -97,7 +97,7 @@ def test_an_endpoint_without_an_objective_is_named_if_the_percentiles_hide_it() 
     assert ": p50 1.50 s, against a p99 of " in answer(results, "baseline").lines["Worst hit"]
 
 
-def test_nobody_is_named_if_all_fare_alike() -> None:
+def test_no_endpoint_is_named_if_all_perform_alike() -> None:
     alike = MIX.replace("fail: 0%", "fail: 20%").partition("variants:")[0]
     assert answer(run(alike), "baseline").minorities == ()
 

@@ -1,4 +1,4 @@
-"""Calls that nobody ever answers: who waits, whose fault it is, and how much of the time is down."""
+"""Calls that never get a response: who waits, which fault is blamed, and how downtime is counted."""
 
 from __future__ import annotations
 

@@ -11,14 +11,14 @@ from importlib.util import find_spec
 from pathlib import Path
 
 import pytest
-from sim.forms import listed
 from sim.moved import MOVED
-from sim.report import Comparison
-from sim.statistics import Estimate
 
 import sim
 from sim.answer import metrics
 from sim.answer.without_effect import without_effect
+from sim.forms import listed
+from sim.report import Comparison
+from sim.statistics import Estimate
 
 HERE = Path(__file__).parent
 IDLE_HEDGE = """
@@ -38,7 +38,7 @@ def forget_old_paths() -> Iterator[None]:
 
 @pytest.mark.filterwarnings("ignore:.*the old name still works:DeprecationWarning")
 @pytest.mark.usefixtures("forget_old_paths")
-def test_modules_and_their_names() -> None:
+def test_released_modules_keep_their_exported_names() -> None:
     missing = []
     for line in (HERE / "exports.txt").read_text().splitlines():
         module, _, name = line.partition(" ")

@@ -1,4 +1,4 @@
-"""Old names in scenario files: read like today's, told, and written anew on request."""
+"""Old keys in scenario files are read like the new ones, reported, and rewritten on request."""
 
 from __future__ import annotations
 
@@ -6,10 +6,10 @@ from pathlib import Path
 
 import pytest
 from jsonschema import Draft202012Validator
-from sim.cli import app
 from sim.errors import DsimError, ScenarioErrors
 from typer.testing import CliRunner
 
+from sim.cli import app
 from sim.scenario import load, load_text, schema
 from sim.scenario.notes import raise_notes_as_errors
 from sim.scenario.renames import RENAMES, upgraded
@@ -29,14 +29,14 @@ NEW = OLD.replace('"checks"', '"invariants"').replace("{checks:", "{invariants:"
 NOTE = "checks is called invariants now; dsim upgrade shop.yaml writes it."
 
 
-def test_an_old_name_is_read_like_the_new_one_and_told_once() -> None:
+def test_an_old_name_is_read_like_the_new_one_and_reported_once() -> None:
     old, new = (load_text(text, "shop.yaml") for text in (OLD, NEW))
     assert old.models == new.models
     assert {model.checks for model in old.models.values()} == {("raft",)}
     assert list(map(str, old.notes)) == [NOTE, *map(str, new.notes)]
 
 
-def test_an_old_name_is_no_mistake_with_strict() -> None:
+def test_an_old_name_is_not_an_error_with_strict() -> None:
     raise_notes_as_errors(note for note in load_text(OLD, "shop.yaml").notes if str(note) == NOTE)
 
 
@@ -48,14 +48,14 @@ def test_included_files_and_options_may_have_old_names(tmp_path: Path) -> None:
     assert changed.models["one"].checks == ("views",)
 
 
-def test_mistakes_below_an_old_name_have_their_line() -> None:
+def test_errors_below_an_old_name_report_their_line() -> None:
     with pytest.raises(ScenarioErrors, match=r"shop.yaml:5: invariants\[0\]: got ruft"):
         load_text(OLD.replace("[raft]", "[ruft]"), "shop.yaml")
     with pytest.raises(ScenarioErrors, match="unknown key checks"):
         load_text(OLD + "invariants: [raft]\n", "shop.yaml")
 
 
-def test_a_name_further_in(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_nested_key_can_have_an_old_name(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setitem(RENAMES, ("services", "*", "processor"), "cpu")
     for text in (OLD, OLD.replace("variants: {one: {}", "variants: {one: {services: {api: {processor: 1ms}}}")):
         old = load_text(text.replace("{cpu:", "{processor:"), "shop.yaml", ["services.api.processor=2ms"])
@@ -69,7 +69,7 @@ def test_the_schema_has_old_names() -> None:
 
 @pytest.mark.parametrize("end", ["\n", "\r\n"])
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-le"])
-def test_upgrade_changes_the_names_alone(tmp_path: Path, end: str, encoding: str) -> None:
+def test_upgrade_changes_only_the_names(tmp_path: Path, end: str, encoding: str) -> None:
     file, fine = tmp_path / "shop.yaml", tmp_path / "fine.yaml"
     old, new = (text.replace("\n", end).encode(encoding) for text in (OLD, NEW))
     file.write_bytes(old)
@@ -89,7 +89,7 @@ def test_upgrade_changes_the_names_alone(tmp_path: Path, end: str, encoding: str
     assert upgrade("--check") == (0, "2 files: up to date.\n")
 
 
-def test_upgrade_leaves_other_things_of_that_name() -> None:
+def test_upgrade_leaves_unrelated_keys_of_the_same_name() -> None:
     fenced = f"```yaml\n{OLD}```\n".replace("{api: {cpu: 1ms}}", "{api: {cpu: 1ms}, checks: {cpu: 1ms}}")
     text, told = upgraded(fenced, "shop.yaml")
     assert text == fenced.replace('"checks"', '"invariants"').replace("other: {checks", "other: {invariants")

@@ -14,14 +14,14 @@ from typing import Any
 import pandas as pd
 import pytest
 from pandas.testing import assert_frame_equal
-from sim.cli import app
-from sim.report import document
 from typer.testing import CliRunner
 
 from sim.answer import answers
+from sim.cli import app
 from sim.experiment import Results, load_results
 from sim.experiment.migrations import OLDEST, STEPS, upgrade_manifest
 from sim.experiment.store import FORMAT
+from sim.report import document
 
 FOLDER = Path(__file__).parent / "results"
 FORMATS = sorted(int(folder.name.removeprefix("format")) for folder in FOLDER.glob("format*"))
@@ -44,7 +44,7 @@ TABLES: list[Callable[[Results], pd.DataFrame]] = [
 
 
 @pytest.mark.parametrize("table", TABLES, ids=lambda table: table.__name__)
-def test_tables(table: Callable[[Results], pd.DataFrame]) -> None:
+def test_old_results_give_tables(table: Callable[[Results], pd.DataFrame]) -> None:
     """Times of the control plane differ a little: e2b691a let leases end later."""
     newest, *older = (table(of_format(number)) for number in reversed(FORMATS))
     assert len(newest) > 0
@@ -58,7 +58,7 @@ def test_tables(table: Callable[[Results], pd.DataFrame]) -> None:
 
 
 @by_folder
-def test_answers_and_documents(folder: Path) -> None:
+def test_old_results_give_answers_and_documents(folder: Path) -> None:
     results = load_results(folder)
     assert results.title == "A shop of last year"
     assert [answer.variant for answer in answers(results)] == ["retries", "none"]
@@ -69,12 +69,12 @@ def test_answers_and_documents(folder: Path) -> None:
 
 @by_folder
 @pytest.mark.parametrize("picture", ["latency_ccdf", "time_series", "forest"])
-def test_pictures(folder: Path, picture: str) -> None:
+def test_old_results_give_plots(folder: Path, picture: str) -> None:
     assert getattr(load_results(folder).plot, picture)().axes
 
 
 @by_folder
-def test_commands(folder: Path, tmp_path: Path) -> None:
+def test_commands_accept_old_results(folder: Path, tmp_path: Path) -> None:
     page = tmp_path / "page.html"
     compared = CliRunner().invoke(app, ["compare", str(folder), "--json"])
     assert compared.exit_code == 0, compared.output
@@ -84,7 +84,7 @@ def test_commands(folder: Path, tmp_path: Path) -> None:
     assert "A shop of last year" in page.read_text()
 
 
-def test_models_get_all_that_later_ones_have() -> None:
+def test_old_models_get_all_fields_of_later_ones() -> None:
     """What is new in a later format is there, as it was before there was a choice."""
     old, new = (json.loads((FOLDER / f"format{n}" / "manifest.json").read_text()) for n in (4, 5))
     brought = upgrade_manifest(old, 5)

@@ -1,7 +1,7 @@
-"""Planted mistakes in channels between workers, each with the story that must tell.
+"""Mutants of the channels between workers, each with the test that must catch it.
 
-`NUMBA_DISABLE_JIT=1 python -m tests.engine.channel_mutants` plants one after the other in the interpreted kernel and
-prints what told; exit status 1 if one goes unnoticed.
+`NUMBA_DISABLE_JIT=1 python -m tests.engine.channel_mutants` applies each to the interpreted kernel and prints which
+test failed; exit status 1 if one survives.
 """
 
 from __future__ import annotations
@@ -29,19 +29,19 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
     ),
     "what was offered and not taken is done all the same": (
         Mutant(PIPES, "withdraw_send", "if row != taken:", "if row != taken and not work.holds_worker:"),
-        stories.test_what_nobody_took_in_time_is_never_done,
+        stories.test_an_item_that_times_out_unsent_is_never_processed,
     ),
     "workers do not wait for room": (
         Mutant(PIPES, "can_send", "return workers", "return True or workers"),
-        stories.test_a_worker_that_cannot_send_on_is_blocked,
+        stories.test_a_worker_that_cannot_forward_an_item_is_blocked,
     ),
     "a reply comes before what was sent on is done": (
         Mutant(PIPES, "resume_sender", "S.task[S.task[row].carries].join_open += 1", "pass"),
-        lambda: stories.test_a_reply_waits_for_all_that_was_sent_on("0%", "ok"),
+        lambda: stories.test_a_reply_waits_for_all_forwarded_items("0%", "ok"),
     ),
     "failed work is a good reply": (
         Mutant(PIPES, "finish_work", "waiting.join_needed += 1 - succeeded", "pass"),
-        lambda: stories.test_a_reply_waits_for_all_that_was_sent_on("100%", "error"),
+        lambda: stories.test_a_reply_waits_for_all_forwarded_items("100%", "error"),
     ),
     "workers that died are never free again": (
         Mutant(PIPES, "clear_channels", "workers.busy_workers = 0", "pass"),

@@ -1,6 +1,6 @@
-"""Planted mistakes in the life of connections, which the stories and the measurements must catch.
+"""Mutants of the connection life cycle, which the worked examples and the measurements must catch.
 
-`NUMBA_DISABLE_JIT=1 python -m tests.engine.connection_mutants` plants one after the other in the interpreted kernel.
+`NUMBA_DISABLE_JIT=1 python -m tests.engine.connection_mutants` applies each to the interpreted kernel.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ LIFETIMES, HANDSHAKES = "sim.kernel.transport.lifetimes", "sim.kernel.transport.
 MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
     "a request stays with the server that it waited for": (
         Mutant(CONNECTIONS, "use_connection", "if task.instance != connection.server:", "if False:"),
-        stories.test_who_waits_takes_the_first_free_connection_wherever_it_leads,
+        stories.test_a_waiting_request_takes_the_first_free_connection_to_any_server,
     ),
     "those who wait dial the old server again": (
         Mutant(DIALS, "dial_another", "if pool.shared:", "if False:"),
@@ -34,11 +34,11 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
     ),
     "ages have no jitter": (
         Mutant(LIFETIMES, "start_lifetime_timers", "AGE_JITTER", "0.0"),
-        stories.test_a_server_ends_a_connection_at_its_age_with_jitter,
+        stories.test_a_server_closes_a_connection_at_its_maximum_age_with_jitter,
     ),
     "a server stops without a word": (
         Mutant(LIFETIMES, "drain_connections", "connection.dismissed = S.now", "pass"),
-        stories.test_a_server_that_is_stopped_sends_its_clients_away,
+        stories.test_a_stopping_server_disconnects_its_clients,
     ),
     "a server serves on a connection that it has closed": (
         Mutant(LIFETIMES, "check_server_timeouts", "connection.cause = codes.CLOSED_IDLE", "pass"),
@@ -58,15 +58,15 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
     ),
     "a server hears of a dead host": (
         Mutant(DOORS, "handle_crash", " and not silent", ""),
-        stories.test_a_client_that_dies_leaves_its_places_unless_its_host_dies,
+        stories.test_a_crashed_client_frees_its_connection_slots_unless_its_host_dies,
     ),
     "the host answers pings": (
         Mutant(LIFETIMES, "receive_control_frame", "is_paused(S, connection.server)", "False"),
-        stories.test_only_a_ping_finds_a_process_that_stands_still,
+        stories.test_only_a_ping_detects_a_paused_process,
     ),
     "the user timeout waits for the next retransmission": (
         Mutant("sim.kernel.transport.packets", "schedule_retransmission", "user_timeout_at(S, p)", "np.inf"),
-        stories.test_the_user_timeout_ends_one,
+        stories.test_the_user_timeout_closes_a_dead_connection,
     ),
     "glibc gives up with the search list": (
         Mutant(HANDSHAKES, "advance_dns_lookup", "resolver.goes_on", "False"),

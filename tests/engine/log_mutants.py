@@ -1,7 +1,7 @@
-"""Planted mistakes in the kernel's replicated log, each with the story that must tell.
+"""Mutants of the kernel's replicated log, each with the test that must catch it.
 
-`NUMBA_DISABLE_JIT=1 python -m tests.engine.log_mutants` plants one after the other in the interpreted kernel and prints
-what told; exit status 1 if one goes unnoticed.
+`NUMBA_DISABLE_JIT=1 python -m tests.engine.log_mutants` applies each to the interpreted kernel and prints which test
+failed; exit status 1 if one survives.
 """
 
 from __future__ import annotations
@@ -9,7 +9,7 @@ from __future__ import annotations
 import sys
 from collections.abc import Callable
 
-from tests.engine import test_commands as commands
+from tests.engine import test_commands_accept_old_results as commands
 from tests.engine import test_log as stories
 from tests.engine import test_wal as databases
 from tests.engine.planting import plant_all
@@ -107,7 +107,7 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
     ),
     "what nobody waits for any more is proposed": (
         Mutant(REPLICAS, "drop_expired_writes", "replica.outgoing_head != NONE and", "replica.outgoing_head == -2 and"),
-        commands.test_what_nobody_can_commit_ends_with_the_patience,
+        commands.test_a_command_that_cannot_commit_times_out,
     ),
     "a leader that hands over takes writes": (
         Mutant(PROPOSALS, "propose", "if replica.handing:", "if False:"),
@@ -115,11 +115,11 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
     ),
     "a disk may hang for ever": (
         Mutant(LOG, "schedule_stall_check", "replica.flushing == codes.RUNS_FLUSH", "replica.flushing == 99"),
-        commands.test_a_flush_that_lasts_hangs_its_member,
+        commands.test_a_stalled_flush_hangs_its_member,
     ),
     "a member keeps newer terms to itself": (
         Mutant(LOG, "receive_peer_message", "if message.term > replica.term:", "if False:"),
-        commands.test_a_member_hears_of_terms_that_its_log_has_heard_of,
+        commands.test_a_member_learns_the_terms_that_its_log_has_seen,
     ),
     "a commit does not wait for its flush": (
         Mutant(WAL_COMMITS, "answer_commits", "index > replica.stable.index or ", ""),

@@ -1,4 +1,4 @@
-"""Plants mistakes in the interpreted kernel, one after the other, and says which story notices each."""
+"""Apply mutants to the interpreted kernel one at a time, and report which test catches each."""
 
 from __future__ import annotations
 

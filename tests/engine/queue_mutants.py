@@ -1,7 +1,7 @@
-"""Planted mistakes in the kernel's queues, each with the story that must tell.
+"""Mutants of the kernel's queues, each with the test that must catch it.
 
-`NUMBA_DISABLE_JIT=1 python -m tests.engine.queue_mutants` plants one after the other in the interpreted kernel and
-prints what told; exit status 1 if one goes unnoticed.
+`NUMBA_DISABLE_JIT=1 python -m tests.engine.queue_mutants` applies each to the interpreted kernel and prints which test
+failed; exit status 1 if one survives.
 """
 
 from __future__ import annotations

@@ -1,6 +1,7 @@
-"""A small deterministic host of the Raft machine: constant latencies and flushes, and etcd's loop around `Ready`.
+"""A small deterministic host for the Raft state machine: constant latencies and flushes, and etcd's loop around
+`Ready`.
 
-What the kernel's fast path is held against. It shares nothing with it: an event list of its own, messages by name.
+It is the reference for the kernel's fast path and shares no code with it: it has its own event list and named messages.
 """
 
 from __future__ import annotations

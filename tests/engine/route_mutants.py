@@ -1,6 +1,6 @@
-"""Planted mistakes in connections that get a server each, and in copies of calls, which the stories must catch.
+"""Mutants of per-connection balancing and of duplicated calls, which the worked examples must catch.
 
-`NUMBA_DISABLE_JIT=1 python -m tests.engine.route_mutants` plants one after the other in the interpreted kernel.
+`NUMBA_DISABLE_JIT=1 python -m tests.engine.route_mutants` applies each to the interpreted kernel.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Beats that leave out turns and exchanges that rest: the same as if all of it had happened."""
+"""Skipping periodic timer ticks and quiescent exchanges gives the same result as simulating them."""
 
 from __future__ import annotations
 
@@ -108,7 +108,7 @@ def told(kind: type[Ears], faults: Faults, monkeypatch: pytest.MonkeyPatch, enab
 
 @pytest.mark.parametrize("drift", [1, 80, -35])
 @pytest.mark.parametrize("faults", [nothing, pauses])
-def test_a_beat_leaves_out_looks_at_which_nothing_is_due(
+def test_a_periodic_timer_skips_ticks_at_which_nothing_is_due(
     faults: Faults, drift: float, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     all_of_it, skipping = (told(Alarm, faults, monkeypatch, enabled, drift) for enabled in (False, True))
@@ -119,7 +119,7 @@ def test_a_beat_leaves_out_looks_at_which_nothing_is_due(
 
 @pytest.mark.parametrize("drift", [1, 80, -35])
 @pytest.mark.parametrize("faults", [nothing, pauses, crash, partition])
-def test_an_exchange_that_rests_goes_on_as_if_it_had_not(
+def test_a_quiescent_exchange_resumes_as_if_it_had_not_been_skipped(
     faults: Faults, drift: float, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     all_of_it, resting = (told(Pinger, faults, monkeypatch, enabled, drift) for enabled in (False, True))
@@ -129,7 +129,7 @@ def test_an_exchange_that_rests_goes_on_as_if_it_had_not(
         assert resting.asked_turns == 2
 
 
-def test_a_process_that_begins_in_a_pause_looks_when_the_pause_ends(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_timer_started_in_a_pause_fires_when_the_pause_ends(monkeypatch: pytest.MonkeyPatch) -> None:
     """Its first turn, at 4 s, fell into the pause. A deadline passed after the last turn of the pause."""
 
     def begins_paused(cluster: Cluster) -> Any:
@@ -146,7 +146,7 @@ def test_a_process_that_begins_in_a_pause_looks_when_the_pause_ends(monkeypatch:
     assert (5.5, [5.2]) in skipping.heard
 
 
-def test_what_was_called_off_does_not_happen() -> None:
+def test_cancelled_timers_do_not_fire() -> None:
     def begin(cluster: Cluster) -> list[str]:
         happened: list[str] = []
         events = [cluster.env.call_at(2.0, 0, happened.append, name) for name in "abc"]
@@ -156,7 +156,7 @@ def test_what_was_called_off_does_not_happen() -> None:
     assert run_with(begin)[0] == ["a", "c"]
 
 
-def test_nothing_waits_for_the_timeout_of_a_question_that_was_answered() -> None:
+def test_an_answered_request_leaves_no_pending_timeout() -> None:
     class Asker(Ears):
         def started(self) -> None:
             self.after(1.0, self.ask, "api-1/ears", "?", self.note, 5.0)
@@ -172,7 +172,7 @@ def test_nothing_waits_for_the_timeout_of_a_question_that_was_answered() -> None
     assert [what for _, what in run_with(begin)[0].heard] == ["ok", Answer("ok", "yes")]
 
 
-def test_a_host_that_dies_ends_its_beats() -> None:
+def test_a_host_crash_stops_its_periodic_timers() -> None:
     def begin(cluster: Cluster) -> Alarm:
         def die() -> Any:
             yield cluster.env.at(5.5)

@@ -36,14 +36,14 @@ def served(**policy: Any) -> tuple[list[tuple[float, str]], dict[str, tuple[int,
     return list(zip((rows["end_s"] * 1000.0).round(6), rows["outcome"], strict=True)), counts
 
 
-def test_work_goes_on_for_nobody() -> None:
+def test_without_cancellation_work_continues_after_the_timeout() -> None:
     ends, counts = served(timeout="200ms")
     assert ends == [(200, "error"), (300, "error")]
     assert counts["db"] == (2, 0, 2.0)
 
 
 @pytest.mark.parametrize("patience", ["timeout", "deadline"])
-def test_work_stops_when_word_arrives(patience: str) -> None:
+def test_work_stops_when_the_cancellation_arrives(patience: str) -> None:
     """The first runs from 10 to 210, the second, which waited for the worker, from there to 310."""
     ends, counts = served(**{patience: "200ms", "on_timeout": "cancel"})
     assert ends == [(200, "error"), (300, "error")]

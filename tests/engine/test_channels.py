@@ -1,6 +1,6 @@
-"""Channels do what Go's do (1.24, `src/runtime/chan.go` and `select.go`), in stories worked out by hand.
+"""Channels behave like Go's (1.24, `src/runtime/chan.go` and `select.go`), in worked examples.
 
-A request of these stories sends one piece of work, which takes a worker 100 ms unless a story says otherwise.
+Each request sends one work item, which takes a worker 100 ms unless a test says otherwise.
 """
 
 from __future__ import annotations
@@ -89,13 +89,13 @@ def test_select_waits_until_its_timeout() -> None:
     ]
 
 
-def test_what_nobody_took_in_time_is_never_done() -> None:
+def test_an_item_that_times_out_unsent_is_never_processed() -> None:
     steps = [{"select": {"send": "jobs", "timeout": "50ms"}}, {"send": "jobs", "reply": True}]
     assert story([0], steps=steps) == oks(200)
     assert story([0, 10], steps=steps) == oks(200, 300)  # without its first piece of work, the second request has one
 
 
-def test_a_worker_that_cannot_send_on_is_blocked() -> None:
+def test_a_worker_that_cannot_forward_an_item_is_blocked() -> None:
     """Blocking after service: the first stage is done at 10 and 20, and hands over at 10 and 110."""
     stages = {
         "first": {"range": "jobs", "steps": [{"io": "10ms"}, {"send": "next"}]},
@@ -109,7 +109,7 @@ def test_a_worker_that_cannot_send_on_is_blocked() -> None:
 
 
 @pytest.mark.parametrize("fails, outcome", [("0%", "ok"), ("100%", "error")])
-def test_a_reply_waits_for_all_that_was_sent_on(fails: str, outcome: str) -> None:
+def test_a_reply_waits_for_all_forwarded_items(fails: str, outcome: str) -> None:
     """As a WaitGroup; an error is told when all have ended, as by an errgroup."""
     stages = {
         "first": {"range": "jobs", "steps": [{"parallel": [{"send": "a"}, {"send": "b"}]}, {"io": "10ms"}]},

@@ -1,4 +1,4 @@
-"""Clients as they come (`sim.model.clients`): what their sources say, and what follows from it."""
+"""Default behaviour of real client libraries (`sim.model.clients`), as their sources define it."""
 
 from __future__ import annotations
 

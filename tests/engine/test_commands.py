@@ -1,6 +1,6 @@
-"""What the control plane writes to a replicated log and reads from it, and what it hears of members: by hand.
+"""Control-plane writes to and reads from a replicated log, and its notifications about members, in worked examples.
 
-Three members; a note takes 1 ms from any to any, a flush 10 ms; member 0 leads.
+There are three members; a message takes 1 ms, a flush 10 ms; member 0 leads.
 """
 
 from __future__ import annotations
@@ -82,7 +82,7 @@ def test_a_command_is_applied_by_all_in_one_order() -> None:
     assert both == ["y", "x"]
 
 
-def test_the_control_plane_hears_at_once_of_all_who_apply_at_the_same_moment() -> None:
+def test_the_control_plane_is_notified_once_of_all_members_that_apply_together() -> None:
     found: list[Any] = []
 
     def watch(simulation: Simulation) -> None:
@@ -105,7 +105,7 @@ def test_a_read_ends_where_it_was_made() -> None:
     assert heard({1.0: lambda groups: groups.read(name(2), groups.number())}) == [(1004.0, 2, "ok")]
 
 
-def test_what_nobody_can_commit_ends_with_the_patience() -> None:
+def test_a_command_that_cannot_commit_times_out() -> None:
     """The leader is dead: what was forwarded is lost. Without one it waits, and is not proposed to a later one. What is
     takes two flushes of that leader, who probes first, and one of a follower."""
     assert heard({2.0: write(1, "x")}, crash(name(0), 1.0)) == [(9000.0, 1, "timeout")]
@@ -114,7 +114,7 @@ def test_what_nobody_can_commit_ends_with_the_patience() -> None:
     assert [line for line in lines if line[2] != "term"][:2] == [(9000.0, 1, "timeout"), (10032.0, 0, "y")]
 
 
-def test_a_command_of_a_deposed_leader_is_nobodys() -> None:
+def test_a_command_of_a_deposed_leader_is_dropped() -> None:
     """The others are in a later term when member 0 appends it."""
     acts = (*FIRST_LEADS, Act(1.0, 1, 2, None), Act(1.0, 2, 2, None), Act(2.0, 1, 2, 1))
     lines = heard({1.5: write(0, "x"), 3.0: write(1, "y")}, leaders=acts)
@@ -122,19 +122,19 @@ def test_a_command_of_a_deposed_leader_is_nobodys() -> None:
     assert (8500.0, 0, "timeout") in lines
 
 
-def test_a_member_hears_of_terms_that_its_log_has_heard_of() -> None:
+def test_a_member_learns_the_terms_that_its_log_has_seen() -> None:
     acts = (*FIRST_LEADS, Act(2.0, 1, 2, 1))
     assert heard({}, leaders=acts)[:2] == [(2001.0, 2, "term", 2, name(1)), (2001.0, 0, "term", 2, name(1))]
 
 
-def test_a_flush_that_lasts_hangs_its_member() -> None:
+def test_a_stalled_flush_hangs_its_member() -> None:
     """300 ms on a slow disk, of which it is told after a heartbeat."""
     slow = SlowDisk("slow", "s", "node", "m2", Once(0.5, 5.0), 10.0 / 300.0)
     lines = heard({1.0: write(0, "x")}, slow)
     assert [line for line in lines if line[1] == 2] == [(1101.0, 2, "hangs"), (1301.0, 2, "goes on"), (1301.0, 2, "x")]
 
 
-def test_a_member_that_stands_still_hears_nothing() -> None:
+def test_a_paused_member_receives_nothing() -> None:
     """It takes in what is committed while it writes it."""
     lines = heard({1.0: write(0, "x")}, pause(name(2), 0.9, 1.1))
     assert [line for line in lines if line[1] == 2] == [(2000.0, 2, "x")]
@@ -153,7 +153,7 @@ def test_a_leader_that_hands_over_takes_no_writes() -> None:
     assert {line[3] for line in lines if line[2] == "caught up"} == {name(1), name(2)}
 
 
-def test_commands_are_kept_once_and_not_for_ever() -> None:
+def test_commands_are_stored_once_and_eventually_freed() -> None:
     from sim.engine.commands import Checkpoint, CommandLog
 
     commands = CommandLog(None)
@@ -166,7 +166,7 @@ def test_commands_are_kept_once_and_not_for_ever() -> None:
 
 
 @pytest.mark.parametrize("member", [0, 1])
-def test_the_control_plane_can_found_a_group_that_is_old(member: int) -> None:
+def test_the_control_plane_can_create_an_already_established_group(member: int) -> None:
     found: list[Any] = []
 
     def watch(simulation: Simulation) -> None:

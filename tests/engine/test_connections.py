@@ -1,5 +1,5 @@
-"""The life of connections, rule by rule. What was measured on real programs is in
-`tests/validation/real/test_connections.py`."""
+"""The connection life cycle, rule by rule. `tests/validation/real/test_connections.py` has measurements of real
+programs."""
 
 from __future__ import annotations
 
@@ -47,7 +47,9 @@ def run_of(*parts: Any, **keys: Any) -> Run:
 
 
 def served(run: Run) -> list[int]:
-    return [of.total.outcomes["ok"] for of in run.scopes if of.kind == "instance" and of.name.startswith("api")]
+    return [
+        scope.total.outcomes["ok"] for scope in run.scopes if scope.kind == "instance" and scope.name.startswith("api")
+    ]
 
 
 def failed(run: Run) -> int:
@@ -86,7 +88,7 @@ def test_one_address_has_one_connection_and_further_requests_wait() -> None:
     assert run.scope("source", "users").throughput_per_s == pytest.approx(14 / 4), "seven rounds of two end in 4 s"
 
 
-def test_who_waits_takes_the_first_free_connection_wherever_it_leads() -> None:
+def test_a_waiting_request_takes_the_first_free_connection_to_any_server() -> None:
     scenario = system(PINNED + "{tcp: {max_connections: 2}}", "instances: 4, io: 500ms", "4s")
     run = simulate(scenario.resolve("baseline"))
     first, second, *others = served(run)
@@ -109,14 +111,14 @@ def test_a_new_connection_goes_to_the_server_with_the_fewest_of_all_clients() ->
 # Age -----------------------------------------------------------------------------------------------------------------
 
 
-def test_a_server_ends_a_connection_at_its_age_with_jitter() -> None:
+def test_a_server_closes_a_connection_at_its_maximum_age_with_jitter() -> None:
     """grpc-go, `MaxConnectionAge`: "a random jitter of +/-10% will be added". No request fails."""
     times = [at_s for at_s, _ in turns(PINNED + "grpc-go", "instances: 2, io: 20ms, max_connection_age: 4s", "50s")]
     ages = [later - earlier for earlier, later in pairwise(times)]
     assert 3.5 <= min(ages) < 3.9 < 4.15 < max(ages) <= 4.6
 
 
-def test_a_client_ends_one_at_its_age() -> None:
+def test_a_client_closes_a_connection_at_its_maximum_age() -> None:
     run = run_of(PINNED + "{grpc-go: {max_connection_age: 1950ms}}", "instances: 5, io: 300ms")
     assert failed(run) == 0
     assert served(run)[1:] == [20] * 4
@@ -130,7 +132,7 @@ def test_the_lower_bound_on_requests_holds() -> None:
         assert served(run)[:4] == [7] * 4
 
 
-def test_a_server_that_is_stopped_sends_its_clients_away() -> None:
+def test_a_stopping_server_disconnects_its_clients() -> None:
     """Without GOAWAY the requests that it has at the end of its drain would be reset."""
     restart = "failures: {x: {at: 2s, restart: api-1, graceful: true, for: 20s}}"
     run = run_of(PINNED + "grpc-go", "instances: 2, io: 300ms, drain: 1s", "5s", more=restart)
@@ -150,7 +152,7 @@ def test_a_request_that_crosses_the_servers_close_is_reset() -> None:
     assert failed(run) >= 4
 
 
-def test_not_if_the_client_closes_first_nor_with_http2() -> None:
+def test_no_reset_if_the_client_closes_first_or_uses_http2() -> None:
     for transport in ("{tcp: {idle_timeout: 900ms}}", "grpc-go"):
         assert failed(run_of(f"transport: {transport}", "io: 1ms, keep_alive: 1s", arrivals=GAP)) == 0
 
@@ -164,13 +166,13 @@ def test_a_connection_with_a_request_is_not_idle() -> None:
 KEEPS_FOUR = "transport: {tcp: {min_connections: 4}}"
 
 
-def test_idle_connections_count() -> None:
+def test_idle_connections_count_towards_the_limit() -> None:
     run = run_of(KEEPS_FOUR, "io: 1ms, max_connections: 8", "3s", webs=3)
     assert causes(run) == {"too_many": failed(run)}
     assert failed(run) == 10
 
 
-def test_a_client_that_dies_leaves_its_places_unless_its_host_dies() -> None:
+def test_a_crashed_client_frees_its_connection_slots_unless_its_host_dies() -> None:
     def refused(whom: str) -> int:
         crash = f"failures: {{x: {{at: 3s, crash: {whom}}}}}"
         run = run_of(KEEPS_FOUR, "io: 1ms, max_connections: 4", "6s", webs=2, more=crash)
@@ -180,7 +182,7 @@ def test_a_client_that_dies_leaves_its_places_unless_its_host_dies() -> None:
     assert refused("[web-host-1]") == pytest.approx(30, abs=1)
 
 
-def test_a_place_is_free_when_its_idle_connection_is_closed() -> None:
+def test_a_slot_is_freed_when_its_idle_connection_is_closed() -> None:
     run = run_of("transport: {tcp: {idle_timeout: 50ms}}", "io: 1ms, max_connections: 1", "3s", webs=3)
     assert failed(run) == 0
 
@@ -205,11 +207,11 @@ def test_pings_of_grpc_also_set_the_user_timeout() -> None:
     assert outage_s("ping: 2s, ping_timeout: 3s, user_timeout: 4s") == pytest.approx(4.0, abs=0.15)
 
 
-def test_the_user_timeout_ends_one() -> None:
+def test_the_user_timeout_closes_a_dead_connection() -> None:
     assert outage_s("user_timeout: 4s") == pytest.approx(4.0, abs=0.15)
 
 
-def test_only_a_ping_finds_a_process_that_stands_still() -> None:
+def test_only_a_ping_detects_a_paused_process() -> None:
     assert outage_s("ping: 2s, ping_timeout: 3s", "pause: api-1") == pytest.approx(5.0, abs=0.15)
     assert outage_s("user_timeout: 4s", "pause: api-1") == pytest.approx(10.0, abs=0.15)
 
@@ -249,7 +251,7 @@ def test_run_knows_that_an_autoscaler_cannot_help_one_connection() -> None:
 
 
 @pytest.mark.slow
-def test_every_planted_mistake_is_noticed() -> None:
+def test_every_mutant_is_caught() -> None:
     command = [sys.executable, "-m", "tests.engine.connection_mutants"]
     environment = {**os.environ, "NUMBA_DISABLE_JIT": "1"}
     done = subprocess.run(command, capture_output=True, text=True, env=environment, check=False)

@@ -73,7 +73,7 @@ def test_added_latency_and_links_that_are_down() -> None:
     assert heard({1.0: slow, 2.0: down})[1] == [(1.015, "slow")]
 
 
-def test_a_stream_sends_again_and_keeps_the_order() -> None:
+def test_a_stream_retransmits_and_keeps_the_order() -> None:
     def talk(a: Ears, b: Ears) -> None:
         a.tell(b.address, 1)
         cut(a, for_s=0.5)
@@ -91,7 +91,7 @@ def test_a_stream_breaks_after_silence() -> None:
     assert heard(script)[1] == []
 
 
-def test_a_machine_that_died_forgets_streams_and_its_next_life_resets_them() -> None:
+def test_a_crashed_machine_forgets_its_streams_and_resets_them_after_restart() -> None:
     script: Script = {
         1.0: lambda a, b: a.tell(b.address, 1),
         2.0: lambda a, b: a.cluster.crash_node("b-1"),
@@ -102,7 +102,7 @@ def test_a_machine_that_died_forgets_streams_and_its_next_life_resets_them() -> 
     assert heard(script)[1] == [(1.005, 1), (2.0, "crashed"), (3.0, "started"), (5.005, 3)]
 
 
-def test_who_dies_on_a_living_machine_resets_its_streams_at_once() -> None:
+def test_a_process_crash_on_a_live_machine_resets_its_streams_at_once() -> None:
     script: Script = {
         1.0: lambda a, b: a.tell(b.address, 1),
         2.0: lambda a, b: a.cluster.crash_instance("api-1"),
@@ -116,7 +116,7 @@ def asks(message: Any = "?") -> Callable[[Ears, Ears], None]:
     return lambda a, b: a.ask(b.address, message, lambda answer: a.note((answer.outcome, answer.message)), 3.0)
 
 
-def test_questions_are_answered() -> None:
+def test_requests_get_responses() -> None:
     assert heard({1.0: asks()}) == ([(1.01, ("ok", "yes"))], [(1.005, "?")])
 
 
@@ -129,12 +129,12 @@ def test_a_dead_machine_is_silent() -> None:
     assert heard({0.5: lambda a, b: a.cluster.crash_node("b-1"), 1.0: asks()})[0] == [(4.0, ("timeout", None))]
 
 
-def test_whose_process_dies_while_it_serves_is_reset() -> None:
+def test_a_request_is_reset_if_its_server_dies_while_serving_it() -> None:
     script: Script = {1.0: asks(1.0), 1.5: lambda a, b: a.cluster.crash_instance("api-1")}
     assert heard(script)[0] == [(1.505, ("reset", None))]
 
 
-def test_who_is_paused_answers_late() -> None:
+def test_a_paused_daemon_responds_late() -> None:
     script: Script = {
         0.5: lambda a, b: a.cluster.pause_instance("api-1"),
         1.0: asks(),
@@ -143,7 +143,7 @@ def test_who_is_paused_answers_late() -> None:
     assert heard(script) == ([(2.005, ("ok", "yes"))], [(2.0, "?")])
 
 
-def test_a_dead_asker_hears_nothing() -> None:
+def test_a_dead_requester_receives_no_response() -> None:
     script: Script = {
         1.0: asks(1.0),
         1.2: lambda a, b: a.cluster.crash_instance("web-1"),
@@ -181,7 +181,7 @@ def test_ticks_in_a_pause_are_dropped_but_one() -> None:
     assert heard(script)[0] == [(time, "tick") for time in (1.5, 2.5, 5.0, 5.5, 6.5, 7.5)]
 
 
-def test_what_is_flushed_has_waited_for_the_disk() -> None:
+def test_a_flush_waits_for_the_disk() -> None:
     script: Script = {
         1.0: lambda a, b: (
             b.flush(100.0, lambda: b.note(1)),
@@ -204,12 +204,12 @@ def test_sources_are_hosts_at_their_door() -> None:
     assert b.heard[1:] == [(1.0, "hello")]
 
 
-def test_a_stop_is_heard_before_the_end() -> None:
+def test_a_daemon_is_notified_of_a_stop_before_it_ends() -> None:
     script: Script = {1.0: lambda a, b: a.cluster.terminate_instance("api-1")}
     assert heard(script)[1] == [(1.0, "stopping")]
 
 
-def test_draws_are_the_daemons_own() -> None:
+def test_each_daemon_has_its_own_random_draws() -> None:
     def begin(cluster: Cluster) -> list[float]:
         first, second = Ears(cluster, "web-1"), Ears(cluster, "api-1")
         return [first.uniform(), second.uniform(), first.uniform()]
@@ -261,13 +261,14 @@ def test_messages_can_be_traced() -> None:
     simulation = Simulation(model_of(components=(Made(begin),)), trace_messages=True)
     simulation.run()
     told = [
-        (of.sent_s, of.arrived_s, of.sender, of.receiver, of.message) for of in simulation.cluster.messages.trace or []
+        (sent.sent_s, sent.arrived_s, sent.sender, sent.receiver, sent.message)
+        for sent in simulation.cluster.messages.trace or []
     ]
     ends = "web-1/ears", "api-1/ears"
     assert told == [(1.0, 1.005, *ends, 1), (3.0, None, *ends, 2)]
 
 
-def test_a_reset_does_not_cross_a_cut() -> None:
+def test_a_reset_does_not_cross_a_partition() -> None:
     """The process at b ends behind a cut: a goes on with its stream until that reaches b's next life."""
 
     def cut_back(a: Ears, b: Ears) -> None:
@@ -285,7 +286,7 @@ def test_a_reset_does_not_cross_a_cut() -> None:
     assert heard(script)[1] == [(1.005, 1), (2.1, "crashed"), (3.0, "started"), (5.005, 3)]
 
 
-def test_the_dead_do_nothing_more() -> None:
+def test_dead_daemons_do_nothing() -> None:
     """Not in their next life either."""
 
     def die(a: Ears, b: Ears) -> None:

@@ -45,7 +45,7 @@ def ends(requests: pd.DataFrame) -> set[tuple[str, int, float]]:
         ("5ms", ("timeout", 1, 5.0)),
     ],
 )
-def test_it_bounds_all_attempts(deadline: str, end: tuple[str, int, float]) -> None:
+def test_a_deadline_bounds_all_attempts(deadline: str, end: tuple[str, int, float]) -> None:
     users = f"{{to: api, arrivals: constant(1/s), deadline: {deadline}, {RETRIES}}}"
     assert ends(rows(f"services: {{api: {{io: 30ms}}}}\ntraffic: {{users: {users}}}\n")) == {end}
 
@@ -67,7 +67,7 @@ traffic: {users: {to: a, arrivals: constant(1/s), deadline: 50ms}}
 @pytest.mark.parametrize(
     "own, users", [("timeout: none", "timeout"), ("deadline: 5s", "timeout"), ("deadline: 20ms", "error")]
 )
-def test_it_travels_over_two_hops(own: str, users: str) -> None:
+def test_a_deadline_propagates_over_two_hops(own: str, users: str) -> None:
     """The call from b to c leaves 20 ms after the request, and has 30 ms left; c works on, and nobody takes its answer.
     The run ends with the last of ten requests, before its calls do."""
     run = simulated(HOPS.replace("OWN", own))
@@ -77,7 +77,7 @@ def test_it_travels_over_two_hops(own: str, users: str) -> None:
     assert run.scope("service", "c").total.outcomes["ok"] == 9
 
 
-def test_no_call_leaves_after_it() -> None:
+def test_no_call_is_sent_after_the_deadline() -> None:
     """The handler goes on, since nobody tells it, but its call ends at once and reaches nobody. (The run ends with the
     last of ten requests.)"""
     run = simulated(
@@ -91,7 +91,7 @@ def test_no_call_leaves_after_it() -> None:
     assert run.scope("service", "a").latency.mean_s == pytest.approx(0.070)
 
 
-def test_it_runs_on_the_callers_clock() -> None:
+def test_a_deadline_runs_on_the_callers_clock() -> None:
     run = simulated(
         "nodes: {fast: {clock: {drift: 100000ppm}}}\n"
         "services: {a: {nodes: fast, steps: [{call: b, deadline: 110ms, optional: true}]}, b: {io: 1s}}\n"
@@ -101,7 +101,7 @@ def test_it_runs_on_the_callers_clock() -> None:
 
 
 @pytest.mark.parametrize("answer, outcome", [("200ms", "ok"), ("2s", "timeout")])
-def test_a_paused_caller_notices_when_it_goes_on(answer: str, outcome: str) -> None:
+def test_a_paused_caller_notices_its_deadline_on_resume(answer: str, outcome: str) -> None:
     """The deadline passes at 1.1 s, in a pause up to 1.5 s: an answer that has come by then wins."""
     run = simulated(
         f"nodes: {{app: {{}}, db: {{}}}}\n"
@@ -118,7 +118,7 @@ def test_a_paused_caller_notices_when_it_goes_on(answer: str, outcome: str) -> N
 
 @pytest.mark.parametrize("transport", ["ideal", "tcp"])
 @pytest.mark.parametrize("crash, attempts", [("api-1", 5), ("box-1", 1)])
-def test_it_ends_what_a_crash_leaves_open(transport: str, crash: str, attempts: int) -> None:
+def test_a_deadline_ends_calls_that_a_crash_leaves_open(transport: str, crash: str, attempts: int) -> None:
     """A dead process refuses attempt after attempt; a dead host is silent."""
     requests = rows(
         "nodes: {box: {}}\nservices: {api: {nodes: box, io: 1ms}}\n"
@@ -167,7 +167,7 @@ def handle(request):
 """
 
 
-def test_hooks_and_behaviours_see_it(tmp_path: Path) -> None:
+def test_hooks_and_behaviours_see_the_deadline(tmp_path: Path) -> None:
     """A queue by deadlines (earliest first) answers in time what one in turn does not; a behaviour waits for half of
     the time that is left, and a second where there is no deadline."""
     (tmp_path / "deadlines.py").write_text(PLUGIN)

@@ -1,4 +1,4 @@
-"""Compiled code is found again, and compiled anew where its file is damaged or cannot be kept."""
+"""Compiled code is loaded from the cache, and recompiled if its file is damaged or cannot be written."""
 
 from __future__ import annotations
 
@@ -84,7 +84,7 @@ def test_a_damaged_file_is_compiled_anew(compilations: list[str], damage: bytes)
     assert os.listdir(path.parent) == [path.name]
 
 
-def test_a_full_disk(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_cache_tolerates_a_full_disk(monkeypatch: pytest.MonkeyPatch) -> None:
     """Nothing half-written stays."""
 
     def refuse(path: Path, content: bytes) -> None:
@@ -96,7 +96,7 @@ def test_a_full_disk(monkeypatch: pytest.MonkeyPatch) -> None:
     assert os.listdir(unit().path.parent) == []
 
 
-def test_a_user_without_a_home(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_cache_tolerates_a_user_without_a_home_directory(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Then a folder of the user's own keeps it among the temporary ones, and nothing if that belongs to another."""
 
     def homeless() -> Path:

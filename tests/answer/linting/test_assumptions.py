@@ -1,4 +1,4 @@
-"""`dsim lint` separates proof from guess, and gives the same findings on every machine."""
+"""`dsim lint` separates proven findings from assumptions, and gives the same findings on every machine."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Each rule finds its weakness, and no longer once the file has the cure. Mistakes planted in a rule are caught."""
+"""Each lint rule finds its weakness, and stops finding it once the fix is applied. Mutated rules are caught."""
 
 from __future__ import annotations
 
@@ -110,44 +110,47 @@ def suspected(text: str) -> list:
     return suspicions(LintedSystem(sim.load_text(text, "my.yaml"), "baseline", "my.yaml"))
 
 
-def test_every_rule_has_a_case_that_it_suspects() -> None:
+def test_every_rule_has_a_case_that_triggers_it() -> None:
     assert {case.split()[0] for case in WEAK} == set(RULES)
     for case, text in WEAK.items():
-        assert case.split()[0] in {of.rule for of in suspected(text)}, case
+        assert case.split()[0] in {suspicion.rule for suspicion in suspected(text)}, case
 
 
 @pytest.mark.parametrize("case", WEAK)
-def test_the_cured_twin_is_not_even_suspected(case: str) -> None:
-    assert case.split()[0] not in {of.rule for of in suspected(WEAK[case].replace(*CURED[case]))}
+def test_the_fixed_scenario_does_not_trigger_the_rule(case: str) -> None:
+    assert case.split()[0] not in {suspicion.rule for suspicion in suspected(WEAK[case].replace(*CURED[case]))}
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("case", WEAK)
-def test_a_weakness_is_found_and_its_cure_ends_it(case: str) -> None:
+def test_a_weakness_is_found_and_its_fix_removes_the_finding(case: str) -> None:
     scenario, rule = sim.load_text(WEAK[case], "my.yaml"), case.split()[0]
     found = lint(scenario, rule)
-    assert len(found.findings) == 1, [of.why for of in found.dropped]
+    assert len(found.findings) == 1, [dropped.why for dropped in found.dropped]
     after = lint(scenario.changed(found.findings[0].cure.changes), rule)
     assert not after.findings and not after.not_tried
 
 
-def idle_trials(system: LintedSystem, of):
+def idle_trials(system: LintedSystem, suspicion):
     """Nothing strikes. A trial of the file as it is runs another file, which lacks the weakness."""
-    harmless = (baseline_changes(system) | ({} if trial.text else dict(of.cures[0].changes)) for trial in of.trials)
-    return replace(of, trials=tuple(replace(trial, changes=next(harmless)) for trial in of.trials))
+    harmless = (
+        baseline_changes(system) | ({} if trial.text else dict(suspicion.cures[0].changes))
+        for trial in suspicion.trials
+    )
+    return replace(suspicion, trials=tuple(replace(trial, changes=next(harmless)) for trial in suspicion.trials))
 
 
-def idle_cures(system: LintedSystem, of):
-    return replace(of, cures=tuple(replace(cure, changes={}) for cure in of.cures))
+def idle_cures(system: LintedSystem, suspicion):
+    return replace(suspicion, cures=tuple(replace(cure, changes={}) for cure in suspicion.cures))
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("mistake", [idle_trials, idle_cures])
 @pytest.mark.parametrize("case", WEAK)
-def test_a_rule_with_a_broken_proof_or_cure_makes_no_finding(monkeypatch, case: str, mistake) -> None:
+def test_a_rule_with_a_broken_proof_or_fix_makes_no_finding(monkeypatch, case: str, mistake) -> None:
     """So the test above fails for it. It is dropped for its figures, not for an error."""
     rule = RULES[name := case.split()[0]]
-    monkeypatch.setitem(RULES, name, lambda system: [mistake(system, of) for of in rule(system)])
+    monkeypatch.setitem(RULES, name, lambda system: [mistake(system, suspicion) for suspicion in rule(system)])
     found = lint(sim.load_text(WEAK[case], "my.yaml"), name)
     assert not found.findings and len(found.dropped) == 1 and not found.not_tried
 
@@ -162,10 +165,10 @@ def test_a_suspicion_that_does_no_harm_is_no_finding() -> None:
     text = "services: {web: {instances: 2, steps: [{call: ads, optional: true}]}, ads: {io: 1ms}}\n" + USERS
     found = lint(sim.load_text(text, "my.yaml"))
     assert not found.findings
-    assert [(of.suspicion.subject, of.outcome) for of in found.dropped] == [("ads", "harmless")]
+    assert [(dropped.suspicion.subject, dropped.outcome) for dropped in found.dropped] == [("ads", "harmless")]
 
 
-def test_a_cure_that_does_not_help_makes_no_finding() -> None:
+def test_a_fix_that_does_not_help_makes_no_finding() -> None:
     """Answers that come later are too late for the users anyway."""
     text = WEAK["short_timeout"].replace("timeout: 5s", "slo: {latency: 150ms}")
     found = lint(sim.load_text(text, "my.yaml"), "short_timeout")
@@ -175,7 +178,7 @@ def test_a_cure_that_does_not_help_makes_no_finding() -> None:
 @pytest.mark.slow
 def test_retries_with_a_short_queue_cause_no_collapse() -> None:
     found = lint(sim.load_text(WEAK["retry_collapse"].replace("2}}", "2, queue: 5}}"), "my.yaml"), "retry_collapse")
-    assert not found.findings and [of.outcome for of in found.dropped] == ["harmless"]
+    assert not found.findings and [dropped.outcome for dropped in found.dropped] == ["harmless"]
 
 
 @pytest.mark.parametrize(
@@ -187,9 +190,9 @@ def test_retries_with_a_short_queue_cause_no_collapse() -> None:
         ("steps:\n      - io: 1ms\n      - {call: db, timeout: 9ms}", 7, "steps.1.timeout"),
     ],
 )
-def test_the_line_and_the_cure_are_where_the_policy_is_written(policy: str, line: int, key: str) -> None:
+def test_the_reported_line_and_fix_point_to_the_policy_definition(policy: str, line: int, key: str) -> None:
     text = f"defaults: {{calls: {{timeout: 8ms}}}}\nservices:\n  db: {{io: 10ms}}\n  web:\n    {policy}\n{USERS}"
-    (found,) = (of for of in suspected(text) if of.rule == "short_timeout")
+    (found,) = (suspicion for suspicion in suspected(text) if suspicion.rule == "short_timeout")
     assert found.place == f"my.yaml:{line}" and list(found.cures[0].changes) == [f"services.web.{key}"]
 
 

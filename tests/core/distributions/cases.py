@@ -1,4 +1,4 @@
-"""One or more distributions of every kind, with what others say about them."""
+"""Example distributions of every kind, with reference values from independent sources."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What a person may write, and the sentence for what not."""
+"""Valid distribution parameters, and the error messages for invalid ones."""
 
 from __future__ import annotations
 
@@ -46,7 +46,7 @@ cvs = st.floats(0.01, 50.0)
 
 
 @pytest.mark.parametrize("cls", EVERYTHING.values(), ids=EVERYTHING)
-def test_declarations_are_whole(cls: type[Parameterized]) -> None:
+def test_declarations_are_complete(cls: type[Parameterized]) -> None:
     named = {name for form in cls.forms for name in (*form.required, *form.optional)}
     assert named == set(cls.parameters), "a form names what is not declared, or the other way round"
     assert cls.single is None or (cls.single,) in [form.required for form in cls.forms]
@@ -64,7 +64,7 @@ def test_a_number_must_be_a_finite_number(kind: str, name: str, parameter: Param
 
 
 @pytest.mark.parametrize("kind, name, parameter", LIMITED)
-def test_limits_are_kept(kind: str, name: str, parameter: Parameter) -> None:
+def test_parameter_bounds_are_enforced(kind: str, name: str, parameter: Parameter) -> None:
     step = 1 if parameter.kind == "integer" else 1e-9
     outside = []
     if parameter.above is not None:
@@ -150,7 +150,7 @@ def test_limits_are_kept(kind: str, name: str, parameter: Parameter) -> None:
         ("replay", {"values": [math.nan]}, "replay.values[0]: got nan; must be a number of at least 0"),
     ],
 )
-def test_sentences(name: str, given: dict[str, Any], sentence: str) -> None:
+def test_error_messages(name: str, given: dict[str, Any], sentence: str) -> None:
     with pytest.raises(DsimError, match=re.escape(sentence)):
         DISTRIBUTIONS[name].build(**given)
 
@@ -199,7 +199,7 @@ def test_pareto_moments_are_infinite_where_they_must_be(minimum: float, shape: f
 
 @given(low=positive, width=positive)
 @settings(max_examples=40, deadline=None)
-def test_uniform_stays_within(low: float, width: float) -> None:
+def test_uniform_stays_within_its_bounds(low: float, width: float) -> None:
     values = draw_many(DISTRIBUTIONS["uniform"].build(low=low, high=low + width), KEY, 20)
     assert ((low <= values) & (values <= low + width)).all()
 
@@ -214,7 +214,7 @@ def test_equal_distributions_are_equal_and_share_a_row() -> None:
     assert Empirical([1, 2]) != Replay([1, 2])
 
 
-def test_data_of_several_laws_lies_side_by_side() -> None:
+def test_data_of_several_distributions_is_stored_side_by_side() -> None:
     table = DistributionTable()
     numbers = [table.add(case.distribution) for case in CASES.values()]
     assert len(set(numbers)) == len(CASES)

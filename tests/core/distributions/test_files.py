@@ -1,4 +1,4 @@
-"""Values from files: what is read, and the sentence for what cannot be."""
+"""Distributions read from files: the values read, and the error messages for unreadable files."""
 
 from __future__ import annotations
 
@@ -60,7 +60,7 @@ def test_the_only_column_needs_no_name_and_no_header(tmp_path: Path) -> None:
         ("a\n1\ninf\n", "a", "column 'a', value number 2: got inf; must be a number of at least 0"),
     ],
 )
-def test_sentences(text: str | None, column: str | None, sentence: str, tmp_path: Path) -> None:
+def test_error_messages(text: str | None, column: str | None, sentence: str, tmp_path: Path) -> None:
     path = tmp_path / "times.csv"
     if text is not None:
         path.write_text(text)

@@ -16,7 +16,7 @@ print(*(name for name in ("numba", "scipy", "pandas") if name in sys.modules))
 """
 
 
-def test_the_human_side_imports_neither_numba_nor_scipy_nor_pandas() -> None:
+def test_parsing_imports_neither_numba_nor_scipy_nor_pandas() -> None:
     root = Path(__file__).parents[3]
     run = subprocess.run([sys.executable, "-c", PROGRAM], cwd=root, capture_output=True, text=True, check=True)
     assert run.stdout.split() == []

@@ -1,4 +1,4 @@
-"""Draws have the law that the name promises."""
+"""Samples follow the distribution that the name specifies."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Laws through percentiles and through the buckets of a histogram: they meet what was given."""
+"""Distributions defined by percentiles or histogram buckets reproduce the given values."""
 
 from __future__ import annotations
 
@@ -60,7 +60,7 @@ def test_draws_meet_every_bucket() -> None:
         ("{buckets: {0.1: 24, 0.5: 28, +Inf: 30}}", Buckets.build(counts=((0.1, 24), (0.5, 28), (math.inf, 30)))),
     ],
 )
-def test_how_they_are_written(text: str, same: Any) -> None:
+def test_accepted_notations(text: str, same: Any) -> None:
     assert law_of(text) == same
 
 
@@ -77,6 +77,6 @@ def test_how_they_are_written(text: str, same: Any) -> None:
         ("{buckets: {0.1s: 24, inf: 30}}", "must have values in at least two buckets with a finite bound"),
     ],
 )
-def test_mistakes(text: str, sentence: str) -> None:
+def test_invalid_input_is_rejected(text: str, sentence: str) -> None:
     with pytest.raises(ScenarioErrors, match=sentence):
         law_of(text)

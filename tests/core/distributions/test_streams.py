@@ -113,7 +113,7 @@ def test_inversions_are_monotone_in_one_uniform(name: str) -> None:
     assert (np.diff(values) >= 0.0).all()
 
 
-def test_the_same_key_correlates_different_laws() -> None:
+def test_the_same_key_correlates_different_distributions() -> None:
     pair = np.corrcoef(draw_many(Exponential(1.0), KEY, 2_000), draw_many(Lognormal(5.0, 0.5), KEY, 2_000))
     assert pair[0, 1] > 0.9
 

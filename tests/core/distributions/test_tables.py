@@ -46,7 +46,7 @@ def values(path: Path, text: str | bytes, column: str | None = "latency_ms") -> 
         PLAIN.replace("cart", '"cart, old"'),
     ],
 )
-def test_means_the_same(text: str | bytes, tmp_path: Path) -> None:
+def test_table_formats_give_the_same_values(text: str | bytes, tmp_path: Path) -> None:
     assert values(tmp_path / "times.csv", text, "latency") == MS
 
 

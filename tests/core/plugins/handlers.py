@@ -1,4 +1,4 @@
-"""Behaviours for the tests: each does what its name says."""
+"""Request handlers (behaviours) for the plugin tests."""
 
 import simpy
 

@@ -145,17 +145,17 @@ def test_a_call_answers_with_its_outcome(folder: Path) -> None:
     again.takes(4 * (3 * 0.002 + 0.001 + 0.002 + 0.010))
 
 
-def test_the_clock_and_things_that_have_happened(folder: Path) -> None:
+def test_the_clock_and_already_triggered_events(folder: Path) -> None:
     story = Story(folder, "clock")
     assert story.outcomes == ["ok"] * 10
     story.takes(0.005)
 
 
-def test_a_process_of_its_own(folder: Path) -> None:
+def test_a_handler_can_start_its_own_process(folder: Path) -> None:
     Story(folder, "nested").takes(0.005)
 
 
-def test_draws_are_the_attempts_own(folder: Path) -> None:
+def test_each_attempt_has_its_own_random_draws(folder: Path) -> None:
     """The same in every run, whoever else is there; other ones for each request, and uniform."""
     alone, beside = (
         Story(folder, "drawn", rate=1000, **more).rows
@@ -198,7 +198,7 @@ def test_a_crash_while_it_works_or_waits(
     assert story.run.scope("instance", "shop-1").total.outcomes["killed"] == len(hit)
 
 
-def test_a_crash_of_the_host_is_silence(folder: Path) -> None:
+def test_a_host_crash_sends_no_response(folder: Path) -> None:
     story = Story(
         folder,
         "order",

@@ -1,4 +1,4 @@
-"""The files of docs/guide/extending.md: short, and each does what it says, as a built-in would."""
+"""The examples of docs/guide/extending.md are short and work like built-in features."""
 
 from __future__ import annotations
 
@@ -33,13 +33,13 @@ def test_a_feature_is_one_short_file(file: Path) -> None:
     assert f"extending/{file.name}" in (FOLDER.parent / "guide/extending.md").read_text()
 
 
-def test_all_of_them_together() -> None:
+def test_all_example_plugins_work_together() -> None:
     plugins = [option for file in FILES for option in ("--plugin", str(file))]
     result = CliRunner().invoke(app, ["run", str(FOLDER / "shop.yaml"), *plugins])
     assert result.exit_code == 0, result.output
 
 
-def test_a_step_remembers_at_its_instance() -> None:
+def test_a_step_keeps_state_per_instance() -> None:
     """Two instances take turns: of 2000 requests each 100th of an instance waits, and the clock does nothing else."""
     run = simulated(
         "pauses",
@@ -51,7 +51,7 @@ def test_a_step_remembers_at_its_instance() -> None:
     assert latency.mean_s == pytest.approx(20 * 0.050 / 2000)
 
 
-def test_a_step_forgets_with_its_process() -> None:
+def test_a_step_loses_its_state_when_its_process_dies() -> None:
     """With a crash every 0.9 s no instance gets as far as its 100th request."""
     run = simulated(
         "pauses",
@@ -73,7 +73,7 @@ def test_a_filter_refuses_without_a_message() -> None:
     assert run.scope("service", "api").cohort.offered == 80
 
 
-def test_a_limit_chooses_who_is_next() -> None:
+def test_a_limit_chooses_the_next_request() -> None:
     """At twice the load a server in turn makes all wait; newest first, half of them hardly do."""
     body = (
         "services: {api: {concurrency: {threads: {workers: 1}}, cpu: 10ms, LIMIT}}\n"
@@ -114,7 +114,7 @@ def test_an_autoscaler_follows_the_load() -> None:
     assert outcomes(run, "users").keys() == {"ok"}
 
 
-def test_a_fault_strikes_and_ends() -> None:
+def test_a_fault_starts_and_ends() -> None:
     """For 5 of 20 s the work takes ten times as long."""
     run = simulated(
         "overheats",
@@ -125,7 +125,7 @@ def test_a_fault_strikes_and_ends() -> None:
     assert run.scope("source", "users").latency.mean_s == pytest.approx(0.75 * 0.001 + 0.25 * 0.010, rel=1e-3)
 
 
-def test_a_registry_goes_by_messages() -> None:
+def test_a_registry_works_through_messages() -> None:
     """An instance dies at 5.5 s; clients believe it alive for 3 s, and for up to one more until they look."""
     run = simulated(
         "beacons",
@@ -150,7 +150,7 @@ def test_a_store_is_a_server_with_endpoints_and_versions(store: str, batches: in
     assert run.scope("source", "users").latency.mean_s == pytest.approx(batches * 0.005 / 2000)
 
 
-def test_a_store_forgets_with_its_process() -> None:
+def test_a_store_loses_its_state_when_its_process_dies() -> None:
     """A restart costs the rest of the batch, and refuses the requests of a second."""
     run = simulated(
         "tickets", TICKETS.replace("STORE", "tickets") + "failures: {r: {at: 5005ms, crash: ids-1, for: 1s}}"

@@ -34,11 +34,11 @@ def replication(number: int, servers: int, duration_s: int, requests: Path | Non
     return simulate(model, number, requests_path=requests)
 
 
-def test_it_is_short() -> None:
+def test_the_plugin_is_short() -> None:
     assert len(PLUGIN.read_text().splitlines()) <= 20
 
 
-def test_it_runs_from_the_command_line() -> None:
+def test_the_plugin_runs_from_the_command_line() -> None:
     short = ["--set", "run.duration=20s", "--set", "run.warmup=2s", "--replications", "2"]
     result = CliRunner().invoke(app, ["run", str(SCENARIO), "--plugin", str(PLUGIN), "--json", "--quiet", *short])
     assert result.exit_code == 0, result.output
@@ -82,7 +82,7 @@ def test_mean_sojourn_at_load_09(servers: int, duration_s: int, mean: float, err
     assert own_error < 0.02 * mean
 
 
-def test_a_hook_that_raises_is_a_sentence(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_hook_that_raises_gives_a_readable_error(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     (tmp_path / "failing.py").write_text(
         "from sim.model.balancing import Policy, register\n\n@register\nclass Failing(Policy):\n"
         "    name = 'failing'\n\n    def pick(view, seed):\n"

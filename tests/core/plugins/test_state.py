@@ -1,4 +1,4 @@
-"""`request.state` lives as long as the process that it is in."""
+"""`request.state` lives as long as its process."""
 
 from __future__ import annotations
 

@@ -45,13 +45,13 @@ def _models() -> dict[str, Model]:
 
 def model(variant: str, duration_s: float, seed: int) -> Model:
     """In one window, since windows cost time and nobody reads them here; with a drain that always suffices."""
-    of = _models()[variant]
-    plan = replace(of.run, duration_s=duration_s, window_s=duration_s, drain_s=duration_s, seed=seed)
-    return replace(of, run=plan)
+    base = _models()[variant]
+    plan = replace(base.run, duration_s=duration_s, window_s=duration_s, drain_s=duration_s, seed=seed)
+    return replace(base, run=plan)
 
 
-def replicate(of: Model, replications: Iterable[int]) -> list[Run]:
-    runs = [simulate(of, replication) for replication in replications]
+def replicate(system: Model, replications: Iterable[int]) -> list[Run]:
+    runs = [simulate(system, replication) for replication in replications]
     assert all(run.scope("source", "users").cohort.unfinished == 0 for run in runs)
     return runs
 

@@ -55,7 +55,7 @@ def test_one_replication_with_failures_has_no_interval() -> None:
     assert "at least two" in estimate.reason
 
 
-def test_nothing_offered_is_withheld() -> None:
+def test_availability_without_requests_is_withheld() -> None:
     assert availability([0, 0], [0, 0]).reason == "no request was offered"
     assert availability([0, 9], [0, 10]).reason == "undefined in 1 of 2 replications"
 

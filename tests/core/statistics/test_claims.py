@@ -1,4 +1,4 @@
-"""How often does `dsim check` err, and how often is it silent? On an M/M/1 at 0.7, whose p99 is known."""
+"""How often `dsim check` is wrong or undecided, on an M/M/1 queue at utilization 0.7 whose p99 is known."""
 
 from __future__ import annotations
 
@@ -22,15 +22,15 @@ LIMITS = {"below": 0.95, "true": 1.0, "above": 1.05}
 
 def statuses(seed: int, most: int) -> dict[str, str]:
     """Of p99 < limit, for limits around the truth."""
-    of = mm1.model("plain", mm1.WARMUP_S + REQUESTS / mm1.RATE_PER_S, seed)
+    system = mm1.model("plain", mm1.WARMUP_S + REQUESTS / mm1.RATE_PER_S, seed)
     claims = ", ".join(f"p99 < {factor * mm1.quantile_s(0.99):.9g}s" for factor in LIMITS.values())
     expecting = f"expect: [{claims}]\n"
     scenario = load_text(mm1.TEXT.partition("variants:")[0] + "variants: {plain: {}}\n" + expecting, "mm1.yaml")
     runs: list[Run] = []
 
     def run(scenario: Scenario, variants: Sequence[str], replications: int) -> Results:
-        runs.extend(mm1.replicate(of, range(len(runs), replications)))
-        return mm1.results([of], runs)
+        runs.extend(mm1.replicate(system, range(len(runs), replications)))
+        return mm1.results([system], runs)
 
     checked = check_scenario(scenario, run, ReplicationBudget(most, seconds=1e9))
     return {name: judged.status for name, judged in zip(LIMITS, checked.judged, strict=True)}

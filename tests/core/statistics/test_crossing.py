@@ -49,11 +49,11 @@ def test_jump_is_known_to_its_neighbours_only() -> None:
     assert (found.low, found.high) == (0.9, 1.0)
 
 
-def test_first_of_several_crossings() -> None:
+def test_the_first_of_several_crossings_counts() -> None:
     assert crossing(np.arange(5.0), np.array([-1.0, 1.0, -1.0, 1.0, 2.0])) == 0.5
 
 
-def test_line_goes_on_beyond_the_loads() -> None:
+def test_the_line_is_extrapolated_beyond_the_measured_loads() -> None:
     assert crossing(np.array([1.0, 2.0]), np.array([-3.0, -2.0])) == 4.0
     assert crossing(np.array([1.0, 2.0]), np.array([-2.0, -3.0])) == math.inf
 

@@ -1,4 +1,4 @@
-"""When replications fall into two groups, and how often the rule sees two where there is one."""
+"""Detection of bimodal outcomes among replications, and its false-alarm rate."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def test_critical_values_are_the_99th_percentiles_of_normal_samples(n: int) -> N
 
 @pytest.mark.slow
 @pytest.mark.parametrize("law", UNIMODAL)
-def test_false_alarms_on_laws_with_one_peak(law: str) -> None:
+def test_false_alarms_on_unimodal_distributions(law: str) -> None:
     draw, most = UNIMODAL[law]
     generator = np.random.default_rng(1)
     for n, at_most in most.items():
@@ -46,7 +46,7 @@ def test_false_alarms_on_laws_with_one_peak(law: str) -> None:
 @pytest.mark.slow
 @pytest.mark.parametrize("mean_share", [0.01, 0.05, 0.2])
 @pytest.mark.parametrize("n", [5, 10, 20])
-def test_false_alarms_on_failures_without_fates(n: int, mean_share: float) -> None:
+def test_false_alarms_on_failures_that_are_not_bimodal(n: int, mean_share: float) -> None:
     """Shares of failures with a long tail (gamma of shape 2), and the least gap of an availability."""
     generator = np.random.default_rng(n)
     values = 1.0 - np.minimum(generator.gamma(2.0, mean_share / 2.0, (700, n)), 1.0)
@@ -70,12 +70,12 @@ def test_one_among_fifty_is_found() -> None:
     assert split is not None and split[0] == [17]
 
 
-def test_a_small_gap_is_not_worth_a_word() -> None:
+def test_a_small_gap_is_not_reported() -> None:
     assert two_groups([0.99, 0.99, 0.99, 0.98, 0.98], 0.05) is None
     assert two_groups([0.99, 0.99, 0.99, 0.90, 0.90], 0.05) == ([3, 4], [0, 1, 2])
 
 
-def test_what_cannot_be_split() -> None:
+def test_samples_that_cannot_be_split() -> None:
     assert two_groups([0.1, 0.9], 0.0) is None
     assert two_groups([0.5, 0.5, 0.5, 0.5], 0.0) is None
     assert two_groups([0.5, float("nan"), 0.9, 0.9], 0.0) is None

@@ -36,7 +36,7 @@ def test_failing_more_than_the_tail_is_infinitely_slower() -> None:
     assert worse.reason == "9.41 % of the requests failed"
 
 
-def test_the_other_way_round() -> None:
+def test_the_comparison_also_works_in_the_opposite_direction() -> None:
     better = contrast([940, 930, 955, 941], [3, 1, 0, 2])
     assert better.value == -math.inf
     assert better.p_value() < 1e-4
@@ -50,6 +50,6 @@ def test_both_must_be_sure() -> None:
     assert contrast([3, 1, 0, 2], [90, 130, 115, 95]).p_value() > 0.05
 
 
-def test_one_replication_and_two_infinite_ones_tell_nothing() -> None:
+def test_one_replication_or_two_infinite_quantiles_give_no_verdict() -> None:
     assert contrast([3], [940]).p_value() == 1.0
     assert math.isnan(contrast([900, 905], [940, 930]).value)

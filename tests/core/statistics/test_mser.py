@@ -16,11 +16,11 @@ def check_the_formula() -> None:
     assert mser(values) == pytest.approx(expected, rel=1e-9)
 
 
-def test_the_formula() -> None:
+def test_mser_matches_its_formula() -> None:
     check_the_formula()
 
 
-def test_a_high_level_does_not_drown_the_squares() -> None:
+def test_a_large_mean_does_not_cost_precision() -> None:
     noise = np.random.default_rng(2).normal(0.0, 1.0, 50)
     assert mser(1e9 + noise) == pytest.approx(mser(noise), rel=1e-5)
 

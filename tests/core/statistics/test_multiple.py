@@ -31,7 +31,7 @@ def test_what_could_not_be_tested_does_not_count() -> None:
     assert math.isnan(adjusted[1])
 
 
-def test_it_is_the_step_down_procedure() -> None:
+def test_holm_matches_the_step_down_procedure() -> None:
     """Reject from the smallest on while p ≤ α / (tests left); the first that is not stops it."""
     generator = np.random.default_rng(1)
     for _ in range(200):

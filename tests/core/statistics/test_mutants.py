@@ -1,4 +1,4 @@
-"""Planted mistakes in the statistics: each is noticed by a check of the other files."""
+"""Mutants of the statistics code: each is caught by a check in the other test files."""
 
 from __future__ import annotations
 
@@ -142,7 +142,7 @@ def every_gap_is_compared_with_the_whole_spread(patch: Any) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", MUTANTS)
-def test_every_planted_mistake_is_noticed(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_every_mutant_is_caught(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
     plant, check = MUTANTS[name]
     plant(monkeypatch)
     with pytest.raises(AssertionError):

@@ -194,7 +194,7 @@ def test_no_failure_in_one_replication_is_a_bound_too() -> None:
     assert not shares([3], [0]).interval().has_interval
 
 
-def test_a_few_failures_are_never_surer_than_so_many_requests() -> None:
+def test_a_few_failures_give_no_more_certainty_than_the_request_count_allows() -> None:
     """One failure in each of nine replications looks most regular; nine against none has a p-value of 2/2^9."""
     contrast = shares([0] * 10, [1] * 9 + [0])
     low = stats.binomtest(9, 10_000).proportion_ci(0.95, method="exact").low

@@ -18,7 +18,7 @@ def test_a_ratio_is_that_of_the_totals() -> None:
     assert estimate.has_interval
 
 
-def test_nothing_to_divide_by_is_a_reason() -> None:
+def test_a_zero_denominator_gives_a_reason() -> None:
     estimate = ratio_estimate([0.0, 0.0], [0.0, 0.0], "no downtime was seen")
     assert math.isnan(estimate.value) and estimate.reason == "no downtime was seen"
     alone = ratio_estimate([3.0, 0.0], [1.0, 0.0], "none")
@@ -45,7 +45,7 @@ def test_exact_rates_are_those_of_chi_squares() -> None:
     assert exact_rate(0, 10.0) == (0.0, pytest.approx(-math.log(0.05) / 10))
 
 
-def test_nines_and_burn_rates_are_carried_over_end_by_end() -> None:
+def test_nines_and_burn_rates_transform_both_interval_bounds() -> None:
     good = Estimate(0.999, 0.998, 0.9995)
     assert nines(good).value == pytest.approx(3.0)
     assert (nines(good).low, nines(good).high) == pytest.approx((-math.log10(0.002), -math.log10(0.0005)))

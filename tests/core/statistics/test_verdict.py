@@ -1,4 +1,4 @@
-"""Three verdicts, and whether the replications that are advised bring one."""
+"""The three verdicts, and whether the recommended number of replications produces one."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ def test_without_an_interval_nothing_is_decided() -> None:
     assert decide(Estimate(5.0), 0.1, False) == "undecided"
 
 
-def test_without_a_margin_nothing_is_equal_but_the_same() -> None:
+def test_without_a_margin_only_identical_values_are_equal() -> None:
     assert decide(Estimate(0.0, -0.001, 0.001), 0.0, False) == "undecided"
     assert decide(Estimate(0.0, 0.0, 0.0), 0.0, False) == "equal"
 
@@ -62,7 +62,7 @@ def test_the_advised_replications_bring_a_verdict(truth: float) -> None:
     assert wrong / advised <= 0.06
 
 
-def test_more_spread_takes_more_and_a_wider_margin_fewer() -> None:
+def test_more_spread_needs_more_replications_and_a_wider_margin_fewer() -> None:
     base = Contrast(0.2, 0.5, 9, 0.5, 18)
     more = more_replications(base, 10, 1.0, 0.95)
     assert more is not None
@@ -73,7 +73,7 @@ def test_more_spread_takes_more_and_a_wider_margin_fewer() -> None:
     assert easier < more < surer and more < wider
 
 
-def test_it_says_where_no_number_would_do() -> None:
+def test_advice_says_when_no_number_of_replications_suffices() -> None:
     assert more_replications(Contrast(0.5, 0.1, 9, 0.1, 18, resolution=0.6), 10, 1.0, 0.95) is None
     assert more_replications(Contrast(0.5), 1, 1.0, 0.95) is None
     assert more_replications(Contrast(1e-9, 1.0, 9, 1.0, 18), 10, 0.0, 0.95) is None

@@ -1,4 +1,4 @@
-"""The arrivals of a process without a simulation."""
+"""Generate the arrival times of a process without running a simulation."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Times of requests as logs, databases and spreadsheets write them."""
+"""Parsing of request timestamps in the formats of logs, databases and spreadsheets."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def times(path: Path, *cells: str, header: str = "time\n") -> list[float]:
         ("1s", "2500ms", "5s"),
     ],
 )
-def test_the_same_three_requests(cells: tuple[str, ...], tmp_path: Path) -> None:
+def test_every_format_gives_the_same_three_requests(cells: tuple[str, ...], tmp_path: Path) -> None:
     path = tmp_path / "requests.csv"
     assert times(path, *cells) == [0.0, 1.5, 4.0]
     if "," not in cells[0]:
@@ -61,7 +61,7 @@ def test_days_and_months_may_change_places(tmp_path: Path) -> None:
         times(path, "01/02/2024", "02/02/2024")
 
 
-def test_a_date_that_is_none(tmp_path: Path) -> None:
+def test_an_invalid_date_is_rejected(tmp_path: Path) -> None:
     with pytest.raises(DsimError, match=r"got soon; must be a date and a time, .*; see line 3"):
         times(tmp_path / "a.csv", "2024-03-04 09:00:01", "soon")
 

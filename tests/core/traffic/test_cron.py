@@ -48,7 +48,7 @@ def test_the_mean_rate_is_what_is_sent(until_s: float) -> None:
 
 
 @pytest.mark.parametrize("written", ['{cron: "0,30 9-17 * * 1-5"}', '"cron(0,30 9-17 * * 1-5)"'])
-def test_it_is_read(written: str) -> None:
+def test_cron_is_read_from_a_scenario(written: str) -> None:
     text = "scenario: s\nrun: {duration: 10h}\nservices: {api: {cpu: 1ms}}\ntraffic: {jobs: {to: api, arrivals: IT}}"
     model = load_text(text.replace("IT", written), "s.yaml").resolve("baseline")
     assert model.sources[0].arrivals == Cron("0,30 9-17 * * 1-5")
@@ -65,12 +65,12 @@ def test_it_is_read(written: str) -> None:
         ("0 0 30 2 *", "no day"),
     ],
 )
-def test_mistakes_are_named(schedule: str, message: str) -> None:
+def test_errors_are_named(schedule: str, message: str) -> None:
     with pytest.raises(DsimError, match=message):
         Cron(schedule)
 
 
-def test_a_planted_mistake_is_noticed() -> None:
+def test_a_mutant_is_caught() -> None:
     cron.firing_times.cache_clear()
     with (
         planted(Mutant("sim.core.traffic.cron", "firing_times", "else any", "else all")),

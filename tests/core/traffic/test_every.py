@@ -1,4 +1,4 @@
-"""Arrivals that know the clock: so many in each round, at times that are uniform as systemd.timer(5) has them."""
+"""Scheduled arrivals: a fixed number per period, with uniform random delays as in systemd.timer(5)."""
 
 from __future__ import annotations
 
@@ -40,13 +40,13 @@ def test_rounds_do_not_overlap() -> None:
         Every(1.0, within_s=2.0)
 
 
-def test_a_planted_mistake_is_noticed() -> None:
+def test_a_mutant_is_caught() -> None:
     mutant = Mutant("sim.core.traffic.every", "Every.lower", "d=self.within_s", "d=0.8 * self.within_s")
     with planted(mutant), pytest.raises(AssertionError):
         test_each_job_is_late_by_a_uniform_time()
 
 
-def test_answers_that_were_kept_together_expire_together() -> None:
+def test_entries_cached_together_expire_together() -> None:
     """All 50 keys are asked for in the first seconds, and again after each `ttl`; in between the server has nothing."""
     text = """
 scenario: s

@@ -1,4 +1,4 @@
-"""`run.load`: so many times as much traffic, made of the same draws."""
+"""`run.load` scales the traffic while reusing the same random draws."""
 
 from __future__ import annotations
 
@@ -42,12 +42,12 @@ ALL = [
 
 
 @pytest.mark.parametrize("arrivals", ALL, ids=lambda arrivals: arrivals.name)
-def test_so_many_times_as_many_requests(arrivals: Arrivals) -> None:
-    plain, more = (len(arrival_times(of, KEY, 50.0)) for of in (arrivals, arrivals.scaled(1.5)))
+def test_load_multiplies_the_number_of_requests(arrivals: Arrivals) -> None:
+    plain, more = (len(arrival_times(process, KEY, 50.0)) for process in (arrivals, arrivals.scaled(1.5)))
     assert more == pytest.approx(1.5 * plain, abs=2 if arrivals.name in ("constant", "trace") else 5 * plain**0.5)
 
 
-def test_all_processes_are_known_here() -> None:
+def test_every_arrival_process_is_covered() -> None:
     assert {arrivals.name for arrivals in ALL} | {"closed"} == set(ARRIVALS)
 
 

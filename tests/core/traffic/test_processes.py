@@ -1,4 +1,4 @@
-"""Arrival processes that look the same at every time: counts, gaps, bursts."""
+"""Stationary arrival processes: counts, gaps and bursts."""
 
 from __future__ import annotations
 
@@ -79,7 +79,7 @@ def test_constant_rate_is_a_metronome_without_drift() -> None:
     assert times.tolist() == [(i + 1) / 30.0 for i in range(1_000)]
 
 
-def test_poisson_is_renewal_with_exponential_gaps_in_law() -> None:
+def test_poisson_equals_renewal_with_exponential_gaps_in_distribution() -> None:
     gaps = np.diff(arrival_times(Renewal(Exponential(0.02)), KEY, count=COUNT))
     assert stats.kstest(gaps, stats.expon(scale=0.02).cdf).pvalue > 1e-4
 
@@ -126,7 +126,7 @@ def test_mmpp_rate_and_dispersion() -> None:
     assert index > 30.0
 
 
-def test_mmpp_begins_like_any_other_moment() -> None:
+def test_mmpp_starts_in_its_stationary_state() -> None:
     """Over many keys, the first 0.2 s hold the long-run rate: the first state is not always the same."""
     arrivals = Mmpp((10.0, 300.0), (2.0, 0.5))
     keys = [stream_key(1, n, "source:a") for n in range(200 if INTERPRETED else 2_000)]
@@ -181,7 +181,7 @@ def test_closed_users_declare_their_bound() -> None:
         ("closed", {"users": 0, "think": Constant(1.0)}, "closed.users: got 0; must be an integer of at least 1"),
     ],
 )
-def test_sentences(name: str, given: dict[str, object], sentence: str) -> None:
+def test_error_messages(name: str, given: dict[str, object], sentence: str) -> None:
     with pytest.raises(DsimError) as caught:
         ARRIVALS[name].build(**given)
     assert sentence in str(caught.value)

@@ -1,4 +1,4 @@
-"""Recorded arrivals come back as they are."""
+"""Recorded arrivals are replayed exactly."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ def test_times_are_exact(path: Path) -> None:
     assert absolute.mean_rate(1.1) == pytest.approx(1 / 1.1)
 
 
-def test_the_key_plays_no_part(path: Path) -> None:
+def test_the_random_key_has_no_effect(path: Path) -> None:
     trace = Trace.build(file=path, column="ms")
     assert np.array_equal(arrival_times(trace, KEY), arrival_times(trace, np.uint64(1)))
 
@@ -50,7 +50,7 @@ def test_columns_besides_the_times(path: Path, tmp_path: Path) -> None:
     assert Trace.build(file=path, column="ms", key="id").keys.tolist() == [7, 8, 9]
 
 
-def test_compared_by_contents(path: Path) -> None:
+def test_traces_are_compared_by_contents(path: Path) -> None:
     given: dict[str, Any] = {"file": path, "column": "ms"}
     assert Trace.build(**given) == Trace.build(**given)
     assert hash(Trace.build(**given)) == hash(Trace.build(**given))
@@ -83,7 +83,7 @@ def test_compared_by_contents(path: Path) -> None:
         ),
     ],
 )
-def test_sentences(text: str, given: dict[str, Any], sentence: str, tmp_path: Path) -> None:
+def test_error_messages(text: str, given: dict[str, Any], sentence: str, tmp_path: Path) -> None:
     file = tmp_path / "requests.csv"
     file.write_text(text)
     with pytest.raises(DsimError, match=re.escape(sentence)):

@@ -1,4 +1,4 @@
-"""Rates that follow the clock: arrivals in each part are Poisson with the integral of the rate as their mean."""
+"""Time-varying rates: the arrivals in each interval are Poisson with the integral of the rate as their mean."""
 
 from __future__ import annotations
 

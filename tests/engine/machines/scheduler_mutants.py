@@ -1,4 +1,5 @@
-"""Mistakes in quotas, weights and slices, and the story that has to notice each. Run it with NUMBA_DISABLE_JIT=1."""
+"""Mutants of CPU quotas, weights and time slices, each with the test that must catch it. Run with
+NUMBA_DISABLE_JIT=1."""
 
 from __future__ import annotations
 
@@ -17,7 +18,7 @@ MUTANTS = {
             "max(scheduler.quota - scheduler.used, 0.0) / share",
             "scheduler.quota - scheduler.used",
         ),
-        stories.test_bursts_side_by_side_use_the_quota_up_sooner,
+        stories.test_concurrent_bursts_use_the_quota_up_sooner,
     ),
     "a period begins with the first request": (
         Mutant(
@@ -38,7 +39,7 @@ MUTANTS = {
     ),
     "nobody waits for a turn": (
         Mutant(PROCESSORS, "start_burst", "instance.running >= instance.burst_slots", "False"),
-        stories.test_more_at_once_than_cores_share_them,
+        stories.test_more_bursts_than_cores_share_the_cores,
     ),
 }
 

@@ -1,4 +1,4 @@
-"""Clocks: whose drift stretches which waits, and what a behaviour reads."""
+"""Clock drift: which clock governs which wait, and what a behaviour reads."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ def test_a_timeout_runs_on_the_clock_of_the_caller() -> None:
     assert ends(model) == [("error", 1.0), ("error", 0.8), ("error", 1.25)]
 
 
-def test_timeouts_of_one_edge_strike_in_the_order_of_their_deadlines() -> None:
+def test_timeouts_of_one_edge_fire_in_deadline_order() -> None:
     """One service, an instance on a slow node and one on a fast node, in turn: deadlines come out of order. Answers
     take 1 s, which the slow clock waits for and the fast one does not."""
     nodes = replace(node("m"), clock=SLOW), replace(node("n"), clock=FAST), node("l")
@@ -62,7 +62,7 @@ def test_clients_of_a_source_have_true_clocks() -> None:
     assert ends(model) == [("timeout", 1.0)]
 
 
-def test_what_clocks_read() -> None:
+def test_clock_readings() -> None:
     """The monotonic clock drifts; the wall clock drifts, is ahead, and is set."""
     host = replace(node(), clock=Clock(0.25, 7.0))
     model = story(host, service("x", cpu(1.0)), source("u", "x.e", [0.0]))

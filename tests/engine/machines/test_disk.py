@@ -1,4 +1,4 @@
-"""Disks: stories whose times are worked out by hand."""
+"""Disks: worked examples with hand-calculated times."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ def test_a_disk_without_a_rate_and_an_access_moves_bytes_in_no_time() -> None:
     assert ends(model) == [("ok", 2.0)]
 
 
-def test_all_of_a_node_share_its_disk_and_other_nodes_do_not() -> None:
+def test_instances_of_a_node_share_its_disk_and_other_nodes_do_not() -> None:
     """Flushes of 2 s that are asked for at 0 and 1, by two services; and one at 0 on another node."""
     parts = [service("x", FLUSH), service("y", FLUSH), service("z", FLUSH, nodes=("m",))]
     sources = [source("u", "x.e", [0.0]), source("v", "y.e", [1.0]), source("w", "z.e", [0.0])]
@@ -45,7 +45,7 @@ def test_all_of_a_node_share_its_disk_and_other_nodes_do_not() -> None:
     assert ends(story(*nodes, *parts, *sources)) == [("ok", 2.0), ("ok", 4.0), ("ok", 2.0)]
 
 
-def test_a_worker_is_held_and_no_core() -> None:
+def test_disk_io_holds_a_worker_but_no_core() -> None:
     """One worker: the second request begins when the first is answered. A burst elsewhere on the one core is alone."""
     writer = service("x", FLUSH, concurrency=Threads(1))
     model = on_disk(
@@ -54,14 +54,14 @@ def test_a_worker_is_held_and_no_core() -> None:
     assert ends(model) == [("ok", 2.0), ("ok", 4.0), ("ok", 3.0)]
 
 
-def test_a_dead_process_does_not_recall_what_its_disk_has_to_do() -> None:
+def test_a_process_crash_does_not_cancel_its_queued_disk_io() -> None:
     """Flushes of 0.0 and 0.5 would end at 2 and 4; the process dies at 1 and is back at once. The flush that is asked
     for then ends at 6."""
     model = on_disk(service("x", FLUSH), source("u", "x.e", [0.0, 0.5, 1.5]), crash("x-0", 1.0, 0.1))
     assert ends(model) == [("reset", 1.0), ("reset", 1.0), ("ok", 6.0)]
 
 
-def test_a_cancelled_branch_does_not_recall_it_either() -> None:
+def test_a_cancelled_branch_does_not_cancel_its_queued_disk_io() -> None:
     """A race that an empty branch wins at once; the handler's own flush stands behind the loser's."""
     race = Parallel(((), (FLUSH,)), need=1, cancel=True)
     assert ends(on_disk(service("x", race, FLUSH), source("u", "x.e", [0.0]))) == [("ok", 2.0)]
@@ -69,7 +69,7 @@ def test_a_cancelled_branch_does_not_recall_it_either() -> None:
     assert ends(on_disk(service("x", race, FLUSH), source("u", "x.e", [0.0]))) == [("ok", 4.0)]
 
 
-def test_a_dead_host_loses_what_its_disk_had_to_do() -> None:
+def test_a_host_crash_loses_its_queued_disk_io() -> None:
     """Two flushes at 0 and 0.5; the host dies at 1 and is back at 1.5: the disk is idle when 1.6 asks."""
     users = source("u", "x.e", [0.0, 0.5, 1.6], timeout_s=3.0)
     model = on_disk(service("x", FLUSH), users, crash("n", 1.0, 0.5))
@@ -103,7 +103,7 @@ def test_a_slow_disk_works_on_at_the_new_rate() -> None:
     assert (latency.min_s, latency.max_s) == (2.0, 3.5)
 
 
-def test_no_disk_no_slow_disk() -> None:
+def test_slow_disk_needs_a_disk() -> None:
     simulation = Simulation(replace(story(service("x", cpu(1.0)), source("u", "x.e", [0.0])), run=quiet()))
     with pytest.raises(DsimError, match="disk of node 'n' does not exist"):
         simulation.cluster.slow_disk("n", 0.5)
@@ -113,7 +113,7 @@ def quiet() -> object:
     return replace(story().run, record="none")
 
 
-def test_what_is_told_of_a_disk() -> None:
+def test_disk_metrics_are_reported() -> None:
     """Flushes in [0, 2) and [2, 4) of 10 s: one waits for a second; the instance has one or both of them."""
     model = on_disk(service("x", FLUSH), source("u", "x.e", [0.0, 1.0]))
     run, _ = run_of(replace(model, run=replace(model.run, duration_s=10.0)))

@@ -1,4 +1,4 @@
-"""Memory: who is killed when, and when it comes back; stories whose times are worked out by hand."""
+"""Memory: OOM kills and restarts, in worked examples with hand-calculated times."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def test_a_process_over_its_limit_is_killed_and_back_at_once() -> None:
     assert killed(run) == [("x-0", 0.3, 0.3)]
 
 
-def test_what_waits_for_a_worker_holds_memory_too() -> None:
+def test_requests_waiting_for_a_worker_hold_memory_too() -> None:
     waiting = holding(Memory(120 * MB, 100 * MB, 10 * MB), service("x", cpu(1.0), concurrency=Threads(1)))
     assert ends(story(waiting, source("u", "x.e", [0.0, 0.1, 0.2])))[0] == ("reset", 0.2)
 
@@ -91,7 +91,7 @@ def two_on_a_node(memory: float, small: list[float], large: list[float]) -> Mode
     return story(host, *services, source("us", "s.e", small), source("ul", "l.e", large))
 
 
-def test_on_a_full_node_the_largest_is_killed() -> None:
+def test_on_a_full_node_the_largest_process_is_killed() -> None:
     """100 MB: 50 + 20 + 3 · 10 fit. The fourth small request is too much, and the large process dies for it."""
     model = two_on_a_node(100, [0.1, 0.2, 0.3, 0.4], [0.0])
     assert ends(model) == [("reset", 0.4)] + [("ok", at) for at in (1.1, 1.2, 1.3, 1.4)]
@@ -111,7 +111,7 @@ def test_a_leak_dies_with_its_process() -> None:
     assert killed(with_acts(one(150, [6.0, 6.0, 6.0]), *acts)) == [("x-0", 2.0, 2.0), ("x-0", 6.0, 16.0)]
 
 
-def test_somebody_else_fills_a_node() -> None:
+def test_external_memory_pressure_fills_a_node() -> None:
     """100 MB, 50 of them the large process's base: 40 from elsewhere fit, 60 kill it. It is back at once, too large,
     and waits for 10 s; then for 20 s, unless the memory is freed."""
     model = two_on_a_node(100, [4.0], [5.0])
@@ -120,7 +120,7 @@ def test_somebody_else_fills_a_node() -> None:
     assert killed(with_acts(model, first, second))[:3] == [("l-0", 2.0, 2.0), ("l-0", 2.0, 12.0), ("l-0", 12.0, 32.0)]
 
 
-def test_what_has_no_limit_cannot_be_filled() -> None:
+def test_memory_without_a_limit_cannot_be_filled() -> None:
     model = story(service("x", cpu(1.0)), source("u", "x.e", [0.0]))
     for kind, name in (("node", "n"), ("instance", "x-0")):
         with pytest.raises(DsimError, match=f"{kind} '{name}' has no limit of memory"):

@@ -1,4 +1,4 @@
-"""CPU pressure: neighbours that want a node's cores."""
+"""CPU pressure: noisy neighbours that compete for a node's cores."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ def test_a_neighbour_takes_no_more_than_its_fair_share() -> None:
     assert latency_s(with_acts(one_core, (1.0, "stress_node", ("n", 8.0)))) == pytest.approx(7.0)
 
 
-def test_wishes_add_up_and_are_taken_back() -> None:
+def test_neighbour_demands_add_up_and_are_withdrawn() -> None:
     """1 core. Alone in [0, 1). From 1 on 0.25 is wanted: 0.75 are left. From 2 on 0.5: half. From 3 on 0.25 again; from
     4 on nothing. Done at 4: 1 + 0.75 + 0.5 + 0.75 = 3; the fourth core-second takes until 5."""
     acts = [(at, "stress_node", ("n", 0.25), at + 2.0) for at in (1.0, 2.0)]

@@ -1,4 +1,4 @@
-"""CPU limits, requests and time slices: stories worked out by hand, and Linux's rule calculated step by step."""
+"""CPU limits, requests and time slices, checked against worked examples and a stepwise model of Linux's rule."""
 
 from __future__ import annotations
 
@@ -54,7 +54,7 @@ def test_work_within_the_quota_runs_at_full_speed_and_more_waits_for_the_next_pe
     assert after_a_period_began(0.18, [0.0001]) == [0.33]
 
 
-def test_bursts_side_by_side_use_the_quota_up_sooner() -> None:
+def test_concurrent_bursts_use_the_quota_up_sooner() -> None:
     """Four cores take 50 ms in 12.5 ms; 7.5 ms of each burst are left for the next period."""
     assert after_a_period_began(0.02, [0.01] * 4) == [0.1075] * 4
 
@@ -111,7 +111,7 @@ def test_bursts_take_turns(concurrency: Threads | None) -> None:
         assert [end_s for _, end_s in ends(story(x, source("u", "x.e", [0.0] * 3)))] == pytest.approx(expected)
 
 
-def test_more_at_once_than_cores_share_them() -> None:
+def test_more_bursts_than_cores_share_the_cores() -> None:
     x = having(service("x", cpu(0.01)), scheduler=Scheduler(0.01, 2))
     found = ends(story(node(cores=1), x, source("u", "x.e", [0.0] * 3)))
     assert [end_s for _, end_s in found] == pytest.approx([0.02, 0.02, 0.03])
@@ -180,13 +180,13 @@ def test_short_bursts_wait_as_in_one_queue() -> None:
         ("cores: {limits: 1}", "did you mean limit"),
     ],
 )
-def test_mistakes(written: str, told: str) -> None:
+def test_invalid_settings_are_rejected(written: str, told: str) -> None:
     with pytest.raises(ScenarioErrors) as caught:
         scenario(f"cpu: 1ms, {written}")
     assert told in str(caught.value)
 
 
-def test_the_answer_explain_and_a_stored_result_tell_of_throttling(tmp_path) -> None:
+def test_the_answer_explain_and_stored_results_report_throttling(tmp_path) -> None:
     half = scenario("cpu: 30ms, cores: {request: 100m, limit: 500m}")
     results = sim.run(half, workers=1)
     save(results, tmp_path)
@@ -210,7 +210,7 @@ def test_an_autoscaler_measures_against_the_request() -> None:
 
 
 @pytest.mark.slow
-def test_every_planted_mistake_is_noticed() -> None:
+def test_every_mutant_is_caught() -> None:
     command = [sys.executable, "-m", "tests.engine.machines.scheduler_mutants"]
     done = subprocess.run(command, capture_output=True, text=True, env=os.environ | {"NUMBA_DISABLE_JIT": "1"})
     assert done.returncode == 0 and done.stdout.count(": test_") == 5, done.stdout + done.stderr

@@ -1,4 +1,4 @@
-"""Cold starts: stories whose times are worked out by hand, and what the draws of a start depend on."""
+"""Cold starts: worked examples with hand-calculated times, and what the random draws of a start depend on."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What became of each request of a model, as the engine tells it."""
+"""Collect the outcome of each request of a model from the engine's trace."""
 
 from __future__ import annotations
 

@@ -45,7 +45,7 @@ def shop(claim: str = "users.mishaps < 100") -> Scenario:
     return sim.load_text(f"{SHOP}expect: [{claim}]\n", "shop.yaml")
 
 
-def test_a_claim_brings_it_into_all_that_is_told() -> None:
+def test_a_claim_adds_its_measure_to_all_reports() -> None:
     results = sim.run(shop())
     bad, good = (results.measured(variant)["mishaps"] for variant in ("bad", "good"))
     assert bad.low < 180.0 < bad.high and good.low < 18.0 < good.high
@@ -54,7 +54,7 @@ def test_a_claim_brings_it_into_all_that_is_told() -> None:
     assert "mishaps" in [row[0] for row in values_grid([answer(results, "bad"), answer(results, "good")]).rows]
     assert results.summary().loc[("good", "users"), "mishaps"] == good.value
     assert document(results)["variants"]["bad"]["answer"]["extras"]["mishaps"]["estimate"]["value"] == bad.value
-    (told,) = (of for of in verdicts(results.compare()) if of.text.startswith("mishaps"))
+    (told,) = (verdict for verdict in verdicts(results.compare()) if verdict.text.startswith("mishaps"))
     assert (told.meaning, told.variant) == ("better", "good")
     assert (
         told.text
@@ -62,30 +62,30 @@ def test_a_claim_brings_it_into_all_that_is_told() -> None:
     )
 
 
-def test_without_a_claim_it_is_not_told() -> None:
+def test_a_measure_without_a_claim_is_not_reported() -> None:
     results = sim.run(shop("errors < 50%"))
     assert "mishaps" not in f"{document(results)} {verdicts(results.compare())} {list(results.summary())}"
     assert results.measured("bad")["mishaps"].value > 0.0
 
 
 @pytest.mark.parametrize("claim, is_told", [("mishaps < 100", True), ("errors < 50%", False)])
-def test_sweeps_have_it_where_it_is_told(claim: str, is_told: bool) -> None:
+def test_sweeps_include_the_measure_when_it_is_reported(claim: str, is_told: bool) -> None:
     found = sim.sweep(shop(claim), {"run.load": ["50%", "100%"]}, variants=["bad"], replications=2)
     assert ("mishaps" in found.to_frame()) == ("mishaps" in sweep_html(found)) == is_told
 
 
 @pytest.mark.slow
-def test_capacity_finds_where_it_reaches_its_limit() -> None:
+def test_capacity_finds_where_the_measure_reaches_its_limit() -> None:
     (found,) = sim.capacity(shop(), "mishaps < 360", variants=["bad"])
     assert found.load.value == pytest.approx(2.0, rel=0.1)
 
 
-def test_no_claim_is_about_a_part_of_what_is_known_as_a_whole() -> None:
+def test_a_whole_run_measure_cannot_be_claimed_for_part_of_a_run() -> None:
     with pytest.raises(DsimError, match="measured only over the whole run"):
         shop("{that: mishaps < 100, after: 10s}")
 
 
-def test_a_name_is_taken_once() -> None:
+def test_a_measure_name_can_be_registered_only_once() -> None:
     with pytest.raises(ValueError, match="already"):
         register(Mishaps)
 
