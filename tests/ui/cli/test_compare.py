@@ -1,4 +1,4 @@
-"""`dsim compare` as a person and a script meet it: tables, verdicts, pictures, exit status."""
+"""Output of `dsim compare`: tables, verdicts, plots and exit status."""
 
 from __future__ import annotations
 
@@ -54,7 +54,7 @@ def test_variants_side_by_side_then_verdicts(stored: tuple[Path, Result]) -> Non
     assert result.stdout.splitlines()[-1].startswith("--full shows more")
 
 
-def test_pictures_stand_with_the_results(stored: tuple[Path, Result]) -> None:
+def test_plots_are_saved_with_the_results(stored: tuple[Path, Result]) -> None:
     folder, result = stored
     assert sorted(path.name for path in (folder / "out" / "plots").iterdir()) == sorted(PICTURES)
     assert all((folder / "out" / "plots" / name).read_bytes().startswith(b"\x89PNG") for name in PICTURES)
@@ -103,12 +103,12 @@ def test_the_document_holds_every_difference(stored: tuple[Path, Result]) -> Non
     assert p99["difference"]["low"] < p99["difference"]["value"] < p99["difference"]["high"] < 0
     assert p99["difference"]["value"] == pytest.approx(p99["other"]["value"] - p99["base"]["value"])
     assert p99["unpaired"]["low"] < p99["unpaired"]["high"]
-    assert any(of["meaning"] == "better" and "p99" in of["text"] for of in comparison["verdicts"])
+    assert any(verdict["meaning"] == "better" and "p99" in verdict["text"] for verdict in comparison["verdicts"])
     assert document["pictures"] == [f"pics/{name}" for name in PICTURES]
 
 
 @pytest.mark.slow
-def test_pictures_are_replaced(stored: tuple[Path, Result], tmp_path: Path) -> None:
+def test_existing_plots_are_replaced(stored: tuple[Path, Result], tmp_path: Path) -> None:
     (tmp_path / "pics").mkdir()
     (tmp_path / "pics" / "latency.png").write_text("old")
     assert dsim(str(stored[0] / "out"), "--plots", "pics", "--quiet").exit_code == 0
@@ -124,7 +124,7 @@ def test_a_variant_that_stopped_at_a_limit(tmp_path: Path) -> None:
     assert re.search(r"Stopped in \d of \d runs, at ", result.stdout)
 
 
-def test_one_variant_is_no_comparison(tmp_path: Path) -> None:
+def test_a_single_variant_cannot_be_compared(tmp_path: Path) -> None:
     (tmp_path / "single.yaml").write_text(PAIR.partition("variants:")[0])
     assert dsim.refused("single.yaml").startswith(
         "single.yaml: has one variant, baseline, and a comparison needs two; add"
@@ -132,7 +132,7 @@ def test_one_variant_is_no_comparison(tmp_path: Path) -> None:
     assert "variants: {before: {}" in dsim.refused("single.yaml")
 
 
-def test_names_that_no_variant_has() -> None:
+def test_unknown_variant_names_are_rejected() -> None:
     assert dsim.refused("pair.yaml", "--variant", "tow").startswith("--variant: got the unknown variant tow")
     assert "did you mean two" in dsim.refused("pair.yaml", "--baseline", "tow")
     assert dsim.refused("pair.yaml", "--variant", "one") == (
@@ -141,7 +141,7 @@ def test_names_that_no_variant_has() -> None:
 
 
 @pytest.mark.parametrize("margin", ["0.05", "five", "-1%", "100%"])
-def test_margins_that_are_none(margin: str) -> None:
+def test_invalid_margins_are_rejected(margin: str) -> None:
     assert dsim.refused("pair.yaml", "--margin", margin).startswith(f"--margin: got {margin}")
 
 
@@ -157,7 +157,7 @@ def test_results_are_not_run_again(stored: tuple[Path, Result], option: tuple[st
     assert option[0] in sentence
 
 
-def test_pictures_where_none_can_be(stored: tuple[Path, Result], tmp_path: Path) -> None:
+def test_an_unusable_plot_destination_is_reported(stored: tuple[Path, Result], tmp_path: Path) -> None:
     result = dsim(str(stored[0] / "out"), "--plots", str(tmp_path / "pair.yaml"))
     assert result.exit_code == 2
     assert "pair.yaml: cannot write plots there" in result.stderr

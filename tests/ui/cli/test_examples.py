@@ -79,7 +79,7 @@ def test_commands_print_what_documents_show(document: Path, monkeypatch: pytest.
         assert not missing, f"{command} prints:\n{printed}\nand not:\n" + "\n".join(missing)
 
 
-def test_commands_in_sentences_exist() -> None:
+def test_commands_mentioned_in_prose_exist() -> None:
     for document in DOCUMENTS:
         for command in re.findall(r"`dsim ([^`]+)`", document.read_text()):
             name, *words = command.split()

@@ -1,4 +1,4 @@
-"""`dsim explain` as a person and a script meet it."""
+"""Output and exit status of `dsim explain`."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ FILES = {"shop.yaml": SHOP}
 dsim = Command("explain")
 
 
-def test_the_baseline_in_full_and_the_others_in_short() -> None:
+def test_the_baseline_is_explained_in_full_and_other_variants_briefly() -> None:
     result = dsim("shop.yaml")
     assert result.exit_code == 0, result.output
     assert "Bottleneck: the 4 workers of stock-1, 40 % utilization at the declared load." in result.stdout
@@ -56,7 +56,7 @@ def test_json_holds_every_variant_or_the_one_asked_for() -> None:
     assert list(json.loads(dsim("shop.yaml", "--json", "--variant", "busier").stdout)["variants"]) == ["busier"]
 
 
-def test_json_knows_neither_nan_nor_infinity(folder: Path) -> None:
+def test_json_contains_no_nan_or_infinity(folder: Path) -> None:
     (folder / "idle.yaml").write_text(
         "scenario: idle\nservices: {a: {io: 1ms}}\ntraffic: {u: {to: a, arrivals: poisson(1/s)}}"
     )
@@ -75,7 +75,7 @@ def test_the_resolved_model(option: tuple[str, ...]) -> None:
 
 
 @pytest.mark.parametrize("suffix, begins", [(".png", b"\x89PNG"), (".svg", b"<?xml"), (".pdf", b"%PDF")])
-def test_a_picture(folder: Path, suffix: str, begins: bytes) -> None:
+def test_explain_draws_a_diagram(folder: Path, suffix: str, begins: bytes) -> None:
     result = dsim("shop.yaml", "--picture", f"shop{suffix}")
     assert result.exit_code == 0, result.output
     assert f"The topology is in shop{suffix}." in result.stderr
@@ -83,7 +83,7 @@ def test_a_picture(folder: Path, suffix: str, begins: bytes) -> None:
     assert sorted(path.name for path in folder.iterdir()) == sorted(["shop.yaml", f"shop{suffix}"])
 
 
-def test_refusals(folder: Path) -> None:
+def test_explain_rejects_bad_input(folder: Path) -> None:
     assert "got the unknown variant bussier; must be one of busier or now; did you mean busier?" in dsim.refused(
         "shop.yaml", "--variant", "bussier"
     )
@@ -111,7 +111,7 @@ def test_nothing_is_compiled_or_simulated(folder: Path) -> None:
     assert [path for path in cache.rglob("*") if path.is_file()] == []
 
 
-def test_a_reader_that_goes_away() -> None:
+def test_explain_handles_a_closed_output_pipe() -> None:
     reader, writer = os.pipe()
     os.close(reader)
     command = [sys.executable, "-m", "sim", "explain", "shop.yaml"]

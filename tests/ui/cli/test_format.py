@@ -1,4 +1,4 @@
-"""`dsim format` writes the usual spelling, and `dsim explain` says how it read the others."""
+"""`dsim format` writes the canonical spelling, and `dsim explain` reports how it interpreted other spellings."""
 
 from __future__ import annotations
 
@@ -73,18 +73,18 @@ def test_a_file_from_a_chat_on_windows(file: Path) -> None:
     assert file.read_bytes().decode().strip() == USUAL.replace("\n", "\r\n").strip()
 
 
-def test_no_file_is_written_if_one_has_a_mistake(file: Path) -> None:
+def test_no_file_is_written_if_one_has_an_error(file: Path) -> None:
     (wrong := file.with_name("wrong.yaml")).write_text(WRITTEN.replace("1m30s", "90"))
     assert "write 90ms or 90s" in dsim("format", file, wrong, status=2)
     assert file.read_text() == WRITTEN
 
 
 @pytest.mark.slow
-def test_the_gallery_has_the_usual_spelling() -> None:
+def test_the_gallery_uses_the_canonical_spelling() -> None:
     assert "up to date" in dsim("format", "--check", *gallery().values())
 
 
-def test_explain_says_how_it_read(file: Path) -> None:
+def test_explain_reports_how_it_interpreted_spellings(file: Path) -> None:
     read = json.loads(dsim("explain", file, "--json"))["read_as"]
     assert read.items() >= {"1m": "1min", "1m30s": "90s", "2500m": "2.5", "exp(8 ms)": "exponential(8ms)"}.items()
     assert "8 ms" not in read

@@ -1,4 +1,4 @@
-"""Ctrl-C where Python would lose it."""
+"""Ctrl-C is handled even where Python would swallow the interrupt."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""`dsim lint`, and the end of `dsim fit`, as a person and a script meet them."""
+"""Output and exit status of `dsim lint`, and the findings that `dsim fit` prints at its end."""
 
 from __future__ import annotations
 
@@ -66,13 +66,13 @@ def test_each_command_shows_the_figure_of_its_finding(case: str) -> None:
     assert shown(found["cure"]["command"], found["figure"]) == pytest.approx(found["with_cure"]["value"], rel=rel)
 
 
-def test_exit_statuses_tell_a_clean_file_from_one_that_was_not_tried() -> None:
+def test_exit_statuses_distinguish_a_clean_file_from_an_untested_one() -> None:
     clean, late = dsim("my shop.yaml", "--variant", "two"), dsim("my shop.yaml", "--budget", "1us")
     assert clean.exit_code == 0 and "No findings" in clean.stdout
     assert late.exit_code == 4 and "Not tried within 1 µs: web has only one instance" in late.stdout
 
 
-def test_failures_that_no_rule_explains_are_told() -> None:
+def test_failures_that_no_rule_explains_are_reported() -> None:
     result = dsim("my shop.yaml", "--variant", "two", "--set", "services.web.fail=100%")
     assert "As it is, its availability is 0 %" in result.stdout
 

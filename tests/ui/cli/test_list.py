@@ -91,7 +91,7 @@ def test_policies_of_a_plugin() -> None:
     assert "any_idle" in {entry["name"] for entry in entries}
 
 
-def test_refusals(folder: Path) -> None:
+def test_list_rejects_bad_input(folder: Path) -> None:
     (folder / "empty").mkdir()
     (folder / "file.yaml").write_text("scenario: s\n")
     for arguments, sentence in (

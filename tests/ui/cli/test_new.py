@@ -17,7 +17,7 @@ dsim = Command("new")
 
 
 @pytest.mark.parametrize("source", ["minimal", "full"])
-def test_what_is_written_runs_at_once(folder: Path, source: str) -> None:
+def test_a_new_scenario_runs_at_once(folder: Path, source: str) -> None:
     result = dsim("my-shop", "--from", source)
     assert result.exit_code == 0, result.output
     assert "dsim run my-shop.yaml" in result.stdout
@@ -54,7 +54,7 @@ def test_nothing_is_overwritten(folder: Path) -> None:
         ("", "must be a name"),
     ],
 )
-def test_refusals(name: str, sentence: str) -> None:
+def test_new_rejects_bad_input(name: str, sentence: str) -> None:
     assert sentence in dsim.refused(name)
 
 
@@ -72,6 +72,6 @@ def test_a_copy_with_a_plugin_says_how_to_run_it(folder: Path) -> None:
     assert "dsim run mine.yaml --plugin join_idle_queue.py " in dsim("mine", "--from", "join_idle_queue").stdout
 
 
-def test_nothing_is_written_where_a_file_that_it_needs_is_another(folder: Path) -> None:
+def test_nothing_is_written_if_a_required_file_exists_with_other_content(folder: Path) -> None:
     (folder / "zones.yaml").write_text("precious")
     assert "zones.yaml: already exists" in dsim.refused("mine", "--from", "beyond-k-of-n")

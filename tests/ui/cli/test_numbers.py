@@ -1,4 +1,4 @@
-"""Numbers as people write them."""
+"""Formatting of numbers for the terminal."""
 
 from __future__ import annotations
 
@@ -56,7 +56,7 @@ def test_without_the_width_the_digits_stay() -> None:
     assert measured(Estimate(0.3134, 0.3048, 0.3220), "time", spread=False) == "313 ms"
 
 
-def test_no_failure_is_a_bound_that_claims_no_more_than_it_may() -> None:
+def test_zero_failures_are_shown_as_an_upper_bound() -> None:
     assert availability([5000, 5000], [5000, 5000]).low >= 0.9997
     assert measured(availability([5000, 5000], [5000, 5000]), "share") == "> 99.97 %"
     assert availability([658], [658]).low == pytest.approx(0.995458, abs=1e-6)

@@ -1,4 +1,4 @@
-"""What stands at the place that an option names is written through or refused, never replaced by something else."""
+"""An existing link, pipe or folder at an output path is written through or rejected, never replaced."""
 
 from __future__ import annotations
 
@@ -30,7 +30,9 @@ def dsim(command: str, *options: str) -> Result:
 
 @pytest.mark.parametrize("command, option, name, begins", WRITES)
 @pytest.mark.parametrize("there", [True, False])
-def test_links_stay(folder: Path, command: str, option: str, name: str, begins: bytes, there: bool) -> None:
+def test_links_at_the_output_path_are_preserved(
+    folder: Path, command: str, option: str, name: str, begins: bytes, there: bool
+) -> None:
     if there:
         (folder / "real").write_text("old")
     (folder / name).symlink_to("real")

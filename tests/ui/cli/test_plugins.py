@@ -23,7 +23,7 @@ def message_of(path: Path) -> str:
     return str(caught.value)
 
 
-def test_the_module_is_called_like_the_file_and_leaves_nothing_beside_it(tmp_path: Path) -> None:
+def test_the_module_is_named_after_the_file_and_leaves_no_files_beside_it(tmp_path: Path) -> None:
     path = written(tmp_path, "my_policy.py", "ANSWER = 42\n")
     assert load_plugin(path).ANSWER == 42
     assert sys.modules["my_policy"].__file__ == str(path)
@@ -37,7 +37,7 @@ def test_a_second_load_runs_nothing(tmp_path: Path) -> None:
     assert len(loaded_plugins()) == 1
 
 
-def test_what_is_no_file_of_python(tmp_path: Path) -> None:
+def test_a_path_that_is_not_a_python_file_is_rejected(tmp_path: Path) -> None:
     assert "there is no such file" in message_of(tmp_path / "my_missing.py")
     assert "is a directory" in message_of(tmp_path)
     assert "ends in .py" in message_of(written(tmp_path, "my_policy.txt", "x = 1\n"))
@@ -68,10 +68,10 @@ def test_exit_at_import_does_not_end_the_program(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("name", ["random.py", "numpy.py", "sim.py"])
-def test_a_name_that_is_taken(tmp_path: Path, name: str) -> None:
+def test_a_duplicate_name_is_rejected(tmp_path: Path, name: str) -> None:
     assert "another module is already called" in message_of(written(tmp_path, name, "x = 1\n"))
 
 
 @pytest.mark.parametrize("name", ["my-policy.py", "2fast.py", "class.py"])
-def test_a_name_that_is_none(tmp_path: Path, name: str) -> None:
+def test_an_invalid_name_is_rejected(tmp_path: Path, name: str) -> None:
     assert "cannot name a module" in message_of(written(tmp_path, name, "x = 1\n"))

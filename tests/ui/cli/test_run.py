@@ -1,4 +1,4 @@
-"""`dsim run` as a person and a script meet it: output, exit status, what is left on disk."""
+"""`dsim run`: output, exit status and files written."""
 
 from __future__ import annotations
 
@@ -50,13 +50,13 @@ def entries(folder: Path) -> list[str]:
         (b"- just\n- a list\n", "file.yaml"),
     ],
 )
-def test_files_that_are_no_scenario(folder: Path, content: bytes | None, sentence: str) -> None:
+def test_files_that_are_not_scenarios_are_rejected(folder: Path, content: bytes | None, sentence: str) -> None:
     if content is not None:
         (folder / "file.yaml").write_bytes(content)
     assert sentence in dsim.refused("file.yaml")
 
 
-def test_all_mistakes_of_a_file_at_once(folder: Path) -> None:
+def test_all_errors_of_a_file_are_reported_at_once(folder: Path) -> None:
     (folder / "wrong.yaml").write_text(SMALL.replace("workers: 1", "workers: 0").replace("to: api", "to: app"))
     assert len(dsim.refused("wrong.yaml").splitlines()) == 2
 
@@ -75,12 +75,12 @@ def test_all_mistakes_of_a_file_at_once(folder: Path) -> None:
         (["--out", "small.yaml"], "is a file"),
     ],
 )
-def test_options_that_cannot_be(options: list[str], sentence: str) -> None:
+def test_invalid_options_are_rejected(options: list[str], sentence: str) -> None:
     assert sentence in dsim.refused("small.yaml", *options)
 
 
 @pytest.mark.slow
-def test_results_up_to_where_time_stands_still(folder: Path) -> None:
+def test_results_are_kept_up_to_where_simulated_time_stalls(folder: Path) -> None:
     """Users who do not think are refused at once, and come again at once."""
     users = SMALL.replace("arrivals: poisson(100/s)", "arrivals: {closed: {users: 3, think: 0ms}}")
     (folder / "still.yaml").write_text(f"{users}failures: {{dies: {{at: 3s, crash: api-1, for: 1s}}}}\n")
@@ -105,7 +105,7 @@ def test_plugin_that_fails(folder: Path) -> None:
     assert dsim.refused("small.yaml", "--plugin", "my_plugin.py").startswith("my_plugin.py:2: the plugin failed")
 
 
-def test_results_folder_that_is_taken(folder: Path) -> None:
+def test_results_folder_that_already_exists(folder: Path) -> None:
     (folder / "out").mkdir()
     (folder / "out" / "thesis.txt").write_text("precious")
     assert "never overwrite" in dsim.refused("small.yaml", "--out", "out")
@@ -135,7 +135,7 @@ def test_options_reach_the_runs() -> None:
     assert rates[1] < 0.7 * rates[0]
 
 
-def test_same_numbers_whatever_the_workers() -> None:
+def test_results_do_not_depend_on_the_number_of_workers() -> None:
     one, two = (json.loads(dsim("small.yaml", "--json", "--workers", n).stdout) for n in ("1", "2"))
     assert one["variants"] == two["variants"]
 
@@ -159,7 +159,7 @@ def test_recorded_requests_are_kept(folder: Path) -> None:
     assert entries(kept / "requests") == ["baseline-0.parquet", "baseline-1.parquet"]
 
 
-def test_recorded_runs_of_the_same_second_do_not_meet(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_recorded_runs_of_the_same_second_do_not_collide(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     class Clock(datetime):
         ticks = count()
 
@@ -182,7 +182,7 @@ def test_overload_is_stopped_and_its_results_kept(folder: Path) -> None:
     assert "in flight" in json.loads((folder / "out" / "manifest.json").read_text())["unstable"]["baseline"]
 
 
-def test_a_broken_rule_is_told_and_exits_with_1(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_violated_invariant_is_reported_and_exits_with_1(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     simulate = sim.experiment.run_scenario
 
     def with_a_violation(*arguments: Any, **options: Any) -> Any:
@@ -224,7 +224,7 @@ def test_lines_without_effect_are_notes(folder: Path) -> None:
     assert note["sentence"] == "No effect: start of api, since nothing stops or crashes."
 
 
-def test_strict_users_are_refused_lines_without_effect(folder: Path) -> None:
+def test_strict_mode_rejects_lines_without_effect(folder: Path) -> None:
     sentence = (
         "idle.yaml:4: services.api.start: has no effect, since nothing stops or crashes; remove it, or add failures"
     )
@@ -236,7 +236,7 @@ def test_strict_users_are_refused_lines_without_effect(folder: Path) -> None:
     assert dsim("small.yaml", "--strict", "--quiet").exit_code == 0
 
 
-def test_a_bug_says_that_it_is_one(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_internal_error_is_reported_as_a_bug(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(sim.experiment, "run_scenario", lambda *_, **__: 1 / 0)
     result = dsim("small.yaml")
     assert result.exit_code == 70
@@ -276,7 +276,7 @@ def test_an_interrupted_run_leaves_nothing(folder: Path, workers: str, by: signa
 
 @pytest.mark.slow
 @pytest.mark.parametrize("options", [["--quiet", "--json"], []])
-def test_a_reader_that_goes_away(options: list[str]) -> None:
+def test_run_handles_a_closed_output_pipe(options: list[str]) -> None:
     reader, writer = os.pipe()
     os.close(reader)
     command = [sys.executable, "-m", "sim", "run", "small.yaml", *options]

@@ -1,4 +1,4 @@
-"""`dsim schema`: what editors read."""
+"""`dsim schema`, which writes the JSON schema for editors."""
 
 from __future__ import annotations
 
@@ -14,13 +14,13 @@ ROOT = Path(__file__).resolve().parents[3]
 dsim = Command("schema")
 
 
-def test_it_is_printed() -> None:
+def test_the_schema_is_printed() -> None:
     result = dsim()
     assert result.exit_code == 0
     assert json.loads(result.stdout) == schema()
 
 
-def test_it_is_written_whole_and_again(folder: Path) -> None:
+def test_the_schema_file_is_written_completely_and_can_be_rewritten(folder: Path) -> None:
     (folder / "schema.json").write_text("an older one")
     result = dsim("--out", "schema.json")
     assert (result.exit_code, result.stdout) == (0, "")
@@ -34,7 +34,7 @@ def test_a_plugins_policies_are_known() -> None:
     assert "any_idle" in dsim("--plugin", str(plugin)).stdout
 
 
-def test_refusals(folder: Path) -> None:
+def test_schema_rejects_bad_input(folder: Path) -> None:
     sentence = "missing/schema.json: cannot be written: No such file or directory; choose another file"
     assert sentence in dsim.refused("--out", "missing/schema.json")
     (folder / "taken").mkdir()

@@ -1,4 +1,4 @@
-"""`dsim states` as a person and a script meet it."""
+"""Output and exit status of `dsim states`."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ def test_requests_in_each_state() -> None:
     assert 89 < float(available["all"].split()[0]) < 91
 
 
-def test_json() -> None:
+def test_states_json_output() -> None:
     written = json.loads(dsim("group.yaml", "--years", "0.005", "--requests", "--json").stdout)
     assert written["instances"] == {"api": 3}
     assert sum(state["probability"] for state in written["states"]) == pytest.approx(1.0)
@@ -62,5 +62,5 @@ def test_json() -> None:
         (("--variant", "other"), "other"),
     ],
 )
-def test_bad_input_is_a_sentence(arguments: tuple[str, ...], sentence: str) -> None:
+def test_bad_states_input_gets_a_readable_error(arguments: tuple[str, ...], sentence: str) -> None:
     assert sentence in dsim.refused("group.yaml", *arguments)

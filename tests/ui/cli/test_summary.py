@@ -1,4 +1,4 @@
-"""What `dsim run` prints of known runs."""
+"""The summary that `dsim run` prints, for runs with known results."""
 
 from __future__ import annotations
 
@@ -51,7 +51,7 @@ def test_classes_of_traffic_have_a_row_each() -> None:
     assert row_of(text, "robots", "100/s", "20.00", "> 99.9 %")
 
 
-def test_why_intervals_are_missing_stands_once() -> None:
+def test_the_reason_for_missing_intervals_is_printed_once() -> None:
     assert printed(results(replications=1)).count("one run gives no interval; run at least two.") == 1
     assert "interval" not in printed(results())
 
@@ -65,14 +65,14 @@ def test_no_line_is_wider_than_the_terminal(variants: tuple[str, ...], full: boo
     assert all(variant in text for variant in variants[1:])
 
 
-def test_evidence_stands_behind_full() -> None:
+def test_evidence_is_shown_only_with_full() -> None:
     short, full = (printed(results(variants=SEVERAL[:2]), full=full) for full in (False, True))
     assert full.startswith(short)
     assert "Fault “db dies”" not in short
     assert full.count("Fault “db dies”: from 4 s to 6 s.") == 1
 
 
-def test_faults_are_sentences() -> None:
+def test_faults_are_described_in_sentences() -> None:
     assert fault_sentences(results()) == ["Fault “db dies”: from 4 s to 6 s."]
     changed = results()
     for run in changed.of(changed.variants[0]):

@@ -64,11 +64,11 @@ def test_json_has_every_point() -> None:
         ("run.load=1%..2%:5000", "at most 1,000"),
     ],
 )
-def test_bad_input_is_a_sentence(over: str, sentence: str) -> None:
+def test_bad_sweep_input_gets_a_readable_error(over: str, sentence: str) -> None:
     assert sentence in dsim.refused("shop.yaml", "--over", over)
 
 
-def test_a_cluster_that_is_not_there_is_a_sentence() -> None:
+def test_a_missing_cluster_gets_a_readable_error() -> None:
     pytest.importorskip("distributed")
     for address in ("tcp://127.0.0.1:1", "http://127.0.0.1:8787/status", "host"):
         said = Command("run").refused("shop.yaml", "--cluster", address)

@@ -1,4 +1,4 @@
-"""Names and texts reach the terminal as they were written: they are no markup, and command nothing."""
+"""Names and texts reach the terminal verbatim, and are never interpreted as markup or control sequences."""
 
 from __future__ import annotations
 
@@ -32,13 +32,13 @@ def output(*arguments: str, status: int = 0) -> str:
 
 
 @pytest.mark.parametrize("command", ["run", "compare"])
-def test_names_are_no_markup(command: str) -> None:
+def test_names_are_not_interpreted_as_markup(command: str) -> None:
     said = output(command, "strange.yaml", "--full", "--out", "[/results]")
     assert "[/x] dies" in said
     assert "Results are in [/results]" in said
 
 
-def test_titles_are_no_markup() -> None:
+def test_titles_are_not_interpreted_as_markup() -> None:
     assert "[/x] :smile: [bold]" in output("explain", "strange.yaml")
     assert "[/x] :smile: [bold]" in output("compare", "strange.yaml")
 

@@ -32,7 +32,7 @@ def run_pytest(project: Path, *options: str) -> str:
     return subprocess.run(command, cwd=project, capture_output=True, text=True, check=False).stdout
 
 
-def test_it_costs_nothing_without_the_option(project: Path) -> None:
+def test_the_pytest_plugin_costs_nothing_without_its_option(project: Path) -> None:
     assert "1 passed" in run_pytest(project)
 
 

@@ -58,15 +58,15 @@ def test_a_run_imports_what_it_needs(tmp_path: Path) -> None:
 
 
 @pytest.mark.slow
-def test_pictures_of_results_need_no_graphs() -> None:
+def test_plotting_results_needs_no_graph_library() -> None:
     assert loaded_by("import sim.ui.report.pictures", ("networkx", "matplotlib"))[1] == {"matplotlib"}
 
 
-def test_the_check_sees_what_is_loaded() -> None:
+def test_the_check_detects_loaded_modules() -> None:
     assert "numba" in loaded_by("import sim.core.compiled.compiler")[1]
 
 
-def test_a_wrong_name_says_what_there_is() -> None:
+def test_an_unknown_name_lists_the_valid_ones() -> None:
     with pytest.raises(
         AttributeError, match=r"it offers Results, __version__, calibrate, capacity, .*load, .*run, .*$"
     ):

@@ -52,9 +52,13 @@ def kernel() -> Iterator[KernelManager]:
 
 
 @pytest.mark.parametrize(
-    "path", [pytest.param(of, id=of.stem, marks=[pytest.mark.slow] * of.name.startswith(LONG)) for of in NOTEBOOKS]
+    "path",
+    [
+        pytest.param(notebook, id=notebook.stem, marks=[pytest.mark.slow] * notebook.name.startswith(LONG))
+        for notebook in NOTEBOOKS
+    ],
 )
-def test_it_runs(path: Path, kernel: KernelManager) -> None:
+def test_the_notebook_runs(path: Path, kernel: KernelManager) -> None:
     """Without the names of the notebooks before it, and with few replications."""
     notebook = nbformat.read(path, as_version=4)
     notebook.cells[:0] = [nbformat.v4.new_code_cell(text) for text in ("%reset -f", FEW)]
@@ -70,7 +74,7 @@ def test_it_runs(path: Path, kernel: KernelManager) -> None:
 
 @pytest.mark.slow
 @by_name
-def test_its_solutions_run(path: Path, kernel: KernelManager) -> None:
+def test_the_notebook_solutions_run(path: Path, kernel: KernelManager) -> None:
     """After the notebook itself, whose names they use. With all replications."""
     notebook = nbformat.read(path, as_version=4)
     text = "\n".join(cell.source for cell in notebook.cells if cell.cell_type == "markdown")
@@ -82,13 +86,13 @@ def test_its_solutions_run(path: Path, kernel: KernelManager) -> None:
 
 
 @by_name
-def test_it_is_kept_without_outputs(path: Path) -> None:
+def test_the_notebook_is_stored_without_outputs(path: Path) -> None:
     cells = code_cells(nbformat.read(path, as_version=4))
     assert all(cell.outputs == [] and cell.execution_count is None for cell in cells)
 
 
 @by_name
-def test_it_goes_from_a_prediction_to_exercises(path: Path) -> None:
+def test_the_notebook_goes_from_a_prediction_to_exercises(path: Path) -> None:
     cells = nbformat.read(path, as_version=4).cells
     text = "\n".join(cell.source for cell in cells if cell.cell_type == "markdown")
     found = [text.find(f"## {part}") for part in PARTS]

@@ -1,4 +1,4 @@
-"""A browser tab without a browser: it asks the page's app, with no network between them."""
+"""A fake browser tab that calls the page's app in process, without a network."""
 
 from __future__ import annotations
 

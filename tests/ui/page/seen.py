@@ -1,4 +1,4 @@
-"""States of the page with their runs."""
+"""Helpers that simulate a state of the page."""
 
 from __future__ import annotations
 
@@ -13,9 +13,9 @@ from sim.ui.page.view_data import SimulatedState
 WINDOWS = 50
 
 
-def seen(of: str | Scenario, variant: str, changes: Mapping[str, str], replications: int = 1) -> SimulatedState:
+def seen(source: str | Scenario, variant: str, changes: Mapping[str, str], replications: int = 1) -> SimulatedState:
     """A scenario of the gallery, or one that was made here; its runs have so many windows."""
-    scenario = sim.load(of, changes) if isinstance(of, str) else of.changed(changes)
+    scenario = sim.load(source, changes) if isinstance(source, str) else source.changed(changes)
     model = scenario.resolve(variant)
     model = replace(model, run=replace(model.run, window_s=model.run.duration_s / WINDOWS))
     state = {"variant": variant, "set": dict(changes), "acts": []}

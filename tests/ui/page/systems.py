@@ -1,4 +1,4 @@
-"""Systems of any size for the tests and the benchmark of their picture."""
+"""Generated systems of any size, for the tests and the benchmark of the system diagram."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Faults by hand, and states as scenarios."""
+"""Faults injected on the page, and the conversion of page states to scenarios."""
 
 from __future__ import annotations
 
@@ -54,13 +54,13 @@ def state(*done: tuple[str, str], variant: str = "plain", **changes: str) -> dic
         ("cut", "shop.main → cart.main", ["no network between app-1…4"]),
     ],
 )
-def test_each_act_is_a_fault_with_a_plain_name(do: str, target: str, names: list[str]) -> None:
+def test_each_injected_fault_has_a_plain_name(do: str, target: str, names: list[str]) -> None:
     _, *faults = scenario_of_state(SHOP, state((do, target))).models["plain"].faults
     assert [fault.name for fault in faults] == names
     assert {fault.when for fault in faults} == {Once(5.0, 1.5)}
 
 
-def test_every_act_that_is_offered_can_be_done() -> None:
+def test_every_offered_fault_can_be_injected() -> None:
     targets = {"machine": "app-2", "zone": "b", "call": "users → shop.main"}
     for what, ways in available_faults(SHOP, "plain").items():
         for way in ways:
@@ -77,7 +77,7 @@ def test_every_act_that_is_offered_can_be_done() -> None:
         (state(("pause", "app-1"), variant="nobody"), "unknown variant nobody"),
     ],
 )
-def test_what_cannot_be_done_is_a_sentence(given: dict[str, Any], sentence: str) -> None:
+def test_an_impossible_fault_gets_a_readable_error(given: dict[str, Any], sentence: str) -> None:
     with pytest.raises(DsimError) as told:
         scenario_of_state(SHOP, given)
     assert sentence in str(told.value)

@@ -1,4 +1,4 @@
-"""What the cells of the page hold in each window."""
+"""The values that the page shows for each cell in each time window."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def test_flows_count_the_calls_between_two_services_and_their_tries() -> None:
     assert well["tries"] == sum(well["calls"]) and slow["tries"] > 1.9 * sum(slow["calls"])
 
 
-def test_all_cells_are_busy_by_a_share_also_a_broker_with_dead_letters() -> None:
+def test_every_cell_has_a_utilization_including_a_broker_with_dead_letters() -> None:
     model = load_text(TEXT, "s.yaml").resolve("baseline")
     busy = cell_series(simulate(model), build_structure(model), {})["busy"]
     assert all(0.0 <= share <= 1.0 for cell in busy for share in cell)

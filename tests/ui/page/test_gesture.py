@@ -1,4 +1,4 @@
-"""What was changed, in the words of the knobs."""
+"""Descriptions of changes, using the labels of the knobs."""
 
 from __future__ import annotations
 
@@ -18,13 +18,13 @@ def state(variant: str = "monolith", **changes: str) -> dict[str, Any]:
     return {"variant": variant, "set": {key.replace("__", "."): value for key, value in changes.items()}, "acts": []}
 
 
-def test_a_knob_is_told_from_where_it_stood_to_where_it_stands() -> None:
+def test_a_knob_change_is_described_by_its_old_and_new_value() -> None:
     assert what_changed(state(), state(run__load="150%"), [KNOB], [], []) == "Load: 400/s → 600/s"
     assert what_changed(state(run__load="50%"), state(run__load="100%"), [KNOB], [], []) == "Load: 200/s → 400/s"
     assert what_changed(state(run__load="100%"), state(), [KNOB], [], []) == ""
 
 
-def test_variants_and_faults_are_told_by_name() -> None:
+def test_variants_and_faults_are_described_by_name() -> None:
     assert what_changed(state("one_try"), state("two_tries"), [], ["a"], ["b"]) == "one try → two tries"
     broken = {**state(), "acts": [{"do": "crash", "target": "app-2", "at_s": 60}]}
     assert what_changed(state(), broken, [], [], ["app-2 dies"]) == "app-2 dies"

@@ -1,4 +1,4 @@
-"""The answer and what a change did, in the words of the page."""
+"""The page's headline and its description of the effect of a change."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ def answered(changes: dict[str, str], text: str = API) -> dict[str, Any]:
     return answer
 
 
-def test_the_share_that_was_answered_in_time() -> None:
+def test_the_headline_gives_the_share_that_succeeded_on_time() -> None:
     found = answered({})
     assert found["text"].endswith(" % answered within 100 ms")
     assert re.fullmatch(r"99\.\d+ to 100 %", found["spread"])  # ± would reach above 100 %
@@ -55,14 +55,14 @@ def test_what_went_wrong_comes_first() -> None:
     assert answered({"traffic.users.arrivals": "poisson(1/d)"})["text"] == "No request arrived"
 
 
-def test_the_class_that_fares_much_worse_is_named() -> None:
+def test_a_much_worse_traffic_class_is_named() -> None:
     robots = "robots: {to: api, arrivals: poisson(20/s), slo: {latency: 2ms}}}"
     found = answered({}, API.replace("100ms}}}", f"100ms}}}}, {robots}"))
     assert found["text"].endswith("answered in time")
     assert re.fullmatch(r"robots: \S+ %", found["aside"])
 
 
-def test_no_mean_where_fates_differ() -> None:
+def test_no_mean_is_shown_for_a_bimodal_outcome() -> None:
     now, before = (seen("retry-storm", variant, STORM, 5) for variant in ("four_tries", "one_try"))
     found = state_json(now, before, None, None, 12)
     stuck = [square["replication"] for square in found["squares"] if "never recovers" in square["text"]]
@@ -95,7 +95,7 @@ def test_a_change_is_judged(before: dict[str, str], now: dict[str, str], verdict
     assert state_json(first, states[0], None, None, 4)["changed"]["verdict"] == "first look"
 
 
-def test_all_runs_may_fare_worse_though_few_never_recover() -> None:
+def test_all_runs_may_be_worse_though_few_never_recover() -> None:
     """A server that is 97 % busy against two: some of its runs look as if they never recovered."""
     busy = {"services.api.concurrency": "{threads: {workers: 1}}", "services.api.cpu": "exponential(8ms)"}
     busy |= {"traffic.users.arrivals": "poisson(121/s)", "run.duration": "60s", "run.warmup": "10s", "run.seed": "1"}
@@ -143,14 +143,14 @@ def test_what_else_a_change_costs_or_saves(
     assert re.fullmatch(cost, state_json(now, before, None, None, 3)["changed"]["interval"])
 
 
-def test_a_rule_that_holds_again_is_told() -> None:
+def test_an_invariant_that_holds_again_is_reported() -> None:
     before, now = made({}, 2), made(SLOW, 2)
     before.runs[1].violations.append("fencing: a stale write is accepted")
     interval = state_json(now, before, None, None, 2)["changed"]["interval"]
     assert interval.endswith("; a rule broken 0 times instead of 1")
 
 
-def test_what_got_worse_is_told_beside_what_got_better() -> None:
+def test_regressions_are_reported_beside_improvements() -> None:
     usual = {"services.api.cores": "8", "traffic.users.slo": "null", "run.duration": "60s"}
     before, now = made({**usual, "services.api.fail": "0.5%"}), made({**usual, "services.api.cpu": "exponential(20ms)"})
     found = state_json(now, before, None, None, 3)["changed"]

@@ -1,4 +1,4 @@
-"""One request's way and the moving messages are those of the run."""
+"""Request traces and animated messages on the page match the run."""
 
 from __future__ import annotations
 
@@ -60,11 +60,11 @@ def test_the_parts_of_the_time_add_up(tmp_path_factory: pytest.TempPathFactory) 
     path = tmp_path_factory.mktemp("journey") / "requests.parquet"
     found = simulate(everything().resolve("as_it_is"), requests_path=path, tracing=Tracing(one_in=2)).traced
     assert found is not None
-    of = found.request_columns
-    ended = [number for number, outcome in enumerate(of["outcome"]) if outcome]
+    columns = found.request_columns
+    ended = [number for number, outcome in enumerate(columns["outcome"]) if outcome]
     assert len(ended) > 300
     for number in ended:
-        started_s, took_s = of["intended_s"][number], of["latency_s"][number]
+        started_s, took_s = columns["intended_s"][number], columns["latency_s"][number]
         way = CriticalPath(list(_spans(found, number)), started_s, started_s + took_s)
         assert sum(way.spent.values()) == pytest.approx(took_s, abs=1e-9)
 
@@ -84,7 +84,7 @@ def test_the_sentence_says_where_the_time_went(shop: Traced) -> None:
     ]
 
 
-def test_the_way_has_the_times_of_the_trace(shop: Traced) -> None:
+def test_the_request_path_has_the_times_of_the_trace(shop: Traced) -> None:
     way = request_trace(shop, 9.0, 2.0, True)
     assert (way["source"], way["outcome"], way["took_s"], way["faults"]) == ("users", "error", 0.403, ["back-2 dies"])
     columns = ("parent", "who", "attempt", "outcome", "sent_s", "arrived_s", "begun_s", "ended_s", "back_s")
@@ -99,7 +99,7 @@ def test_a_window_without_requests_says_so(shop: Traced) -> None:
     assert request_trace(shop, 100.0, 2.0, True)["error"].startswith("no request ended between 100 s and 102 s")
 
 
-def test_a_shorter_run_shows_the_same_way(shop: Traced) -> None:
+def test_a_shorter_run_shows_the_same_request_path(shop: Traced) -> None:
     """A click on the curve simulates up to there, and traces what it needs."""
     model = load_text(SHOP, "shop.yaml").resolve("baseline")
     run = simulate(model, tracing=tracing_for_window(model, 9.0, 2.0))
@@ -119,7 +119,9 @@ def test_every_message_moves(shop: Traced) -> None:
     assert messages["at_s"] == [round(time_s, 3) for time_s in spans["sent_s"]]
     late = set(shop.requests.index[~shop.requests["good"] & (shop.requests["outcome"] == "ok")])
     failed = ~spans["outcome"].isin(["ok", ""])
-    assert messages["fate"] == [2 if bad else int(of in late) for bad, of in zip(failed, spans["request"], strict=True)]
+    assert messages["fate"] == [
+        2 if bad else int(request in late) for bad, request in zip(failed, spans["request"], strict=True)
+    ]
     assert {0, 1, 2} == set(messages["fate"])
     assert found["one_in"] == 1
 
@@ -143,7 +145,9 @@ def test_a_sample_shows_every_machine() -> None:
 
 def test_messages_move_equally_densely_where_the_sample_was_halved() -> None:
     model = load_text(tree(200), "tree.yaml").resolve("baseline")
-    whole, brief = (follow(model, lambda _: None, tracing=default_tracing(model), is_brief=of) for of in (False, True))
+    whole, brief = (
+        follow(model, lambda _: None, tracing=default_tracing(model), is_brief=is_brief) for is_brief in (False, True)
+    )
     assert whole.traced.halved_s and brief.traced is None
     sent_s = brief.sample.sent_s
     assert 0.8 * MOST_SHOWN < len(sent_s) < 1.2 * MOST_SHOWN

@@ -1,4 +1,4 @@
-"""What can be changed on the page."""
+"""The adjustable settings (knobs) that the page offers."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ traffic: {users: {to: shop, arrivals: poisson(80/s)}}
 """
 
 
-def of(text: str, variant: str = "baseline") -> dict[str, dict[str, Any]]:
+def knobs_by_key(text: str, variant: str = "baseline") -> dict[str, dict[str, Any]]:
     return {knob["key"]: knob for knob in knobs(load_text(SHOP + text, "f.yaml"), variant)}
 
 
@@ -32,7 +32,7 @@ def labels(knob: dict[str, Any]) -> list[str]:
 
 def test_declared_knobs_come_first_and_have_the_file_s_own_value() -> None:
     spread = "Spread: {traffic.users.balance: [random, round_robin]}"
-    found = of(f"play: {{defaults.calls.timeout: 15ms..1s, services.db.instances: 1..8, {spread}}}")
+    found = knobs_by_key(f"play: {{defaults.calls.timeout: 15ms..1s, services.db.instances: 1..8, {spread}}}")
     timeout, instances, balance, load_ = found.values()
     assert (timeout["label"], timeout["kind"], timeout["why"]) == ("Timeout", "slider", "declared")
     assert timeout["positions"][timeout["at"]] == {"value": "200ms", "label": "200 ms"}
@@ -50,8 +50,8 @@ def test_declared_knobs_come_first_and_have_the_file_s_own_value() -> None:
     assert load_["positions"][load_["at"]] == {"value": "100%", "label": "80/s"}
 
 
-def test_the_file_s_own_value_joins_a_range_that_passes_it_by() -> None:
-    knob = of("play: {services.db.instances: [2, 4, 8], defaults.calls.timeout: 1s..2s}")
+def test_the_files_own_value_is_added_to_a_range_that_skips_it() -> None:
+    knob = knobs_by_key("play: {services.db.instances: [2, 4, 8], defaults.calls.timeout: 1s..2s}")
     assert labels(knob["services.db.instances"]) == ["2", "3", "4", "8"]
     assert labels(knob["defaults.calls.timeout"])[:2] == ["200 ms", "1 s"]
 
@@ -61,10 +61,10 @@ def test_where_variants_differ_each_offers_the_others_values() -> None:
         "variants: {plain: {}, tried: {services: {shop: {calls: {db: {retry: {attempts: 3}}}}}},"
         " wide: {services: {db: {instances: 6}, log: {cpu: 1ms}}, traffic: {staff: {to: log, arrivals: poisson(1/s)}}}}"
     )
-    plain, tried = of(variants, "plain"), of(variants, "tried")
+    plain, tried = knobs_by_key(variants, "plain"), knobs_by_key(variants, "tried")
     assert list(plain) == ["run.load", "services.shop.calls.db.retry", "services.db.instances"]
     assert labels(plain["services.shop.calls.db.retry"]) == ["1", "3"]
-    assert [of["services.shop.calls.db.retry"]["at"] for of in (plain, tried)] == [0, 1]
+    assert [by_key["services.shop.calls.db.retry"]["at"] for by_key in (plain, tried)] == [0, 1]
     assert labels(plain["services.db.instances"]) == ["3", "6"]
 
 
@@ -100,5 +100,5 @@ def test_positions_beyond_what_can_run_are_left_out() -> None:
         ("run.load", "150%", "Load: 150 %"),
     ],
 )  # fmt: skip
-def test_keys_and_values_are_said_in_words(key: str, value: str, expected: str) -> None:
+def test_keys_and_values_have_readable_labels(key: str, value: str, expected: str) -> None:
     assert f"{label_of(key)}: {value_label(key, value)}" == expected

@@ -111,7 +111,7 @@ def test_changes_without_effect_are_left_out() -> None:
         ("mine", STYLES["block"] + "expect: [{that: users.p99 < 1s}]\n", "the file would be invalid"),
     ],
 )
-def test_what_cannot_be_saved_is_a_sentence(name: str, text: str, sentence: str, tmp_path: Path) -> None:
+def test_an_unsavable_state_gets_a_readable_error(name: str, text: str, sentence: str, tmp_path: Path) -> None:
     path = tmp_path / "s.yaml"
     path.write_text(SYSTEM + text.replace("---\n", ""))
     scenario = load(path)

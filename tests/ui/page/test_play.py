@@ -1,4 +1,4 @@
-"""`dsim play` as a person starts it: a process of its own, with workers that end with it, whatever ends it."""
+"""`dsim play` as a separate process: its workers exit with it, however it is stopped."""
 
 from __future__ import annotations
 

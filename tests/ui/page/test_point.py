@@ -1,4 +1,4 @@
-"""What the page draws, made from runs."""
+"""The data that the page draws, computed from runs."""
 
 from __future__ import annotations
 
@@ -42,24 +42,24 @@ def short(name: str, variant: str) -> SimulatedState:
         ("database-failover", "machine_dies"),
     ],
 )
-def test_shapes(name: str, variant: str) -> None:
-    of = short(name, variant)
-    found = state_json(of, None, None, None, 10)
+def test_arrays_of_the_state_json_have_consistent_shapes(name: str, variant: str) -> None:
+    simulated = short(name, variant)
+    found = state_json(simulated, None, None, None, 10)
     json.dumps(found, allow_nan=False)
     windows = len(found["course"]["starts_s"])
     assert windows == WINDOWS
     for series in ("offered", "good", "late", "failed", "p50_s", "p99_s"):
         assert len(found["course"][series]) == windows
     for series in ("present", "waiting", "busy"):
-        assert [len(of) for of in found["cells"][series]] == [windows] * len(of.system.cells)
+        assert [len(values) for values in found["cells"][series]] == [windows] * len(simulated.system.cells)
     for row, start_s, end_s in found["down"]:
-        assert row < len(of.system.rows)
-        assert 0.0 <= start_s < end_s <= of.model.run.duration_s
+        assert row < len(simulated.system.rows)
+        assert 0.0 <= start_s < end_s <= simulated.model.run.duration_s
 
 
-def test_the_course_adds_up_to_what_was_measured() -> None:
-    of = seen("concurrency-models", "goroutines", {"run.duration": "20s", "run.warmup": "4s"})
-    run, found = of.runs[0], traffic_series(of.runs[0].windows, 0.4)
+def test_the_time_series_adds_up_to_the_measured_totals() -> None:
+    simulated = seen("concurrency-models", "goroutines", {"run.duration": "20s", "run.warmup": "4s"})
+    run, found = simulated.runs[0], traffic_series(simulated.runs[0].windows, 0.4)
     scopes = [scope for scope in run.scopes if scope.kind == "source"]
     assert len(scopes) == 2
     measured = {name: sum(found[name][10:]) for name in ("offered", "good", "late", "failed")}
@@ -80,12 +80,12 @@ def test_a_single_request_is_its_own_median() -> None:
 
 
 def test_cells_hold_what_the_gauges_say() -> None:
-    of = short("quickstart", "microservices")
-    run, model = of.runs[0], of.model
-    found = state_json(of, None, None, None, 1)["cells"]
+    simulated = short("quickstart", "microservices")
+    run, model = simulated.runs[0], simulated.model
+    found = state_json(simulated, None, None, None, 1)["cells"]
     first = round(model.run.warmup_s / model.run.window_s)
     gauges = {gauge.name: gauge for gauge in run.gauges if gauge.kind == "instance"}
-    for cell, present, busy in zip(of.system.cells, found["present"], found["busy"], strict=True):
+    for cell, present, busy in zip(simulated.system.cells, found["present"], found["busy"], strict=True):
         (name,) = cell.instances
         assert fmean(present[first:]) == pytest.approx(gauges[name].in_system_mean, abs=0.02)
         assert fmean(busy[first:]) == pytest.approx(gauges[name].utilization, abs=0.02)
@@ -93,19 +93,21 @@ def test_cells_hold_what_the_gauges_say() -> None:
 
 def test_instances_that_are_off_are_not_idle() -> None:
     """Of seven instances in one cell, two run at first: the cell is as busy as they are."""
-    of = short("questions/daily-peak", "autoscaled")
-    run = of.runs[0]
-    instances = tuple(name for cell in of.system.cells for name in cell.instances)
-    together = replace(of.system, rows=of.system.rows[:1], cells=(Cell(0, 0, instances, len(instances) - 2),))
+    simulated = short("questions/daily-peak", "autoscaled")
+    run = simulated.runs[0]
+    instances = tuple(name for cell in simulated.system.cells for name in cell.instances)
+    together = replace(
+        simulated.system, rows=simulated.system.rows[:1], cells=(Cell(0, 0, instances, len(instances) - 2),)
+    )
     (busy,) = cell_series(run, together, Outages(run).spans)["busy"]
     uses = [columns["utilization"][0] for _, columns in run.windows.of("instance")]
     assert busy[0] == pytest.approx(sum(uses) / 2, abs=0.01)
 
 
-def test_what_is_down_is_told_apart_from_what_is_off() -> None:
-    of = short("quickstart", "microservices")
-    found = state_json(of, None, None, None, 1)
-    names = [row.name for row in of.system.rows]
+def test_failed_instances_are_distinguished_from_stopped_ones() -> None:
+    simulated = short("quickstart", "microservices")
+    found = state_json(simulated, None, None, None, 1)
+    names = [row.name for row in simulated.system.rows]
     assert found["down"] == [(names.index("app-2"), 60.0, 70.0)]
     assert found["down_cells"] == []
     assert found["shaded"] == [{"name": "app-2 dies", "from_s": 60.0, "to_s": 70.0, "kind": "fault"}]
@@ -116,19 +118,19 @@ def test_what_is_down_is_told_apart_from_what_is_off() -> None:
     assert found["down"] == []
 
 
-def test_a_growing_run_has_the_same_course() -> None:
-    of = seen("concurrency-models", "goroutines", {"run.duration": "25s", "run.warmup": "5s"})
-    windows = of.runs[0].windows
+def test_a_partial_run_has_the_same_time_series() -> None:
+    simulated = seen("concurrency-models", "goroutines", {"run.duration": "25s", "run.warmup": "5s"})
+    windows = simulated.runs[0].windows
     sources = next(block for block in windows.blocks if block.kind == "source")
     columns = {name: values[:7] for name, values in sources.columns.items()}
     part = Series(windows.start_s[:7], [SeriesBlock("source", sources.names, columns)])
-    whole = partial_run_json(of.model, windows)["course"]
+    whole = partial_run_json(simulated.model, windows)["course"]
     begun = {name: values[:7] if isinstance(values, list) else values for name, values in whole.items()}
     begun["each"] = {name: values[:7] for name, values in whole["each"].items()}
-    assert partial_run_json(of.model, part) == {"growing": True, "course": begun}
+    assert partial_run_json(simulated.model, part) == {"growing": True, "course": begun}
 
 
 def test_a_machine_that_is_slow_is_marked() -> None:
-    of = seen("map-reduce", "one_slow", {"run.duration": "50s"})
-    rows = [of.system.rows[row].name for row, *_ in state_json(of, None, None, None, 1)["hurt"]]
+    simulated = seen("map-reduce", "one_slow", {"run.duration": "50s"})
+    rows = [simulated.system.rows[row].name for row, *_ in state_json(simulated, None, None, None, 1)["hurt"]]
     assert rows == ["cluster-7"]

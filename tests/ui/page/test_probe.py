@@ -39,7 +39,7 @@ def found(scenario: Scenario, runs: list[Model]) -> list[str]:
     return [knob["key"] for knob in knobs_found]
 
 
-def test_what_decides_under_stress_is_found() -> None:
+def test_settings_that_matter_under_stress_are_found() -> None:
     """The own timeout of the call hides that of the defaults, and one instance leaves nothing to balance."""
     runs: list[Model] = []
     keys = found(load_text(STORM, "f.yaml"), runs)

@@ -61,14 +61,14 @@ def tiny() -> tuple[PrecomputedReport, str]:
     return baked(load_text(TEXT, "tiny.yaml"), "run.load=50%..150%:3", "traffic.users.timeout=[1s, 20ms]")
 
 
-def test_every_position_is_what_a_fresh_run_says(tiny: tuple[PrecomputedReport, str]) -> None:
-    of, html = tiny
+def test_every_slider_position_matches_a_fresh_run(tiny: tuple[PrecomputedReport, str]) -> None:
+    precomputed, html = tiny
     states = held(html)["states"]
     assert len(states) == 2 * 3 * 2
-    assert len({json.dumps(of["state"], sort_keys=True) for of in states}) == len(states)
+    assert len({json.dumps(entry["state"], sort_keys=True) for entry in states}) == len(states)
     for entry in states:
         state = entry["state"]
-        model = for_page(of.scenario.resolve(state["variant"], state["set"]))
+        model = for_page(precomputed.scenario.resolve(state["variant"], state["set"]))
         runs = [simulate(model, number, tracing=default_tracing(model)) for number in range(6)]
         fresh = SimulatedState({**state, "acts": []}, model, runs, [])
         expected = json.loads(json.dumps(state_json(fresh, None, None, None, 6)))
@@ -76,7 +76,7 @@ def test_every_position_is_what_a_fresh_run_says(tiny: tuple[PrecomputedReport, 
             assert entry["point"][name] == expected[name], (state, name)
 
 
-def test_it_says_what_a_change_does(tiny: tuple[PrecomputedReport, str]) -> None:
+def test_the_report_shows_the_effect_of_a_change(tiny: tuple[PrecomputedReport, str]) -> None:
     first, second, *_ = held(tiny[1])["states"]
     assert first["changed"]["1"]["verdict"] != second["changed"]["0"]["verdict"]
     assert second["point"]["against_file"]["text"] == second["changed"]["0"]["text"]
@@ -87,11 +87,11 @@ def test_other_runs_and_single_requests_are_there(tiny: tuple[PrecomputedReport,
     shown = {str(entry["point"]["view"]), *entry["others"]}
     assert shown == set("012345")
     windows = len(entry["point"]["course"]["starts_s"])
-    assert [len(of) for of in entry["journeys"].values()] == [windows, windows]
+    assert [len(journeys) for journeys in entry["journeys"].values()] == [windows, windows]
     assert entry["journeys"]["slow"][2]["took_s"] > entry["journeys"]["typical"][2]["took_s"]
 
 
-def test_it_is_one_file_without_a_network(tiny: tuple[PrecomputedReport, str]) -> None:
+def test_the_report_is_one_file_that_needs_no_network(tiny: tuple[PrecomputedReport, str]) -> None:
     html = tiny[1]
     assert "default-src 'none'" in html
     assert not re.search(r"\b(?:src|href)=\"(?!data:)", html)
@@ -104,7 +104,7 @@ def test_the_same_scenario_gives_the_same_report(tiny: tuple[PrecomputedReport, 
     assert held(again[1])["states"][0]["point"] == held(tiny[1])["states"][0]["point"]
 
 
-def test_results_that_were_kept_give_a_report(tmp_path: Path) -> None:
+def test_saved_results_give_a_report(tmp_path: Path) -> None:
     run_scenario(load_text(TEXT, "tiny.yaml"), directory=tmp_path / "kept")
     results = load_results(tmp_path / "kept")
     scenario = scenario_of(results)
@@ -122,13 +122,13 @@ def test_files_beside_the_folder_of_the_scenario_are_found() -> None:
     assert scenario_of(of_files(files)).files == files
 
 
-def test_kept_results_that_lack_a_file_say_what_to_do() -> None:
+def test_saved_results_that_lack_a_file_say_what_to_do() -> None:
     text = TEXT.replace("exponential(5ms)", "{empirical: {file: times.csv}}")
     with pytest.raises(DsimError, match="from the scenario file"):
         scenario_of(of_files({"tiny.yaml": text}))
 
 
-def test_kept_results_write_nowhere_else(tmp_path: Path) -> None:
+def test_saved_results_write_nowhere_else(tmp_path: Path) -> None:
     above = f"{'../' * 30}{tmp_path}/above"
     assert scenario_of(of_files({"tiny.yaml": TEXT, above: "x"})).name == "tiny"
     with pytest.raises(DsimError, match="evil"):
@@ -136,9 +136,10 @@ def test_kept_results_write_nowhere_else(tmp_path: Path) -> None:
     assert not list(tmp_path.iterdir())
 
 
-def test_what_is_simplified_belongs_to_the_scenario() -> None:
+def test_listed_simplifications_belong_to_the_scenario() -> None:
     found = [
-        of.feature for of in simplifications_used([{"failures": {"x": {"crash": "api-1"}}, "registry": "etcd@3.5"}])
+        simplification.feature
+        for simplification in simplifications_used([{"failures": {"x": {"crash": "api-1"}}, "registry": "etcd@3.5"}])
     ]
     assert "Crash of a host" in found
     assert any("etcd" in feature for feature in found)
@@ -148,7 +149,7 @@ def test_what_is_simplified_belongs_to_the_scenario() -> None:
 def test_words_of_simplifications_are_those_of_the_language() -> None:
     schema = (Path(__file__).parents[3] / "scenarios" / "schema.json").read_text()
     known = set(re.findall("[a-z0-9_]+", schema))
-    assert {word for of in all_simplifications() for word in of.words} <= known
+    assert {word for simplification in all_simplifications() for word in simplification.words} <= known
 
 
 @pytest.mark.parametrize(

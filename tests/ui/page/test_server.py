@@ -1,4 +1,4 @@
-"""`dsim play`: who may ask, what is answered, and what goes wrong meanwhile."""
+"""The server of `dsim play`: access control, responses and error handling."""
 
 from __future__ import annotations
 
@@ -82,7 +82,7 @@ def visit(file: Path | str, visitor: Callable[[Tab], Awaitable[Any]], workers: H
         ("open", {"origin": "null"}),
     ],
 )
-def test_nobody_else_is_answered(file: Path, path: str, headers: dict[str, str]) -> None:
+def test_unauthorized_requests_are_rejected(file: Path, path: str, headers: dict[str, str]) -> None:
     answer = visit(file, lambda tab: tab.get(path, **headers))
     assert answer.status == 403
     assert "tiny" not in answer.text
@@ -106,7 +106,7 @@ INFINITE = {"state": ONE, "at_s": float("inf")}
 @pytest.mark.parametrize(
     "body", [b"{", b"[]", b'{"state": 3}', INFINITE, {"state": {"variant": "one"}}, b" " * 200_000]
 )
-def test_what_no_page_sends_is_refused(file: Path, body: Any) -> None:
+def test_malformed_requests_are_rejected(file: Path, body: Any) -> None:
     assert visit(file, lambda tab: tab.post("ask", body)).status == 400
 
 
@@ -146,7 +146,7 @@ def test_the_page_names_no_file_that_the_scenario_does_not_name(file: Path) -> N
     assert "error" not in sentence("{empirical: {file: times.csv, unit: ms}}")
 
 
-def test_a_first_look_comes_at_once_and_then_more_runs(file: Path) -> None:
+def test_a_preview_comes_at_once_and_then_more_runs(file: Path) -> None:
     answer = visit(file, lambda tab: tab.post("ask", {"state": MORE, "before": ONE, "view": None}))
     points = [line for line in answer.lines if "runs" in line]
     assert [point["runs"] for point in points] == [1, 2, 3]
@@ -162,7 +162,7 @@ def test_a_single_request_is_one_of_the_window_that_is_drawn(file: Path) -> None
     assert begin == end
 
 
-def test_what_was_simulated_before_is_there_at_once(file: Path) -> None:
+def test_previously_simulated_states_are_served_at_once(file: Path) -> None:
     async def twice(tab: Tab) -> list[Any]:
         await tab.post("ask", {"state": ONE})
         return (await tab.post("ask", {"state": ONE, "view": 2})).lines
@@ -181,7 +181,7 @@ def test_an_undone_change_is_compared_too(file: Path) -> None:
     assert last["changed"] is not None
 
 
-def test_a_warm_up_that_is_to_be_found(file: Path) -> None:
+def test_automatic_warm_up_detection(file: Path) -> None:
     async def ask(tab: Tab) -> Any:
         answer = await tab.post("ask", {"state": ONE})
         return answer.lines[-1]["runs"], (await tab.post("structure", {"state": MORE})).lines[0]["warmup_s"]
@@ -193,7 +193,7 @@ def test_a_warm_up_that_is_to_be_found(file: Path) -> None:
 
 
 @pytest.mark.parametrize("changed", [{"set": {"run.load": "much"}}, {"variant": "three"}])
-def test_a_state_that_cannot_run_gets_a_sentence(file: Path, changed: dict[str, Any]) -> None:
+def test_a_state_that_cannot_run_gets_a_readable_error(file: Path, changed: dict[str, Any]) -> None:
     async def ask(tab: Tab) -> Any:
         question = {"state": {**ONE, **changed}}
         return (await tab.post("ask", question)).lines + (await tab.post("structure", question)).lines
@@ -203,7 +203,7 @@ def test_a_state_that_cannot_run_gets_a_sentence(file: Path, changed: dict[str, 
     assert "must be" in asked["error"]
 
 
-def test_a_later_question_ends_the_earlier_one_of_the_same_tab_only(file: Path) -> None:
+def test_a_new_request_cancels_the_previous_one_of_the_same_tab_only(file: Path) -> None:
     async def ask(tab: Tab) -> None:
         asked = [asyncio.create_task(tab.post("ask", {"state": ONE, "tab": name})) for name in ("a", "b")]
         await asyncio.sleep(0.05)
@@ -256,7 +256,7 @@ def settle(page: WatchedFile) -> int:
     return page.version
 
 
-def test_the_page_goes_on_while_the_file_has_a_mistake(file: Path) -> None:
+def test_the_page_keeps_working_while_the_file_has_an_error(file: Path) -> None:
     page = WatchedFile(file)
     assert settle(page) == 0
     file.write_text(TINY.replace("cpu", "cpuu"))
@@ -270,7 +270,7 @@ def test_the_page_goes_on_while_the_file_has_a_mistake(file: Path) -> None:
     assert (page.error, page.scenario.variants) == ("", ("one", "four"))
 
 
-def test_a_deleted_file_is_told_and_waited_for(file: Path) -> None:
+def test_a_deleted_file_is_reported_and_waited_for(file: Path) -> None:
     page = WatchedFile(file)
     file.unlink()
     settle(page)
@@ -280,7 +280,7 @@ def test_a_deleted_file_is_told_and_waited_for(file: Path) -> None:
     assert page.error == ""
 
 
-def test_what_an_edit_of_the_file_did(file: Path) -> None:
+def test_the_effect_of_a_file_edit_is_shown(file: Path) -> None:
     async def edit(tab: Tab) -> list[Any]:
         answers = []
         for text in (TINY, TINY.replace("5ms", "15ms"), "# slower\n" + TINY.replace("5ms", "15ms")):
@@ -326,7 +326,7 @@ def test_included_files_are_watched(file: Path) -> None:
     assert settle(page) == 1
 
 
-def test_files_of_numbers_are_watched(file: Path) -> None:
+def test_data_files_are_watched(file: Path) -> None:
     times = file.with_name("times.csv")
     times.write_text("5\n")
     file.write_text(TINY.replace("exponential(5ms)", "{empirical: {file: times.csv, unit: ms}}"))
@@ -337,7 +337,7 @@ def test_files_of_numbers_are_watched(file: Path) -> None:
     assert page.scenario.resolve("one") != before
 
 
-def test_a_tab_hears_that_the_file_was_saved(file: Path) -> None:
+def test_a_tab_is_notified_that_the_file_was_saved(file: Path) -> None:
     async def listen(tab: Tab) -> str:
         heard = asyncio.create_task(tab.get("changes"))
         await asyncio.sleep(0.05)

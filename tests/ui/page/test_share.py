@@ -1,4 +1,4 @@
-"""Links as input from others, addresses that stay, sliders for any number, faults for the file, and more runs."""
+"""Shared links as untrusted input, stable addresses, added sliders, saving faults, and adding runs."""
 
 from __future__ import annotations
 
@@ -54,7 +54,7 @@ def test_a_link_carries_included_files_as_one_text(file: Path) -> None:
     ],
     ids=["cut", "other", "letters", "newer", "large"],
 )
-def test_a_bad_link_gets_a_sentence(text: str, said: str) -> None:
+def test_a_bad_link_gets_a_readable_error(text: str, said: str) -> None:
     with pytest.raises(DsimError, match=said):
         read_link(text)
 
@@ -97,14 +97,14 @@ def test_the_address_of_a_port_stays_while_it_is_secret(tmp_path: Path, monkeypa
 
 def test_each_number_of_a_value_can_have_a_slider() -> None:
     scenario = load_text(TINY.replace("exponential(5ms)", '"lognormal(mean=5ms, cv=0.5)"'), "tiny.yaml")
-    assert [of.found[0] for of in editable_numbers(scenario, "two")] == ["5s", "3", "5ms", "0.5", "2", "50/s"]
+    assert [number.found[0] for number in editable_numbers(scenario, "two")] == ["5s", "3", "5ms", "0.5", "2", "50/s"]
     knob = slider(scenario, "one", "services.api.cpu", 1)
     assert knob and knob["label"] == "CPU time of api: cv" and knob["positions"][knob["at"]]["label"] == "0.5"
     assert knob["positions"][-1] == {"value": '"lognormal(mean=5ms, cv=5)"', "label": "5"}
     assert slider(scenario, "one", "services.api.instances", 0) is None
 
 
-def test_an_edit_is_told_value_by_value() -> None:
+def test_an_edit_is_described_value_by_value() -> None:
     before = {"title": "a", "services": {"api": {"instances": 2}, "db": {"cpu": "1ms"}}}
     now = {"title": "b", "services": {"api": {"instances": 3, "io": "2ms"}}}
     told = ["Instances of api: 2 → 3", "Waiting time of api: not set → 2 ms", "services.db is gone"]
@@ -114,14 +114,18 @@ def test_an_edit_is_told_value_by_value() -> None:
 def test_faults_are_written_below_those_of_the_file(file: Path) -> None:
     state = {**MORE, "acts": [{"do": "crash", "target": "api-host-1", "at_s": 2.0, "for_s": 1.0}]}
     names = [*save_faults(load(file), state), *save_faults(load(file), state)]
-    assert names == ["api-host-1 dies", "api-host-1 dies (2)"] == [of.cause for of in load(file).resolve("two").faults]
+    assert (
+        names
+        == ["api-host-1 dies", "api-host-1 dies (2)"]
+        == [fault.cause for fault in load(file).resolve("two").faults]
+    )
     assert file.read_text().startswith(TINY.rstrip()) and "150%" not in file.read_text()
 
 
-def test_runs_are_added_until_a_comparison_is_sure_and_no_longer(file: Path) -> None:
+def test_runs_are_added_only_until_a_comparison_is_conclusive(file: Path) -> None:
     state = {**ONE, "set": {"run.replications": "1", "traffic.users.timeout": "5ms"}}
     lines = visit(file, lambda tab: tab.post("ask", {"state": state, "until_sure": True})).lines
-    assert [of["unsure"] for of in lines if of.get("against_file")][-2:] == [True, False]
+    assert [update["unsure"] for update in lines if update.get("against_file")][-2:] == [True, False]
     assert lines[-1]["against_file"]["verdict"] == "worse" and lines[-1]["runs"] in (5, 10)
 
 

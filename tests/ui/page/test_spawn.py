@@ -9,7 +9,7 @@ import pytest
 from sim.ui.page import spawn
 
 
-def test_what_nobody_has_taken_is_ended_and_what_was_taken_goes_on(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_unclaimed_processes_are_stopped_and_claimed_ones_keep_running(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(spawn, "START", "import sys; sys.stdin.read()")
     with spawn.spawned_ahead():
         started: list[subprocess.Popen[bytes]] = list(spawn._ahead)

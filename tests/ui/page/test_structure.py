@@ -27,7 +27,7 @@ def check(found: Structure) -> None:
 
 
 @pytest.mark.parametrize("path", SCENARIOS, ids=lambda path: path.stem)
-def test_all_that_runs_stands_in_one_cell(path: Path) -> None:
+def test_every_instance_is_in_exactly_one_cell(path: Path) -> None:
     for model in sim.load(path).models.values():
         found = build_structure(model)
         check(found)
@@ -42,7 +42,7 @@ def test_calls_are_those_of_the_simulation() -> None:
     assert {call.name for call in build_structure(model).calls} == edges
 
 
-def test_columns_stand_in_the_order_of_calls() -> None:
+def test_columns_are_in_call_order() -> None:
     found = sim.structure(sim.load("questions/two-regions"), "both_active")
     kinds = {column.name: column.kind for column in found.columns}
     assert [*kinds.items()] == [("shop", "service"), ("orders", "store"), ("dns", "registry")]

@@ -1,4 +1,4 @@
-"""The processes that simulate for the page: what they answer, and that they are gone when they should be."""
+"""The worker processes that simulate for the page: their results, cancellation and shutdown."""
 
 from __future__ import annotations
 
@@ -67,7 +67,7 @@ def model() -> Model:
     return sim.load("quickstart").resolve("microservices")
 
 
-def test_runs_are_those_of_every_other_way(server: Server, model: Model) -> None:
+def test_worker_runs_equal_runs_started_any_other_way(server: Server, model: Model) -> None:
     parts: list[Series] = []
     run = server.do(server.workers.first(model, 3, parts.append))
     assert fingerprint(run) == fingerprint(simulate(model, 3))
@@ -77,7 +77,7 @@ def test_runs_are_those_of_every_other_way(server: Server, model: Model) -> None
     assert traced.traced
 
 
-def test_who_does_not_wait_any_more_ends_the_run(server: Server, model: Model) -> None:
+def test_an_abandoned_request_cancels_its_run(server: Server, model: Model) -> None:
     async def change_of_mind() -> Run:
         begun = asyncio.Event()
         long = sim.load_text(LONG, "long").resolve("baseline")
@@ -91,7 +91,7 @@ def test_who_does_not_wait_any_more_ends_the_run(server: Server, model: Model) -
     assert server.workers.processes == before
 
 
-def test_a_first_look_waits_for_nothing(server: Server, model: Model) -> None:
+def test_a_preview_is_not_queued(server: Server, model: Model) -> None:
     async def look() -> Run:
         long = sim.load_text(LONG, "long").resolve("baseline")
         narrowing = [asyncio.create_task(server.workers.more(long, number)) for number in range(3)]
@@ -105,9 +105,7 @@ def test_a_first_look_waits_for_nothing(server: Server, model: Model) -> None:
     assert server.do(look()).variant == "microservices"
 
 
-def test_a_first_look_that_others_hold_up_is_told_so(
-    server: Server, model: Model, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_a_delayed_preview_reports_the_delay(server: Server, model: Model, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("sim.ui.page.workers.BUSY_S", 0.2)
 
     async def look() -> None:
@@ -141,7 +139,7 @@ def test_a_process_that_was_killed_is_replaced(server: Server, model: Model) -> 
 
 
 @pytest.mark.slow
-def test_a_process_that_does_not_let_go_is_replaced(server: Server, model: Model) -> None:
+def test_an_unresponsive_process_is_replaced(server: Server, model: Model) -> None:
     async def stop() -> Run:
         long = sim.load_text(LONG, "long").resolve("baseline")
         running = [asyncio.create_task(server.workers.more(long, number)) for number in range(2)]

@@ -1,4 +1,4 @@
-"""The first picture of a comparison shows what was measured, and its title says it."""
+"""The first plot of a comparison shows the measured values, and its title states the result."""
 
 from __future__ import annotations
 
@@ -34,12 +34,12 @@ def test_bars_are_as_long_as_the_values_beside_them() -> None:
     found = results()
     _, p99, shares = answer(found, "users").axes
     expected = [found.estimates(variant, "users")["latency_p99_s"] for variant in ("base", "other")]
-    assert [bar.get_width() for bar in p99.patches] == [of.value for of in expected]
-    assert values(p99) == [measured(of, "time", spread=False) for of in expected]
+    assert [bar.get_width() for bar in p99.patches] == [estimate.value for estimate in expected]
+    assert values(p99) == [measured(estimate, "time", spread=False) for estimate in expected]
     assert values(shares) == ["100 %", "100 %"]
 
 
-def test_what_was_late_and_what_failed_are_told_apart() -> None:
+def test_late_and_failed_requests_are_distinguished() -> None:
     _, p99, shares = answer(results(failed=500, late=250), "users").axes
     assert [bar.get_width() for bar in shares.patches[3:]] == pytest.approx([70.0, 10.0, 20.0])
     assert values(shares) == ["100 %", "70.0 %"]
@@ -55,7 +55,7 @@ def test_the_title_names_the_worst_and_the_best() -> None:
     assert title(answer(found)) == "p99 of robots: other 40.01 ms, base 20.00 ms"
 
 
-def test_runs_with_two_fates_are_drawn_one_by_one() -> None:
+def test_bimodal_runs_are_drawn_individually() -> None:
     found = results()
     for run in found.of("other")[:2]:
         run.scopes[0] = fakes.scope("source", "users", np.full(500, 0.01), failed=1500)
@@ -117,7 +117,7 @@ def test_a_bar_that_is_far_too_long_is_broken() -> None:
         assert values(p99)[-1].startswith("10" if is_broken else "60")
 
 
-def test_many_variants_are_told_from_the_best_to_the_worst() -> None:
+def test_many_variants_are_ordered_from_best_to_worst() -> None:
     found = many(500.0)
     assert display_order(found)[-2:] == ["v0", "v3"]
     assert [text.get_text() for text in answer(found, "users").axes[0].get_yticklabels()] == display_order(found)

@@ -1,4 +1,4 @@
-"""Availability in the summary and as a picture."""
+"""Availability in the summary and in plots."""
 
 from __future__ import annotations
 
@@ -61,7 +61,7 @@ def test_the_summary_has_accounts_and_blast_radii(results: Results) -> None:
     assert failed["host dies"] > failed["stalls"] > 50 and failed["limps"] < 5
 
 
-def test_nothing_broke_and_no_objective_nothing_is_told() -> None:
+def test_availability_is_omitted_without_failures_or_an_objective() -> None:
     calm = run_scenario(
         load_text(TEXT, "calm.yaml", {"failures": None, "traffic.users.slo.availability": None}), replications=2
     )
@@ -114,7 +114,7 @@ def test_the_timeline_shows_what_was_up(results: Results) -> None:
         "web-3",
         "stock-3",
     ]
-    assert all(of[UP] == [(0.0, 60.0)] for of in found.values())
+    assert all(states[UP] == [(0.0, 60.0)] for states in found.values())
     for name in ("app-2", "web-2", "stock-2"):
         assert found[name][DOWN.upper()] == [(20.0, 25.0)]
     assert found["web-1"][STALLED.upper()] == [(30.0, 35.0)] and STALLED.upper() not in found["stock-1"]
@@ -127,7 +127,7 @@ def test_the_timeline_shows_what_was_up(results: Results) -> None:
     assert bands == [(0.0, 10.0), (20.0, 5.0), (30.0, 5.0), (40.0, 5.0)]
 
 
-def test_the_warm_up_is_in_the_picture_too() -> None:
+def test_the_timeline_includes_the_warm_up() -> None:
     early = run_scenario(load_text(TEXT, "early.yaml", {"failures.host dies.at": "2s"}), replications=1)
     spans = bars(early.plot.availability().axes[1])["users"][DOWN.upper()]
     assert round(spans[0][0]) == 2 and early.downtime().start_s.min() == 30.0
@@ -140,7 +140,7 @@ def test_one_replication_of_one_variant(results: Results) -> None:
         results.plot.availability(replication=7)
 
 
-def test_many_places_show_those_that_something_happened_to() -> None:
+def test_a_large_timeline_shows_only_affected_components() -> None:
     text = TEXT.replace("count: 3", "count: 30").replace("instances: 3", "instances: 30")
     figure = run_scenario(load_text(text, "many.yaml"), replications=1).plot.availability()
     labels = [label.get_text().strip() for label in figure.axes[1].get_yticklabels()]
@@ -156,6 +156,6 @@ def test_faults_that_always_overlap_are_named() -> None:
     assert told.startswith("Blast radius of host dies and stalls: another fault was active during every episode")
 
 
-def test_faults_apart_are_not_said_to_overlap(results: Results) -> None:
+def test_disjoint_faults_are_not_reported_as_overlapping(results: Results) -> None:
     _, sentences = availability_grids(results)
     assert not any(sentence.startswith("Blast radius of") for sentence in sentences)

@@ -54,7 +54,7 @@ def test_the_worst_verdict_comes_first_and_in_plain_words() -> None:
         difference("availability", -0.02, -0.01, "differs", variant="third"),
         difference("latency_p99_s", -0.01, 0.03, "undecided", variant="third", more_replications=123),
     )
-    assert [(of.meaning, of.variant, of.text) for of in verdicts(made)] == [
+    assert [(verdict.meaning, verdict.variant, verdict.text) for verdict in verdicts(made)] == [
         ("worse", "third", "availability 96.5 % instead of 98.0 % (by 1–2)"),
         ("better", "other", "p99 70 ms instead of 100 ms (by 20–40 ms)"),
         (
@@ -66,10 +66,10 @@ def test_the_worst_verdict_comes_first_and_in_plain_words() -> None:
     ]
 
 
-def test_throughput_that_follows_availability_is_no_second_verdict() -> None:
+def test_throughput_that_follows_availability_gets_no_second_verdict() -> None:
     worse = [difference(metric, -0.02, -0.01, "differs") for metric in ("availability", "throughput_per_s")]
-    assert [of.text.split()[0] for of in verdicts(comparison(*worse))] == ["availability"]
-    assert [of.text.split()[0] for of in verdicts(comparison(worse[1]))] == ["throughput"]
+    assert [verdict.text.split()[0] for verdict in verdicts(comparison(*worse))] == ["availability"]
+    assert [verdict.text.split()[0] for verdict in verdicts(comparison(worse[1]))] == ["throughput"]
 
 
 def test_what_cannot_be_compared_says_why_once() -> None:
@@ -78,10 +78,10 @@ def test_what_cannot_be_compared_says_why_once() -> None:
         difference("availability", 0.0, 0.01, "undecided"),
     )
     assert not_compared(made) == ("Not compared: p99 in other, since so many requests failed",)
-    assert [of.meaning for of in verdicts(made)] == ["undecided"]
+    assert [verdict.meaning for verdict in verdicts(made)] == ["undecided"]
 
 
-def test_every_metric_stands_behind_full() -> None:
+def test_every_metric_is_shown_with_full() -> None:
     made = comparison(
         difference("latency_p99_s", -0.04, -0.02, "differs"),
         difference("latency_mean_s", 0.001, 0.003, "undecided"),

@@ -1,4 +1,4 @@
-"""Faults in sentences: one an episode, one for all where there are many."""
+"""Descriptions of faults: one sentence per episode, or one for all episodes if there are many."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ def told(section: str) -> list[str]:
     return fault_sentences(run_scenario(load_text(TEXT + section, "f.yaml")))
 
 
-def test_a_fault_that_strikes_often_has_one_sentence() -> None:
+def test_a_frequent_fault_has_one_sentence() -> None:
     often, once = told(
         "failures: {collects: {pause: api-1, mtbf: 800ms, mttr: 200ms}, "
         "dies: {crash: {instance: db-1}, at: 5s, for: 2s}}"
@@ -34,7 +34,7 @@ def test_a_fault_that_strikes_often_has_one_sentence() -> None:
     assert 3.8 < float(found[2]) < 6.1
 
 
-def test_turns_of_one_entry_have_one_sentence() -> None:
+def test_repetitions_of_one_entry_have_one_sentence() -> None:
     roll = "failures: {deploy: {rolling_restart: api, at: 5s, every: 2s, for: 500ms}}"
     assert told(roll) == ["Fault “deploy”: 4 episodes from 5 s to 11.5 s, 2 s in all."]
     few = told(roll + "\nvariants: {few: {services: {api: {instances: 2}}}}")

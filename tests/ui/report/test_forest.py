@@ -32,7 +32,7 @@ def points(axes: Any) -> list[Any]:
     return [line for line in axes.lines if line.get_marker() not in ("None", "")]
 
 
-def test_a_panel_a_primary_metric_in_its_own_unit() -> None:
+def test_each_primary_metric_has_a_panel_in_its_own_unit() -> None:
     figure = forest(THREE)
     assert [axes.get_title("left") for axes in figure.axes] == ["throughput", "p99", "availability"]
     assert [axes.get_xlabel() for axes in figure.axes] == ["per second", "ms", "percentage points"]
@@ -41,7 +41,7 @@ def test_a_panel_a_primary_metric_in_its_own_unit() -> None:
     assert intervals(panel(figure, "availability")) == [pytest.approx((-2.0, -1.0))]
 
 
-def test_colour_and_marker_say_what_it_means() -> None:
+def test_colour_and_marker_show_the_verdict() -> None:
     figure = forest(THREE)
     looks = {
         axes.get_title("left"): (to_hex(point.get_color()).upper(), point.get_marker())
@@ -65,7 +65,7 @@ def test_words_say_how_much_and_what_share_of_the_baseline() -> None:
     assert texts == ["about equal", "−30 ms (−30 %)", "−1.5 points"]
 
 
-def test_the_margin_and_zero_are_in_sight() -> None:
+def test_the_margin_and_zero_are_visible() -> None:
     axes = panel(forest(THREE), "p99")
     (band,) = axes.collections
     xs = [x for x, _ in band.get_paths()[0].vertices]

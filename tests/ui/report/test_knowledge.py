@@ -1,4 +1,4 @@
-"""Service discovery in summaries, documents and pictures, from logs made by hand."""
+"""Service discovery in summaries, JSON documents and plots, from handwritten logs."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ def printed(what: Results) -> str:
     return buffer.getvalue()
 
 
-def test_one_table_tells_what_clients_knew(made: Results) -> None:
+def test_one_table_shows_what_clients_knew(made: Results) -> None:
     [known, locks], sentences = discovery_grids(made)
     rows = {row[0]: dict(zip(known.headers, row, strict=True)) for row in known.rows}
     assert rows["base"]["detect"] == "3.00 s" and rows["base"]["stale views"] == "6.50 s"
@@ -55,7 +55,7 @@ def test_one_table_tells_what_clients_knew(made: Results) -> None:
     assert any(sentence.startswith("Never:") for sentence in sentences)
 
 
-def test_it_is_told_only_where_somebody_tells_clients() -> None:
+def test_discovery_is_reported_only_with_a_dynamic_registry() -> None:
     alone = results({"static": [STATIC.replace("0 views view a api: api-1 api-2;", "")] * 2}, tells_clients=False)
     assert discovery_grids(alone) == ([], [])
     assert "Service discovery" not in printed(alone)
@@ -67,14 +67,14 @@ def test_a_store_of_locks_alone_has_its_own_table() -> None:
     assert grid.title == "Locks, per replication"
 
 
-def test_leaders_of_a_store_are_told_without_what_clients_knew_of_static_lists() -> None:
+def test_store_leaders_are_reported_without_discovery_data_for_static_lists() -> None:
     [grid], sentences = discovery_grids(results({"led": [LED, LED]}, tells_clients=False))
     assert (grid.title, grid.headers) == ("Leaders, per replication", ["variant", "unwritable", "elections"])
     assert grid.rows == [["led", "1.50 s", "1.00"]]
     assert sentences == []
 
 
-def test_summary_notebook_comparison_and_document_have_it(made: Results) -> None:
+def test_discovery_appears_in_summary_notebook_comparison_and_document(made: Results) -> None:
     assert "Service discovery" in printed(made) and "Locks, per replication" in printed(made)
     buffer = io.StringIO()
     print_comparison(made, made.compare("base"), Console(file=buffer, width=200), full=True)
@@ -84,7 +84,7 @@ def test_summary_notebook_comparison_and_document_have_it(made: Results) -> None
     assert stale["value"] == 10.0
 
 
-def test_violations_are_sentences(made: Results) -> None:
+def test_violations_are_described_in_sentences(made: Results) -> None:
     broken = replace(made, runs=[replace(made.runs[0], violations=["two leaders in term 3"] * 7), *made.runs[1:]])
     text = printed(broken)
     assert text.count("Violated (base, replication 0): two leaders in term 3") == 5
@@ -114,7 +114,7 @@ def test_stale_seconds_are_the_coloured_area(made: Results) -> None:
     assert area(views(made, "base"), STALE) == pytest.approx(0.62 * 6.5 / 2)
 
 
-def test_pictures_are_offered_where_they_show_something(made: Results) -> None:
+def test_plots_are_offered_only_where_they_show_something(made: Results) -> None:
     assert variants_with_views(made) == ["base", "static"]
     assert variants_with_elections(made) == ["led"]
     with pytest.raises(DsimError, match="has no elections"):
@@ -127,9 +127,9 @@ def test_pictures_are_offered_where_they_show_something(made: Results) -> None:
         views(made, "base", replication=9)
 
 
-def test_reigns_end_with_death_or_resignation(made: Results) -> None:
+def test_leadership_ends_with_a_crash_or_resignation(made: Results) -> None:
     found = leaderships(journal_of(made, "led", 0))
-    assert [(of.member, of.label, of.start_s, of.end_s) for of in found] == [
+    assert [(leadership.member, leadership.label, leadership.start_s, leadership.end_s) for leadership in found] == [
         ("api-1", "term 1", 0.0, 4.0),
         ("api-2", "term 2", 5.5, 9.0),
     ]

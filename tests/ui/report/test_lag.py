@@ -1,4 +1,4 @@
-"""The picture of queues through time."""
+"""The plot of queue backlog over time."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ variants: {called: {services: {api: {steps: [{call: mailer}]}}}, queued: {}}
 """
 
 
-def test_it_shows_messages_and_the_age_of_the_oldest() -> None:
+def test_the_lag_plot_shows_backlog_and_age_of_the_oldest_message() -> None:
     figure = lag(sim.run(sim.load_text(AWAY, "s.yaml"), replications=1))
     waiting, age = figure.axes
     assert waiting.get_title(loc="left") == "queued: up to 4.50 s behind"
@@ -31,7 +31,7 @@ def test_it_shows_messages_and_the_age_of_the_oldest() -> None:
         assert np.max(line.get_ydata()) == pytest.approx(most, abs=1.0)
 
 
-def test_it_says_that_there_is_no_queue() -> None:
+def test_the_lag_plot_reports_that_there_is_no_queue() -> None:
     plain = AWAY.replace("{publish: jobs.mail}", "{call: mailer}").replace(", consume: {jobs.mail: {}}", "")
     plain = plain.replace("stores: {jobs: {rabbitmq: {queues: {mail: {}}}}}\n", "")
     with pytest.raises(DsimError, match="no variant has a queue"):

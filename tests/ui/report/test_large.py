@@ -37,6 +37,6 @@ def test_the_busiest_come_first_and_the_rest_is_counted(results: sim.Results) ->
     assert "and 40 less busy; dsim run --full shows all" in text
 
 
-def test_all_are_a_flag_away(results: sim.Results) -> None:
+def test_a_flag_shows_all_services(results: sim.Results) -> None:
     names, text = printed(results, full=True)
     assert names == [f"s{n}" for n in range(60)] and "less busy" not in text

@@ -1,4 +1,4 @@
-"""The picture of latency holds the shares that were measured."""
+"""The latency plot shows the measured distribution."""
 
 from __future__ import annotations
 
@@ -65,7 +65,7 @@ def test_failures_are_a_plateau() -> None:
     assert dotted.get_xdata()[1] > figure.axes[0].get_xlim()[1]
 
 
-def test_a_panel_a_source_with_the_same_colours() -> None:
+def test_each_source_has_a_panel_with_the_same_colours() -> None:
     figure = latency_ccdf(results())
     assert [axes.get_title("left") for axes in figure.axes] == ["users", "robots"]
     for axes in figure.axes:
@@ -76,7 +76,7 @@ def test_a_panel_a_source_with_the_same_colours() -> None:
     assert legend.get_title().get_text() == "fake"
 
 
-def test_an_unknown_source_names_those_there_are() -> None:
+def test_an_unknown_source_lists_the_valid_ones() -> None:
     with pytest.raises(DsimError, match="there are users, robots"):
         latency_ccdf(results(), "user")
 
@@ -104,7 +104,7 @@ def test_more_variants_than_colours_differ_in_their_dashes() -> None:
 
 
 @pytest.mark.slow
-def test_drawing_leaves_no_trace() -> None:
+def test_plotting_has_no_side_effects() -> None:
     before = dict(mpl.rcParams)
     figure = latency_ccdf(results())
     assert dict(mpl.rcParams) == before

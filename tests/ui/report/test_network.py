@@ -1,4 +1,4 @@
-"""The picture of a network: what is written into it, and where its places stand."""
+"""The network diagram: its labels and layout."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ def texts(figure: Figure) -> set[str]:
     return {found.get_text() for found in figure.findobj(Text) if found.get_text()}
 
 
-def test_what_a_picture_of_a_graph_says() -> None:
+def test_labels_of_a_graph_diagram() -> None:
     """Of the 1.6 Mb of 1000 responses a second half leave each of two leaves."""
     written = texts(picture(RACKS))
     assert {"Four racks", "10 µs, 1Gbps, 0.01 % lost", "saturates first"} <= written
@@ -45,7 +45,7 @@ def test_what_a_picture_of_a_graph_says() -> None:
     assert {"80.4 %", "40.2 %"} <= written
 
 
-def test_what_a_picture_of_zones_says() -> None:
+def test_labels_of_a_zone_diagram() -> None:
     scenario = load(VALID / "network-racks-and-regions.yaml")
     written = texts(network(scenario.resolve("baseline")))
     assert {"zone a", "zone b", "zone c", "region eu", "region us", "rack-1: app-1", "log-host-1", "(users)"} <= written
@@ -64,13 +64,13 @@ def test_every_network_can_be_drawn(file: Path) -> None:
             assert figure.bbox.y0 <= extent.y0 and extent.y1 <= figure.bbox.y1, text.get_text()
 
 
-def test_a_scenario_without_a_network_is_told_so() -> None:
+def test_a_scenario_without_a_network_is_reported() -> None:
     with pytest.raises(DsimError, match="has no network to draw; add network"):
         picture("scenario: s\nservices: {a: {cpu: 1ms}}\ntraffic: {u: {to: a, arrivals: poisson(1/s)}}\n")
 
 
 @pytest.mark.parametrize("graph", [fat_tree(4), leaf_spine(2, 3, 4), nx.balanced_tree(2, 3)])
-def test_switches_stand_above_what_they_connect(graph: nx.Graph) -> None:
+def test_switches_are_drawn_above_what_they_connect(graph: nx.Graph) -> None:
     """Levels as far from the hosts as links are."""
     positions = graph_layout(nx.relabel_nodes(graph, str))
     hosts = [v for v in graph if graph.degree[v] == 1]

@@ -1,4 +1,4 @@
-"""What a reader has to be told stands under the tables and in the documents."""
+"""Notes for the reader appear under the tables and in the JSON documents."""
 
 from __future__ import annotations
 
@@ -26,12 +26,12 @@ expect: [{that: availability < 99.9%, after: 5s}]
 
 def test_expectations_are_judged_on_the_runs_at_hand(tmp_path: Path) -> None:
     results = sim.run(sim.load_text(SCENARIO, "told.yaml"), directory=tmp_path / "out")
-    for of in (results, sim.load_results(tmp_path / "out")):
-        assert claim_lines(of)[-1].endswith("% < 99.9 %")
-        assert [judged["status"] for judged in document(of)["expect"]] == ["holds"]
+    for variant_results in (results, sim.load_results(tmp_path / "out")):
+        assert claim_lines(variant_results)[-1].endswith("% < 99.9 %")
+        assert [judged["status"] for judged in document(variant_results)["expect"]] == ["holds"]
 
 
-def test_faults_at_random_are_told_as_such() -> None:
+def test_random_faults_are_reported_as_random() -> None:
     results = sim.run(sim.load_text(SCENARIO, "told.yaml"))
     assert has_random_faults(results)
     told = fault_sentences(results)

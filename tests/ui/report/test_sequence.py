@@ -1,4 +1,4 @@
-"""Message-sequence charts, of an election told by hand."""
+"""Message sequence charts of a handwritten election."""
 
 from __future__ import annotations
 
@@ -51,7 +51,7 @@ def bars(lane: int, **options: object) -> list[str]:
     return [names[to_hex(bar.get_facecolor())] for bar in sorted(found, key=lambda bar: float(bar.get_y()))]
 
 
-def test_lanes_stand_in_natural_order_and_change_colour_with_the_role() -> None:
+def test_lanes_are_in_natural_order_and_change_colour_with_the_role() -> None:
     (axes,) = sequence(election(), control=CONTROL_LOG).axes
     assert [label.get_text() for label in axes.get_xticklabels()] == ["etcd-1", "etcd-2", "etcd-10"]
     assert bars(0) == ["leader", "down"]
@@ -59,7 +59,7 @@ def test_lanes_stand_in_natural_order_and_change_colour_with_the_role() -> None:
     assert bars(2) == ["follower"]
 
 
-def test_what_was_lost_ends_in_a_cross() -> None:
+def test_a_lost_message_ends_in_a_cross() -> None:
     (axes,) = sequence(election(), control=CONTROL_LOG).axes
     assert sum(line.get_marker() == "x" for line in axes.lines) == 3
 
@@ -72,7 +72,7 @@ def test_each_message_says_its_kind_and_term() -> None:
     assert len(said) == 6
 
 
-def test_words_of_messages() -> None:
+def test_message_labels() -> None:
     assert kind_of(VoteReply(C, B, 5, granted=False)) == "vote reply: no"
     assert kind_of((VoteReply(C, B, 5, granted=True), "gossip")) == "vote reply +1"
     assert kind_of(Answer("ok", VoteReply(C, B, 5, granted=True))) == "vote reply"
@@ -80,6 +80,6 @@ def test_words_of_messages() -> None:
     assert kind_of("hello") == label_of("hello") == "hello"
 
 
-def test_nothing_to_draw_is_a_sentence() -> None:
+def test_an_empty_chart_gets_a_readable_message() -> None:
     with pytest.raises(DsimError, match="has no message there"):
         sequence(election(), from_s=9.0)

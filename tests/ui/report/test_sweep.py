@@ -1,4 +1,4 @@
-"""What a sweep says in sentences."""
+"""The text summary and the plots of a sweep."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ def sweep(p99_ms: list[float], over: str = "1..4", limit_ms: float = 100.0) -> S
         ([math.inf, math.inf, 50, 50], "p99 falls from ∞ to 50 ms;", "met at 3 to 4, not met at 1 to 2."),
     ],
 )
-def test_the_answer(p99_ms: list[float], change: str, objective: str) -> None:
+def test_the_sweep_summary_states_the_answer(p99_ms: list[float], change: str, objective: str) -> None:
     first, second = sweep_sentences(sweep(p99_ms))
     assert first.startswith(f"users: {change}")
     assert first.endswith("availability stays > 99.9 %; throughput stays near 100/s.")
@@ -68,9 +68,9 @@ def grid(over: dict[str, str], *points: tuple[float, float, float]) -> list[str]
     metrics = "availability", "throughput_per_s", "latency_p99_s"
     found = [
         SweepPoint(
-            "plain", at, {"users": {m: Estimate(x, 0.99 * x, 1.01 * x) for m, x in zip(metrics, of, strict=True)}}
+            "plain", at, {"users": {m: Estimate(x, 0.99 * x, 1.01 * x) for m, x in zip(metrics, point, strict=True)}}
         )
-        for at, of in zip(values, points, strict=True)
+        for at, point in zip(values, points, strict=True)
     ]
     return sweep_sentences(Sweep("Shop", ranges, ("plain",), {}, tuple(found), 4, 0))
 

@@ -1,4 +1,4 @@
-"""The picture of who called whom, and of who is to blame."""
+"""The call graph diagram and its marking of the culprit."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ def marked_arrows(figure: Figure) -> int:
     return colours.count(style.VERMILLION.lower())
 
 
-def test_the_culprit_and_the_way_to_it_are_marked() -> None:
+def test_the_culprit_and_the_path_to_it_are_marked() -> None:
     figure = sim.run(sim.load_text(STOREFRONT, "f.yaml"), workers=1).plot.system()
     written = texts(figure)
     assert written.count("cause") == 1
@@ -32,7 +32,7 @@ def test_the_culprit_and_the_way_to_it_are_marked() -> None:
     assert rates[-5:] == pytest.approx([80, 80, 80, 80, 160], rel=0.03)  # recommend is tried twice
 
 
-def test_a_large_system_is_folded_except_for_the_way_to_its_culprit() -> None:
+def test_a_large_system_is_collapsed_except_for_the_path_to_its_culprit() -> None:
     scenario = sim.load_text(tree(40, slow=30, duration_s=5), "f.yaml")
     results = sim.run(scenario, workers=1)
     for figure in (results.plot.system(), plots.topology(scenario.resolve("baseline"))):

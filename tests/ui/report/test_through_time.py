@@ -1,4 +1,4 @@
-"""The picture of a run through time holds the rates and latencies of its windows."""
+"""The time series plot shows the rates and latencies of each window of a run."""
 
 from __future__ import annotations
 
@@ -88,7 +88,7 @@ def test_each_variant_has_a_row_with_its_numbers() -> None:
     assert figure.axes[0].get_xlim() == (0.0, 12.0)
 
 
-def test_who_has_no_answer_is_slower_than_all_others() -> None:
+def test_unanswered_requests_rank_as_slowest() -> None:
     found = results()
     for replication in found.of("other"):
         replication.series.loc[replication.series["window_start_s"] >= 7.5, "p99_s"] = math.inf
@@ -134,14 +134,14 @@ def test_a_fault_of_one_variant_stands_with_that_variant() -> None:
     assert [text.get_text() for text in other.texts] == ["db dies"]
 
 
-def test_faults_at_random_are_shown_with_the_run_that_they_struck() -> None:
+def test_random_faults_are_shown_with_the_run_they_affected() -> None:
     found = results()
     found.of("base")[1].faults = [("db dies", 8.0, 9.0)]
     assert only(found).rates[0, 0] == pytest.approx(80 / 2.5)
     assert only(found, "other").rates[0, 0] == pytest.approx(85 / 2.5)
 
 
-def test_names_that_would_cover_each_other_stand_on_two_lines() -> None:
+def test_overlapping_names_go_on_two_lines() -> None:
     found = results()
     for replication in found.runs:
         replication.faults = [("a fault with a long name", 4.0, 5.0), ("and another one", 4.5, 5.5)]
@@ -149,7 +149,7 @@ def test_names_that_would_cover_each_other_stand_on_two_lines() -> None:
     assert other.xyann[1] > one.xyann[1]
 
 
-def test_two_fates_are_shown_not_averaged() -> None:
+def test_bimodal_outcomes_are_shown_not_averaged() -> None:
     found = Results({"base": fakes.outlined()}, [run("base", r) for r in range(6)], wall_s=0.1)
     for replication in found.runs[:3]:
         late = replication.series["window_start_s"] >= 7.5

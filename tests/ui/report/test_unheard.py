@@ -1,4 +1,4 @@
-"""Work whose answer nobody takes is told; links stand where nodes do."""
+"""Wasted work is reported, and links can be bottlenecks just as nodes can."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ def results(text: str) -> Results:
     return run_scenario(load_text(text, "s.yaml"))
 
 
-def test_answers_that_come_after_the_timeout_are_nobodys() -> None:
+def test_responses_after_the_timeout_count_as_wasted_work() -> None:
     [sentence] = wasted_work_sentences(results(SLOW))
     found = re.fullmatch(
         r"Wasted work: callers had already given up on ([\d.]+) ±[\d.]+ % in impatient of what db finished\.",

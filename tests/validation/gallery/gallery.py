@@ -1,4 +1,4 @@
-"""Scenarios of the gallery, run shorter than a reader would, and what their lessons are held against."""
+"""Helpers that run gallery scenarios with a shorter duration, and the references that they are checked against."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Zones: measured availability against k of n where that applies, and where it does not, against what does."""
+"""Zones: measured availability against the k-of-n formula, or another model where that does not apply."""
 
 from __future__ import annotations
 
@@ -94,7 +94,7 @@ def share_with_enough(run: Run, faults: Sequence[FaultOutline]) -> float:
     for name, start_s, end_s in run.faults:
         for host in hosts_of[name]:
             down[host] |= (start_s <= times_s) & (times_s < end_s)
-    return float((HOSTS - sum(of.astype(int) for of in down.values()) >= NEEDED).mean())
+    return float((HOSTS - sum(is_down.astype(int) for is_down in down.values()) >= NEEDED).mean())
 
 
 @pytest.mark.parametrize("variant", ZONES)
@@ -138,7 +138,7 @@ def test_requests_answered_are_those_of_each_state(variant: str) -> None:
 
 
 @pytest.mark.parametrize("variant, tries", [("one_try", 1), ("three_tries", 3)])
-def test_who_picks_at_random_loses_what_dead_hosts_are_given(variant: str, tries: int) -> None:
+def test_random_balancing_loses_the_requests_sent_to_dead_hosts(variant: str, tries: int) -> None:
     """1 - (dead / 6)^tries, while there are hosts enough."""
     of_state = answered(BEYOND, variant)
     for up in (5, 4, 3):
@@ -170,7 +170,7 @@ def test_behind_long_queues_the_storm_outlasts_the_outage() -> None:
     assert max(available(run, "users", late_s) for run in ran.of("busy_long_queue")) < 0.1
 
 
-def test_a_shared_cause_takes_all_hosts_at_once() -> None:
+def test_a_common_cause_fails_all_hosts_at_once() -> None:
     """Hosts that all die with rate β / mtbf, beside the zones and their own deaths."""
     beta, mtbf_s, mttr_s = 0.2, 1200.0, 40.0
     own = mtbf_s / (mtbf_s + (1 - beta) * mttr_s)

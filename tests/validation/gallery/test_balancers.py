@@ -21,7 +21,7 @@ WORST_FIRST = ("random", "round_robin", "weighted_round_robin", "power_of_two", 
 
 
 @pytest.mark.parametrize("worse, better", list(pairwise(WORST_FIRST)))
-def test_knowing_more_helps(worse: str, better: str) -> None:
+def test_better_informed_balancers_have_lower_latency(worse: str, better: str) -> None:
     ran = results("balancers", 10, *SHORTER)
     assert longer_s(ran, worse, better, "users").low > 0
 
@@ -49,7 +49,7 @@ def calls_of(model: Model) -> Iterator[Call]:
 
 
 @pytest.mark.parametrize("q", [None, 0.99], ids=["mean", "p99"])
-def test_common_random_numbers_tell_the_two_best_apart(q: float | None) -> None:
+def test_common_random_numbers_distinguish_the_two_best(q: float | None) -> None:
     ran = results("balancers", 10, *SHORTER)
     two, all_ten = ([latency_s(run, "users", q) for run in ran.of(v)] for v in ("power_of_two", "least_outstanding"))
     paired = np.std(np.subtract(two, all_ten), ddof=1)

@@ -1,4 +1,4 @@
-"""A cache takes three quarters of the load off the database; an empty one makes an overload that stays."""
+"""A cache takes three quarters of the load off the database; an empty cache causes a lasting overload."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ def test_a_warm_cache_leaves_the_database_a_quarter() -> None:
 
 
 @pytest.mark.slow
-def test_redis_finds_as_much_as_a_cache_in_the_process() -> None:
+def test_redis_has_the_same_hit_ratio_as_an_in_process_cache() -> None:
     for run in results(NAME, 2).of("redis"):
         calls = run.scope("call", "shop.main → hot.get (db.main)")
         assert calls.cached["hits"] / calls.cohort.offered == pytest.approx(0.737, abs=0.01)

@@ -1,4 +1,4 @@
-"""A bad version: 5 % of the traffic meet it for three intervals of Flagger, all of it after a rolling update."""
+"""A bad version gets 5 % of the traffic for three Flagger intervals, but all of it after a rolling update."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Threads bind requests that wait; an event loop lets short computations stand behind long ones."""
+"""Waiting requests tie up threads; in an event loop, short computations queue behind long ones."""
 
 from __future__ import annotations
 
@@ -20,13 +20,13 @@ def test_a_thread_pool_obeys_littles_law_on_an_idle_machine() -> None:
 
 
 @pytest.mark.parametrize("variant", ["goroutines", "event_loops"])
-def test_who_holds_no_thread_loses_no_lookup(variant: str) -> None:
+def test_models_that_hold_no_thread_lose_no_lookup(variant: str) -> None:
     ran = results("concurrency-models", 4, *SHORTER)
     assert ran.estimates(variant, "waiting")["answered_share"].value == 1.0
     assert mean_of(ran, variant, "waiting") == pytest.approx(LOOKUP_S, rel=0.01)
 
 
-def test_short_renders_stand_behind_long_ones_in_an_event_loop() -> None:
+def test_short_renders_queue_behind_long_ones_in_an_event_loop() -> None:
     ran = results("concurrency-models", 4, *SHORTER)
     assert mean_of(ran, "event_loops", "computing", 0.5) > 5 * mean_of(ran, "goroutines", "computing", 0.5)
     assert longer_s(ran, "event_loops", "goroutines", "computing").low > 15e-3

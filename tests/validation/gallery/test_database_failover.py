@@ -1,4 +1,4 @@
-"""A synchronous replica costs a round trip, and saves what a primary takes that has been cut off."""
+"""A synchronous replica costs a round trip, and prevents the loss of writes on a partitioned primary."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ RATE_PER_S, CUT_S = 100.0, 240.0
 WAYS_S, WORK_S, FLUSH_S, ROUND_TRIP_S = 2 * 0.25e-3, 0.1e-3, 1e-3, 80e-3
 
 
-def test_a_cut_off_primary_loses_what_it_takes_until_it_steps_down() -> None:
+def test_a_partitioned_primary_loses_the_writes_it_accepts_until_it_steps_down() -> None:
     found = results("database-failover", 3)
     for run in found.of("asynchronous"):
         steps_down_s = min(line[0] for line in run.journal if line[2] == "unwritable") - CUT_S

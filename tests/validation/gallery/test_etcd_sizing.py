@@ -1,4 +1,4 @@
-"""What a member more costs a write, and what it saves: majorities by the binomial law, elections by etcd's timers."""
+"""Cost and benefit of more etcd members: quorums follow the binomial distribution, elections etcd's timers."""
 
 from __future__ import annotations
 
@@ -23,12 +23,12 @@ def ran() -> Results:
     return results("etcd-sizing", 4)
 
 
-def of(variant: str) -> list[Run]:
+def runs_of(variant: str) -> list[Run]:
     return list(ran().of(variant))
 
 
 def available(variant: str) -> float:
-    counts = [run.scope("source", "writers").cohort for run in of(variant)]
+    counts = [run.scope("source", "writers").cohort for run in runs_of(variant)]
     return sum(c.outcomes["ok"] for c in counts) / sum(c.offered for c in counts)
 
 
@@ -39,7 +39,7 @@ def without_majority(members: int) -> float:
 def test_a_write_alone_waits_for_about_the_median_disk() -> None:
     """One way and back from the api; one member: a flush. More: there and back to followers, and most writes come to
     one, which forwards them, and is told of the commit. The median of seven disks is close to that of three."""
-    medians = {name: float(np.mean([latency_s(run, "writers", 0.5) for run in of(name)])) for name in SIZES}
+    medians = {name: float(np.mean([latency_s(run, "writers", 0.5) for run in runs_of(name)])) for name in SIZES}
     assert medians["one"] == pytest.approx(0.0001 + 2 * MESSAGE_S + MEDIAN_FLUSH_S, rel=0.2)
     for name in ("three", "five", "seven"):
         assert 2 * MESSAGE_S < medians[name] - medians["one"] < 2 * MESSAGE_S + 2 * MESSAGE_S + FLUSH_S
@@ -47,7 +47,9 @@ def test_a_write_alone_waits_for_about_the_median_disk() -> None:
 
 
 def test_many_writes_share_a_flush() -> None:
-    rates = [np.mean([run.scope("source", "bulk").throughput_per_s for run in of(f"{name}_full")]) for name in SIZES]
+    rates = [
+        np.mean([run.scope("source", "bulk").throughput_per_s for run in runs_of(f"{name}_full")]) for name in SIZES
+    ]
     assert min(rates) > 10 / FLUSH_S
     assert rates[0] > 2 * rates[1]
     assert rates[1] > rates[2] > rates[3] > 0.8 * rates[1]

@@ -11,6 +11,6 @@ from tests.validation.gallery.gallery import FOLDER, NAMES
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", NAMES)
-def test_it_holds(name: str) -> None:
+def test_gallery_expectations_hold(name: str) -> None:
     result = CliRunner().invoke(app, ["check", str(FOLDER / f"{name}.yaml"), "--budget", "10min"])
     assert result.exit_code == 0, result.output

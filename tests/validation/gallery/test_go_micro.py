@@ -1,4 +1,4 @@
-"""go-micro's caches: what a dead process costs is how old lists may be; what a forgetful registry costs, how fresh."""
+"""go-micro's caches: stale lists make a dead process costly, and fresh lists make a registry reset costly."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ def test_lists_are_as_old_as_a_registration_and_a_cache(variant: str, over_s: fl
     assert mean(variant, "converge_s") == pytest.approx(over_s + cache_s / 2, rel=0.1)
 
 
-def test_who_asks_a_forgetful_registry_often_hears_of_a_part() -> None:
+def test_frequent_queries_to_a_reset_registry_return_partial_lists() -> None:
     """Clients with lists of 5 s all know the first instance that registers again, and no other for up to 30 s."""
     restart = ("failures.a process dies=null", "failures.a machine dies=null", "run.warmup=800s")
     found = results("go-micro", 1, *restart)

@@ -1,5 +1,5 @@
-"""A slow machine is worse than a dead one where requests are sent in turn, and not where callers count what is
-outstanding (Huang et al., HotOS 2017)."""
+"""A slow machine is worse than a dead one under round robin, but not under least-outstanding balancing (Huang et al.,
+HotOS 2017)."""
 
 from __future__ import annotations
 
@@ -22,8 +22,8 @@ def ran() -> Results:
     return results("gray-failure", 4, UNTIL, "run.drain=5s")
 
 
-def share(variant: str, from_s: float = 10.0, of: Results | None = None) -> float:
-    return float(np.mean([available(run, "users", from_s) for run in (of or ran()).of(variant)]))
+def share(variant: str, from_s: float = 10.0, results: Results | None = None) -> float:
+    return float(np.mean([available(run, "users", from_s) for run in (results or ran()).of(variant)]))
 
 
 @cache
@@ -39,20 +39,18 @@ def gain(variant: str, metric: str) -> float:
 
 
 @pytest.mark.parametrize("metric", ["throughput_per_s", "latency_p99_s", "availability"])
-def test_in_turn_a_slow_machine_is_worse_than_a_dead_one(metric: str) -> None:
+def test_with_round_robin_a_slow_machine_is_worse_than_a_dead_one(metric: str) -> None:
     assert gain("slow", metric) < 0
     assert gain("process_dead", metric) >= 0
 
 
 @pytest.mark.parametrize("variant", ["slow_power_of_two", "slow_least_outstanding"])
 @pytest.mark.parametrize("metric", ["latency_p99_s", "availability"])
-def test_counting_what_is_outstanding_a_slow_machine_is_better_than_a_dead_one_in_turn(
-    variant: str, metric: str
-) -> None:
+def test_a_slow_machine_with_least_outstanding_beats_a_dead_one_with_round_robin(variant: str, metric: str) -> None:
     assert gain(variant, metric) > 0
 
 
-def test_counting_what_is_outstanding_sends_more_to_a_process_that_refuses_at_once() -> None:
+def test_least_outstanding_sends_more_to_a_process_that_refuses_at_once() -> None:
     assert gain("process_dead_least_outstanding", "availability") < 0
     assert share("process_dead_least_outstanding") < share("process_dead") - 0.005
 

@@ -1,4 +1,5 @@
-"""A database that is slow for ten seconds: retries keep it down for good; what ends the outage, and when."""
+"""A database is slow for ten seconds, and retries keep it down indefinitely. Tests which fixes end the outage, and
+when."""
 
 from __future__ import annotations
 
@@ -16,7 +17,7 @@ def shares(variant: str, from_s: float) -> list[float]:
 
 
 @pytest.mark.parametrize("rate, recovers", [(280, False), (130, True)])
-def test_below_half_of_what_it_can_do_one_retry_is_safe(rate: int, recovers: bool) -> None:
+def test_below_half_of_capacity_one_retry_is_safe(rate: int, recovers: bool) -> None:
     """Bronson et al., "Metastable Failures in Distributed Systems", HotOS 2021, section 2: a database for 300/s, one
     retry after 1 s, an outage of 10 s. At 280/s the outage stays; below 150/s the queue shrinks, if slowly."""
     changes = "services.db.cpu=exponential(13.333ms)", f"traffic.users.arrivals=poisson({rate}/s)"

@@ -41,12 +41,12 @@ def test_own_files_come_first() -> None:
         ("shpo", "shop.yaml"),
     ],
 )
-def test_a_wrong_name_leads_to_the_nearest(given: str, near: str) -> None:
+def test_a_misspelled_name_suggests_the_nearest(given: str, near: str) -> None:
     Path("shop.yaml").touch()
     with pytest.raises(DsimError, match=f"^{given}: there is no such file; did you mean {near}?"):
         locate(given)
 
 
-def test_a_name_like_no_other_leads_to_the_list() -> None:
+def test_an_unknown_name_points_to_the_list() -> None:
     with pytest.raises(DsimError, match="that dsim list shows"):
         locate("abc")

@@ -1,4 +1,4 @@
-"""Under overload a service answers as many requests as it can only if it refuses the others, and at once."""
+"""An overloaded service keeps its goodput at capacity only if it rejects excess requests immediately."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ LIMITS = ("fixed", "token_bucket", "leaky_bucket", *MEASURING, "quick_codel", "f
 
 
 @pytest.mark.parametrize("load", [1.6, 3.0])
-def test_goodput_stays_at_the_capacity_with_a_limit_and_ends_without(load: float) -> None:
+def test_goodput_stays_at_capacity_with_a_limit_and_collapses_without(load: float) -> None:
     """The buckets let 95 % of the capacity through; vegas and envoy_adaptive sometimes leave a worker without work."""
     ran = results("overload", 1, f"run.load={load:.0%}")
 

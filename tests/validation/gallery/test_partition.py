@@ -1,4 +1,4 @@
-"""Who notices a partition depends on whom one asks; what it burns, on the transport (Alquraan et al., OSDI 2018)."""
+"""Partitions: detection depends on the observer, and wasted work on the transport (Alquraan et al., OSDI 2018)."""
 
 from __future__ import annotations
 
@@ -42,13 +42,13 @@ def ended_while_cut(variant: str, source: str) -> tuple[int, int]:
         ("one_way_ideal", 1 / 9, 1 / 9, 0),
     ],
 )
-def test_both_tries_meet_silence(variant: str, lost_in_a: float, lost_in_b: float, lost_in_c: float) -> None:
+def test_both_attempts_get_no_response(variant: str, lost_in_a: float, lost_in_b: float, lost_in_c: float) -> None:
     for source, share in (("in_a", lost_in_a), ("in_b", lost_in_b), ("in_c", lost_in_c)):
         failed, ended = ended_while_cut(variant, source)
         assert abs(failed / ended - share) <= 4 * sqrt(share * (1 - share) / ended)
 
 
-def test_what_is_carried_out_for_nobody_is_a_matter_of_the_transport() -> None:
+def test_wasted_work_depends_on_the_transport() -> None:
     nobodys = {
         variant: float(np.mean([wasted_requests(run, "orders")[0] for run in ran().of(variant)]))
         for variant in ("whole", "partial", "one_way", "one_way_grpc", "one_way_ideal")
@@ -62,7 +62,7 @@ def test_what_is_carried_out_for_nobody_is_a_matter_of_the_transport() -> None:
 
 
 @pytest.mark.parametrize("variant, well", [("one_way", True), ("one_way_ideal", True), ("one_way_grpc", False)])
-def test_one_old_connection_outlasts_the_cut(variant: str, well: bool) -> None:
+def test_one_old_connection_outlasts_the_partition(variant: str, well: bool) -> None:
     for run in ran().of(variant):
         failed = run.series[(run.series["kind"] == "source") & (run.series["failed"] > 0)]
         last_s = float(failed["window_start_s"].max())

@@ -1,4 +1,4 @@
-"""A call fails while nobody is there to take it; a queue keeps the work, and its delay can be worked out."""
+"""A call fails while its server is down; a queue keeps the work, with a delay that can be calculated."""
 
 from __future__ import annotations
 

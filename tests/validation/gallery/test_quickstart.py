@@ -1,4 +1,4 @@
-"""The cut costs some milliseconds on a good day, and multiplies what a dead node costs."""
+"""Splitting into services adds a few milliseconds without faults, and multiplies the impact of a dead node."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def test_without_a_crash_only_the_calls_remain() -> None:
     assert 0 < longer.value < 10e-3
 
 
-def test_callers_that_count_what_they_wait_for_hardly_lose_a_request() -> None:
+def test_least_outstanding_callers_hardly_lose_a_request() -> None:
     ran = results("quickstart", 4, *SHORTER[:2], *BALANCED)
     assert all(ran.estimates(variant, "shoppers")["answered_share"].value > 0.999 for variant in ran.variants)
     assert mean_of(ran, "monolith", "shoppers", 0.99) < 0.1

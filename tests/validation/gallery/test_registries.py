@@ -1,5 +1,5 @@
-"""The gallery's ways to find a service, against the rules of the real systems (their documented timers and what their
-sources make of them), worked out here by hand: means within 5 %."""
+"""The gallery's service discovery mechanisms, against values derived by hand from the documentation and source of the
+real systems. Means must agree within 5 %."""
 
 from __future__ import annotations
 
@@ -60,7 +60,7 @@ def mean(results: Results, measure: str) -> float:
     return float(row["value"])
 
 
-def test_etcd_by_its_leases() -> None:
+def test_etcd_detection_time_follows_its_leases() -> None:
     """Keep-alives leave when a third of the lease (10 s) is over, at the next tick of 0.5 s: every 3.5 s. The leader
     looks for leases that are over every 0.5 s. So 10 s, less half of 3.5, plus half of 0.5; watchers hear at once."""
     results = of_one_by_one("etcd")
@@ -71,7 +71,7 @@ def test_etcd_by_its_leases() -> None:
     assert stale_s == pytest.approx(10 * VIEWS * expected_s, rel=WITHIN)
 
 
-def test_consul_by_its_checks() -> None:
+def test_consul_detection_time_follows_its_checks() -> None:
     """The agent on the node looks every 10 s, and one failure, which is refused at once, is enough: what is left of a
     period. Who asked by a blocking query hears at once."""
     results = of_one_by_one("consul")
@@ -79,7 +79,7 @@ def test_consul_by_its_checks() -> None:
     assert mean(results, "converge_all_s") == pytest.approx(10.0 / 2, rel=WITHIN)
 
 
-def test_kubernetes_by_its_lists_of_containers() -> None:
+def test_kubernetes_detection_time_follows_its_container_listing() -> None:
     """Kubelets list their containers every second: what is left of it. A proxy writes its rules at once, unless it has
     done so twice within a second."""
     results = of_one_by_one("kubernetes")
@@ -87,7 +87,7 @@ def test_kubernetes_by_its_lists_of_containers() -> None:
     assert mean(results, "converge_all_s") == pytest.approx(1.0 / 2, rel=2 * WITHIN)
 
 
-def test_eureka_by_its_lease_its_eviction_task_and_its_caches() -> None:
+def test_eureka_detection_time_follows_its_lease_eviction_task_and_caches() -> None:
     """A renewal, every 30 s, sets the lease's time to now + 90 s and the lease is over another 90 s after that. Each of
     three servers looks every 60 s. A client hears of it from its server's response cache (30 s), when it fetches (30 s)
     and its balancer refreshes (30 s)."""
@@ -97,7 +97,7 @@ def test_eureka_by_its_lease_its_eviction_task_and_its_caches() -> None:
     assert mean(results, "converge_s") == pytest.approx(over_s + 60.0 / 2 + 3 * 30.0 / 2, rel=WITHIN)
 
 
-def test_nobody_notices_where_nobody_looks() -> None:
+def test_a_failure_goes_undetected_without_checks() -> None:
     for variant in ("static", "dns"):
         results = of_one_by_one(variant)
         assert (results.registry("death")[["detect_s", "converge_all_s"]] == math.inf).all(axis=None)
@@ -115,7 +115,7 @@ def test_the_order_of_registries() -> None:
 TOGETHER = "failures={dies: {crash: cart-7, at: 30s}, leads: {crash: {leader: registry}, at: 30s}}"
 
 
-def test_a_leader_that_dies_too_makes_it_longer_with_etcd() -> None:
+def test_a_simultaneous_leader_crash_delays_detection_with_etcd() -> None:
     """The least of two patiences of 10 to 19 ticks of 0.1 s after the last heartbeat; then all leases anew, and an
     election timeout on top (`lessor.Promote`), and half of the half second between looks."""
     shares = [((20 - ticks) / 10) ** 2 for ticks in range(10, 20)]  # both have at least so many
@@ -131,7 +131,7 @@ def story() -> tuple[Results, pd.DataFrame]:
     return results, results.registry("death").set_index(["variant", "instance"])
 
 
-def test_three_deaths_at_once_are_not_believed_by_eureka() -> None:
+def test_eureka_does_not_evict_three_simultaneous_failures() -> None:
     """Thirteen instances renew twice a minute: below int(26 · 0.85) = 22 renewals nothing is evicted. 24 are more, 20
     are not."""
     _, deaths = story()
@@ -140,7 +140,7 @@ def test_three_deaths_at_once_are_not_believed_by_eureka() -> None:
         assert deaths.loc[("etcd", instance), "detect_s"] < 11.0
 
 
-def test_without_a_registry_clients_go_on_with_what_they_know_but_for_dns() -> None:
+def test_during_a_registry_outage_clients_keep_their_lists_except_with_dns() -> None:
     """Its servers are down from 1583 to 1823 s. A name's 60 s are over after a minute at most."""
     results, deaths = story()
     for variant in ("consul", "etcd", "kubernetes"):

@@ -1,4 +1,4 @@
-"""Silence: what patience, timeouts, retries, connections and balancing make of a host and a zone that die."""
+"""Effect of timeouts, retries, connections and balancing when a host and a zone stop responding."""
 
 from __future__ import annotations
 
@@ -33,14 +33,14 @@ def failed(ran: Results, variant: str, span_s: tuple[float, float]) -> float:
     return float(1 - rows["good"].sum() / ended)
 
 
-def test_nothing_fails_that_is_not_told_to_give_up(ran: Results) -> None:
+def test_nothing_fails_without_a_timeout(ran: Results) -> None:
     """A dead host gives retries nothing to do."""
     assert good(ran, "retries") == pytest.approx(good(ran, "patient"), abs=0.003)
     assert good(ran, "patient") < 0.9
     assert ran.estimates("patient", "users")["answered_share"].value > 0.999
 
 
-def test_a_timeout_alone_fails_what_meets_the_dead(ran: Results) -> None:
+def test_a_timeout_alone_fails_requests_sent_to_dead_hosts(ran: Results) -> None:
     """In turn: one request in six, then two."""
     assert failed(ran, "timeout", HOST_DEAD_S) == pytest.approx(1 / 6, abs=0.01)
     assert failed(ran, "timeout", ZONE_DEAD_S) == pytest.approx(2 / 6, abs=0.01)
@@ -52,14 +52,14 @@ def test_with_retries_only_three_dead_in_a_row_fail(ran: Results) -> None:
     assert failed(ran, "timeout_and_retries", ZONE_DEAD_S) == pytest.approx(1 / 3**3, abs=0.006)
 
 
-def test_a_timeout_that_is_too_short_gives_up_on_the_living(ran: Results) -> None:
+def test_a_timeout_that_is_too_short_fails_requests_to_healthy_hosts(ran: Results) -> None:
     healthy_s = (20.0, 38.0)
     assert failed(ran, "too_short", healthy_s) > 0.005
     assert failed(ran, "timeout_and_retries", healthy_s) == 0.0
     assert good(ran, "too_short") < good(ran, "timeout_and_retries") - 0.02
 
 
-def test_a_connect_timeout_does_where_most_requests_dial(ran: Results) -> None:
+def test_a_connect_timeout_suffices_where_most_requests_open_a_connection(ran: Results) -> None:
     assert good(ran, "connect_timeout") == pytest.approx(good(ran, "timeout_and_retries"), abs=0.002)
 
 
@@ -71,7 +71,7 @@ def test_one_connection_is_silent_after_the_host_is_back(ran: Results) -> None:
     assert failed(ran, "timeout_and_retries", after_s) < 0.001
 
 
-def test_who_counts_what_he_waits_for_needs_no_timeout(ran: Results) -> None:
+def test_least_outstanding_needs_no_timeout(ran: Results) -> None:
     assert good(ran, "least_outstanding") > 0.9995
     assert mean_of(ran, "least_outstanding", "users", 0.99) < 0.1
     assert longer_s(ran, "patient", "least_outstanding", "users", 0.99).value > 20.0

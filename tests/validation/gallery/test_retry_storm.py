@@ -1,4 +1,4 @@
-"""What keeps a service down after a spike is retries: down it stays where tries × rate is more than it can do."""
+"""Retries keep a service down after a spike if attempts × rate exceeds its capacity."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ def late(variant: str, *overrides: str) -> list[float]:
     return [available(run, "users", LATE_S) for run in ran.of(variant)]
 
 
-def test_with_four_tries_chance_decides_who_recovers() -> None:
+def test_with_four_tries_recovery_is_a_matter_of_chance() -> None:
     shares = late("four_tries")
     assert all(share > RECOVERED or share < DOWN for share in shares)
     assert 0 < sum(share < DOWN for share in shares) < len(shares)

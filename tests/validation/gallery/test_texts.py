@@ -1,4 +1,4 @@
-"""Every scenario of the gallery says what it asks, what to guess and what to look at."""
+"""Every gallery scenario states its question, what to predict and what to look at."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ MODELINE = "# yaml-language-server: $schema="
 
 
 @pytest.mark.parametrize("name", NAMES)
-def test_it_states_its_lesson(name: str) -> None:
+def test_the_scenario_states_its_lesson(name: str) -> None:
     text = (FOLDER / f"{name}.yaml").read_text()
     assert text.startswith(f"{MODELINE}{'../' * name.count('/')}schema.json\n")
     document = data_of(text)

@@ -1,4 +1,4 @@
-"""Two regions: how long users call a dead one, who they are, and what a reserve costs while all is well."""
+"""Two regions: how long and which users call a dead region, and what a standby region costs without faults."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ def test_purchases_fail_everywhere_until_the_replica_is_the_primary() -> None:
         assert 22.0 < failed / 16.0 < 42.0
 
 
-def test_without_its_active_region_a_reserve_hits_everybody() -> None:
+def test_losing_the_active_region_of_a_standby_setup_affects_all_users() -> None:
     for run in runs("reserve"):
         assert errors_s(run)[1] == pytest.approx(errors_s(run)[0], abs=15.0)
 

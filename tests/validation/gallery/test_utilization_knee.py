@@ -22,7 +22,7 @@ def test_latency_follows_the_closed_form(load: int) -> None:
         assert estimate.half_width < 0.6 * truth_s, metric
 
 
-def test_the_busier_the_wider_the_interval() -> None:
+def test_higher_utilization_widens_the_interval() -> None:
     ran = results("utilization-knee", 8, *SHORTER)
     widths = [e.half_width / e.value for e in (ran.estimates(v, "users")["latency_mean_s"] for v in ran.variants)]
     assert widths[-1] > 3 * widths[0]

@@ -1,6 +1,6 @@
-"""From a system with a trouble to the few lines that show it.
+"""Shrink a failing system to the few lines that reproduce the problem.
 
-python -m tests.validation.ordinary.shrink 7         # seed
+Usage: `python -m tests.validation.ordinary.shrink SEED`
 """
 
 from __future__ import annotations

@@ -30,7 +30,7 @@ def test_an_ordinary_system_gets_a_true_answer(seed: int) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("first", range(1001, 3001, 250))
-def test_many_more_do_with_every_index_checked(first: int) -> None:
+def test_many_ordinary_systems_pass_with_bounds_checking(first: int) -> None:
     environment = os.environ | {"NUMBA_BOUNDSCHECK": "1", "PYTHONPATH": str(ROOT)}
     command = [sys.executable, "-m", "tests.validation.ordinary.truths", str(first), str(first + 249)]
     done = subprocess.run(command, cwd=ROOT, env=environment, capture_output=True, text=True, timeout=3600, check=True)
@@ -38,7 +38,7 @@ def test_many_more_do_with_every_index_checked(first: int) -> None:
     assert not wrong, "\n".join(wrong)
 
 
-def test_a_trouble_is_shown_in_few_lines() -> None:
+def test_a_failing_system_shrinks_to_few_lines() -> None:
     """A planted one: whatever has a queue and a cache is taken to be wrong."""
     tree = next(tree for tree in map(system, range(1, 99)) if {"jobs", "cache"} <= tree.get("stores", {}).keys())
     small = shrink(tree, lambda tree: "planted" * ({"jobs", "cache"} <= tree.get("stores", {}).keys()))

@@ -96,9 +96,13 @@ def _kept(state: Any, queue: int) -> int:
 
 def lost_commits(model: Model, run: Run) -> Iterator[str]:
     """A write that waited for a replica survives the primary."""
-    safe = {of.name for of in model.components if isinstance(of, Postgres) and of.needed}
+    safe = {component.name for component in model.components if isinstance(component, Postgres) and component.needed}
     is_one_crash = sum(line.event == "down" for line in run.journal if line.component == "truth") <= 1
-    safe |= {of.name for of in model.components if isinstance(of, RedisCache) and of.wait and is_one_crash}
+    safe |= {
+        component.name
+        for component in model.components
+        if isinstance(component, RedisCache) and component.wait and is_one_crash
+    }
     for _, _, event, database, count in run.journal:
         if event == LOST_WRITES and database in safe:
             yield f"lost: {count} synchronous writes of {database}"
@@ -128,7 +132,7 @@ def _faults(text: str, results: Results) -> Iterator[str]:
     """A fault does not help."""
     if without := {section: "null" for section in ("failures", "chaos") if f"{section}:" in text}:
         calm = sim.run(load_text(text, "system.yaml", without), workers=1, replications=1)
-        struck, well = (good_share(of.runs[:1]) for of in (results, calm))
+        struck, well = (good_share(compared.runs[:1]) for compared in (results, calm))
         if struck > well + CHANCE:
             yield f"availability {struck:.4f} with faults, {well:.4f} without"
 

@@ -14,7 +14,7 @@ THREE = ("a", "b", "c")
 FIVE = ("a", "b", "c", "d", "e")
 
 machine: type[Raft] = Raft
-"""What the tests run: `test_broken_machines_are_caught` puts broken ones here."""
+"""What the tests run: `test_raft_mutants_are_caught` puts broken ones here."""
 
 
 def numbers(seed: int) -> Callable[[int], int]:

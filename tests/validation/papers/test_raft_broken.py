@@ -1,4 +1,4 @@
-"""Machines that are wrong in one way, and the claims of the paper and the thesis that catch them."""
+"""Raft mutants, and the claims of the paper and the thesis that catch them."""
 
 from __future__ import annotations
 
@@ -77,12 +77,12 @@ BROKEN: list[tuple[type[Raft], Callable[[], None]]] = [
     (AnswersReadsAlone, safety.test_8_a_deposed_leader_answers_no_read),
     (SkipsTheConsistencyCheck, lambda: rules.test_figure_2_append_2_the_entry_before_must_match(5, 1, False)),
     (ShieldsNobody, thesis.test_4_2_3_no_vote_within_the_least_election_timeout_of_hearing_a_leader),
-    (ShieldsNobody, leaders.test_9_6_not_while_a_leader_is_heard),
+    (ShieldsNobody, leaders.test_9_6_no_pre_vote_while_a_leader_is_heard),
 ]
 
 
 @pytest.mark.parametrize("broken, claim", BROKEN)
-def test_broken_machines_are_caught(broken, claim, monkeypatch) -> None:
+def test_raft_mutants_are_caught(broken, claim, monkeypatch) -> None:
     claim()
     monkeypatch.setattr(raft_group, "machine", broken)
     with pytest.raises(AssertionError):

@@ -99,7 +99,7 @@ def test_5_2_heartbeats_keep_a_follower() -> None:
     assert one.role == "follower"
 
 
-def test_5_2_a_follower_that_hears_nothing_stands() -> None:
+def test_5_2_a_follower_that_hears_nothing_starts_an_election() -> None:
     """It takes the next term, votes for itself and asks all others at once."""
     one = member(stored([1, 1, 2], term=3), members=FIVE)
     sent = time_out(one)
@@ -122,7 +122,7 @@ def test_figure_2_followers_a_vote_denied_does_not_delay_the_election() -> None:
     assert (one.term, one.due_tick - one.now) == (7, 1)
 
 
-def test_figure_2_followers_a_vote_given_begins_the_timeout_anew() -> None:
+def test_figure_2_followers_granting_a_vote_resets_the_timeout() -> None:
     one = member(stored(term=2))
     one.tick(one.due_tick - 1)
     say(one, VoteRequest("b", "a", 7, 0, 0))
@@ -197,7 +197,7 @@ def test_figure_2_the_vote_survives_a_restart() -> None:
     assert not say(again, VoteRequest("c", "a", 3, 0, 0))[0].granted
 
 
-def test_5_2_a_new_leader_speaks_to_all_at_once() -> None:
+def test_5_2_a_new_leader_sends_heartbeats_to_all_at_once() -> None:
     one = candidate()
     sent = say(one, VoteReply("b", "a", one.term, granted=True))
     assert [(type(message), message.receiver) for message in sent] == [(Append, "b"), (Append, "c")]

@@ -55,7 +55,7 @@ def test_6_4_one_round_confirms_all_reads_before_it() -> None:
 # --- 9.6 PreVote, 10.2.1 ---------------------------------------------------------------------------------------------
 
 
-def test_9_6_first_it_asks_without_touching_its_term() -> None:
+def test_9_6_a_pre_vote_does_not_increment_the_term() -> None:
     one = member(stored([1]), pre_vote=True)
     sent = time_out(one)
     assert (one.role, one.term, one.vote) == ("precandidate", 1, None)
@@ -86,12 +86,12 @@ def test_9_6_a_pre_vote_changes_nothing_at_the_voter() -> None:
     assert (one.term, one.vote, one.due_tick - one.now) == (1, None, 1)
 
 
-def test_9_6_not_to_a_log_that_lags() -> None:
+def test_9_6_no_pre_vote_for_a_lagging_log() -> None:
     one = member(stored([1, 1]), pre_vote=True)
     assert not say(one, VoteRequest("b", "a", 2, 1, 1, pre=True))[0].granted
 
 
-def test_9_6_not_while_a_leader_is_heard() -> None:
+def test_9_6_no_pre_vote_while_a_leader_is_heard() -> None:
     assert say(shielded(pre_vote=True), VoteRequest("c", "a", 2, 5, 5, pre=True)) == []
 
 
@@ -110,7 +110,7 @@ def test_9_6_a_server_that_comes_back_from_a_partition_does_not_disturb() -> Non
     assert (group.leaders(), group["a"].term, group["c"].role) == (["a"], 1, "follower")
 
 
-def test_9_6_without_it_the_same_server_deposes_the_leader() -> None:
+def test_9_6_without_pre_vote_the_same_server_deposes_the_leader() -> None:
     group = Group()
     group.elect("a")
     group.cut = {"c"}

@@ -11,7 +11,7 @@ from tests.validation.papers.raft_group import Group, say, shielded, wait
 # --- 3.10 leadership transfer ----------------------------------------------------------------------------------------
 
 
-def test_3_10_the_target_stands_at_once_and_wins() -> None:
+def test_3_10_the_target_campaigns_at_once_and_wins() -> None:
     group = Group(pre_vote=True, check_quorum=True)
     group.elect("a")
     assert group["a"].transfer_leadership("b")
@@ -75,6 +75,6 @@ def test_4_2_3_no_vote_within_the_least_election_timeout_of_hearing_a_leader() -
         assert say(one, VoteRequest("c", "a", 9, 5, 5))[0].granted
 
 
-def test_4_2_3_a_leadership_transfer_passes_the_shield() -> None:
+def test_4_2_3_a_leadership_transfer_bypasses_the_disruption_guard() -> None:
     one = shielded(check_quorum=True)
     assert say(one, VoteRequest("c", "a", 2, 5, 5, transfer=True))[0].granted

@@ -121,7 +121,7 @@ def test_dissemination_is_no_slower_than_serf_says(size: int, healthy_s: float, 
     assert mean(last_to_hear_s(size, seed, loss=0.3, config=TIRELESS) for seed in range(runs)) <= lossy_s
 
 
-def test_what_the_limit_of_transmissions_leaves_out_push_pull_brings():
+def test_push_pull_delivers_what_the_retransmit_limit_drops():
     """With 30 % loss and memberlist's limit, about one member in 300 of a group of 30 never hears by gossip alone."""
     with pytest.raises(AssertionError, match="never heard"):
         [last_to_hear_s(30, seed, loss=0.3) for seed in range(10)]
@@ -239,11 +239,11 @@ def unharmed_by_one_deaf_pair(config: Config) -> None:
     assert not group.log
 
 
-def test_others_are_asked_before_anyone_is_suspected():
+def test_indirect_probes_precede_suspicion():
     unharmed_by_one_deaf_pair(CALM)
 
 
-def test_a_stream_saves_whom_datagrams_do_not_reach():
+def test_a_stream_fallback_saves_members_that_datagrams_do_not_reach():
     """memberlist: a ping over TCP beside the indirect ones."""
     group = Group(5, CALM, loss=1.0)
     group.run(60)
@@ -351,7 +351,7 @@ def with_beliefs(mutant: type[MembershipTable]) -> type[Member]:
     return type(f"Member{mutant.__name__}", (Member,), {"beliefs_class": mutant})
 
 
-def test_broken_members_are_caught():
+def test_swim_mutants_are_caught():
     with pytest.raises(AssertionError):
         no_resurrections(with_beliefs(ForgivesTheDead), 0)
     with pytest.raises(AssertionError):

@@ -1,4 +1,4 @@
-"""A proxy that makes a server on this machine seem far away."""
+"""A proxy that adds network latency to a local server."""
 
 from __future__ import annotations
 

@@ -161,9 +161,11 @@ def databases(programs: Path, pooler: Path, folder: Path) -> dict[str, Any]:
     )
     (folder / "users").write_text('"nobody" ""\n')
     server, port = free_port(), free_port()
-    versions = [subprocess.check_output([of, "--version"], text=True) for of in (programs / "postgres", pooler)]
+    versions = [
+        subprocess.check_output([program, "--version"], text=True) for program in (programs / "postgres", pooler)
+    ]
     with running([programs / "postgres", "-D", "db", "-h", HERE, "-p", str(server), "-k", folder], folder):
-        found = {"versions": [of.splitlines()[0] for of in versions], "plain": sessions(server, 103)}
+        found = {"versions": [version.splitlines()[0] for version in versions], "plain": sessions(server, 103)}
         for mode in ("session", "transaction"):
             (folder / "pooler.ini").write_text(POOLER.format(here=HERE, server=server, port=port, mode=mode))
             with running([pooler, "pooler.ini"], folder):

@@ -104,7 +104,7 @@ def hits(binary: str) -> list[dict[str, int]]:
     """Requests at a constant rate: a `get` each, and a `set` after each miss."""
     about = keys()
     with ExitStack() as stack:
-        servers = {of: stack.enter_context(started(binary, "-m", str(of[0]))) for of in CACHES}
+        servers = {cache: stack.enter_context(started(binary, "-m", str(cache[0]))) for cache in CACHES}
         start = time.monotonic()
         for number, key in enumerate(about, 1):
             if number % 20 == 0:
