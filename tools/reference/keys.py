@@ -99,7 +99,7 @@ def _defaults(keys: Sequence[Key], column: str) -> str:
 
 def _others(versions: Mapping[str, str]) -> str:
     """` (3.4: false)`"""
-    alike = {default: [name for name, of in versions.items() if of == default] for default in versions.values()}
+    alike = {default: [name for name, value in versions.items() if value == default] for default in versions.values()}
     told = "; ".join(f"{', '.join(names)}: {default}" for default, names in alike.items())
     return f" ({told})" if told else ""
 
@@ -112,7 +112,7 @@ def _keys(sources: Sequence[str]) -> dict[str, Key]:
             keys = {name: key for name, key in keys.items() if name not in gone}
         else:
             before, _, name = source.rpartition("=")
-            keys |= {before + key: of for key, of in _declared(name).items()}
+            keys |= {before + key: declaration for key, declaration in _declared(name).items()}
     return keys
 
 
@@ -122,12 +122,12 @@ def _declared(name: str) -> dict[str, Key]:
     if "/" in name:
         place, _, short = name.partition("/")
         kinds: Mapping[str, Any] = {**FILTERS, "by": STRATEGIES, "scaler": SCALERS}[place]
-        kind = next(of for full, of in kinds.items() if full.partition("@")[0] == short)
+        kind = next(candidate for full, candidate in kinds.items() if full.partition("@")[0] == short)
         return {
             key: Key(rule.meaning, "none" if key in kind.one_of else _default(rule, rule.default is None))
             for key, rule in kind.parameters.items()
         }
-    cls = next(of for of in (*_below(Form), *_below(Settings)) if of.__name__ == name)
+    cls = next(candidate for candidate in (*_below(Form), *_below(Settings)) if candidate.__name__ == name)
     return _of_form(cls) if issubclass(cls, Form) else _of_settings(cls)
 
 
@@ -149,8 +149,10 @@ def _of_form(form: Any) -> dict[str, Key]:
 
 def _of_settings(cls: type[Settings]) -> dict[str, Key]:
     def versions(rule: Parameter) -> dict[str, str]:
-        others = {name: of[rule.attribute] for name, of in cls.versions.items() if rule.attribute in of}
-        return {name: _default(replace(rule, default=of, left_out="")) for name, of in others.items()}
+        others = {
+            name: defaults[rule.attribute] for name, defaults in cls.versions.items() if rule.attribute in defaults
+        }
+        return {name: _default(replace(rule, default=value, left_out="")) for name, value in others.items()}
 
     is_preset = len(cls.versions) > 4  # too many for a cell; `dsim list` shows them
     return {
@@ -163,7 +165,7 @@ def _default(rule: Parameter, is_required: bool = False) -> str:
     if rule.left_out or is_required:
         return rule.left_out or REQUIRED
     if rule.item:
-        return _code(f"{{{', '.join(f'{key}: {written_default(of)}' for key, of in rule.item.items())}}}")
+        return _code(f"{{{', '.join(f'{key}: {written_default(item_rule)}' for key, item_rule in rule.item.items())}}}")
     if rule.default is None and None not in rule.words.values():
         return "hosts of its own" if rule.kind == "names" else "none"
     return _code(written_default(rule).replace("µ", "u"))

@@ -1,4 +1,5 @@
-"""glibc's resolver, Node's idle connections, PostgreSQL's and PgBouncer's bounds; see the README beside this."""
+"""Validation against glibc's resolver, Node's idle connections, and the connection limits of PostgreSQL and PgBouncer;
+see README.md in this folder."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A CPU limit and CPython's lock, against what `measure_cpu.py` measured."""
+"""A CPU limit and CPython's global interpreter lock, against the measurements of `measure_cpu.py`."""
 
 from __future__ import annotations
 
@@ -32,17 +32,17 @@ traffic: {{users: {{to: api, arrivals: poisson(1/s)}}}}
     runs = [simulate(model, replication) for replication in range(10)]
     latencies = [run.scope("source", "users").latency for run in runs]
     return {
-        "mean_s": np.mean([of.mean_s for of in latencies]),
-        **{f"p{q}_s": np.mean([of.quantile_s(q / 100) for of in latencies]) for q in (25, 50, 75, 95)},
+        "mean_s": np.mean([latency.mean_s for latency in latencies]),
+        **{f"p{q}_s": np.mean([latency.quantile_s(q / 100) for latency in latencies]) for q in (25, 50, 75, 95)},
         "throttled_share": np.mean([run.gauge_of["instance", "api-1"].throttled_share for run in runs]),
     }
 
 
-def test_half_a_core_by_a_cgroup() -> None:
+def test_a_cgroup_limit_of_half_a_core_matches_the_measurement() -> None:
     assert with_a_limit("2", "cores: 500m,") == pytest.approx(REAL["limited"], rel=0.15)
 
 
-def test_a_core_of_half_the_speed_is_something_else() -> None:
+def test_a_half_speed_core_differs_from_a_half_core_quota() -> None:
     assert with_a_limit("0.5", "")["p50_s"] > 2 * REAL["limited"]["p50_s"]
 
 

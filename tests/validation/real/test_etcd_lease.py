@@ -62,7 +62,7 @@ def test_a_lease_ends_as_measured() -> None:
 
 
 @pytest.mark.parametrize("every_s", [0.0001, 0.25, 1.0], ids=["as documented", "twice as often", "half as often"])
-def test_other_looks_do_not_fit(every_s: float, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_other_expiry_scan_intervals_do_not_match(every_s: float, monkeypatch: pytest.MonkeyPatch) -> None:
     """Mutants; the first ends leases when their time is over, as the documentation has it."""
     if every_s < 0.01:
         late = Lessor.expired

@@ -36,6 +36,6 @@ def simulated(case: str) -> tuple[float, float]:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("case", CASES)
-def test_writes_that_fail_and_that_are_lost(case: str) -> None:
+def test_failed_and_lost_writes_match_the_measurement(case: str) -> None:
     """Within 15 %; where hardly any do, within three writes."""
     assert simulated(case) == pytest.approx(tuple(MEASURED.loc[case]), rel=0.15, abs=3)

@@ -38,7 +38,7 @@ traffic: {{users: {{to: api, arrivals: poisson(1/s)}}}}
 
 
 @pytest.mark.parametrize("gomaxprocs", [1, 2])
-def test_latency_under_a_limit_lies_between_the_shortest_turn_and_the_longest(gomaxprocs: int) -> None:
+def test_latency_under_a_cpu_limit_lies_between_the_shortest_and_longest_time_slice(gomaxprocs: int) -> None:
     assert mean_s(gomaxprocs, "slice: 20ms") < REAL["limited"][str(gomaxprocs)]["mean_s"] < mean_s(gomaxprocs)
 
 

@@ -53,7 +53,7 @@ def recorded(policy: str, folder: Path, overrides: Mapping[str, Any] | None = No
     return pd.read_parquet(path).sort_values("index", ignore_index=True)
 
 
-def test_the_traces_say_what_was_published() -> None:
+def test_the_traces_match_the_published_figures() -> None:
     printed = {"roundrobin": (163.7, 114, 494, 747), "leastconn": (98.9, 72, 287, 435)}
     for policy, figures in printed.items():
         latency = measured_latency_ms(policy)
@@ -130,7 +130,7 @@ def test_without_the_proxy_and_with_the_drawn_services(policy: str) -> None:
 
 
 @pytest.mark.parametrize("policy", POLICIES)
-def test_the_other_policy_does_not_fit(policy: str) -> None:
+def test_the_wrong_policy_does_not_match(policy: str) -> None:
     """The mutant of these tests: the other policy, or a second worker, misses by tens of milliseconds."""
     real = measured_latency_ms(policy).mean()
     other = next(name for key, name in POLICIES.items() if key != policy)

@@ -65,7 +65,7 @@ def predicts(simulated: np.ndarray, measured_mean: float) -> bool:
     return abs(simulated.mean() - measured_mean) < half
 
 
-def test_a_process_is_killed() -> None:
+def test_detection_of_a_killed_process_matches_the_measurement() -> None:
     model = model_of("connecting", Crash, 12.0)
     out, back = out_and_back_s(model, simulate(model))
     assert predicts(out, 4.96)
@@ -74,14 +74,14 @@ def test_a_process_is_killed() -> None:
     assert 2.0 < back.min() < 2.1 and 3.9 < back.max() < 4.02
 
 
-def test_a_process_is_stopped() -> None:
+def test_detection_of_a_stopped_process_matches_the_measurement() -> None:
     """Each probe lasts its timeout, which is the interval, and the next begins an interval later."""
     model = model_of("asking", Pause, 14.0)
     out, _ = out_and_back_s(model, simulate(model))
     assert predicts(out, 11.1)
 
 
-def test_a_stopped_process_goes_on() -> None:
+def test_recovery_of_a_resumed_process_matches_the_measurement() -> None:
     """A probe that waits when the process goes on is answered at once, and the second comes an interval later: 2.0 s;
     measured were 1.96 s. From 14 s after the stop on, whatever the phase, the fourth probe waits."""
     model = replace(model_of("asking", Pause, 14.0), sources=())

@@ -208,7 +208,7 @@ MISSES: dict[str, Callable[[], float]] = {
 
 @pytest.mark.slow
 @pytest.mark.parametrize("row", HITS)
-def test_within_15_percent(row: str) -> None:
+def test_published_kafka_figures_match_within_15_percent(row: str) -> None:
     assert HITS[row]() == pytest.approx(PUBLISHED[row], rel=0.15)
 
 

@@ -1,4 +1,5 @@
-"""Client libraries decided about some hundred calls, and the models decide the same. See the README beside this."""
+"""The models make the same decisions as real client libraries on several hundred calls; see README.md in this
+folder."""
 
 from __future__ import annotations
 

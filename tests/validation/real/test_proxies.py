@@ -25,7 +25,9 @@ def measured(trace: str) -> pd.DataFrame:
 
 def replayed(trace: str, folder: Path, number: int = 0, **overrides: str) -> pd.DataFrame:
     """A row for each simulated request, by number."""
-    model = load(FOLDER / "proxies.yaml", {key.replace("__", "."): of for key, of in overrides.items()}).resolve(trace)
+    model = load(FOLDER / "proxies.yaml", {key.replace("__", "."): value for key, value in overrides.items()}).resolve(
+        trace
+    )
     path = folder / "requests.parquet"
     simulate(replace(model, run=replace(model.run, record="all")), number, requests_path=path)
     return pd.read_parquet(path).sort_values("index", ignore_index=True)

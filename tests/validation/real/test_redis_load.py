@@ -54,7 +54,7 @@ def burst(command: str) -> dict[str, float]:
     slow = [run.windows.start_s[dict(run.windows.of("source"))["users"]["p50_s"] > 0.1] for run in runs]
     return {
         "mean_s": fmean(run.scope("source", "users").latency.mean_s for run in runs),
-        "gone_at_s": fmean(max(of, default=0.0) for of in slow),
+        "gone_at_s": fmean(max(times, default=0.0) for times in slow),
     }
 
 
@@ -73,7 +73,7 @@ def test_throughput(case: str, clients: str) -> None:
     assert per_s(LOADS[case], clients) == pytest.approx(MEASURED[case][clients], rel=0.15)
 
 
-def test_throughput_of_a_server_that_does_not_wait_for_its_replica_is_another() -> None:
+def test_throughput_differs_without_waiting_for_the_replica() -> None:
     assert per_s(LOADS["wait"].partition(", wait")[0], 1) > 10 * MEASURED["wait"]["1"]
 
 
@@ -86,7 +86,7 @@ def test_the_backlog_after_a_burst() -> None:
 
 
 @pytest.mark.slow
-def test_a_cut_has_two_fates() -> None:
+def test_a_partition_has_a_bimodal_outcome() -> None:
     """The news of the failover is sent again just before the cut ends, and then 6.4 s later; or just after."""
     found, real = lost_by_cut("heard"), really_lost("heard")
     assert (min(found), max(found)) == pytest.approx((min(real), max(real)), rel=0.05)
@@ -98,6 +98,6 @@ def test_min_replicas_to_write_ends_the_loss() -> None:
 
 
 @pytest.mark.slow
-def test_a_client_that_hears_nothing_loses_writes_for_ten_seconds_after_the_cut() -> None:
+def test_a_silent_partition_loses_writes_for_ten_more_seconds() -> None:
     """Here a sentinel's new connection is tried again as data is, not as a SYN: one gap of 6.4 s later at most."""
     assert 0 < fmean(lost_by_cut("unheard")) - fmean(really_lost("unheard")) < 640

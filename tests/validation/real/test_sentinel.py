@@ -56,12 +56,12 @@ def missed(runs: int = RUNS) -> list[str]:
     return found
 
 
-def test_a_failover_goes_as_measured() -> None:
+def test_failover_timing_matches_the_measurement() -> None:
     assert missed() == []
 
 
 @pytest.mark.slow
-def test_a_failover_goes_as_measured_with_narrower_intervals() -> None:
+def test_failover_timing_matches_the_measurement_with_narrower_intervals() -> None:
     assert missed(200) == []
 
 

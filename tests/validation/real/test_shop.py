@@ -1,4 +1,4 @@
-"""A real shop, fitted from four minutes of its traces, and foretold at loads and settings that they do not have."""
+"""A real shop, fitted from four minutes of traces, and predicted at loads and settings that the traces do not cover."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ def shop() -> Fit:
 
 
 def test_the_threads_of_stock_are_the_limit_long_before_the_cpu_of_front() -> None:
-    limits = {of.name: of.limit.split(", ") for of in shop().services if "utilization" in of.limit}
+    limits = {service.name: service.limit.split(", ") for service in shop().services if "utilization" in service.limit}
     assert limits.keys() == {"front", "stock"} and limits["stock"] == ["4 threads", "32 % utilization"]
     assert limits["front"][0] == "1 core" and float(limits["front"][1].split()[0]) < 12
     assert shop().assumptions[0].question == "How long does front wait for stock, and does it retry?"
@@ -49,18 +49,19 @@ def test_the_threads_of_stock_are_the_limit_long_before_the_cpu_of_front() -> No
 
 @pytest.mark.one_in(3)
 @pytest.mark.parametrize("case", MEASURED_MS)
-def test_latencies_are_foretold(case: str) -> None:
+def test_latencies_are_predicted(case: str) -> None:
     changes, *measured = MEASURED_MS[case]
     results = sim.run(shop().changed(changes | {"run.duration": "30min"}), workers=1)
     for source, real in zip(("get_root", "post_orders"), measured, strict=True):
         foretold = [
-            1e3 * results.estimates("baseline", source)[f"latency_{of}_s"].value for of in ("mean", "p50", "p99")
+            1e3 * results.estimates("baseline", source)[f"latency_{statistic}_s"].value
+            for statistic in ("mean", "p50", "p99")
         ]
         assert foretold[:2] == pytest.approx(real[:2], rel=0.10) and foretold[2] == pytest.approx(real[2], rel=0.15)
 
 
 @pytest.mark.slow
-def test_it_may_collapse_at_three_times_the_load_and_a_single_try_cures_that() -> None:
+def test_the_shop_may_collapse_at_triple_load_and_disabling_retries_fixes_that() -> None:
     """Of six real runs at 56 and 60 requests a second, two never came back."""
 
     def at_58(retry: str) -> sim.Results:

@@ -1,4 +1,4 @@
-"""What the reference reports: a row per request, counters per call edge and per instance."""
+"""Results of the reference simulator: one row per request, and counters per call edge and per instance."""
 
 from __future__ import annotations
 

@@ -1,4 +1,5 @@
-"""Short forms of the machine model for stories: everything constant, nothing random unless asked for."""
+"""Shorthand builders of the machine model for worked examples. All values are constant unless randomness is
+requested."""
 
 from __future__ import annotations
 

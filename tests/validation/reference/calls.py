@@ -1,4 +1,5 @@
-"""Calls: attempts one after the other, or side by side, each with its pick, its two messages and its timeout."""
+"""Calls in the reference simulator: sequential or parallel attempts, each with its server choice, request, response and
+timeout."""
 
 from __future__ import annotations
 

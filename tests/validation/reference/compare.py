@@ -1,5 +1,7 @@
-"""Requests of the reference against requests of the engine. To replay: `python -m tests.validation.reference.compare
-SEED`."""
+"""Compare the reference simulator with the engine, request by request.
+
+Replay with `python -m tests.validation.reference.compare SEED`.
+"""
 
 from __future__ import annotations
 

@@ -52,8 +52,10 @@ def _like(retry: Retry) -> dict[str, tuple[Use, ...]]:
 def with_limited_loops(model: Model) -> Model:
     """Event loops in the place of threads: each has one core, and as many requests at once as there were threads."""
     services = []
-    for of in model.services:
-        if isinstance(of.concurrency, Threads):
-            of = replace(of, concurrency=LimitedLoop(of.concurrency.workers + 1, of.concurrency.queue))
-        services.append(of)
+    for service in model.services:
+        if isinstance(service.concurrency, Threads):
+            service = replace(
+                service, concurrency=LimitedLoop(service.concurrency.workers + 1, service.concurrency.queue)
+            )
+        services.append(service)
     return replace(model, services=tuple(services))

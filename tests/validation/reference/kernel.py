@@ -1,4 +1,4 @@
-"""The engine's answer in the reference's terms: the one place that knows how a run is started and read."""
+"""Run the engine and convert its results to the format of the reference simulator."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
-"""Planted mistakes in the kernel's source, which the comparison with the reference must catch.
+"""Mutants of the kernel's source, which the comparison with the reference simulator must catch.
 
-`NUMBA_DISABLE_JIT=1 python -m tests.validation.reference.kernel_mutants` plants one after the other in the interpreted
-kernel and prints, for each, the first random model that tells; exit status 1 if one goes unnoticed.
+`NUMBA_DISABLE_JIT=1 python -m tests.validation.reference.kernel_mutants` applies them one by one to the interpreted
+kernel and prints the first random model that catches each; the exit status is 1 if one survives.
 """
 
 from __future__ import annotations

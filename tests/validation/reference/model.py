@@ -210,7 +210,7 @@ class Instance:
     def __init__(self, simulation: Simulation, service: str, concurrency: Concurrency, model: InstanceModel) -> None:
         self.simulation = simulation
         self.service = service
-        self.curve = next(of.slowdown for of in simulation.model.services if of.name == service)
+        self.curve = next(spec.slowdown for spec in simulation.model.services if spec.name == service)
         self.name = model.name
         self.concurrency = concurrency
         self.node = simulation.nodes[model.node]

@@ -1,7 +1,7 @@
-"""Wrong versions of the reference: each breaks one sentence of docs/reference/semantics.md.
+"""Mutants of the reference simulator: each violates one sentence of docs/reference/semantics.md.
 
-They measure how sharp the random models are: what no model can tell apart in the reference, no model can tell apart in
-the engine either. Each takes pytest's `monkeypatch` and leaves its mistake behind.
+They measure the sensitivity of the random models: a defect that no model exposes in the reference would go unnoticed in
+the engine too. Each mutant is applied with pytest's `monkeypatch`.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Nodes share their cores over instances, instances over bursts: every rate is computed anew at every change."""
+"""CPU sharing: nodes divide cores among instances, and instances among bursts. Every change recomputes all rates."""
 
 from __future__ import annotations
 

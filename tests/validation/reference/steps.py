@@ -1,4 +1,4 @@
-"""What a handler does: one function per kind of step, each a generator that returns whether the step succeeded."""
+"""Handler steps: one generator per kind of step, which returns whether the step succeeded."""
 
 from __future__ import annotations
 

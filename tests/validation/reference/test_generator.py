@@ -1,4 +1,4 @@
-"""The random models: the same for everyone, rich in what can happen, sharp enough to tell mistakes."""
+"""The random models are reproducible, cover all kinds of events, and are sensitive enough to catch mutants."""
 
 from __future__ import annotations
 
@@ -58,7 +58,7 @@ def test_the_same_seed_gives_the_same_model_and_the_same_rows() -> None:
         assert simulate(random_model(seed)) == told(seed)[1].rows
 
 
-def test_everything_happens() -> None:
+def test_random_models_cover_every_kind_of_event() -> None:
     models = Counter(name for seed in SEEDS for name in happenings(told(seed)[1]))
     expected = [name.strip() for line in HAPPENINGS.strip().splitlines() for name in line.split(",")]
     assert {name: models[name] for name in expected if models[name] < 3} == {}
@@ -76,7 +76,7 @@ def test_models_are_small_and_mostly_alive() -> None:
 
 
 @pytest.mark.parametrize("ties", [False, True])
-def test_nothing_is_lost(ties: bool) -> None:
+def test_random_models_lose_no_request(ties: bool) -> None:
     for seed in TIES_SEEDS if ties else SEEDS:
         assert_conserved(told(seed, ties)[1])
 
@@ -92,7 +92,7 @@ def test_no_model_depends_on_the_order_of_equal_times_unless_asked_to(
 
 
 @pytest.mark.parametrize("name", MUTANTS)
-def test_the_models_tell_a_mutant_of_the_reference(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_models_catch_mutants_of_the_reference(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
     """At least three of the models give a request another outcome, end or number of attempts."""
     right = {seed: told(seed) for seed in SEEDS}
     MUTANTS[name](monkeypatch)

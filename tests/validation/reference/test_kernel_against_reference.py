@@ -1,4 +1,4 @@
-"""The engine against the reference: the same end and outcome of every request, of random models and of told stories."""
+"""The engine and the reference agree on every request's end time and outcome, in random models and worked examples."""
 
 from __future__ import annotations
 
@@ -74,7 +74,7 @@ def test_a_slowdown_that_new_requests_do_not_change_is_noticed(monkeypatch: pyte
 
 
 @pytest.mark.parametrize("name", STORIES)
-def test_the_engine_lives_the_same_story(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_engine_agrees_on_the_worked_examples(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
     """Every model that the story runs in the reference runs in the engine too."""
     models: list[Model] = []
     original = stories.report
@@ -84,7 +84,7 @@ def test_the_engine_lives_the_same_story(name: str, monkeypatch: pytest.MonkeyPa
         assert differences(model, simulate(model), kernel_rows(model)) == []
 
 
-def test_timeouts_of_one_time_strike_in_the_order_of_their_attempts() -> None:
+def test_simultaneous_timeouts_fire_in_the_order_of_their_attempts() -> None:
     """The second request is sent at 1 with a timeout of 1; its task calls y at 1.25 with a timeout of 0.75. At 2 the
     older timeout strikes first, so that the failure of the younger comes too late. (The first request, silent until
     its timeout at 1.5, is there to stand before the second in the source's list of timeouts.)"""

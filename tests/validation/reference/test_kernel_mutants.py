@@ -1,4 +1,4 @@
-"""The comparison with the reference notices planted mistakes in the kernel."""
+"""The comparison with the reference simulator catches mutants of the kernel."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from tests.validation.reference.kernel_mutants import MUTANTS
 pytestmark = pytest.mark.slow
 
 
-def test_every_planted_kernel_mutant_is_noticed() -> None:
+def test_every_kernel_mutant_is_caught() -> None:
     done = subprocess.run(
         [sys.executable, "-m", "tests.validation.reference.kernel_mutants"],
         capture_output=True,

@@ -1,4 +1,4 @@
-"""The reference against stories whose times are worked out by hand in their docstrings."""
+"""The reference simulator against examples whose times are worked out by hand in their docstrings."""
 
 from __future__ import annotations
 
@@ -300,7 +300,7 @@ def test_overlapping_faults_nest() -> None:
     assert ends(model) == [("ok", 0.5), ("refused", 1.5), ("unfinished", None), ("unfinished", None), ("ok", 4)]
 
 
-def test_a_crashed_caller_leaves_its_callees_at_work() -> None:
+def test_a_crashed_caller_leaves_its_callees_running() -> None:
     """x dies at 0.5 while it calls y: y works on until 1 and is idle for the request of 1.5."""
     told = run(
         story(
@@ -334,7 +334,7 @@ def test_a_crash_ends_what_a_decided_join_left_behind(branches: tuple[tuple[obje
 # Pauses
 
 
-def test_a_paused_process_stands_still_and_goes_on_where_it_was() -> None:
+def test_a_paused_process_resumes_where_it_stopped() -> None:
     """One worker, 1 core-second a request, paused in [0.5, 1.5): the first ends at 2. What arrives at 1 waits
     outside; at
     1.5 it finds the worker busy, and ends at 3. Outside the pause: from 4 to 5."""
@@ -393,7 +393,7 @@ def test_a_paused_caller_reads_its_response_before_its_timeout() -> None:
         assert ends(model) == [("ok", 4)]
 
 
-def test_timeouts_and_back_offs_of_a_paused_caller_strike_at_its_end() -> None:
+def test_timeouts_and_back_offs_of_a_paused_caller_fire_on_resume() -> None:
     """y is silent for good. The timeout of 1 s would strike at 1 and does at 2; the back-off of 1 s ends at 3; the
     second
     attempt would time out at 4, and does at 5, at the end of the second pause."""
@@ -427,7 +427,7 @@ def test_pauses_nest_and_a_node_pauses_all_that_it_holds() -> None:
     assert ends(model) == [("ok", 6)]
 
 
-def test_a_crash_ends_what_stood_still_and_what_waited_meets_a_dead_process() -> None:
+def test_a_crash_ends_paused_work_and_waiting_messages_meet_a_dead_process() -> None:
     """Paused from 0.5 on, dead from 2 on: the request inside is reset, the one that waits at the door is refused;
     back at
     3, but still paused until 5."""
@@ -529,7 +529,7 @@ def test_a_retry_draws_anew_or_repeats(draw: str) -> None:
     ]
 
 
-def test_every_turn_of_a_repeat_draws_anew() -> None:
+def test_every_iteration_of_a_repeat_draws_again() -> None:
     key = draws.derive(draws.derive(draws.stream_key(1, 0, "source:u"), 0), 0)
     works = [-2.0 * math.log(draws.uniform(draws.step_key(key, "x.e/0/repeat/0", visit), 0)) for visit in range(3)]
     model = story(service("x", Repeat(3, (Cpu(Exponential(2.0)),))), source("u", "x.e", [0.0]))

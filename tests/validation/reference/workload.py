@@ -1,4 +1,4 @@
-"""How large a model is, before it runs."""
+"""Estimate the size of a model's workload before running it."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
-"""What a few random scenarios with networks come to, to the last bit: one line for each.
+"""Print a bit-exact summary of some random scenarios with networks, one line each.
 
-python -m tests.validation.swarm.bits 1 2 3
+Usage: `python -m tests.validation.swarm.bits 1 2 3`
 """
 
 from __future__ import annotations

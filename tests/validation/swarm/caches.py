@@ -1,4 +1,4 @@
-"""Random models whose calls pass small caches, and what must hold of caches between any two events."""
+"""Random models whose calls pass through small caches, and the invariants of caches between any two events."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Random channels in the services of a model, and what must hold in them between any two events."""
+"""Random channels in the services of a model, and their invariants between any two events."""
 
 from __future__ import annotations
 

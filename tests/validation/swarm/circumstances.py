@@ -1,6 +1,6 @@
-"""Every command where a disk is full, a home is missing, or the output is closed or takes some letters only.
+"""Run every command with a full disk, a missing home folder, or an output that is closed or has a limited encoding.
 
-python -m tests.validation.swarm.circumstances
+Usage: `python -m tests.validation.swarm.circumstances`
 """
 
 from __future__ import annotations

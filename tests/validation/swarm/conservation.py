@@ -1,4 +1,4 @@
-"""What must add up in the measurements of a run: nothing is lost, nothing is counted twice (contract 1)."""
+"""Conservation checks on the measurements of a run: nothing is lost or counted twice (contract 1)."""
 
 from __future__ import annotations
 
@@ -43,13 +43,13 @@ def counts(a: Accounts) -> Iterator[str]:
     that begins after its deadline has no attempt.)"""
     for scope in a.run.scopes:
         where = f"{scope.kind} {scope.name}"
-        for which, of in (("cohort", scope.cohort), ("total", scope.total)):
-            if of.unfinished < 0 or min(of.outcomes.values()) < 0:
-                yield f"{where}: more ends than beginnings in {which}: {of}"
-            if of.offered != sum(of.outcomes.values()) + of.unfinished:
-                yield f"{where}: {which} does not add up: {of}"
-            if not 0 <= of.good <= of.outcomes["ok"]:
-                yield f"{where}: {of.good} good of {of.outcomes['ok']} ok"
+        for which, counts in (("cohort", scope.cohort), ("total", scope.total)):
+            if counts.unfinished < 0 or min(counts.outcomes.values()) < 0:
+                yield f"{where}: more ends than beginnings in {which}: {counts}"
+            if counts.offered != sum(counts.outcomes.values()) + counts.unfinished:
+                yield f"{where}: {which} does not add up: {counts}"
+            if not 0 <= counts.good <= counts.outcomes["ok"]:
+                yield f"{where}: {counts.good} good of {counts.outcomes['ok']} ok"
         yield from (f"{where}: cohort above total in {name}" for name in larger(scope.cohort, scope.total))
         if scope.kind in CLIENT_KINDS:
             ended = Counter({name: n for name, n in scope.attempts.items() if name not in ("started", "unfinished")})

@@ -1,4 +1,4 @@
-"""What no crash may let through: work that was at a dead instance never counts as ok, there or with its caller."""
+"""Crash invariant: work on an instance that crashed never counts as ok, either there or at its caller."""
 
 from __future__ import annotations
 

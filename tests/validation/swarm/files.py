@@ -57,7 +57,7 @@ def keys() -> Sequence[str]:
     for form in forms:
         forms += form.__subclasses__()
     named = {info.alias or name for form in forms for name, info in form.model_fields.items()}
-    declared = {name for of in (DISTRIBUTIONS | ARRIVALS).values() for name in (of.name, *of.parameters)}
+    declared = {name for kind in (DISTRIBUTIONS | ARRIVALS).values() for name in (kind.name, *kind.parameters)}
     return sorted(named | declared)
 
 

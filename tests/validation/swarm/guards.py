@@ -1,4 +1,4 @@
-"""Breakers and ejections for random scenarios, and what must hold of them between any two events."""
+"""Breakers and ejections for random scenarios, and their invariants between any two events."""
 
 from __future__ import annotations
 

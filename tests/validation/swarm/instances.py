@@ -1,4 +1,4 @@
-"""What must hold at every instance and node: who is present, who waits, who runs, who gets how much."""
+"""Invariants of instances and nodes: which requests are present, queued and running, and their CPU shares."""
 
 from __future__ import annotations
 

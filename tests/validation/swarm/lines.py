@@ -1,4 +1,4 @@
-"""What must hold, between any two events, of calls that wait in line at their client, and of bulkheads."""
+"""Invariants of client-side queues and bulkheads between any two events."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Random models whose clients come from regions, prefer what is near, and have servers in reserve."""
+"""Random models with regional clients, locality preference and standby servers."""
 
 from __future__ import annotations
 

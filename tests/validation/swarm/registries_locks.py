@@ -1,6 +1,6 @@
-"""Random lives of a lock: workers take turns with a guarded ledger while they, the store and the network fail.
+"""Random lock scenarios: workers compete for a guarded ledger while they, the store and the network fail.
 
-python -m tests.validation.swarm.registries_locks --store etcd --seed 7
+Usage: `python -m tests.validation.swarm.registries_locks --store etcd --seed 7`
 """
 
 from __future__ import annotations

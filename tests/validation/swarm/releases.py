@@ -24,7 +24,9 @@ def with_releases(model: Model, how: int) -> Model:
         balance = policy.balance
         kept = POLICIES[balance.policy].server_state
         lists = {
-            key: [*of] * times for key, of in balance.params.items() if key in kept and isinstance(of, tuple | list)
+            key: [*value] * times
+            for key, value in balance.params.items()
+            if key in kept and isinstance(value, tuple | list)
         }
         return replace(policy, balance=replace(balance, params={**balance.params, **lists}))
 

@@ -1,7 +1,8 @@
-"""Random systems that are quiet for most of the time: the same to the last bit, whether exchanges rest or not.
+"""Random, mostly idle systems, whose results must be bit-identical with and without fast-forwarding.
 
-python -m tests.validation.swarm.rest --kind etcd --seed 7
-python -m tests.validation.swarm.rest --kind all --seed 0 --seeds 20
+Run one seed: `python -m tests.validation.swarm.rest --kind etcd --seed 7`
+
+Run many: `python -m tests.validation.swarm.rest --kind all --seed 0 --seeds 20`
 """
 
 from __future__ import annotations
@@ -96,7 +97,7 @@ def scenario(name: str, seed: int, end_s: float) -> str:
         end_s=end_s,
         seed=seed,
         mix=MIX + ", slow_disk: 1" * writes + ", clock_jump: 1" * (name in READ_WALL_CLOCKS),
-        failures=", ".join(f"{of}: {{{what}, {when()}}}" for of, what in failures.items() if dice.random() < 0.5),
+        failures=", ".join(f"{name}: {{{fault}, {when()}}}" for name, fault in failures.items() if dice.random() < 0.5),
         every=end_s * dice.choice((0.1, 0.25)),
         lasting=end_s * dice.choice((0.005, 0.05, 0.2)),
         link="latency: " + dice.choice(("2ms", "2ms", "exponential(2ms)", "exponential(2ms), loss: 1%")),

@@ -1,4 +1,4 @@
-"""A Redis server that a random model's services ask before they call each other, and what must hold of its memory."""
+"""A shared Redis cache for the calls of a random model, and the invariants of its memory."""
 
 from __future__ import annotations
 

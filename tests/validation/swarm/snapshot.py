@@ -1,4 +1,4 @@
-"""The kernel's tables as they stand, read into lists: what the checkers look at."""
+"""A snapshot of the kernel's tables as lists, which the invariant checkers read."""
 
 from __future__ import annotations
 

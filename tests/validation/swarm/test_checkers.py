@@ -1,4 +1,4 @@
-"""The checkers see what they are there for: each planted mistake is reported by the check that is meant to."""
+"""Each injected defect is reported by the invariant checker that is responsible for it."""
 
 from __future__ import annotations
 
@@ -116,14 +116,14 @@ def an_attempt_is_somebody_elses(t: Snapshot) -> Iterator[Place]:
 
 @mistake("branches")
 def a_branch_lost_its_parent(t: Snapshot) -> Iterator[Place]:
-    of = [row for row in tasks(t, codes.IN_IO) if t.task.edge[row] == codes.NONE and t.task.parent[row] != codes.NONE]
-    yield from (("task", row, "parent", codes.NONE) for row in of)
+    rows = [row for row in tasks(t, codes.IN_IO) if t.task.edge[row] == codes.NONE and t.task.parent[row] != codes.NONE]
+    yield from (("task", row, "parent", codes.NONE) for row in rows)
 
 
 @mistake("events_of_rows")
 def a_broker_forgot_whom_to_confirm(t: Snapshot) -> Iterator[Place]:
-    of = t.message.where(lambda row: t.message.command[row] == PUT and t.unconfirmed[t.message.task[row]] > 0)
-    yield from (("message", row, "task", codes.NONE) for row in of)
+    rows = t.message.where(lambda row: t.message.command[row] == PUT and t.unconfirmed[t.message.task[row]] > 0)
+    yield from (("message", row, "task", codes.NONE) for row in rows)
 
 
 @mistake("heaps")
@@ -150,14 +150,14 @@ def a_back_pointer_points_elsewhere(t: Snapshot) -> Iterator[Place]:
 
 @mistake("bursts")
 def a_pairing_heap_lost_a_child(t: Snapshot) -> Iterator[Place]:
-    of = [row for row in tasks(t, codes.ON_CPU) if t.task.child[row] != codes.NONE]
-    yield from (("task", row, "child", codes.NONE) for row in of)
+    rows = [row for row in tasks(t, codes.ON_CPU) if t.task.child[row] != codes.NONE]
+    yield from (("task", row, "child", codes.NONE) for row in rows)
 
 
 @mistake("bursts")
 def a_burst_ends_before_its_parent(t: Snapshot) -> Iterator[Place]:
-    of = [t.task.child[row] for row in tasks(t, codes.ON_CPU) if t.task.child[row] != codes.NONE]
-    yield from (("task", row, "finish", t.task.finish[row] - 1.0) for row in of)
+    rows = [t.task.child[row] for row in tasks(t, codes.ON_CPU) if t.task.child[row] != codes.NONE]
+    yield from (("task", row, "finish", t.task.finish[row] - 1.0) for row in rows)
 
 
 @mistake("bursts")
@@ -168,8 +168,8 @@ def a_burst_is_armed_for_another_time(t: Snapshot) -> Iterator[Place]:
 
 @mistake("timers")
 def a_deadline_was_moved(t: Snapshot) -> Iterator[Place]:
-    of = [row for row in tasks(t, codes.FLYING) if t.task.timed[row] and t.task.timer_next[row] != codes.NONE]
-    yield from (("task", row, "deadline", t.task.deadline[row] + 100.0) for row in of)
+    rows = [row for row in tasks(t, codes.FLYING) if t.task.timed[row] and t.task.timer_next[row] != codes.NONE]
+    yield from (("task", row, "deadline", t.task.deadline[row] + 100.0) for row in rows)
 
 
 @mistake("timers")
@@ -179,8 +179,8 @@ def a_timer_lost_its_tail(t: Snapshot) -> Iterator[Place]:
 
 @mistake("alarms")
 def an_attempt_outlasts_its_deadline(t: Snapshot) -> Iterator[Place]:
-    of = t.call.where(lambda row: t.is_call(row) and t.call.first_attempt[row] != codes.NONE)
-    yield from (("call", row, "due", t.now - 1.0) for row in of)
+    rows = t.call.where(lambda row: t.is_call(row) and t.call.first_attempt[row] != codes.NONE)
+    yield from (("call", row, "due", t.now - 1.0) for row in rows)
 
 
 @mistake("events_of_rows")
@@ -190,8 +190,8 @@ def a_timer_is_not_armed(t: Snapshot) -> Iterator[Place]:
 
 @mistake("events_of_rows")
 def a_retry_is_forgotten(t: Snapshot) -> Iterator[Place]:
-    of = [row for row in t.call.where(t.is_call) if t.call.first_attempt[row] == codes.NONE]
-    yield from (("call", row, "generation", t.call.generation[row] + 1) for row in of)
+    rows = [row for row in t.call.where(t.is_call) if t.call.first_attempt[row] == codes.NONE]
+    yield from (("call", row, "generation", t.call.generation[row] + 1) for row in rows)
 
 
 @mistake("budgets")
@@ -201,8 +201,8 @@ def a_retry_is_not_counted(t: Snapshot) -> Iterator[Place]:
 
 @mistake("queues")
 def a_queue_runs_backwards(t: Snapshot) -> Iterator[Place]:
-    of = [row for row in tasks(t, codes.QUEUED, codes.CPU_WAIT) if t.task.previous[row] != codes.NONE]
-    yield from (("task", row, "previous", codes.NONE) for row in of)
+    rows = [row for row in tasks(t, codes.QUEUED, codes.CPU_WAIT) if t.task.previous[row] != codes.NONE]
+    yield from (("task", row, "previous", codes.NONE) for row in rows)
 
 
 @mistake("queues")
@@ -212,8 +212,8 @@ def a_queue_is_longer_than_its_bound(t: Snapshot) -> Iterator[Place]:
 
 @mistake("queues")
 def a_worker_idles_beside_a_queue(t: Snapshot) -> Iterator[Place]:
-    of = [n for n in range(t.instance.count) if t.instance.queue_length[n] and t.instance.model[n] == codes.THREADS]
-    yield from (("instance", n, "workers", 99) for n in of)
+    rows = [n for n in range(t.instance.count) if t.instance.queue_length[n] and t.instance.model[n] == codes.THREADS]
+    yield from (("instance", n, "workers", 99) for n in rows)
 
 
 @mistake("residents")
@@ -237,8 +237,8 @@ def a_balancer_counted_an_attempt_twice(t: Snapshot) -> Iterator[Place]:
 
 @mistake("users")
 def two_of_a_user(t: Snapshot) -> Iterator[Place]:
-    of = [n for n in range(t.heap.count) if t.heap.order[n] & KIND_MASK == codes.THINK]
-    yield from (("heap", n, "slot", (t.heap.slot[n] + 1) % 3) for n in of)
+    rows = [n for n in range(t.heap.count) if t.heap.order[n] & KIND_MASK == codes.THINK]
+    yield from (("heap", n, "slot", (t.heap.slot[n] + 1) % 3) for n in rows)
 
 
 @contextmanager
@@ -274,14 +274,14 @@ def reports() -> dict[str, tuple[list[str], list[str]]]:
 
 
 @pytest.mark.parametrize("name", MISTAKES)
-def test_a_planted_mistake_is_reported(name: str) -> None:
+def test_an_injected_defect_is_reported(name: str) -> None:
     said, afterwards = reports()[name]
     assert any(sentence.startswith(f"{MISTAKES[name].check}: ") for sentence in said), said
     assert not afterwards
 
 
 @pytest.mark.slow
-def test_nothing_is_reported_where_nothing_is_planted(tmp_path: Path) -> None:
+def test_nothing_is_reported_without_a_defect(tmp_path: Path) -> None:
     """At any moment: which of them meet a mistake above depends on the draws."""
     simulation = Simulation(everything().resolve("as_it_is"), requests_path=tmp_path / "rows", slice_events=40)
     said: list[str] = []
@@ -302,7 +302,7 @@ def finished() -> Accounts:
     return accounts
 
 
-def test_sound_accounts_are_sound() -> None:
+def test_correct_accounting_passes_the_checks() -> None:
     assert not unbalanced(finished())
 
 
@@ -343,8 +343,8 @@ def attempts(outcome: str, by: int) -> Callable[[Accounts], None]:
 
 def latency(field: str, factor: float) -> Callable[[Accounts], None]:
     def change(a: Accounts) -> None:
-        of = scope(a.run, "source").latency
-        setattr(of, field, getattr(of, field) * factor)
+        latency = scope(a.run, "source").latency
+        setattr(latency, field, getattr(latency, field) * factor)
 
     change.__name__ = f"{field} × {factor}"
     return change
@@ -391,14 +391,14 @@ WRONG: tuple[tuple[str, Callable[[Accounts], None]], ...] = (
 
 
 @pytest.mark.parametrize("check, change", WRONG, ids=[change.__name__ for _, change in WRONG])
-def test_wrong_accounts_are_reported(check: str, change: Callable[[Accounts], None]) -> None:
+def test_wrong_accounting_is_reported(check: str, change: Callable[[Accounts], None]) -> None:
     sound = finished()
     accounts = Accounts(sound.simulation, deepcopy(sound.run), sound.rows.copy(), sound.tables)
     change(accounts)
     assert any(sentence.startswith(f"{check}: ") for sentence in unbalanced(accounts))
 
 
-def test_a_crash_that_spares_what_is_there_is_reported(tmp_path: Path) -> None:
+def test_a_crash_that_spares_requests_in_progress_is_reported(tmp_path: Path) -> None:
     simulation = Simulation(everything().resolve("without_time"), requests_path=tmp_path / "rows")
     cluster: Any = simulation.cluster
     cluster.crash_node = cluster.crash_instance = cluster.restore_node = cluster.restore_instance = lambda name: None

@@ -1,4 +1,4 @@
-"""Whatever the machine lacks, a command works or says what is missing. `make test` takes a part, `make verify` all."""
+"""On a restricted machine, a command works or says what is missing. `make test` runs a subset, `make verify` all."""
 
 from __future__ import annotations
 
@@ -24,14 +24,14 @@ def check(command: str, circumstance: str, folder: Path) -> None:
         ("explain small.yaml", "a home that is none, and Latin-1"),
     ],
 )
-def test_some_commands(command: str, circumstance: str, tmp_path: Path) -> None:
+def test_some_commands_handle_a_restricted_machine(command: str, circumstance: str, tmp_path: Path) -> None:
     check(command, circumstance, tmp_path)
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("circumstance", [name for name in CIRCUMSTANCES if name != "no room, and no cache"])
 @pytest.mark.parametrize("command", COMMANDS)
-def test_every_command(command: str, circumstance: str, tmp_path: Path) -> None:
+def test_every_command_handles_a_restricted_machine(command: str, circumstance: str, tmp_path: Path) -> None:
     check(command, circumstance, tmp_path)
 
 

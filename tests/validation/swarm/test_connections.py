@@ -1,4 +1,4 @@
-"""Random networks whose connections are counted, grow old, are pinged, and lead to one address."""
+"""Random networks with connection limits, maximum ages, pings and a single address."""
 
 from __future__ import annotations
 
@@ -42,6 +42,8 @@ class ConnectionGenerator(NetworkGenerator):
 def test_all_invariants_hold(seed: int, monkeypatch: pytest.MonkeyPatch) -> None:
     generator = ConnectionGenerator(swarm.random_model(seed), seed + 1)
     model = generator.around(0)
-    model = replace(model, services=tuple(replace(of, accepting=generator.accepting()) for of in model.services))
+    model = replace(
+        model, services=tuple(replace(service, accepting=generator.accepting()) for service in model.services)
+    )
     monkeypatch.setattr(swarm, "model_of", lambda _: model)
     assert not failures(Knobs(seed, slices=151, network=seed + 1))

@@ -20,6 +20,6 @@ def test_no_replicated_write_is_lost_in_many_systems() -> None:
 
 
 @pytest.mark.slow
-def test_a_replica_that_is_promoted_without_votes_is_found_out(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_promoting_a_replica_without_votes_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Patroni, "_race", lambda self, state: self._acquire())
     assert any("writes were acknowledged" in sentence for seed in range(40) for sentence in failures(seed))

@@ -1,4 +1,4 @@
-"""Mutated files and command lines work or are refused with sentences, never with another exception."""
+"""Mutated files and command lines work or are rejected with a readable error, never with another exception."""
 
 from __future__ import annotations
 
@@ -15,11 +15,11 @@ def check(seeds: range, run: bool = False) -> None:
 
 
 @pytest.mark.slow
-def test_files() -> None:
+def test_mutated_files_load_or_are_rejected_cleanly() -> None:
     check(range(150))
 
 
-def test_files_that_run() -> None:
+def test_mutated_files_that_load_also_run() -> None:
     check(range(280, 340), run=True)
 
 
@@ -30,16 +30,16 @@ def check_commands(seeds: range) -> None:
     assert not {seed: (lines[seed], what) for seed, what in found.items() if what not in FINE}
 
 
-def test_command_lines() -> None:
+def test_mutated_command_lines_work_or_are_rejected_cleanly() -> None:
     check_commands(range(20))
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("part", range(4))
-def test_many_files(part: int) -> None:
+def test_many_mutated_files(part: int) -> None:
     check(range(1000 * (part + 1), 1000 * (part + 2)), run=part == 0)
 
 
 @pytest.mark.slow
-def test_many_command_lines() -> None:
+def test_many_mutated_command_lines() -> None:
     check_commands(range(1000, 1400))

@@ -1,4 +1,4 @@
-"""The checks of breakers and ejections see what they are there for."""
+"""The invariant checks of breakers and ejections detect corrupted records."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Random networks: the same bits each time and interpreted; every pair of a fault and a transport, side by side."""
+"""Random networks are bit-reproducible, also when interpreted; every pair of fault and transport is tested."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ FAST = set(list(product(KINDS, TRANSPORTS))[::5])
 
 
 @pytest.mark.slow
-def test_the_same_bits_again_and_interpreted() -> None:
+def test_results_are_bit_identical_when_repeated_and_interpreted() -> None:
     compiled = [bits(seed) for seed in SEEDS]
     assert compiled == [bits(seed) for seed in SEEDS]
     assert len({line.split()[1] for line in compiled}) == len(SEEDS)
@@ -49,7 +49,7 @@ def test_the_same_bits_again_and_interpreted() -> None:
 
 
 @pytest.mark.parametrize("cut", [CUT_BOTH, CUT_REQUESTS, CUT_ANSWERS])
-def test_nothing_is_ok_through_a_cut(cut: int) -> None:
+def test_no_request_succeeds_across_a_partition(cut: int) -> None:
     for seed in (2, 7, 9):
         assert not failures(Knobs(seed, slices=301, network=seed + 1, cut=cut))
 
@@ -99,12 +99,12 @@ def test_a_fault_and_a_transport(pair: tuple[str, str], monkeypatch: pytest.Monk
 
 @pytest.mark.slow
 @pytest.mark.parametrize("pair", sorted(product(KINDS, TRANSPORTS)), ids=str)
-def test_every_fault_and_every_transport(pair: tuple[str, str], monkeypatch: pytest.MonkeyPatch) -> None:
+def test_every_pair_of_fault_and_transport(pair: tuple[str, str], monkeypatch: pytest.MonkeyPatch) -> None:
     for seed in range(2, 5):
         assert not keeps(*pair, seed, monkeypatch)
 
 
-def test_networks_have_everything() -> None:
+def test_random_networks_cover_every_feature() -> None:
     """Every kind of network, transport and fault is drawn."""
     models = [model_of(Knobs(seed, network=seed + 1)) for seed in range(60)]
     faults = {type(fault).__name__ for model in models for fault in model.faults}

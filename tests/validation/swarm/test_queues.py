@@ -9,14 +9,14 @@ from tests.validation.swarm import queues
 SEEDS = 400
 
 
-def test_each_message_is_handled_given_up_or_still_there() -> None:
+def test_each_message_is_handled_given_up_or_still_queued() -> None:
     for seed in range(8):
         found = queues.failures(seed)
         assert not found, queues.told(seed, found)
 
 
 @pytest.mark.slow
-def test_so_it_is_in_many_random_systems() -> None:
+def test_messages_are_conserved_in_many_random_systems() -> None:
     for seed in range(1000, 1000 + SEEDS):
         found = queues.failures(seed)
         assert not found, queues.told(seed, found)

@@ -1,4 +1,4 @@
-"""Registries and locks under random faults keep what they promise, and broken ones are found out."""
+"""Registries and locks keep their guarantees under random faults, and broken ones are caught."""
 
 from __future__ import annotations
 
@@ -18,14 +18,14 @@ QUICK_STORES = ("etcd", "consul")
 
 
 @pytest.mark.parametrize("kind", QUICK_KINDS)
-def test_a_random_scenario_keeps_every_promise(kind: str) -> None:
+def test_a_random_scenario_keeps_every_guarantee(kind: str) -> None:
     found, _ = registries.failures(kind, 0)
     assert not found, registries.told(kind, 0, found)
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("kind", KINDS)
-def test_many_random_scenarios_keep_every_promise(kind: str) -> None:
+def test_many_random_scenarios_keep_every_guarantee(kind: str) -> None:
     for seed in range(1000, 1000 + SEEDS):
         found, _ = registries.failures(kind, seed)
         assert not found, registries.told(kind, seed, found)
@@ -42,7 +42,7 @@ def test_the_same_seed_gives_the_same_bits_under_any_registry(kind: str) -> None
 
 
 @pytest.mark.parametrize("store", QUICK_STORES)
-def test_a_lock_keeps_its_promise(store: str) -> None:
+def test_a_lock_keeps_its_guarantee(store: str) -> None:
     outcome = registries_locks.run(store, 1)
     assert not outcome.violations, registries_locks.told(store, 1, outcome)
     assert outcome.acquired > 10 and outcome.stale == 0
@@ -50,7 +50,7 @@ def test_a_lock_keeps_its_promise(store: str) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("store", STORES)
-def test_locks_keep_their_promise(store: str) -> None:
+def test_locks_keep_their_guarantee_in_many_scenarios(store: str) -> None:
     for seed in range(1000, 1000 + SEEDS):
         outcome = registries_locks.run(store, seed)
         assert not outcome.violations, registries_locks.told(store, seed, outcome)
@@ -66,20 +66,20 @@ def lock_stories(seeds: int, fencing: bool = True) -> Iterator[str]:
 
 
 @pytest.mark.slow
-def test_a_resource_that_does_not_look_at_tokens_is_found_out() -> None:
+def test_a_resource_that_ignores_fencing_tokens_is_caught() -> None:
     """Kleppmann's example: a holder stalls for longer than its lease."""
     assert any("a stale write of" in sentence for sentence in lock_stories(12, fencing=False))
 
 
 @pytest.mark.slow
-def test_leases_that_end_too_early_are_found_out(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_leases_that_expire_too_early_are_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     granted = Lessor.granted
     monkeypatch.setattr(Lessor, "granted", lambda self, lease, ttl_s, now_s: granted(self, lease, 0.3 * ttl_s, now_s))
     assert any("is not linearizable: acquire" in sentence for sentence in lock_stories(8))
 
 
 @pytest.mark.slow
-def test_leases_that_never_end_are_found_out(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_leases_that_never_expire_are_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     """A dead instance then stays in every view."""
     monkeypatch.setattr(Lessor, "expired", lambda self, now_s: [])
     found, _ = registries.failures("etcd", 0)
@@ -87,7 +87,7 @@ def test_leases_that_never_end_are_found_out(monkeypatch: pytest.MonkeyPatch) ->
 
 
 @pytest.mark.slow
-def test_elections_without_a_quorum_are_found_out(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_elections_without_a_quorum_are_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     """A term then has two leaders. The machine may notice by itself: then it stops."""
     monkeypatch.setattr(Config, "has_quorum", lambda self, members: True)
     try:

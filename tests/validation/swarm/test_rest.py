@@ -1,4 +1,4 @@
-"""Exchanges that rest while nothing happens change nothing: neither the control log nor any time series, to the bit."""
+"""Fast-forwarding quiescent exchanges leaves the control log and all time series bit-identical."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ QUICK_KINDS = [kind for kind in rest.KINDS if kind != "etcd_5"]
 @pytest.mark.one_in(2)
 @pytest.mark.parametrize("seed", range(2))
 @pytest.mark.parametrize("kind", QUICK_KINDS)
-def test_rest_changes_nothing(kind: str, seed: int) -> None:
+def test_fast_forwarding_changes_nothing(kind: str, seed: int) -> None:
     assert not rest.failure(kind, seed, SHORT_S)
 
 
@@ -43,7 +43,7 @@ class Listener(Check):
 
 
 @pytest.mark.parametrize("kind", ["etcd_locks", "consul"])
-def test_safety_checkers_are_told_the_same(kind: str) -> None:
+def test_safety_checkers_receive_the_same_events(kind: str) -> None:
     told = []
     for rests in (False, True):
         simulation, listener = Simulation(rest.model_of(kind, 0)), Listener()
@@ -56,7 +56,7 @@ def test_safety_checkers_are_told_the_same(kind: str) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("kind", rest.KINDS)
-def test_rest_never_changes_anything(kind: str) -> None:
+def test_fast_forwarding_changes_nothing_in_many_systems(kind: str) -> None:
     wrong = [
         found for seed in (*FOUND.get(kind, ()), *range(1000, 1000 + SEEDS)) if (found := rest.failure(kind, seed))
     ]
@@ -71,7 +71,7 @@ def is_noticed(kind: str) -> bool:
 
 
 @pytest.mark.slow
-def test_silence_that_is_taken_for_a_rhythm_is_noticed(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_mistaking_silence_for_a_periodic_exchange_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     """Renewals that nobody answers are repeated as regularly as others."""
     until = LeaseRenewal._skippable_until
 
@@ -85,7 +85,7 @@ def test_silence_that_is_taken_for_a_rhythm_is_noticed(monkeypatch: pytest.Monke
 
 
 @pytest.mark.slow
-def test_a_leader_that_rests_before_all_have_answered_is_noticed(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_leader_that_goes_quiescent_before_all_replies_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     agrees = RaftGroup._is_steady
 
     def hasty(self: Any, leader: Any) -> bool:

@@ -1,4 +1,4 @@
-"""What must hold of packets, connections and pools between any two events, and what may be left of them at rest."""
+"""Invariants of packets, connections and pools between any two events, and what may remain when the system is idle."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Many servers behind one client: turns, the shorter of two queues, the best of d random ones."""
+"""Load balancing against queueing theory: round robin, the shorter of two queues, and the best of d random servers."""
 
 from __future__ import annotations
 

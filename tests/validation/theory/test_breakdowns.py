@@ -1,4 +1,4 @@
-"""Faults at random: a server with breakdowns, and the share of time that a component is well."""
+"""Random faults against theory: a server with breakdowns, and the availability of a component."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def test_breakdowns_with_preemption_and_resumption(effort: Effort) -> None:
 
 
 @pytest.mark.slow
-def test_a_pause_that_spares_who_is_served_is_noticed() -> None:
+def test_a_pause_that_spares_the_request_in_service_is_caught() -> None:
     """A mutant: a server that computes on in its pauses has T = 1 / (μ − λ)."""
     well = replace(model_of("breakdowns"), faults=())
 

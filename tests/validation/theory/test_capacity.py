@@ -34,7 +34,7 @@ def station(workers: int, duration: int) -> Scenario:
 
 
 @pytest.mark.slow
-def test_mm1_quickly() -> None:
+def test_mm1_capacity_in_a_short_search() -> None:
     """T is exponential with rate μ - λ, so λ = μ - ln(100) / limit."""
     rate = find_capacity(station(1, 5000), "p99 < 12s", replications=8).found[0].rate_per_s
     assert abs(rate.value - (1.0 - math.log(100.0) / 12.0)) < 1.5 * rate.half_width  # three standard errors
@@ -57,6 +57,6 @@ def test_mm1_quickly() -> None:
         ),
     ],
 )
-def test_within_two_percent(scenario: Scenario, limit_s: float, truth: float) -> None:
+def test_capacity_is_within_two_percent_of_the_closed_form(scenario: Scenario, limit_s: float, truth: float) -> None:
     found = find_capacity(scenario, f"p99 < {limit_s}s", replications=10)
     assert found.found[0].rate_per_s.value == pytest.approx(truth, rel=0.02)

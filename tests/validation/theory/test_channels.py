@@ -58,7 +58,7 @@ def chain(jobs: int, buffer: int) -> tuple[float, float]:
     return float(throughput), float(share @ present / throughput)
 
 
-def test_the_chain_knows_what_is_known(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_markov_chain_matches_known_results(monkeypatch: pytest.MonkeyPatch) -> None:
     """Two equal stages that never lack work: μ (b + 2) / (b + 3) (Hunt, Operations Research 4(6), 1956)."""
     monkeypatch.setitem(globals(), "SECOND", FIRST)
     monkeypatch.setitem(globals(), "RATE", 1e7)

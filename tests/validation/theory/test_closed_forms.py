@@ -83,7 +83,7 @@ def test_finite_queue() -> None:
         assert agrees(law.mmck(*station), figures)
 
 
-def test_any_service() -> None:
+def test_general_service_times() -> None:
     printed = {
         0.0: [0.5, 1.1667, 2, 4.5],
         0.5: [0.75, 1.75, 3, 6.75],
@@ -97,7 +97,7 @@ def test_any_service() -> None:
     assert agrees([law.md1_wait_quantile(*place) for place in places], [3.3363, 1.2759, 10.356, 3.0130, 21.898])
 
 
-def test_any_arrivals() -> None:
+def test_general_arrivals() -> None:
     loads = (0.5, 0.8, 0.9)
     constant = [law.gim1_wait(law.gim1_sigma(law.constant_gap(rho))) for rho in loads]
     erlang = [law.gim1_wait(law.gim1_sigma(law.erlang_gap(rho, 2))) for rho in loads]

@@ -1,4 +1,4 @@
-"""Several copies of a request: what the caller gains, and what the servers pay."""
+"""Redundant requests: the latency gain for the caller, and the extra load on the servers."""
 
 from __future__ import annotations
 

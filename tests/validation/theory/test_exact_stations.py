@@ -227,6 +227,6 @@ def plain(tmp_path_factory: pytest.TempPathFactory) -> Recorded:
 
 
 @pytest.mark.parametrize("wrong", WRONG)
-def test_the_check_notices(plain: Recorded, wrong: str) -> None:
+def test_the_comparison_detects_a_wrong_model(plain: Recorded, wrong: str) -> None:
     """The mutants of these tests: any other queue, and any other work, is more than 1e-9 s off."""
     assert plain.off_by(WRONG[wrong](plain)) > 1000 * TOLERANCE_S

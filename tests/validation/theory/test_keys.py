@@ -1,4 +1,4 @@
-"""Keys come as often as their laws say, and rendezvous hashing keeps each at its server."""
+"""Key frequencies follow their distributions, and rendezvous hashing keeps each key on its server."""
 
 from __future__ import annotations
 
@@ -64,7 +64,7 @@ def test_keys_are_as_frequent_as_declared(key: str, below: int, share: float) ->
     assert hits == pytest.approx(share, abs=4 * math.sqrt(share * (1 - share) / N))
 
 
-def test_the_hot_keys_move_on() -> None:
+def test_the_hot_keys_shift_over_time() -> None:
     """Ten of 35 keys at a time, for 5000 requests each; the fourth ten go round the end."""
     found = rows("{hot: {keys: 35, few: 10, share: 100%, moves_after: 5000}}")
     users = found[found.source == "users"].sort_values("index")

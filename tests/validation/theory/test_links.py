@@ -79,7 +79,7 @@ def wait_in_queue(load: float, **how: Any) -> float:
     return mean_s(run) - 2e-3 - FRAME_S - 8 / 1e9
 
 
-OTHER_LOADS = [pytest.param(*of, marks=pytest.mark.slow) for of in ((0.5, 6.0), (0.9, 54.0), (0.95, 114.0))]
+OTHER_LOADS = [pytest.param(*case, marks=pytest.mark.slow) for case in ((0.5, 6.0), (0.9, 54.0), (0.95, 114.0))]
 
 
 @pytest.mark.slow
@@ -159,7 +159,7 @@ def moments(loss: float, first_s: float) -> tuple[float, float]:
     return mean, square - mean**2
 
 
-def test_what_is_lost_is_sent_again_after_twice_as_long() -> None:
+def test_retransmission_timeouts_double() -> None:
     run = link("latency: 5ms, loss: 10%", "ideal", "poisson(2000/s)", "100B", "100B", duration=100.0, drain=NEVER)
     mean, variance, error = lost_times(run, 0.01)
     wanted, wanted_variance = moments(0.1, 0.2)
@@ -216,14 +216,14 @@ def test_a_new_connection_costs_round_trips(tls: str, round_trips: int) -> None:
 
 
 @pytest.mark.parametrize("transport", ["nginx@1.24", "{tcp: {max_idle: 0}}"])
-def test_a_connection_for_each_request_costs_them_however_many_wait(transport: str) -> None:
+def test_a_connection_per_request_pays_the_handshake_every_time(transport: str) -> None:
     """nginx without `keepalive` closes a connection with its request (ngx_http_upstream_finalize_request)."""
     run = link("latency: 5ms", transport, "poisson(2000/s)", "100B", "100B", duration=5.0, drain=1.0)
     latency = run.scope("source", "u").latency
     assert (latency.min_s, latency.max_s) == (pytest.approx(0.02), pytest.approx(0.02))
 
 
-def test_a_connection_that_is_kept_costs_them_once() -> None:
+def test_a_reused_connection_pays_the_handshake_once() -> None:
     run = link("latency: 5ms", "tcp", "constant(10/s)", "100B", "100B", duration=5.0, warmup=0.0, drain=1.0)
     latency = run.scope("source", "u").latency
     assert (latency.min_s, latency.max_s) == (pytest.approx(0.01), pytest.approx(0.02))
@@ -249,7 +249,7 @@ def test_streams_share_a_connection() -> None:
     assert run.scope("source", "u").throughput_per_s == pytest.approx(4 / 0.04, rel=0.01)
 
 
-def test_what_shares_a_connection_waits_for_what_was_lost_in_front_of_it() -> None:
+def test_a_shared_connection_has_head_of_line_blocking() -> None:
     """Head-of-line blocking: a loss holds up what comes behind it, unless that has a connection of its own."""
     lossy, load = "latency: 5ms, loss: 2%", "poisson(10/s)"
     shared = link(lossy, "{tcp: {max_connections: 1, streams: 100}}", load, "100B", "100B", duration=900.0, drain=NEVER)
@@ -265,7 +265,7 @@ def one_request(fault: str, transport: str, folder: Path, io: str = "0s") -> tup
     return outcome, latency_s
 
 
-def test_a_silent_host_is_found_out_by_probes(tmp_path: Path) -> None:
+def test_a_silent_host_is_detected_by_probes(tmp_path: Path) -> None:
     """Nothing was heard since the acknowledgement of the request, 20 ms after it was sent: probes 10 s later and every
     2 s, three in all; after another 2 s the connection is given up (tcp(7): tcp_keepalive_time, _intvl, _probes)."""
     probing = "{tcp: {keep_alive: 10s, keep_alive_every: 2s, keep_alive_probes: 3}}"
@@ -279,7 +279,7 @@ def test_a_silent_host_is_found_out_by_probes(tmp_path: Path) -> None:
     "lasts, outcome, latency_s",
     [("300ms", "ok", 0.02), ("4s", "ok", 5.02), ("8s", "ok", 10.02), ("12s", "unavailable", 10.0)],
 )
-def test_who_has_to_dial_waits_for_an_address(lasts: str, outcome: str, latency_s: float, tmp_path: Path) -> None:
+def test_a_new_connection_waits_for_name_resolution(lasts: str, outcome: str, latency_s: float, tmp_path: Path) -> None:
     """The resolver asks at once, and after 5 s; after 10 s there is an answer or none."""
     found = one_request(f"at: 9.5s, dns_outage: s, for: {lasts}", "tcp", tmp_path)
     assert found == (outcome, pytest.approx(latency_s))
@@ -314,7 +314,7 @@ def test_a_message_pays_for_every_byte_on_every_link(tmp_path: Path) -> None:
     assert found.latency_s.to_numpy() == pytest.approx(2 * (0.005 + 0.01) + 2 * (0.005 + 1e-6))
 
 
-def test_when_links_fail_messages_take_the_next_shortest_way(tmp_path: Path) -> None:
+def test_when_links_fail_messages_take_the_next_shortest_route(tmp_path: Path) -> None:
     """On a random graph of 100 vertices, as networkx finds it without the links that are down; and back again."""
     rng = np.random.default_rng(4)
     graph = networkx.relabel_nodes(networkx.gnm_random_graph(100, 220, seed=4), "v{}".format)
@@ -340,7 +340,7 @@ def test_when_links_fail_messages_take_the_next_shortest_way(tmp_path: Path) -> 
     assert rerouted == 5
 
 
-def test_where_no_way_is_left_nothing_arrives(tmp_path: Path) -> None:
+def test_without_a_route_nothing_arrives(tmp_path: Path) -> None:
     graph = networkx.relabel_nodes(networkx.path_graph(3), "v{}".format)
     networkx.set_edge_attributes(graph, "5ms", "latency")
     down = "failures: {f: {at: 550ms, link_down: {between: [v1, v2]}, for: 200ms}}\n"

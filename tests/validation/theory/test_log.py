@@ -1,4 +1,4 @@
-"""The replicated log against order statistics, and against the laws of group commit."""
+"""The replicated log against order statistics and the formulas for group commit."""
 
 from __future__ import annotations
 
@@ -75,7 +75,7 @@ def test_a_commit_is_an_order_statistic_of_the_disks(effort: Effort, members: in
 
 
 @pytest.mark.parametrize("members", [3, 5])
-def test_and_of_the_ways_there_and_back(members: int) -> None:
+def test_a_commit_is_an_order_statistic_of_the_round_trips(members: int) -> None:
     """Lognormal flushes and messages, against direct draws."""
     flush, way = Lognormal(FLUSH_S, 0.5), Lognormal(WAY_S, 0.8)
     rng = np.random.default_rng(1)
@@ -95,7 +95,7 @@ def test_and_of_the_ways_there_and_back(members: int) -> None:
 
 
 @pytest.mark.parametrize("members, turns", [(1, 1.5), (3, 2.5)])
-def test_under_load_the_leader_flushes_without_a_break(members: int, turns: float) -> None:
+def test_under_load_the_leader_flushes_continuously(members: int, turns: float) -> None:
     """A write waits for half a flush on average, then for its own; with followers, whose answers come while the next
     one runs, for that one too: its turn comes when it ends."""
     flush_s = 5 * FLUSH_S
@@ -110,7 +110,7 @@ def test_under_load_the_leader_flushes_without_a_break(members: int, turns: floa
 
 
 @pytest.mark.parametrize("members, cycle_s", [(1, FLUSH_S), (3, FLUSH_S + 2 * WAY_S)])
-def test_users_who_write_without_a_break_share_a_flush(members: int, cycle_s: float) -> None:
+def test_continuous_writers_share_a_flush(members: int, cycle_s: float) -> None:
     """All are answered at once, and write again at once: as many commits a cycle as there are users."""
     model = model_of(members, Constant(FLUSH_S), Constant(WAY_S), Closed(20, Constant(0.0)))
     short = replace(model, run=replace(model.run, duration_s=3.0, warmup_s=0.5))

@@ -1,4 +1,4 @@
-"""Queueing theory's usual tables where the queue is the caller's: bulkheads, and HAProxy's `maxconn`."""
+"""Standard queueing results where the queue is at the caller: bulkheads, and HAProxy's `maxconn`."""
 
 from __future__ import annotations
 

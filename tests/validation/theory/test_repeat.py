@@ -1,4 +1,5 @@
-"""A loop whose number of turns is drawn: Wald's identity gives its mean, the weights each single number."""
+"""A loop with a random number of iterations: Wald's identity gives the mean, and the weights the frequency of each
+count."""
 
 from __future__ import annotations
 
@@ -20,7 +21,7 @@ traffic: {users: {to: api, arrivals: constant(200/s)}}
     "times, shares",
     [("2..5", {2: 0.25, 3: 0.25, 4: 0.25, 5: 0.25}), ("{1: 70%, 3..4: 20%, 4: 10%}", {1: 0.7, 3: 0.1, 4: 0.2})],
 )
-def test_each_number_has_its_share(times: str, shares: dict[int, float]) -> None:
+def test_each_iteration_count_has_its_share(times: str, shares: dict[int, float]) -> None:
     scenario = sim.load_text(TEXT % times, "s.yaml")
     turns = np.round(sim.trace(scenario).requests.latency_s.dropna() / 0.001)
     assert set(turns) == set(shares)
@@ -41,6 +42,6 @@ def test_each_number_has_its_share(times: str, shares: dict[int, float]) -> None
         ("{1: 70%, 2: 20%}", "add up to 90%"),
     ],
 )
-def test_mistakes_are_named(times: str, said: str) -> None:
+def test_invalid_repeat_settings_are_reported(times: str, said: str) -> None:
     with pytest.raises(DsimError, match=said):
         sim.load_text(TEXT % times, "s.yaml")

@@ -1,4 +1,4 @@
-"""Processor sharing, waits that hold nothing, and two laws that hold for every system."""
+"""Processor sharing, pure delays, the utilization law and Little's law."""
 
 from __future__ import annotations
 

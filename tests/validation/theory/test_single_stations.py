@@ -113,7 +113,7 @@ CONSTANT_SERVICE_PERCENTILES = {0.5: (0.99,), 0.8: (0.5, 0.99), 0.9: (0.5, 0.99)
 
 
 @pytest.mark.parametrize("effort, service", efforts(SERVICE_LAWS, "constant", "bimodal"))
-def test_any_service(effort: Effort, service: str) -> None:
+def test_general_service_times(effort: Effort, service: str) -> None:
     """M/G/1: mean W by Pollaczek and Khinchine; of M/D/1 also percentiles (T is W + 1 s there)."""
     text, cv2 = SERVICE_LAWS[service]
 
@@ -156,7 +156,7 @@ def test_interruptions(effort: Effort, work: str) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("effort", EFFORTS)
-def test_the_newest_first(effort: Effort) -> None:
+def test_lifo_queue(effort: Effort) -> None:
     """M/M/1: the mean T is that of a queue in order of arrival; half of the requests are faster, a few much slower."""
 
     def claims(runs: Replications, table: Comparison) -> None:
@@ -169,7 +169,7 @@ def test_the_newest_first(effort: Effort) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("effort", EFFORTS)
-def test_any_arrivals(effort: Effort) -> None:
+def test_general_arrivals(effort: Effort) -> None:
     """D/M/1 and E2/M/1: mean W and percentiles of T, which is exponential. Kingman's approximation is far above."""
 
     def claims(runs: Replications, table: Comparison) -> None:
@@ -186,7 +186,7 @@ def test_any_arrivals(effort: Effort) -> None:
 
 
 @pytest.mark.parametrize("effort", EFFORTS)
-def test_waits_and_numbers(tmp_path: Path, effort: Effort) -> None:
+def test_waiting_times_and_numbers_in_the_system(tmp_path: Path, effort: Effort) -> None:
     """M/M/1 at load 0.8 from a row a request: p99 of W (T less the work that was drawn), time averages of N and N²."""
     model = lengthened(model_of("station", {"traffic.users.arrivals": "poisson(0.8/s)"}), 0.6 * effort.stretch)
     work = model.services[0].endpoints[0].steps[0].work
@@ -226,7 +226,7 @@ MUTANTS = {"services.station.cpu": "exponential(1.02s)", "traffic.users.arrivals
 
 @pytest.mark.slow
 @pytest.mark.parametrize("key", MUTANTS)
-def test_two_percent_are_noticed(key: str) -> None:
+def test_an_error_of_two_percent_is_detected(key: str) -> None:
     """The mutants of these tests: a service 2 % slower, or traffic 2 % denser, is rejected by the same check."""
     overrides = {"run.record": "none", "traffic.users.arrivals": "poisson(0.8/s)", key: MUTANTS[key]}
 

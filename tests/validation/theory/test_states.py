@@ -96,7 +96,7 @@ def test_the_episodes_are_those_of_a_simulation() -> None:
         assert seen == [next(drawn) for _ in seen]
 
 
-def test_time_up_is_what_the_episodes_leave() -> None:
+def test_uptime_is_the_complement_of_the_episodes() -> None:
     """By the definition, slowly: one component, then two that overlap in any way."""
     scenario = group(2, 0.6)
     states = failure_states(scenario, years=1e-4, replications=2)
@@ -163,7 +163,7 @@ def test_falls_below_k_are_counted_once_each() -> None:
     assert _down_crossings(np.array([3, 1, 2, 1, 0, 3])).tolist() == [0, 1, 2, 1, 0]
 
 
-def test_what_was_never_seen_is_a_bound() -> None:
+def test_an_unobserved_event_gets_a_bound() -> None:
     """A tenth of a year of seven good instances: never was the fourth down. The truth lies within the bound."""
     found = failure_states(group(7, 0.999), years=0.1, replications=2)
     none = found.at_least("api", 4)
@@ -199,7 +199,7 @@ def test_bad_numbers_are_refused(call: object, sentence: str) -> None:
         call(group(2, 0.9))  # type: ignore[operator]
 
 
-def test_without_faults_at_random_there_are_no_states() -> None:
+def test_without_random_faults_there_are_no_states() -> None:
     text = """
 scenario: s
 services: {api: {cpu: 1ms}}

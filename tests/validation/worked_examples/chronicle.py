@@ -1,7 +1,7 @@
-"""What happens in a run, told line by line: who sends, dials, gets, ends and learns what, and when.
+"""A line-by-line event log (chronicle) of a run: sends, connects, receives, completions and view changes, with times.
 
-The kernel returns after each event, and what has changed in its tables is put into words. So a chronicle is independent
-of how the kernel comes to its results, and is the same compiled and interpreted.
+The kernel returns after each event, and the changes in its tables are described in words. The log is therefore
+independent of how the kernel computes its results, and is the same whether compiled or interpreted.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
-"""Planted mistakes in what moves messages, which a story must tell.
+"""Mutants of the transport code, each of which a worked example must catch.
 
-`NUMBA_DISABLE_JIT=1 python -m tests.validation.worked_examples.mutants` plants one after the other in the interpreted
-kernel and runs the story that is named beside it; exit status 1 if one goes unnoticed.
+`NUMBA_DISABLE_JIT=1 python -m tests.validation.worked_examples.mutants` applies them one by one to the interpreted
+kernel and runs the example named beside each; the exit status is 1 if one survives.
 """
 
 from __future__ import annotations

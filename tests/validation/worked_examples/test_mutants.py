@@ -1,4 +1,4 @@
-"""The stories notice planted mistakes in what moves messages."""
+"""The worked examples catch mutants of the transport code."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ import pytest
 pytestmark = pytest.mark.slow
 
 
-def test_every_planted_mistake_is_told() -> None:
+def test_every_transport_mutant_is_caught() -> None:
     done = subprocess.run(
         [sys.executable, "-m", "tests.validation.worked_examples.mutants"],
         capture_output=True,

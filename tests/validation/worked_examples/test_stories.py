@@ -81,7 +81,7 @@ def test_story(path: Path) -> None:
     assert lines == story
 
 
-def test_every_kind_of_fault_has_a_story() -> None:
+def test_every_kind_of_fault_has_a_worked_example() -> None:
     """But for jumps of the wall clock, which only behaviours see (tests/engine/machines)."""
     told_of = set()
     for path in STORIES:
