@@ -26,7 +26,7 @@ def against_raft() -> None:
 
 
 def lost_writes() -> None:
-    databases.test_what_the_new_primary_has_not_is_lost("local", 0, 2)
+    databases.test_writes_that_the_new_primary_lacks_are_lost("local", 0, 2)
 
 
 LOG, REPLICAS, WAL = "sim.kernel.replication.log", "sim.kernel.replication.replicas", "sim.systems.stores.postgres.wal"
@@ -41,7 +41,7 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
     ),
     "a leader does not count itself": (
         Mutant(LOG, "end_flush", "copy_position(S.peer[messages.peer_row(S, r, r)].match, replica.stable)", "pass"),
-        stories.test_a_quorum_is_the_middle_member,
+        stories.test_commit_latency_is_that_of_the_median_member,
     ),
     "half of the members are a quorum": (
         Mutant(APPEND_ENTRIES, "has_quorum", "2 * having > group.count", "2 * having + 1 >= group.count"),
@@ -53,11 +53,11 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
     ),
     "entries of an old leader are taken": (
         Mutant(LOG, "receive_peer_message", "if message.term == replica.term:", "if True:"),
-        stories.test_what_an_old_leader_appended_and_nobody_has_is_gone,
+        stories.test_unreplicated_entries_of_an_old_leader_are_discarded,
     ),
     "each write has a flush of its own": (
         Mutant(REPLICAS, "begin_flush", "return", ONE_ENTRY),
-        stories.test_what_comes_during_a_flush_is_flushed_together,
+        stories.test_writes_that_arrive_during_a_flush_are_flushed_together,
     ),
     "a leader flushes first, and sends then": (
         Mutant(LOG, "run_member_loop", "if replica.leading:", "if False:"),
@@ -70,7 +70,7 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
             "copy_position(replica.last, replica.stable)",
             "copy_position(replica.stable, replica.last)",
         ),
-        stories.test_what_was_not_flushed_dies,
+        stories.test_unflushed_entries_are_lost_in_a_crash,
     ),
     "reads trust a leader that nobody confirms": (
         Mutant(REPLICAS, "confirm_read_indexes", "if 2 * answered <= group.count:", "if False:"),
@@ -82,7 +82,7 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
     ),
     "a leader forgets what it sent to one that died": (
         Mutant(APPEND_ENTRIES, "handle_append_response", "copy_position(peer.next, peer.match)", "pass"),
-        stories.test_what_was_not_flushed_dies,
+        stories.test_unflushed_entries_are_lost_in_a_crash,
     ),
     "a read under way survives a change of leader": (
         Mutant(REPLICAS, "set_leader", "if replica.reading == codes.ASKED:", "if False:"),
@@ -99,7 +99,7 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
             "if not contains_entry(S, replica.last, message.previous.epoch",
             "if False and (S.now",
         ),
-        stories.test_what_was_not_flushed_dies,
+        stories.test_unflushed_entries_are_lost_in_a_crash,
     ),
     "followers hear of a command with the next one": (
         Mutant(LOG, "add_entries", "or peer.told_commit <", "or -1 >"),
@@ -123,11 +123,11 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
     ),
     "a commit does not wait for its flush": (
         Mutant(WAL_COMMITS, "answer_commits", "index > replica.stable.index or ", ""),
-        databases.test_what_comes_during_a_flush_is_flushed_together,
+        databases.test_writes_that_arrive_during_a_flush_are_flushed_together,
     ),
     "a standby confirms what it has not flushed": (
         Mutant(WAL, "confirm", "reached = replica.stable", "reached = replica.last"),
-        databases.test_what_comes_during_a_flush_is_flushed_together,
+        databases.test_writes_that_arrive_during_a_flush_are_flushed_together,
     ),
     "one standby is enough": (
         Mutant(WAL_COMMITS, "is_confirmed", "having >= replica.needed", "having >= min(replica.needed, 1)"),
@@ -136,7 +136,7 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
     "what a failover loses is not counted": (Mutant(WAL, "promote", "group.lost += ", "_ = "), lost_writes),
     "an old primary's writes count as kept": (
         Mutant(WAL_COMMITS, "acknowledge", "if contains_entry(S, S.replica[group.primary].last, ", "if True or (S, "),
-        databases.test_an_old_primary_that_goes_on_loses_all_that_it_takes,
+        databases.test_a_stale_primary_loses_all_writes_that_it_accepts,
     ),
     "paused members answer": (
         Mutant(
@@ -145,7 +145,7 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
             "if kind >= PEER_MESSAGE:",
             "if kind >= PEER_MESSAGE:\n        return False\n    if kind == 99:",
         ),
-        stories.test_a_paused_follower_answers_when_it_goes_on,
+        stories.test_a_paused_follower_responds_on_resume,
     ),
 }
 

@@ -46,15 +46,15 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
     ),
     "a dead host is missed at once": (
         Mutant(CONSUMERS, "watch_consumer", "broker.heartbeat * (2.0 + ", "0.0 * ("),
-        stories.test_a_dead_host_is_missed_when_twice_nothing_came,
+        stories.test_a_dead_host_is_detected_after_two_missed_heartbeats,
     ),
     "a dead host is missed after a heartbeat's time": (
         Mutant(CONSUMERS, "watch_consumer", "(2.0 + ", "(0.5 + "),
-        stories.test_a_dead_host_is_missed_when_twice_nothing_came,
+        stories.test_a_dead_host_is_detected_after_two_missed_heartbeats,
     ),
     "who stands still is missed after a heartbeat's time": (
         Mutant(CONSUMERS, "watch_silence", "(2.0 + ", "(0.5 + "),
-        stories.test_a_consumer_that_stands_still_or_is_cut_off_is_missed_likewise,
+        stories.test_a_paused_or_partitioned_consumer_is_detected_by_heartbeats,
     ),
     "who is back in time is missed too": (
         Mutant(CONSUMERS, "give_up", "consumer.silences != silence or ", ""),
@@ -62,7 +62,7 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
     ),
     "who was missed never connects again": (
         Mutant(CONSUMERS, "watch_silence", "subscribe_later(S, c, broker.reconnect)", "pass"),
-        stories.test_who_comes_back_too_late_has_worked_in_vain,
+        stories.test_a_consumer_that_returns_too_late_has_worked_in_vain,
     ),
     "a message fails once less than it may": (
         Mutant(LOG, "put_back", "message.failures > queue.limit", "message.failures >= queue.limit"),
@@ -70,19 +70,19 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
     ),
     "what was not written survives": (
         Mutant(LOG, "lose_unwritten", "forget_commands(S, broker.pending_head)", "carry_out(S, broker.pending_head)"),
-        stories.test_what_was_not_written_dies_with_the_broker,
+        stories.test_unwritten_messages_are_lost_in_a_broker_crash,
     ),
     "a dead host's disk goes on": (
         Mutant(LOG, "lose_unwritten", "forget_commands(S, broker.writing)", "carry_out_all(S, b)"),
-        stories.test_what_was_not_written_dies_with_the_broker,
+        stories.test_unwritten_messages_are_lost_in_a_broker_crash,
     ),
     "a consumer that is about to end gets more": (
         Mutant(CONSUMERS, "sign_off", "S.consumer[c].up", "False"),
-        stories.test_a_consumer_that_is_told_to_end_gets_no_more_messages,
+        stories.test_a_stopping_consumer_gets_no_more_messages,
     ),
     "messages are about nothing": (
         Mutant(DELIVERIES, "hand_over", "call.index = message.index", "call.index = m"),
-        stories.test_a_message_is_about_what_its_request_is_about,
+        stories.test_a_message_has_the_key_of_its_request,
     ),
     "consumers are back with their broker": (
         Mutant(CONSUMERS, "watch_broker", "np.ceil(away_s / broker.reconnect) * broker.reconnect - away_s", "0.0"),

@@ -1,6 +1,6 @@
-"""Replicated logs: stories whose times are worked out by hand.
+"""Replicated logs: worked examples with hand-calculated times.
 
-Three members unless said otherwise; a note takes 1 ms from any to any, a flush 10 ms; member 0 leads.
+Unless stated otherwise there are three members; a message takes 1 ms, a flush 10 ms; member 0 leads.
 """
 
 from __future__ import annotations
@@ -32,26 +32,26 @@ def test_the_leader_counts_only_what_it_has_flushed() -> None:
     assert answers((*group_of(3, [TEN, None, None]), requests("put0", [1.0]))) == {"put0": [("ok", 10.0)]}
 
 
-def test_a_quorum_is_the_middle_member() -> None:
+def test_commit_latency_is_that_of_the_median_member() -> None:
     """Flushes of 1, 2, 4, 8, 16 ms: the leader's own and the second follower's count, 2 ms on the way."""
     laws = [Constant(x / 1000.0) for x in (1, 2, 4, 8, 16)]
     assert answers((*group_of(5, laws), requests("put0", [1.0]))) == {"put0": [("ok", 6.0)]}
 
 
-def test_what_comes_during_a_flush_is_flushed_together() -> None:
+def test_writes_that_arrive_during_a_flush_are_flushed_together() -> None:
     """The leader's flushes: [0, 10] with the first, [10, 20] with the other three, whose followers have them on disk
     at 11 + 10 and tell at 22. The first is known to be committed at 12, but its turn comes at 20."""
     found = answers((*THREE, requests("put0", [1.0, 1.001, 1.002, 1.003])))
     assert found == {"put0": [("ok", 20.0), ("ok", 21.0), ("ok", 20.0), ("ok", 19.0)]}
 
 
-def test_bytes_take_the_disk_their_time() -> None:
+def test_disk_time_grows_with_the_bytes_written() -> None:
     """1000 bytes at 1 MB/s take 1 ms more, with and without a flush."""
     parts = [replace(p, disk=replace(p.disk, bytes_per_s=1e6)) if hasattr(p, "disk") else p for p in THREE]
     assert answers((*parts, requests("put0", [1.0]))) == {"put0": [("ok", 13.0)]}
 
 
-def test_a_slow_disk_of_the_minority_is_not_felt() -> None:
+def test_a_slow_disk_in_the_minority_adds_no_latency() -> None:
     def slowed(*members: int) -> list[SlowDisk]:
         return [SlowDisk(f"s{m}", "s", "node", f"m{m}", Once(0.5, 10.0), 0.1) for m in members]
 
@@ -85,7 +85,7 @@ def test_one_of_three_may_be_dead_and_not_two() -> None:
     assert found == {"put0": [("error", 7000.0)], "get0": [("error", 7000.0)]}
 
 
-def test_patience_is_the_groups_own() -> None:
+def test_each_group_has_its_own_request_timeout() -> None:
     parts = group_of(3, TEN, log=ReplicatedLog(patience_s=0.5))
     assert answers((*parts, requests("put1", [1.0])), acts=()) == {"put1": [("error", 500.0)]}
 
@@ -98,7 +98,7 @@ def test_a_member_that_is_back_catches_up() -> None:
     assert found == {"put0": [("ok", 12.0), ("ok", 12.0)]}
 
 
-def test_what_was_not_flushed_dies() -> None:
+def test_unflushed_entries_are_lost_in_a_crash() -> None:
     """A follower dies at 1.005, in its flush, and is back at 1.1; the other is dead. The leader's heartbeat of 1.1 is
     answered at 1.102, what follows then refused at 1.104: the leader probes from what it knows to be there."""
     faults = [crash(name(2), 0.5), crash(name(1), 1.005, 0.095)]
@@ -106,7 +106,7 @@ def test_what_was_not_flushed_dies() -> None:
     assert (outcome, latency_ms) == ("ok", pytest.approx(116.0, abs=1e-6))
 
 
-def test_a_paused_follower_answers_when_it_goes_on() -> None:
+def test_a_paused_follower_responds_on_resume() -> None:
     """Paused from 0.9 to 1.5: the entries wait for it; its flush ends 10 ms after. With another one awake nobody
     waits."""
     writes = requests("put0", [1.0])
@@ -115,7 +115,7 @@ def test_a_paused_follower_answers_when_it_goes_on() -> None:
     assert answers((*THREE, writes, *both)) == {"put0": [("ok", 511.0)]}
 
 
-def test_a_paused_leader_commits_when_it_goes_on() -> None:
+def test_a_paused_leader_commits_on_resume() -> None:
     """Its disk works on, answers wait at its door."""
     assert answers((*THREE, requests("put0", [1.0]), pause(name(0), 1.005, 0.495))) == {"put0": [("ok", 500.0)]}
 
@@ -135,7 +135,7 @@ def test_a_new_leader_commits_only_with_an_entry_of_its_own_term() -> None:
     assert found == {"put0": [("reset", 11.5)], "get1": [("ok", 14.0)]}
 
 
-def test_what_an_old_leader_appended_and_nobody_has_is_gone() -> None:
+def test_unreplicated_entries_of_an_old_leader_are_discarded() -> None:
     """From 1 on the others are in a later term, and take nothing of the write that member 0 makes then. Member 1 leads
     from 2 on; its entries take the place. The old write ends when its patience does."""
     parts = group_of(3, TEN)

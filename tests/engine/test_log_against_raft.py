@@ -1,9 +1,9 @@
-"""The kernel's replicated log and the Python Raft, on the same histories: the same answers at the same times.
+"""The kernel's replicated log and the Python Raft give the same responses at the same times on the same histories.
 
-Both are told the same writes and reads, crashes and restarts, with constant latencies and flushes that differ from
-member to member. Either the kernel's members are told what the Python Raft's have come to believe, or members of a
-registry elect by themselves, on the kernel's logs. In the end all logs are the same, entry by entry: so what a leader
-had appended that was deposed is gone, or kept, in both.
+Both get the same writes, reads, crashes and restarts, with constant latencies and flush times that differ between
+members. Either the kernel's members are given the Python Raft's election results, or a registry's members hold their
+own elections on the kernel's logs. At the end all logs match entry by entry, so a deposed leader's entries are
+discarded or kept in both.
 """
 
 from __future__ import annotations
@@ -149,7 +149,9 @@ CRASHES = {
 @pytest.mark.parametrize("elects", [False, True])
 @pytest.mark.parametrize("crashes", CRASHES)
 @pytest.mark.parametrize("members", [1, 3, 5])
-def test_the_same_answers_at_the_same_times(members: int, crashes: str, elects: bool) -> None:
+def test_kernel_and_python_raft_give_the_same_responses_at_the_same_times(
+    members: int, crashes: str, elects: bool
+) -> None:
     if members == 1 and crashes != "none":
         return
     history = drawn(members, members, CRASHES[crashes])

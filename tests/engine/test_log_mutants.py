@@ -1,4 +1,4 @@
-"""The stories of the replicated log, channels and reports, and the Python Raft, notice mistakes in the kernel."""
+"""The worked examples of the replicated log, channels and load reports, and the Python Raft, catch kernel mutants."""
 
 from __future__ import annotations
 
@@ -11,10 +11,10 @@ import pytest
 pytestmark = pytest.mark.slow
 
 
-@pytest.mark.parametrize("of, least", [("log", 24), ("channel", 8), ("route", 4), ("report", 7)])
-def test_every_planted_mistake_is_noticed(of: str, least: int) -> None:
+@pytest.mark.parametrize("subject, least", [("log", 24), ("channel", 8), ("route", 4), ("report", 7)])
+def test_every_mutant_is_caught(subject: str, least: int) -> None:
     environment = {**os.environ, "NUMBA_DISABLE_JIT": "1"}
-    command = [sys.executable, "-m", f"tests.engine.{of}_mutants"]
+    command = [sys.executable, "-m", f"tests.engine.{subject}_mutants"]
     done = subprocess.run(command, capture_output=True, text=True, env=environment, check=False)
     assert done.returncode == 0, done.stdout + done.stderr
     assert done.stdout.count(": test_") + done.stdout.count(": against_raft") >= least

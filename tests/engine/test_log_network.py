@@ -1,7 +1,7 @@
-"""Replicated logs on the wire: partitions, losses, link times; and that nothing is left behind.
+"""Replicated logs over the network: partitions, packet loss, link times and resource leaks.
 
-Three members; a note takes 1 ms from any to any, a flush 10 ms; member 0 leads. What is lost is sent again 200 ms
-after it left, then 400 ms after that, and so on; after 5 s the connection counts as broken.
+There are three members; a message takes 1 ms, a flush 10 ms; member 0 leads. A lost message is retransmitted after 200
+ms, then 400 ms, and so on; after 5 s the connection counts as broken.
 """
 
 from __future__ import annotations
@@ -35,7 +35,7 @@ def both(a: int, b: int) -> tuple[tuple[int, int], tuple[int, int]]:
     return (a, b), (b, a)
 
 
-def test_latencies_are_those_without_a_wire() -> None:
+def test_latencies_equal_those_without_a_transport_model() -> None:
     """A partition of nobody, at the end: messages take the wire."""
     far = cut((1, 2), at_s=19.0, for_s=0.5)
     assert answers((*THREE, requests("put0", [1.0]), requests("put1", [2.0]), requests("get1", [3.0], "get"), far)) == {
@@ -45,18 +45,18 @@ def test_latencies_are_those_without_a_wire() -> None:
     }
 
 
-def test_a_cut_of_a_minority_is_not_felt() -> None:
+def test_partitioning_a_minority_adds_no_latency() -> None:
     apart = cut(*both(0, 1), *both(1, 2), at_s=0.5, for_s=5.0)
     assert answers((*THREE, requests("put0", [1.0]), apart)) == {"put0": [("ok", 12.0)]}
 
 
-def test_what_was_lost_is_sent_again() -> None:
+def test_lost_messages_are_retransmitted() -> None:
     """The leader is alone from 0.5 to 1.5. Its entries of 1.0 leave again at 1.2 and at 1.6."""
     alone = cut(*both(0, 1), *both(0, 2), at_s=0.5, for_s=1.0)
     assert answers((*THREE, requests("put0", [1.0]), alone)) == {"put0": [("ok", 612.0)]}
 
 
-def test_a_cut_of_one_direction_is_as_bad() -> None:
+def test_a_one_way_partition_is_as_bad_as_a_full_one() -> None:
     """Entries arrive, their answers do not: those leave at 1.011, 1.211 and 1.611."""
     deaf = cut((1, 0), (2, 0), at_s=0.5, for_s=1.0)
     assert answers((*THREE, requests("put0", [1.0]), deaf)) == {"put0": [("ok", 612.0)]}
@@ -82,7 +82,7 @@ def test_a_deposed_leader_in_a_minority_commits_nothing() -> None:
     assert found["get0"] == [("ok", 4.0)]
 
 
-def test_bytes_take_links_their_time() -> None:
+def test_link_time_grows_with_the_bytes_sent() -> None:
     """1200 bytes (an entry of 1000, and the message's own) over 1.2 MB/s take 1 ms more, an answer's 200 0.167 ms."""
     ways = {
         (f"z{a}", f"z{b}"): Link(Constant(0.001), bandwidth_bps=9.6e6) for a in range(3) for b in range(3) if a != b
@@ -93,7 +93,7 @@ def test_bytes_take_links_their_time() -> None:
 
 
 @pytest.mark.parametrize("seed", range(6))
-def test_nothing_is_left_behind(seed: int) -> None:
+def test_no_rows_are_leaked(seed: int) -> None:
     """Random losses, cuts, pauses, crashes and elections: in the end all rows are free, no committed entry was lost,
     and each request had one end."""
     rng = np.random.default_rng(seed)

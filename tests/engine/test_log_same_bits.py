@@ -38,7 +38,7 @@ def latencies() -> str:
 
 @pytest.mark.slow
 @pytest.mark.skipif(INTERPRETED, reason="compares with compiled runs")
-def test_compiled_or_interpreted() -> None:
+def test_compiled_and_interpreted_logs_are_bit_identical() -> None:
     command = [sys.executable, "-c", "from tests.engine.test_log_same_bits import latencies; print(latencies())"]
     environment = {**os.environ, "NUMBA_DISABLE_JIT": "1"}
     done = subprocess.run(command, capture_output=True, text=True, env=environment, check=True)

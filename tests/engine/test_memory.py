@@ -1,4 +1,4 @@
-"""A run gives its tables back when it ends, not when the garbage collector comes."""
+"""A run releases its tables when it ends, without waiting for the garbage collector."""
 
 from __future__ import annotations
 
@@ -21,10 +21,10 @@ def test_no_tables_outlive_their_run() -> None:
     gc.disable()
     try:
         simulate(load_text(FILE, "small.yaml").resolve("baseline"))
-        left = [of for of in gc.get_objects() if isinstance(of, mmap.mmap) and not of.closed]
+        left = [mapping for mapping in gc.get_objects() if isinstance(mapping, mmap.mmap) and not mapping.closed]
     finally:
         gc.enable()
-    assert not [of for of in left if len(of) >= STATE.itemsize]
+    assert not [mapping for mapping in left if len(mapping) >= STATE.itemsize]
 
 
 def test_runs_that_nobody_released_are_collected() -> None:

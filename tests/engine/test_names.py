@@ -1,4 +1,4 @@
-"""What is written as a name is read as the same thing again."""
+"""Formatting a name and parsing it again gives the original value."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The stories of messages notice planted mistakes in the kernel."""
+"""The worked examples of message queues catch kernel mutants."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ import pytest
 pytestmark = pytest.mark.slow
 
 
-def test_every_planted_mistake_is_noticed() -> None:
+def test_every_mutant_is_caught() -> None:
     environment = {**os.environ, "NUMBA_DISABLE_JIT": "1"}
     command = [sys.executable, "-m", "tests.engine.queue_mutants"]
     done = subprocess.run(command, capture_output=True, text=True, env=environment, check=False)

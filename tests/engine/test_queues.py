@@ -1,4 +1,4 @@
-"""Stories of messages, with times that can be worked out by hand. Rules: RabbitMQ 4.3, rabbit_fifo.erl and its docs."""
+"""Message queues: worked examples with hand-calculated times. Rules: RabbitMQ 4.3, rabbit_fifo.erl and its docs."""
 
 from __future__ import annotations
 
@@ -61,7 +61,7 @@ def test_a_message_is_confirmed_once_it_is_on_the_disk() -> None:
     assert run.scope("done", "users").latency.mean_s == close(0.030)  # and so is the acknowledgement
 
 
-def test_what_comes_during_a_flush_is_flushed_together() -> None:
+def test_messages_that_arrive_during_a_flush_are_flushed_together() -> None:
     three = "{parallel: {times: 3, of: [{publish: jobs.mail}]}}"
     assert story(disk=", disk: {fsync: 10ms}", publish=three).scope("source", "users").latency.mean_s == close(0.020)
 
@@ -95,13 +95,13 @@ def check_silence(fault: str) -> None:
     assert sum(waits) / 20 == pytest.approx(150.0, abs=3 * 17.3 / 20**0.5)
 
 
-def test_a_dead_host_is_missed_when_twice_nothing_came() -> None:
+def test_a_dead_host_is_detected_after_two_missed_heartbeats() -> None:
     """The broker looks every 60 s. The first time it finds what came before the death, then twice nothing."""
     check_silence("crash: work-1")
 
 
 @pytest.mark.slow
-def test_a_consumer_that_stands_still_or_is_cut_off_is_missed_likewise() -> None:
+def test_a_paused_or_partitioned_consumer_is_detected_by_heartbeats() -> None:
     """Measured with RabbitMQ 3.10.8 and consumers stopped by SIGSTOP: after 11.1 to 14.8 s with a heartbeat of 5 s, and
     after 23.3 to 30.0 s with 10 s."""
     broker, consumer = "{nodes: queue}", "{node: work-1}"
@@ -120,7 +120,7 @@ def test_a_short_silence_changes_nothing() -> None:
         assert (mail(run).attempts["redeliveries"], mail(run).attempts["doubled"]) == (0, 0)
 
 
-def test_who_comes_back_too_late_has_worked_in_vain() -> None:
+def test_a_consumer_that_returns_too_late_has_worked_in_vain() -> None:
     """The other one has done all messages that the first had got in its sleep, one in 20 s until the broker missed it.
     Then they take turns again, 5 s after its return."""
     run = story(
@@ -132,7 +132,7 @@ def test_who_comes_back_too_late_has_worked_in_vain() -> None:
     assert run.scope("instance", "mailer-1").total.offered == pytest.approx(twice + 10, abs=1)
 
 
-def test_a_broker_that_stood_still_for_too_long_has_lost_its_consumers() -> None:
+def test_a_broker_paused_for_too_long_loses_its_consumers() -> None:
     """They have closed their connections. What they had sent before counts."""
     fault = "dies: {at: 1050ms, pause: jobs-1, for: 185s}"
     both = fault.replace("jobs-1", "[jobs-1, mailer-1]")
@@ -163,7 +163,7 @@ def test_reading_a_dead_letter_does_not_do_the_work() -> None:
         )
 
 
-def test_a_consumer_that_is_told_to_end_gets_no_more_messages() -> None:
+def test_a_stopping_consumer_gets_no_more_messages() -> None:
     """It has one of three then, and time to handle it."""
     three = "{parallel: {times: 3, of: [{publish: jobs.mail}]}}"
     told = "told: {at: 1050ms, restart: mailer-1, graceful: true, for: 1s}"
@@ -179,7 +179,7 @@ def test_confirmed_messages_survive_the_broker() -> None:
     assert mail(run).attempts["doubled"] == 1
 
 
-def test_what_was_not_written_dies_with_the_broker() -> None:
+def test_unwritten_messages_are_lost_in_a_broker_crash() -> None:
     """The second message comes during the flush of the first. The process dies then; its disk goes on."""
     two = "{parallel: {times: 2, of: [{publish: jobs.mail, optional: true}]}}"
     faults = "dies: {at: 1005ms, crash: CULPRIT, for: 1s}"
@@ -206,7 +206,7 @@ def test_a_publisher_need_not_wait_for_the_confirmation() -> None:
     assert lost.scope("done", "users").cohort.outcomes["error"] == 1
 
 
-def test_a_message_is_about_what_its_request_is_about() -> None:
+def test_a_message_has_the_key_of_its_request() -> None:
     """API and consumer both call `db` by the request's key, so that each of its instances gets every request twice."""
     by_key = "{call: db, balance: rendezvous_hash}"
     told = {"duration": "3s", "rate": "10/s", "publish": f"{by_key}, {{publish: jobs.mail}}", "steps": f"[{by_key}]"}

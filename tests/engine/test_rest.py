@@ -1,7 +1,7 @@
-"""Mistakes that are easily made about rest, planted. Each makes a daemon that rests hear something else, or at another
-time, than one that does not.
+"""Mutants of quiescence. Each makes a fast-forwarded daemon receive different messages, or at different times, than a
+simulated one.
 
-Each was made once, in a prototype. `tests/validation/swarm/rest.py` looks for others, in whole systems.
+Each was a real bug in a prototype. `tests/validation/swarm/rest.py` searches whole systems for others.
 """
 
 from __future__ import annotations
@@ -134,15 +134,13 @@ def forget_looks_in_a_pause(patch: pytest.MonkeyPatch) -> None:
     patch.setattr(PeriodicTimer, "skip_nothing", lambda self: None)
 
 
-def test_one_that_rests_hears_the_same() -> None:
+def test_a_quiescent_daemon_receives_the_same_messages() -> None:
     assert heard(True) == heard(False)
 
 
 @pytest.mark.parametrize(
     "plant", [order_by_planning, time_from_now, forget_late_messages, ask_late_messages, forget_looks_in_a_pause]
 )
-def test_a_planted_mistake_is_noticed(
-    plant: Callable[[pytest.MonkeyPatch], None], monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_a_mutant_is_caught(plant: Callable[[pytest.MonkeyPatch], None], monkeypatch: pytest.MonkeyPatch) -> None:
     plant(monkeypatch)
     assert heard(True) != heard(False)

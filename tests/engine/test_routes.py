@@ -1,4 +1,4 @@
-"""Where requests go besides the balancer's pick: along connections (`balance_by`), and as copies (`mirror`)."""
+"""Routing that bypasses the per-request balancer: per-connection balancing (`balance_by`) and mirroring (`mirror`)."""
 
 from __future__ import annotations
 

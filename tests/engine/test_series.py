@@ -1,4 +1,4 @@
-"""Time series: every window once, nothing counted twice."""
+"""Time series cover every window once and count nothing twice."""
 
 from __future__ import annotations
 

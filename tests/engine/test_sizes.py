@@ -43,7 +43,7 @@ def scenario_of(text: str) -> Scenario:
     return load_text(text, "sizes.yaml")
 
 
-def test_no_table_is_smaller_than_it_was_released() -> None:
+def test_no_table_is_smaller_than_in_a_release() -> None:
     assert not [name for rows, names in RELEASED_ROWS.items() for name in names.split() if CAPACITY[name] < rows]
 
 
@@ -106,13 +106,13 @@ def test_histograms_take_memory_when_something_is_counted() -> None:
     assert resident() - before < 0.05 * bins.nbytes
 
 
-def test_more_memory_than_there_is() -> None:
+def test_a_model_that_needs_more_memory_than_there_is() -> None:
     with pytest.raises(DsimError, match=r"100,000 instances need [\d.]+ GB of memory"):
         new_bins(10**11, 100_000)
 
 
-def test_things_of_a_series_are_found_by_name() -> None:
+def test_series_are_found_by_name() -> None:
     names = [f"i-{number}" for number in range(50)]
     series = Series(np.arange(2.0), [SeriesBlock("instance", names, {"ok": np.arange(100.0).reshape(2, 50)})])
-    found = {name: of["ok"].tolist() for name, of in series.some("instance", ["i-7", "i-3", "missing"])}
+    found = {name: columns["ok"].tolist() for name, columns in series.some("instance", ["i-7", "i-3", "missing"])}
     assert list(found.items()) == [("i-3", [3.0, 53.0]), ("i-7", [7.0, 57.0])]  # in the order of the series

@@ -1,4 +1,4 @@
-"""Parts of a run are measured by themselves, and measuring them changes nothing."""
+"""Time ranges of a run are measured separately, and measuring them does not change the run."""
 
 from __future__ import annotations
 
@@ -37,9 +37,9 @@ def test_a_span_counts_what_ended_in_it(tmp_path: Path) -> None:
     rows = pd.read_parquet(tmp_path / "r.parquet")
     rows["end_s"] = rows["intended_s"] + rows["latency_s"]
     for source in ("users", "robots"):
-        of = rows[rows["source"] == source]
+        requests = rows[rows["source"] == source]
         for span in SPANS:
-            ended = of[(of["end_s"] >= span[0]) & (of["end_s"] < span[1])]
+            ended = requests[(requests["end_s"] >= span[0]) & (requests["end_s"] < span[1])]
             scope = run.scope("span", span_name(source, span))
             ok = ended[ended["outcome"] == "ok"]["latency_s"]
             assert (scope.cohort.offered, scope.cohort.outcomes["ok"]) == (len(ended), len(ok))
@@ -47,9 +47,9 @@ def test_a_span_counts_what_ended_in_it(tmp_path: Path) -> None:
             assert scope.latency.quantile_s(0.9) == pytest.approx(
                 np.sort(ok)[int(np.ceil(0.9 * len(ok))) - 1], rel=1e-3
             )
-            sent = of["intended_s"].between(*span, inclusive="left").sum()
+            sent = requests["intended_s"].between(*span, inclusive="left").sum()
             assert scope.attempts["sent"] == sent
-            there = (of["intended_s"] < span[1]) & (of["end_s"] >= span[1])
+            there = (requests["intended_s"] < span[1]) & (requests["end_s"] >= span[1])
             assert (scope.total.offered, scope.total.unfinished) == (len(ended) + there.sum(), there.sum())
 
 

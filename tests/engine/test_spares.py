@@ -1,5 +1,4 @@
-"""Spare instances: when they join and leave, what a monitor knows of them, and requests of the control plane; stories
-whose times are worked out by hand."""
+"""Spare instances: joining and leaving, their metrics, and control-plane requests, in worked examples."""
 
 from __future__ import annotations
 
@@ -48,7 +47,7 @@ def served(run: Run) -> tuple[int, int]:
 START, STOP = (2.0, "start_instance", ("x-1",)), (10.0, "stop_instance", ("x-1",))
 
 
-def test_one_boots_then_joins_then_drains() -> None:
+def test_a_spare_boots_then_joins_then_drains() -> None:
     """Up from 5 to 12, known from 5 to 10: of the five requests in between it gets every second one."""
     run = with_acts(pair(start=Start(Constant(3.0), None), drain_s=2.0), START, STOP)
     assert truth(run) == [(2.0, "starting"), (5.0, "up"), (10.0, "stopping"), (12.0, "off")]
@@ -57,14 +56,14 @@ def test_one_boots_then_joins_then_drains() -> None:
 
 
 @pytest.mark.parametrize("drain_s, outcomes", [(2.0, {"reset": 1}), (4.0, {})])
-def test_what_is_not_done_when_the_drain_ends_is_reset(drain_s: float, outcomes: dict[str, int]) -> None:
+def test_requests_unfinished_at_the_end_of_a_drain_are_reset(drain_s: float, outcomes: dict[str, int]) -> None:
     """Two requests of 4 s at 9.5, one of them at the spare instance, which is told to stop at 10."""
     run = with_acts(pair(step=io(4.0), arrivals=[9.5, 9.5], drain_s=drain_s), START, STOP)
     counted = run.scope("source", "u").total.outcomes
     assert {name: count for name, count in counted.items() if count and name != "ok"} == outcomes
 
 
-def test_clients_hear_of_several_in_the_order_in_which_they_were_started() -> None:
+def test_clients_learn_of_spares_in_start_order() -> None:
     """All come up together, with their node; the order by which balancers go must not depend on the process."""
     x = service("x", io(0.1), nodes=("m", *"n" * 8))
     x = replace(x, instances=x.instances[:1], spare=x.instances[1:])
@@ -76,35 +75,35 @@ def test_clients_hear_of_several_in_the_order_in_which_they_were_started() -> No
     assert views[-1] == " ".join(["x: x-0", *started])
 
 
-def test_nobody_calls_one_that_is_off() -> None:
+def test_a_stopped_spare_receives_no_calls() -> None:
     assert served(with_acts(pair())) == (20, 0)
 
 
-def test_a_crash_while_it_is_off_is_none() -> None:
+def test_a_crash_of_a_stopped_spare_has_no_effect() -> None:
     """The fault holds it down until 3, though it was to start at 2."""
     run = with_acts(pair(crash("x-1", 1.0, 2.0)), START)
     assert truth(run) == [(2.0, "starting"), (3.0, "up")]
 
 
-def test_a_crash_while_it_boots_begins_the_boot_anew() -> None:
+def test_a_crash_during_a_boot_restarts_the_boot() -> None:
     run = with_acts(pair(crash("x-1", 3.0, 1.0), start=Start(Constant(3.0), None)), START)
     assert truth(run) == [(2.0, "starting"), (7.0, "up")]
 
 
-def test_a_crash_while_it_runs_is_a_death_that_clients_are_not_told_of() -> None:
+def test_clients_are_not_notified_when_a_running_spare_crashes() -> None:
     """Down in [4, 8): every second of four requests is refused."""
     run = with_acts(pair(crash("x-1", 4.0, 4.0)), START)
     assert truth(run) == [(2.0, "starting"), (2.0, "up"), (4.0, "down"), (8.0, "up")]
     assert run.scope("source", "u").total.outcomes["refused"] == 2
 
 
-def test_one_that_is_stopped_while_it_is_down_stays_off() -> None:
+def test_a_spare_stopped_while_it_is_down_stays_off() -> None:
     run = with_acts(pair(crash("x-1", 9.0, 4.0), drain_s=2.0), START, STOP)
     assert truth(run) == [(2.0, "starting"), (2.0, "up"), (9.0, "down"), (10.0, "stopping"), (10.0, "off")]
     assert run.scope("source", "u").total.outcomes["ok"] >= 19
 
 
-def test_a_pause_holds_up_what_it_has_and_not_its_end() -> None:
+def test_a_pause_delays_a_spares_requests_but_not_its_stop() -> None:
     """Paused in [9, 20): the request of 9.5 waits in front of it, and finds nobody when the process ends."""
     run = with_acts(pair(pause("x-1", 9.0, 11.0), step=io(1.0), drain_s=2.0), START, STOP)
     assert truth(run)[-4:] == [(9.0, "paused"), (10.0, "stopping"), (12.0, "off"), (20.0, "resumed")]
@@ -151,7 +150,7 @@ def test_metrics_are_those_of_the_last_time() -> None:
 
 
 @pytest.mark.parametrize("fault", [crash, pause])
-def test_who_is_dead_or_stands_still_has_no_metrics(fault: Any) -> None:
+def test_a_dead_or_paused_instance_has_no_metrics(fault: Any) -> None:
     """For a fault of 20 s an answer is missing, and the next one has nothing to count from."""
     told = watched(pair(fault("x-0", 30.0, 20.0)), 29.0, 49.0, 90.0)
     assert [list(load) for _, load in told[1:]] == [["x-0"], [], ["x-0"]]
@@ -220,7 +219,7 @@ traffic:
 
 
 @pytest.mark.parametrize("kind", ["etcd", "consul", "eureka", "kubernetes", "redis", "go_micro", "dns"])
-def test_registries_hear_of_it_as_of_any_start(kind: str) -> None:
+def test_registries_learn_of_a_spare_as_of_any_start(kind: str) -> None:
     """Nobody calls it before it runs, all find it then, and nobody does once it is off, at 320 s."""
     keys = "nodes: infra, ttl: 5s, health: {haproxy@2.6: {interval: 1s}}" if kind == "dns" else "nodes: infra"
     model = load_text(SHOP.replace("REGISTRY", f"{{{kind}: {{{keys}}}}}"), "shop.yaml").resolve("baseline")

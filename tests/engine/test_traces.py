@@ -1,4 +1,4 @@
-"""Traced requests: nothing of what they caused is missing, and the times are those that were measured."""
+"""Traces contain everything that a request caused, with the same times as the measurements."""
 
 from __future__ import annotations
 
@@ -160,7 +160,7 @@ def test_what_a_fault_does_to_an_attempt() -> None:
     ]
 
 
-def test_a_part_of_the_requests() -> None:
+def test_a_fraction_of_the_requests_can_be_traced() -> None:
     """Those that begin in a time, a third of them. The run may end early, and is the same till then."""
     text = ONE_PLACE.format(model="event_loop", cpu="exponential(10ms)", arrivals="poisson(80/s)")
     _, whole = traced(text)
@@ -172,7 +172,7 @@ def test_a_part_of_the_requests() -> None:
 
 
 @pytest.mark.parametrize("one_in", [4, 48, 60])
-def test_a_sample_takes_no_sides(one_in: int) -> None:
+def test_trace_sampling_is_unbiased(one_in: int) -> None:
     """Callers that take turns send each fourth request to the same of four machines."""
     chosen = np.flatnonzero(in_sample(np.arange(1000 * one_in), one_in))
     assert len(chosen) == pytest.approx(1000, abs=5)
@@ -180,7 +180,7 @@ def test_a_sample_takes_no_sides(one_in: int) -> None:
         np.testing.assert_allclose(np.bincount(chosen % machines) * machines / 1000, 1.0, atol=0.1)
 
 
-def test_notes_are_taken_whenever_there_are_many() -> None:
+def test_trace_events_are_drained_when_many_accumulate() -> None:
     """Also where one event makes more than there is room for between two looks."""
     text = ONE_PLACE.format(model="event_loop", cpu="10ms", arrivals="constant(5000/s)")
     _, trace = traced(text + "failures: {dies: {crash: api, at: 9s}}")

@@ -1,4 +1,4 @@
-"""What clients know, and requests that the control plane sends by itself."""
+"""Clients' views of service instances, and requests sent by the control plane itself."""
 
 from __future__ import annotations
 
@@ -42,14 +42,14 @@ def test_a_client_balances_over_what_it_knows() -> None:
     assert run.control[run.control["event"] == "view"]["detail"].tolist() == ["api: api-2", "api: "]
 
 
-def test_what_is_known_already_is_no_news() -> None:
+def test_publishing_an_unchanged_view_has_no_effect() -> None:
     def begin(cluster: Cluster) -> None:
         at(cluster, 5.0, cluster.publish, "web-1", "api", ["api-1", "api-2"])
 
     assert not len(run_with(begin)[1].control)
 
 
-def test_who_knows_whom() -> None:
+def test_which_clients_have_a_view_of_which_services() -> None:
     def begin(cluster: Cluster) -> tuple[Any, ...]:
         cluster.publish("web-1", "api", ["api-2"])
         with pytest.raises(DsimError, match="source:users does not call api"):
@@ -68,7 +68,7 @@ def test_who_knows_whom() -> None:
     assert found == (["web-1"], ["source:users"], ["api-1", "api-2"], ("api-2",), "c-1")
 
 
-def test_lists_that_nobody_has_any_more_make_room(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_unused_instance_lists_are_freed(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setitem(tables.CAPACITY, "member", 7)
 
     def begin(cluster: Cluster) -> None:
@@ -112,7 +112,7 @@ def test_probes_meet_the_queue_refusal_and_silence(host: str, name: str, back_s:
     assert run.scope("source", "users").total.offered == 30
 
 
-def test_a_paused_prober_hears_of_it_later() -> None:
+def test_a_paused_prober_gets_its_result_later() -> None:
     def begin(cluster: Cluster) -> Ears:
         ears = Ears(cluster, "web-1")
         at(cluster, 2.5, ears.issue, "check", lambda outcome, taken_s: ears.note(outcome), "api-1")

@@ -1,7 +1,7 @@
-"""A primary and its standbys: stories whose times are worked out by hand.
+"""A primary and its standbys: worked examples with hand-calculated times.
 
-A message takes 1 ms from any to any, a flush 10 ms; member 0 is the primary, the others follow it. PostgreSQL 17:
-`xlog.c`, `walsender.c`, `walreceiver.c`, `syncrep.c`.
+A message takes 1 ms, a flush 10 ms; member 0 is the primary. PostgreSQL 17: `xlog.c`, `walsender.c`, `walreceiver.c`,
+`syncrep.c`.
 """
 
 from __future__ import annotations
@@ -59,7 +59,7 @@ def test_what_a_commit_waits_for(commit: Commit, needed: int, latency_ms: float)
     assert latencies((*database(commit, replay_s=0.003), requests("put0", [1.0])), needed) == [latency_ms]
 
 
-def test_what_comes_during_a_flush_is_flushed_together() -> None:
+def test_writes_that_arrive_during_a_flush_are_flushed_together() -> None:
     """Flushes from 0 to 10 ms with the first, from 10 to 20 ms with the other three. Synchronous: the standby flushes
     from 11 to 21 and from 21 to 31 ms, and what it says takes 1 ms."""
     writes = requests("put0", [1.0, 1.001, 1.002, 1.003])
@@ -98,7 +98,7 @@ PROMOTED = Act(3.0, 1, 2, 1)
 
 
 @pytest.mark.parametrize("commit, needed, lost", [("local", 0, 2), ("on", 1, 0)])
-def test_what_the_new_primary_has_not_is_lost(commit: Commit, needed: int, lost: int) -> None:
+def test_writes_that_the_new_primary_lacks_are_lost(commit: Commit, needed: int, lost: int) -> None:
     """The standby is away from 0.8 on, and hears nothing of the writes at 1 and 1.5. The primary dies at 2. Synchronous
     writes had not been acknowledged. The old primary comes back as a standby without them, and confirms new ones."""
     old, new = requests("put0", [0.6, 1.0, 1.5]), requests("put1", [5.0])
@@ -117,7 +117,7 @@ def lost_at(death_s: float, writes_s: Sequence[float]) -> int:
     return lost
 
 
-def test_a_commit_that_waits_for_no_disk_is_lost_until_the_wal_writer_has_flushed_it() -> None:
+def test_an_asynchronous_commit_can_be_lost_until_the_wal_writer_flushes_it() -> None:
     """The first write wakes the WAL writer, which has had nothing to do for more than 50 rounds. It flushes from 11 to
     11.01, from 11.21 to 11.22 what was written at 11.1, and from 11.42 to 11.43 what was written at 11.3."""
     writes_s = [11.0, 11.1, 11.3]
@@ -151,11 +151,11 @@ def test_the_wal_writer_flushes_full_pages_first(rate_per_s: float, oldest_s: tu
     assert oldest_s[0] < max(ages_s) < oldest_s[1]
 
 
-def test_such_a_commit_does_not_wait_while_the_wal_writer_flushes() -> None:
+def test_an_asynchronous_commit_does_not_wait_for_the_wal_writer() -> None:
     assert latencies((*database("off"), requests("put0", [11.0, 11.005]))) == [0.0, 0.0]
 
 
-def test_an_old_primary_that_goes_on_loses_all_that_it_takes() -> None:
+def test_a_stale_primary_loses_all_writes_that_it_accepts() -> None:
     """Nobody has told it that another has been promoted at 3."""
     answers, lost = found((*database("local"), requests("put0", [1.0, 4.0, 5.0])), [PROMOTED])
     assert (answers["put0"], lost) == ([("ok", 10.0)] * 3, 2)

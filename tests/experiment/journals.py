@@ -1,4 +1,4 @@
-"""Journals made by hand, a line a row, and runs that have them."""
+"""Build journals from text, one row per line, and runs that contain them."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Results made up from latencies and failures, for what is read from them."""
+"""Build synthetic results from given latencies and failures."""
 
 from __future__ import annotations
 
@@ -46,7 +46,7 @@ def common_luck(slower: float = 1.0, failed: int = 0, requests: int = 2000) -> M
 def run_of(variant: str, replication: int, sources: Mapping[str, Make], stopped: str | None = None) -> Run:
     """Requests a second are their number over 10 s."""
     made = {source: make(replication) for source, make in sources.items()}
-    scopes = [fakes.scope("source", source, of.latencies_s, of.failed) for source, of in made.items()]
+    scopes = [fakes.scope("source", source, sample.latencies_s, sample.failed) for source, sample in made.items()]
     series = pd.concat(
         pd.DataFrame(
             {
@@ -54,13 +54,13 @@ def run_of(variant: str, replication: int, sources: Mapping[str, Make], stopped:
                 "kind": "source",
                 "name": source,
                 "offered": 100,
-                "ok": 100 - np.array(of.failed_in_windows),
-                "good": 100 - np.array(of.failed_in_windows),
-                "failed": of.failed_in_windows,
+                "ok": 100 - np.array(sample.failed_in_windows),
+                "good": 100 - np.array(sample.failed_in_windows),
+                "failed": sample.failed_in_windows,
                 "cancelled": 0,
             }
         )
-        for source, of in made.items()
+        for source, sample in made.items()
     )
     return replace(
         fakes.run(variant, replication, stopped=stopped), scopes=scopes, windows=series_of(series), gauges=[]

@@ -42,25 +42,27 @@ def run(good: list[int], offered: list[int] | None = None, faults: list[tuple[st
     return replace(fakes.run(), windows=series_of(series), faults=faults or [])
 
 
-def episodes(of: Run, lag_s: float = 1.0, below: float = 0.9) -> list[tuple[float, float, float, tuple[str, ...]]]:
-    seen = uptime_history(of, windows_of(of, "source", "users"), [FAULT], lag_s, below).episodes
+def episodes(
+    measured: Run, lag_s: float = 1.0, below: float = 0.9
+) -> list[tuple[float, float, float, tuple[str, ...]]]:
+    seen = uptime_history(measured, windows_of(measured, "source", "users"), [FAULT], lag_s, below).episodes
     return [(e.start_s, e.end_s, e.down_s, e.causes) for e in seen]
 
 
-def test_downtime_is_a_row_of_windows_below_the_threshold() -> None:
+def test_downtime_is_a_sequence_of_windows_below_the_threshold() -> None:
     """What is lost before the warm-up does not count; exactly 90 % is up."""
-    of = run([100, 89, 0, 50, 90, 100, 100, 80, 100, 100])
-    assert episodes(of) == [(3.0, 6.0, 3.0, ("no fault",)), (9.0, 10.0, 1.0, ("no fault",))]
-    seen = uptime_history(of, windows_of(of, "source", "users"), [], 0.0, 0.9)
+    measured = run([100, 89, 0, 50, 90, 100, 100, 80, 100, 100])
+    assert episodes(measured) == [(3.0, 6.0, 3.0, ("no fault",)), (9.0, 10.0, 1.0, ("no fault",))]
+    seen = uptime_history(measured, windows_of(measured, "source", "users"), [], 0.0, 0.9)
     assert (seen.up_s, seen.down_s, seen.up, seen.down) == (6.0, 4.0, 6, 4)
     assert [e.failed for e in seen.episodes] == [11 + 100 + 50, 20]
-    assert episodes(of, below=0.5) == [(4.0, 5.0, 1.0, ("no fault",))]
+    assert episodes(measured, below=0.5) == [(4.0, 5.0, 1.0, ("no fault",))]
 
 
 def test_windows_without_requests_are_neither_up_nor_down() -> None:
-    of = run([100, 0, 0, 0, 0, 100, 100, 100, 100, 100], [100, 100, 0, 0, 100, 100, 100, 100, 100, 100])
-    assert episodes(of) == [(3.0, 7.0, 2.0, ("no fault",))]
-    seen = uptime_history(of, windows_of(of, "source", "users"), [], 0.0, 0.9)
+    measured = run([100, 0, 0, 0, 0, 100, 100, 100, 100, 100], [100, 100, 0, 0, 100, 100, 100, 100, 100, 100])
+    assert episodes(measured) == [(3.0, 7.0, 2.0, ("no fault",))]
+    seen = uptime_history(measured, windows_of(measured, "source", "users"), [], 0.0, 0.9)
     assert (seen.up_s, seen.down_s) == (6.0, 2.0)
 
 
@@ -78,8 +80,8 @@ def test_causes_are_faults_in_force_or_shortly_before() -> None:
 
 
 def test_an_episode_that_lasts_says_so() -> None:
-    of = run([100] * 8 + [0, 0])
-    [last] = uptime_history(of, windows_of(of, "source", "users"), [], 0.0, 0.9).episodes
+    measured = run([100] * 8 + [0, 0])
+    [last] = uptime_history(measured, windows_of(measured, "source", "users"), [], 0.0, 0.9).episodes
     assert last.lasts and (last.start_s, last.end_s) == (10.0, 12.0)
 
 
@@ -127,7 +129,7 @@ def outage() -> Results:
     return run_scenario(load_text(OUTAGE, "outage.yaml"))
 
 
-def test_the_accounts_of_an_outage(outage: Results) -> None:
+def test_availability_report_of_an_outage(outage: Results) -> None:
     """10 of 100 s lost: 500 of 5000 requests, ten times the budget of 1 %; robots do not notice."""
     table = outage.availability()
     users = table.loc["baseline", "source", "users"]
@@ -143,7 +145,7 @@ def test_the_accounts_of_an_outage(outage: Results) -> None:
     assert (robots.availability, robots.downtimes) == (1.0, 0)
     assert math.isinf(robots.mtbf_s) and robots.mtbf_s_low == pytest.approx(300 / 2.9957, rel=1e-3)
     assert math.isnan(robots.budget_used)
-    assert [set(of.causes) for of in availability_reports(outage) if of.downtimes] == [{"stock dies"}] * 3
+    assert [set(report.causes) for report in availability_reports(outage) if report.downtimes] == [{"stock dies"}] * 3
 
 
 def test_a_service_is_accounted_for_as_its_callers_see_it(outage: Results) -> None:
@@ -160,11 +162,11 @@ def test_an_objective_below_the_threshold_is_the_threshold() -> None:
     """One of two stocks is dead: half is good for ten seconds."""
     text = OUTAGE.replace("crash: [stock-1, stock-2]", "crash: stock-1")
     for objective, downtimes in (("40%", 0), ("60%", 2), ("95%", 2)):
-        of = run_scenario(
+        table = run_scenario(
             load_text(text, "half.yaml", {"traffic.users.slo.availability": objective}), replications=2
         ).availability()
-        assert of.loc["baseline", "source", "users"].downtimes == downtimes
-    assert of.loc["baseline", "service", "stock"].downtimes == 2
+        assert table.loc["baseline", "source", "users"].downtimes == downtimes
+    assert table.loc["baseline", "service", "stock"].downtimes == 2
 
 
 def test_cancelled_calls_are_neither_good_nor_bad() -> None:
@@ -186,7 +188,7 @@ traffic:
     assert table.downtimes.sum() == 0
 
 
-def test_a_threshold_that_is_no_share_is_refused(outage: Results) -> None:
+def test_a_threshold_that_is_not_a_fraction_is_refused(outage: Results) -> None:
     with pytest.raises(DsimError, match="down_below: got 90; must be a share above 0 and at most 1"):
         outage.availability(down_below=90)
     with pytest.raises(DsimError, match="over_s: got 0; must be a time in seconds above 0"):
@@ -200,18 +202,18 @@ def test_burn_rates_of_a_run(outage: Results) -> None:
     assert table.query("replication == 0 and end_s == 50").burn_rate.item() == 0.0
 
 
-def test_requests_that_never_end_are_told() -> None:
+def test_requests_that_never_end_are_reported() -> None:
     """A dead host is silent, and these users wait for ever."""
     text = OUTAGE.replace("crash: [stock-1, stock-2], for: 10s", "crash: app-1, for: 10s").replace(
         "timeout: 500ms, ", ""
     )
     found = availability_reports(run_scenario(load_text(text, "silent.yaml"), replications=2))
-    users = next(of for of in found if of.name == "users")
+    users = next(report for report in found if report.name == "users")
     assert any("requests never finished" in note for note in users.notes)
     assert users.availability.value < 0.97
 
 
-def test_small_windows_are_told() -> None:
+def test_windows_with_few_requests_are_reported() -> None:
     text = OUTAGE.replace("constant(50/s)", "constant(5/s)")
     users = availability_reports(run_scenario(load_text(text, "few.yaml"), replications=2))[0]
     assert any("make run.window longer" in note for note in users.notes)

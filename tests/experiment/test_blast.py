@@ -1,4 +1,4 @@
-"""What faults cost, from series with known numbers and from simulations with and without the fault."""
+"""The blast radius of faults, from synthetic series and from simulations with and without the fault."""
 
 from __future__ import annotations
 
@@ -37,18 +37,20 @@ def run(bad: dict[int, int], faults: Faults, replication: int = 0) -> Run:
             "cancelled": 0,
         }
     )
-    of = fakes.run("base", replication)
-    return replace(of, windows=series_of(series), faults=faults, duration_s=float(WINDOWS), stopped_at_s=float(WINDOWS))
+    template = fakes.run("base", replication)
+    return replace(
+        template, windows=series_of(series), faults=faults, duration_s=float(WINDOWS), stopped_at_s=float(WINDOWS)
+    )
 
 
 def results(*runs: Run, patience_s: float = 0.0) -> Results:
-    names = dict.fromkeys(name for of in runs for name, _, _ in of.faults)
+    names = dict.fromkeys(name for measured in runs for name, _, _ in measured.faults)
     faults = tuple(FaultOutline(name, name.partition(" (")[0], "down", ("node", "n"), (), True) for name in names)
     model = replace(fakes.outlined(), faults=faults, patience_s=patience_s)
     return Results({"base": model}, runs, 0.1)
 
 
-def test_failures_from_the_start_until_it_is_over() -> None:
+def test_failures_count_from_the_start_of_a_fault_until_recovery() -> None:
     """Struck from 20 to 25 s; the class is back at 28 s."""
     lost = {**dict.fromkeys(range(20, 28), 40), 45: 1}
     [impact] = impacts(results(run(lost, [("f", 20.0, 25.0)])))
@@ -56,7 +58,7 @@ def test_failures_from_the_start_until_it_is_over() -> None:
     assert impact.beyond_s == 3.0 and not impact.overlaps
 
 
-def test_the_level_before_is_taken_off() -> None:
+def test_the_baseline_failure_rate_is_subtracted() -> None:
     """2 % fail at any time: 8 windows with 42 each lost 40 more."""
     lost = dict.fromkeys(range(WINDOWS), 2) | dict.fromkeys(range(20, 28), 42)
     [impact] = impacts(results(run(lost, [("f", 20.0, 25.0)])))
@@ -85,15 +87,15 @@ def test_episodes_of_one_entry_are_averaged_and_those_that_overlap_left_out() ->
     """20 lost in the first run, none in the second, where another episode overlaps with a fault of another entry."""
     first = run({20: 20}, [("f (a)", 20.0, 21.0)])
     second = run({30: 50}, [("f (b)", 10.0, 11.0), ("f (a)", 30.0, 31.0), ("g", 30.5, 30.9)], 1)
-    of = results(first, second)
-    table = {blast.cause: blast for blast in blast_radii(impacts(of), {"base": 2})}
+    outcome = results(first, second)
+    table = {blast.cause: blast for blast in blast_radii(impacts(outcome), {"base": 2})}
     f, g = table["f"], table["g"]
     assert (f.episodes, f.overlapping, f.not_recovered) == (3, 1, 0)
     assert f.failed.value == 10.0
     assert f.failed_share.value == pytest.approx(20 / 200)
     assert (g.episodes, g.overlapping) == (1, 1)
     assert g.failed.value == 50.0 and "another fault" in g.failed.reason
-    assert len(of.blast_radius()) == 2 and len(of.blast_radius(each=True)) == 4
+    assert len(outcome.blast_radius()) == 2 and len(outcome.blast_radius(each=True)) == 4
 
 
 def test_faults_before_the_measured_time_are_left_out() -> None:
@@ -117,15 +119,18 @@ def test_the_difference_from_the_same_runs_without_the_fault() -> None:
     each window what it would have lost; the level before knows only the average."""
     struck = run_scenario(load_text(CRASH, "crash.yaml"))
     calm = run_scenario(load_text(CRASH, "crash.yaml", {"failures": None}))
-    [paired], [level] = (blast_radii(impacts(struck, of), {"baseline": 4}) for of in (calm, None))
+    [paired], [level] = (blast_radii(impacts(struck, reference), {"baseline": 4}) for reference in (calm, None))
     assert paired.failed.value == pytest.approx(475.0, rel=0.1)
     assert level.failed.value == pytest.approx(paired.failed.value, rel=0.05)
     assert paired.beyond_s_max <= 1.0
-    lost = [sum(run.scope("source", "users").total.outcomes["refused"] for run in of.runs) for of in (struck, calm)]
+    lost = [
+        sum(run.scope("source", "users").total.outcomes["refused"] for run in outcome.runs)
+        for outcome in (struck, calm)
+    ]
     assert lost[1] == 0 and 4 * paired.failed.value < lost[0] < 4 * paired.failed.value / 0.9
 
 
-def test_a_calm_run_that_does_not_fit_is_refused() -> None:
+def test_a_mismatched_fault_free_run_is_refused() -> None:
     struck = run_scenario(load_text(CRASH, "crash.yaml"), replications=2)
     with pytest.raises(DsimError, match="calm: got results in which faults occurred"):
         struck.blast_radius(struck)

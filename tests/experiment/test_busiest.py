@@ -1,4 +1,4 @@
-"""What is closest to full, as it was measured."""
+"""The resource with the highest measured utilization."""
 
 from __future__ import annotations
 

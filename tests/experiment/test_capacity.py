@@ -1,4 +1,4 @@
-"""What the answer of a capacity search says beside the load."""
+"""What a capacity search reports in addition to the load."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ def capacity_of(claim: str) -> Capacity:
 
 
 @pytest.mark.slow
-def test_threads_that_wait_are_full_while_the_cores_idle() -> None:
+def test_waiting_threads_saturate_while_the_cores_idle() -> None:
     busiest = capacity_of("p99 < 100ms").at.busiest
     assert busiest is not None
     assert [(station.kind, station.name) for station in busiest.stations] == [("workers", "api-1")]
@@ -30,7 +30,7 @@ def test_threads_that_wait_are_full_while_the_cores_idle() -> None:
 
 
 @pytest.mark.slow
-def test_queues_that_grow_without_end_are_no_capacity() -> None:
+def test_a_load_with_unbounded_queue_growth_exceeds_the_capacity() -> None:
     """In a run of 20 s, half as many requests again as can be served keep p99 below 10 s."""
     found = capacity_of("p99 < 10s")
     assert isinstance(found.binding, KeepsUp)

@@ -14,8 +14,8 @@ from tests.experiment.made import common_luck
 
 
 def results(slower: float = 1.0, replications: int = made.REPLICATIONS, seed: int = 7) -> Results:
-    of = made.results({"api": common_luck(slower)}, replications)
-    return replace(of, runs=[replace(run, seed=seed) for run in of.runs])
+    synthetic = made.results({"api": common_luck(slower)}, replications)
+    return replace(synthetic, runs=[replace(run, seed=seed) for run in synthetic.runs])
 
 
 def test_a_change_is_compared_as_a_variant_is() -> None:

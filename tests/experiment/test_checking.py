@@ -34,14 +34,14 @@ class Runner:
         return Results({variant: fakes.outlined(variant) for variant in variants}, runs, 0.1)
 
 
-def test_looks_double_and_share_the_errors() -> None:
+def test_each_interim_analysis_doubles_the_runs_and_shares_the_error_rate() -> None:
     looks = list(ReplicationBudget().looks())
     assert [size for size, _ in looks] == [5, 10, 20, 40, 80, 160]
     assert sum(1.0 - confidence for _, confidence in looks) == pytest.approx(0.05)
     assert [size for size, _ in ReplicationBudget(3).looks()] == [3]
 
 
-def test_a_look_that_would_take_too_long_is_not_begun() -> None:
+def test_an_interim_analysis_that_would_take_too_long_is_not_started() -> None:
     assert len(list(ReplicationBudget(seconds=1e-9).looks())) == 1
 
 
@@ -53,7 +53,7 @@ def test_only_what_is_undecided_is_run_again() -> None:
     assert [judged.runs for judged in checked.judged] == [5, 20]
 
 
-def test_a_comparison_ends_when_it_is_known() -> None:
+def test_a_comparison_ends_when_its_verdict_is_known() -> None:
     run = Runner()
 
     def enough(margin: float, most: int) -> int:

@@ -1,4 +1,4 @@
-"""Comparisons of known results: which numbers, which verdicts, which words."""
+"""Comparisons of known results: their numbers, verdicts and wording."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ def test_every_metric_is_compared() -> None:
 def test_differences_are_other_minus_base_in_pairs() -> None:
     results = made.results({"base": common_luck(), "other": common_luck(1.2)})
     scopes = [[run.scope("source", "users") for run in results.of(variant)] for variant in ("base", "other")]
-    means = [np.array([scope.latency.mean_s for scope in of]) for of in scopes]
+    means = [np.array([scope.latency.mean_s for scope in variant_scopes]) for variant_scopes in scopes]
     difference = compare(results).of("other", "users", "latency_mean_s")
     low, high = stats.ttest_rel(means[1], means[0]).confidence_interval(0.95)
     assert (difference.difference.low, difference.difference.high) == (pytest.approx(low), pytest.approx(high))
@@ -60,7 +60,7 @@ def test_differences_are_other_minus_base_in_pairs() -> None:
     assert back.difference.value == pytest.approx(-difference.difference.value)
 
 
-def test_the_primary_ones_are_adjusted_over_all_variants_and_sources() -> None:
+def test_primary_metrics_are_adjusted_over_all_variants_and_sources() -> None:
     slower = {"users": common_luck(1.01), "robots": common_luck(1.1)}
     results = made.results({"base": dict.fromkeys(slower, common_luck()), "one": slower, "two": slower})
     comparison = compare(results)
@@ -98,7 +98,7 @@ def test_the_words_say_what_the_numbers_say() -> None:
     assert said(comparison, "availability") == "availability 93.0 % instead of 98.0 % (by 5.0)"
 
 
-def test_undecided_says_about_how_many_more() -> None:
+def test_an_undecided_verdict_estimates_the_runs_still_needed() -> None:
     noise = np.random.default_rng(3).normal(0.0, 0.1, made.REPLICATIONS)
 
     def noisy(replication: int) -> Made:
@@ -145,7 +145,7 @@ def test_a_margin_is_a_share(margin: float) -> None:
         compare(made.results({"base": common_luck(), "other": common_luck()}), margin=margin)
 
 
-def test_one_replication_is_a_sentence() -> None:
+def test_one_replication_gives_an_explanation() -> None:
     comparison = compared(common_luck(1.4), replications=1)
     difference = comparison.of("other", "users", P99)
     assert (difference.verdict, difference.more_replications) == ("undecided", None)
@@ -173,7 +173,7 @@ def test_the_estimates_of_a_variant_that_stopped_say_so() -> None:
         assert estimate.reason.startswith("p99.9 needs" if withheld else "1 of 8 replications stopped at a limit")
 
 
-def test_sources_that_one_variant_lacks_are_a_sentence() -> None:
+def test_sources_that_one_variant_lacks_are_explained() -> None:
     results = made.results(
         {
             "base": {"users": common_luck(), "robots": common_luck()},
@@ -190,7 +190,7 @@ def test_sources_that_one_variant_lacks_are_a_sentence() -> None:
         comparison.of("other", "robots", P99)
 
 
-def test_withheld_and_infinite_quantiles_are_sentences() -> None:
+def test_withheld_and_infinite_quantiles_are_explained() -> None:
     short = said(compared(common_luck(1.4, requests=900)))
     assert short == "Not compared: p99 in other, since p99 needs at least 1,000 requests a run"
     comparison = compared(common_luck(failed=100))
@@ -215,7 +215,7 @@ def stuck(replications: tuple[int, ...], failed: int = 1500) -> made.Make:
     return make
 
 
-def test_two_fates_are_counted_and_no_verdict_averages_over_them_silently() -> None:
+def test_bimodal_outcomes_are_counted_and_no_verdict_averages_over_them_silently() -> None:
     comparison = compared(stuck((1, 4, 6)))
     (fates,) = comparison.fates
     assert (fates.variant, fates.source, fates.metric) == ("other", "users", "availability")
@@ -236,7 +236,7 @@ def test_nobody_is_stuck_while_a_fault_lasts() -> None:
     assert fates.happened == "had lower availability"
 
 
-def test_fates_of_the_baseline_and_of_latency() -> None:
+def test_bimodal_outcomes_of_the_baseline_and_of_latency() -> None:
     comparison = compared(common_luck(), stuck((0, 2, 3, 5, 6, 7)))
     assert comparison.fates[0].variant == "base"
     assert comparison.fates[0].groups[0].count == 6
@@ -255,7 +255,7 @@ def test_no_steady_state_is_noted() -> None:
     assert "no steady state shown" in compare(results).of("other", "users", P99).base.reason
 
 
-def test_the_frame_has_a_row_a_difference() -> None:
+def test_the_frame_has_one_row_per_difference() -> None:
     comparison = compared(common_luck(1.4))
     frame = comparison.to_frame()
     assert len(frame) == len(comparison.differences)
@@ -279,7 +279,7 @@ def test_what_cannot_be_compared_at_all() -> None:
 
 
 @pytest.mark.slow
-def test_common_random_numbers_pay() -> None:
+def test_common_random_numbers_reduce_the_variance() -> None:
     """Two policies that look at the servers: their paired interval is at most a third as wide as that of as many
     independent runs, in throughput, p99 and mean. The spread of `random` is many times that of the others, and what
     is added to it is its own luck: pairing gains little there."""

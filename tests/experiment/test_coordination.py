@@ -24,7 +24,7 @@ def test_a_former_primary_that_follows_is_no_outage() -> None:
     assert [(o.start_s, o.end_s) for o in found] == [(2.0, 5.0), (9.0, 10.0)]
 
 
-def test_elections_at_the_start_are_none() -> None:
+def test_initial_elections_are_not_counted() -> None:
     text = """
 0 etcd elected etcd-1 term 1
 3 etcd elected etcd-2 term 2
@@ -65,7 +65,7 @@ def test_hand_offs() -> None:
     assert math.isinf(found[3].takes_s)
 
 
-def test_keys_are_locks_of_their_own() -> None:
+def test_each_key_is_a_separate_lock() -> None:
     found = coordination.handoffs(
         journal("1 l acquired a x 1; 2 l acquired b y 1; 3 l released a x 1; 5 l acquired b x 2")
     )

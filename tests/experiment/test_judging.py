@@ -1,4 +1,4 @@
-"""Claims are judged on the interval: shown, refuted, or not shown."""
+"""Claims are judged by their confidence interval: they hold, fail, or are undecided."""
 
 from __future__ import annotations
 
@@ -23,9 +23,9 @@ def results(runs: Iterable[Run]) -> Results:
     return Results({run.variant: fakes.outlined(run.variant) for run in made}, made, 0.1)
 
 
-def judged(claim: str, of: Results | None = None, variant: str = "base") -> ClaimJudgement:
-    of = of or results(fakes.run("base", replication) for replication in range(8))
-    return judge(of, parse_claims(claim)[0], variant)
+def judged(claim: str, measured: Results | None = None, variant: str = "base") -> ClaimJudgement:
+    measured = measured or results(fakes.run("base", replication) for replication in range(8))
+    return judge(measured, parse_claims(claim)[0], variant)
 
 
 @pytest.mark.parametrize("metric", ["p99", "p99_ok"])
@@ -52,7 +52,7 @@ def test_failures_rank_as_infinitely_slow() -> None:
     assert judged("users.p99_ok < 9s", failing).status == "holds"
 
 
-def test_late_answers_are_no_errors() -> None:
+def test_late_responses_are_not_errors() -> None:
     late = results(fakes.run("base", replication, late=100 + replication) for replication in range(5))
     assert judged("users.errors < 0.1%", late).status == "holds"
     assert judged("users.availability < 96%", late).status == "holds"
@@ -88,13 +88,16 @@ def test_another_variant_is_compared_in_pairs() -> None:
 
 def test_twice_as_many_errors() -> None:
     base = [fakes.run("base", replication, failed=20 + replication) for replication in range(8)]
-    other = [replace(fakes.run("base", of.replication, failed=60 + of.replication), variant="other") for of in base]
+    other = [
+        replace(fakes.run("base", base_run.replication, failed=60 + base_run.replication), variant="other")
+        for base_run in base
+    ]
     both = results([*base, *other])
     assert judged("users.errors > 200% of base", both, "other").status == "holds"
     assert judged("users.errors > 300% of base", both, "other").status == "fails"
 
 
-def test_who_was_overloaded_or_broke_a_rule_fails() -> None:
+def test_a_variant_that_was_overloaded_or_broke_an_invariant_fails() -> None:
     stopped = results([fakes.run(), fakes.run(replication=1, stopped="stopped at 3 s: too much")])
     made = judged("users.p99 > 0s", stopped)
     assert (made.status, made.reason) == ("fails", "1 of 2 runs did not end: stopped at 3 s: too much")
@@ -110,4 +113,7 @@ def test_two_infinite_quantiles_are_not_compared() -> None:
 def test_every_claim_of_a_scenario_is_judged() -> None:
     made = results(fakes.run(variant, n) for variant in ("base", "other") for n in range(5))
     made.origin = replace(made.origin, expectations=fakes.FakeScenario().expectations)
-    assert [(of.variant, of.status) for of in judge_all(made)] == [("base", "holds"), ("other", "holds")]
+    assert [(judgement.variant, judgement.status) for judgement in judge_all(made)] == [
+        ("base", "holds"),
+        ("other", "holds"),
+    ]

@@ -1,4 +1,4 @@
-"""Sweeps that are killed go on where they were: the same bytes, no stored run computed again, no litter."""
+"""A killed sweep resumes: identical output, no stored run recomputed, no leftover files."""
 
 from __future__ import annotations
 
@@ -82,7 +82,7 @@ def check(place: Place, before: dict[Path, int], result: bytes, points: int) -> 
 
 
 @pytest.mark.slow
-def test_a_killed_sweep_goes_on(place: Place) -> None:
+def test_a_killed_sweep_resumes(place: Place) -> None:
     over = ("--over", "run.load=[50%, 60%, 70%]")
     process = place.start(*over)
     wait_for_more(place, process, 1)

@@ -44,7 +44,7 @@ def test_a_return_counts_from_being_up_to_being_listed() -> None:
     assert back.back_all_s == pytest.approx(1.0)
 
 
-def test_who_was_never_out_need_not_be_registered_again() -> None:
+def test_an_instance_never_removed_need_not_register_again() -> None:
     (back,) = discovery.restarts(journal(f"{FULL}; 2 truth down api-1; 4 truth up api-1; 9 e registered api-1"))
     assert math.isnan(back.registered_s)
 
@@ -65,7 +65,7 @@ def test_stale_seconds_are_summed_over_views() -> None:
     assert (found.false_ejections, found.false_removals) == (0, 0)
 
 
-def test_what_nobody_noticed_has_no_time() -> None:
+def test_an_undetected_death_has_no_detection_time() -> None:
     """A static list: the run ends with the dead instance in it."""
     found = journal(f"{FULL}; 4 truth down api-1")
     (end,) = discovery.terminations(found)
@@ -73,7 +73,7 @@ def test_what_nobody_noticed_has_no_time() -> None:
     assert discovery.staleness(found).stale_view_s == 8.0
 
 
-def test_a_decision_after_the_return_is_none_about_the_death() -> None:
+def test_a_decision_after_the_return_does_not_count_for_the_death() -> None:
     late = journal(
         "0 e view a api: api-1 api-2\n4 truth down api-1\n6 truth up api-1\n7 e expired api-1\n7 e view a api: api-2"
     )
@@ -100,7 +100,7 @@ def test_a_dead_client_knows_nothing() -> None:
     assert discovery.staleness(journal(text)).stale_view_s == 3.0 + 1.0
 
 
-def test_a_stop_on_request_is_no_death_and_its_clock_starts_with_the_request() -> None:
+def test_a_requested_stop_is_not_a_death_and_is_timed_from_the_request() -> None:
     text = f"""
 {FULL}
 3 truth stopping api-1
@@ -129,7 +129,7 @@ def test_a_paused_instance_is_neither_dead_nor_falsely_ejected() -> None:
     assert discovery.terminations(journal(text)) == []
 
 
-def test_false_ejections_count_once_a_component_until_it_speaks_for_the_instance_again() -> None:
+def test_false_ejections_count_once_per_component_until_it_readmits_the_instance() -> None:
     text = """
 0 x view a api: api-1 api-2
 1 x unhealthy api-1
@@ -160,7 +160,7 @@ def test_a_lock_that_expires_is_no_verdict_on_its_holder() -> None:
         ("2 e expired api-1", "5 e registered api-1; 8 e expired api-1", 4.0),
     ],
 )
-def test_who_had_been_dropped_before_leaves_no_death_to_detect(before: str, after: str, detect_s: float) -> None:
+def test_an_instance_dropped_earlier_leaves_no_death_to_detect(before: str, after: str, detect_s: float) -> None:
     """A lease ends behind a partition, then the process dies: the registry has said all that it has to say."""
     (end,) = discovery.terminations(journal(f"{FULL}; {before}; 4 truth down api-1; {after}"))
     assert end.kind == "death"
@@ -181,13 +181,13 @@ def test_who_had_been_dropped_before_leaves_no_death_to_detect(before: str, afte
         ("3 e expired api-1", "6 f healthy api-1; 7 e registered api-1", 2.0),
     ],
 )
-def test_who_is_registered_but_not_healthy_is_not_back(out: str, back: str, registered_s: float) -> None:
+def test_a_registered_but_unhealthy_instance_is_not_back(out: str, back: str, registered_s: float) -> None:
     """A registry with checks takes a new instance for unhealthy until its first check has passed."""
     (found,) = discovery.restarts(journal(f"{FULL}; 2 truth down api-1; {out}; 5 truth up api-1; {back}"))
     assert found.registered_s == registered_s
 
 
-def test_several_deaths_of_one_instance_are_several() -> None:
+def test_several_deaths_of_one_instance_count_separately() -> None:
     first = "1 truth down api-1; 2 e expired api-1; 3 truth up api-1; 4 e registered api-1"
     text = f"{FULL}; {first}; 5 truth down api-1; 8 e expired api-1"
     one, second = discovery.terminations(journal(text))
@@ -215,9 +215,9 @@ def test_instances_of_services_that_nobody_looks_up_are_left_out() -> None:
     assert discovery.terminations(journal(f"{FULL}; 2 truth down db-1")) == []
 
 
-def first_removal(made: control_plane.Journal, *of: object) -> object:
+def first_removal(made: control_plane.Journal, *death: object) -> object:
     """A mutant that takes the first removal for the last."""
-    _, instance, at_s, _ = of
+    _, instance, at_s, _ = death
     for view in made.views:
         listed = [span for span in view.listed(str(instance), made.end_s) if span[1] > at_s]  # type: ignore[operator]
         yield view.client, listed[0][1] - at_s  # type: ignore[operator]

@@ -1,4 +1,4 @@
-"""Runs that are seen while they go on: the numbers stay what they are, and nobody has to wait for their end."""
+"""Observing a run in progress does not change its numbers, and it can be cancelled early."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def model() -> Model:
     return sim.load_text(OVERLOADED, "overloaded").resolve("baseline")
 
 
-def test_a_run_that_is_seen_has_the_same_numbers(model: Model) -> None:
+def test_an_observed_run_has_the_same_numbers(model: Model) -> None:
     seen: list[Series] = []
     run = follow(model, seen.append, 1)
     assert fingerprint(run) == fingerprint(simulate(model, 1))
@@ -41,7 +41,7 @@ def test_a_run_that_is_seen_has_the_same_numbers(model: Model) -> None:
                 assert np.array_equal(values, whole[column][: len(windows)], equal_nan=True), (name, column)
 
 
-def test_a_run_that_nobody_wants_ends(model: Model) -> None:
+def test_an_abandoned_run_ends(model: Model) -> None:
     seen: list[Series] = []
     with pytest.raises(Cancelled):
         follow(model, seen.append, is_wanted=lambda: not seen)

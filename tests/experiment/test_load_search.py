@@ -1,4 +1,4 @@
-"""Which loads a search tries, on systems whose truth is a formula."""
+"""The loads that a capacity search tries, on systems with closed-form results."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ def test_needs_no_good_guess(most: float) -> None:
     assert LoadSearch(system(queue), most, 10).find().value == pytest.approx(0.908, rel=0.01)
 
 
-def test_cliff() -> None:
+def test_the_search_finds_a_cliff() -> None:
     """All is well up to an edge: the answer is known to one per cent, and says so."""
     found = LoadSearch(system(lambda load: 0.0 if load < 0.77 else 50.0), 1.0, 10).find()
     assert found.low <= 0.77 <= found.high
@@ -52,7 +52,7 @@ def test_lowest_failure_counts() -> None:
     assert found.value == pytest.approx(0.5, rel=0.02)
 
 
-def test_replications_are_added_until_it_is_known() -> None:
+def test_replications_are_added_until_the_result_is_decided() -> None:
     calm, wild = (LoadSearch(system(lambda load: load**2, spread=spread), 1.0, 6) for spread in (0.01, 0.08))
     assert calm.find().value == pytest.approx(1.0, rel=0.02)
     wild.find()

@@ -48,17 +48,17 @@ def test_windows_from_the_warm_up_to_the_end_count() -> None:
     """Two before the warm-up do not; of the others one lost too many."""
     starts = [0.0, 1.0, *range(2, 12)]
     failed = [50, 50, 0, 0, 1, 0, 0, 2, 0, 0, 0, 0]
-    of = run(starts, [1000] * 12, [1000 - f for f in failed], failed)
-    assert windows_met(of, "source", "users") == (9, 10)
-    assert windows_met(of, "source", "users", target=0.9985) == (9, 10)
-    assert windows_met(of, "source", "users", target=0.9995) == (8, 10)
-    assert windows_met(of, "source", "users", target=0.99) == (10, 10)
-    assert windows_met(of, "source", "robots") == (0, 0)
+    measured = run(starts, [1000] * 12, [1000 - f for f in failed], failed)
+    assert windows_met(measured, "source", "users") == (9, 10)
+    assert windows_met(measured, "source", "users", target=0.9985) == (9, 10)
+    assert windows_met(measured, "source", "users", target=0.9995) == (8, 10)
+    assert windows_met(measured, "source", "users", target=0.99) == (10, 10)
+    assert windows_met(measured, "source", "robots") == (0, 0)
 
 
 def test_a_window_without_requests_does_not_count() -> None:
-    of = run([2.0, 4.0, 6.0, 8.0, 10.0], [10, 0, 0, 10, 10], [10, 0, 0, 10, 10], [0] * 5)
-    assert windows_met(of, "source", "users") == (3, 3)
+    measured = run([2.0, 4.0, 6.0, 8.0, 10.0], [10, 0, 0, 10, 10], [10, 0, 0, 10, 10], [0] * 5)
+    assert windows_met(measured, "source", "users") == (3, 3)
 
 
 def test_a_window_in_which_nothing_ended_is_judged_by_the_next_that_ends() -> None:
@@ -79,14 +79,14 @@ def test_only_whole_windows_count() -> None:
 
 
 def test_a_run_that_stopped_counts_up_to_there() -> None:
-    of = run([2.0, 4.0, 6.0], [10] * 3, [10, 10, 0], [0] * 3, stopped="full", stopped_at_s=7.0)
-    assert windows_met(of, "source", "users") == (2, 2)
+    measured = run([2.0, 4.0, 6.0], [10] * 3, [10, 10, 0], [0] * 3, stopped="full", stopped_at_s=7.0)
+    assert windows_met(measured, "source", "users") == (2, 2)
 
 
-def test_no_window_is_a_sentence() -> None:
-    of = run([0.0], [10], [10], [0])
-    assert windows_met(of, "source", "users") == (0, 0)
-    assert "no whole window" in scope_estimates([of, of], "source", "users")["window_availability"].reason
+def test_a_run_without_a_whole_window_gives_a_reason() -> None:
+    measured = run([0.0], [10], [10], [0])
+    assert windows_met(measured, "source", "users") == (0, 0)
+    assert "no whole window" in scope_estimates([measured, measured], "source", "users")["window_availability"].reason
 
 
 def test_an_answer_that_comes_too_late_for_the_objective_is_not_good() -> None:
@@ -121,9 +121,9 @@ def test_the_declared_objective_judges_windows_of_a_simulation() -> None:
 
 def test_an_outage_in_a_simulation() -> None:
     """Down from 21 to 26 s: requests fail from then until then; the windows at 20, 22, 24 lose some. Of 15 measured."""
-    of = simulate(load_text(OUTAGE, "outage.yaml").resolve("baseline"))
-    assert windows_met(of, "source", "users") == (12, 15)
-    estimates = scope_estimates([of], "source", "users")
+    measured = simulate(load_text(OUTAGE, "outage.yaml").resolve("baseline"))
+    assert windows_met(measured, "source", "users") == (12, 15)
+    estimates = scope_estimates([measured], "source", "users")
     assert estimates["window_availability"].value == 0.8
     assert estimates["availability"].value == pytest.approx(1 - 5 / 30, abs=0.001)
 

@@ -1,4 +1,4 @@
-"""Where a function takes a scenario, it takes the path of its file and a name of the gallery too."""
+"""Every function that takes a scenario also accepts a file path or a gallery name."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ CALLS: dict[str, Callable[[Any], Any]] = {
 
 
 @pytest.mark.parametrize("name", CALLS)
-def test_a_path_is_the_scenario_that_stands_there(name: str, tmp_path: Path) -> None:
+def test_a_path_loads_the_scenario_in_that_file(name: str, tmp_path: Path) -> None:
     file = tmp_path / "tiny.yaml"
     file.write_text(TINY)
     scenario = sim.load(file)
@@ -47,7 +47,7 @@ def test_names_of_the_gallery() -> None:
 
 
 @pytest.mark.parametrize("given", ["no-such-scenario", 3, None])
-def test_what_is_no_scenario_gets_a_sentence(given: Any) -> None:
+def test_an_invalid_scenario_argument_gives_a_clear_error(given: Any) -> None:
     for call in (sim.run, sim.explain, sim.compare):
         with pytest.raises(DsimError, match=r"there is no such file|scenario: got (int|NoneType)"):
             call(given)

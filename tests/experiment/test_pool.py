@@ -1,4 +1,4 @@
-"""Jobs here, in threads and in processes: same results, same order, clean ends."""
+"""Jobs run inline, in threads and in processes give the same results in the same order, and end cleanly."""
 
 from __future__ import annotations
 
@@ -123,7 +123,7 @@ def test_a_script_needs_no_guard(tmp_path: Path) -> None:
     assert (done.stdout, done.stderr) == ("[1, 4]\n", "")
 
 
-def test_a_killed_worker_is_a_sentence() -> None:
+def test_a_killed_worker_gives_a_clear_error() -> None:
     with pytest.raises(DsimError, match="killed"):
         run_jobs(die, [1, 2], 2)
 
@@ -185,8 +185,8 @@ def _group_size(group: int) -> int:
     size = 0
     for path in Path("/proc").glob("[0-9]*/stat"):
         try:
-            state, _, of, *_ = path.read_text().rpartition(")")[2].split()
-            size += int(of) == group and state != "Z"
+            state, _, process_group, *_ = path.read_text().rpartition(")")[2].split()
+            size += int(process_group) == group and state != "Z"
         except OSError:  # it has ended meanwhile
             continue
     return size

@@ -1,4 +1,4 @@
-"""Service discovery, over replications: means over events, sums a replication, and what is never given a time."""
+"""Service discovery metrics over replications: means per event, sums per replication, and undetected events."""
 
 from __future__ import annotations
 
@@ -21,17 +21,17 @@ def killed(detected_s: float | None) -> str:
 
 
 def test_times_are_means_over_events_with_an_interval() -> None:
-    (of,) = discovery_metrics(results({"base": [killed(5.0), killed(6.0), killed(7.0)]}))
-    detect = of.times["detect"]
-    assert (of.deaths, detect.seen, detect.unseen, detect.mean_s.value) == (3, 3, 0, 4.0)
+    (metrics,) = discovery_metrics(results({"base": [killed(5.0), killed(6.0), killed(7.0)]}))
+    detect = metrics.times["detect"]
+    assert (metrics.deaths, detect.seen, detect.unseen, detect.mean_s.value) == (3, 3, 0, 4.0)
     half_width = 4.302653 * 1.0 / math.sqrt(3)
     assert detect.mean_s.half_width == pytest.approx(half_width, rel=1e-6)
-    assert of.sums["stale_view_s"].value == pytest.approx(4.0)
+    assert metrics.sums["stale_view_s"].value == pytest.approx(4.0)
 
 
-def test_what_was_not_seen_is_counted_and_never_averaged() -> None:
-    (of,) = discovery_metrics(results({"base": [killed(5.0), killed(7.0), killed(None)]}))
-    detect = of.times["detect"]
+def test_undetected_events_are_counted_and_never_averaged() -> None:
+    (metrics,) = discovery_metrics(results({"base": [killed(5.0), killed(7.0), killed(None)]}))
+    detect = metrics.times["detect"]
     assert (detect.seen, detect.unseen, detect.mean_s.value) == (2, 1, 4.0)
     assert "1 were not" in detect.mean_s.reason
     (never,) = discovery_metrics(results({"base": [killed(None), killed(None)]}))
@@ -52,7 +52,7 @@ def test_requests_to_the_dead_are_what_dead_servers_were_sent_without_probes(cal
     assert discovery_metrics(found)[0].sums["requests_to_dead"].value == 11 - 5
 
 
-def test_the_table_has_a_row_a_variant_and_measure() -> None:
+def test_the_table_has_one_row_per_variant_and_measure() -> None:
     found = results({"base": [killed(5.0), killed(6.0)], "other": [killed(None)] * 2})
     table = registry_table(discovery_metrics(found))
     assert table.loc[("base", "detect_s"), "value"] == 3.5
@@ -60,7 +60,7 @@ def test_the_table_has_a_row_a_variant_and_measure() -> None:
     assert np.isnan(table.loc[("other", "detect_s"), "value"])
 
 
-def test_deaths_are_told_by_the_fault_that_brought_them() -> None:
+def test_deaths_are_grouped_by_the_fault_that_caused_them() -> None:
     """One of two deaths at the same time on another node, and one that no fault of the file explains."""
     text = f"{killed(5.0)}; 2 truth down db-1; 7 truth down api-2"
     found = results({"base": [text]})

@@ -1,4 +1,4 @@
-"""Results: what is estimated from known runs."""
+"""`Results`: the estimates computed from known runs."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ def results(**changes: object) -> Results:
     return Results({"base": fakes.outlined("base"), "other": fakes.outlined("other")}, runs, wall_s=0.1)
 
 
-def test_summary_has_a_row_a_variant_and_source() -> None:
+def test_summary_has_one_row_per_variant_and_source() -> None:
     summary = results().summary()
     assert list(summary.index) == [(v, s) for v in ("base", "other") for s in ("users", "robots")]
     assert (summary["replications"] == 3).all()
@@ -48,7 +48,7 @@ def test_headline_quantiles_rank_failures_as_infinitely_slow() -> None:
     assert failing["availability"] == pytest.approx(2000 / 2100)
 
 
-def test_what_is_withheld_says_why() -> None:
+def test_a_withheld_estimate_gives_its_reason() -> None:
     row = results().summary().loc[("base", "robots")]
     assert math.isnan(row["latency_p999_s"])
     assert "latency_p999_s: p99.9 needs at least 10,000 requests a run" in row["notes"]
@@ -72,7 +72,7 @@ def test_a_run_that_stopped_is_measured_up_to_there() -> None:
     assert run.measured_s == 5.0
 
 
-def test_unstable_variants_give_their_sentence() -> None:
+def test_unstable_variants_give_an_explanation() -> None:
     assert results().unstable() == {}
     assert results(stopped="100000 requests in flight at 3 s").unstable() == {
         "other": "100000 requests in flight at 3 s"
@@ -110,7 +110,7 @@ def test_html_is_a_table() -> None:
     assert "<table" in results()._repr_html_()
 
 
-def test_a_short_name_for_a_prompt() -> None:
+def test_results_have_a_short_repr() -> None:
     assert repr(results()) == "<Results of fake: base, other; 6 runs>"
 
 

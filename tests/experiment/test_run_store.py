@@ -1,4 +1,4 @@
-"""The store of runs: what was computed is never computed again, and nothing stale is ever read."""
+"""The run store never recomputes a stored run and never returns a stale one."""
 
 from __future__ import annotations
 
@@ -91,7 +91,9 @@ def test_what_changes_a_run_is_simulated(simulated: list[tuple[str, int]], chang
     assert len(simulated) == fakes.PLAN.replications
 
 
-def test_other_code_computes_again(simulated: list[tuple[str, int]], monkeypatch: pytest.MonkeyPatch) -> None:
+def test_changed_code_invalidates_stored_runs(
+    simulated: list[tuple[str, int]], monkeypatch: pytest.MonkeyPatch
+) -> None:
     run()
     simulated.clear()
     monkeypatch.setattr(fingerprint, "engine_digest", lambda: "another engine")
@@ -121,7 +123,7 @@ class Touch:
 @pytest.mark.parametrize(
     "other", [b"", b"\0" * 8, b"\0" * 7 + b"\2{}", b"\0" * 7 + b'\x11{"\\u0000kind":"Run"}', pickle.dumps(3)]
 )
-def test_a_run_from_somebody_else_runs_no_code(simulated: list[tuple[str, int]], tmp_path: Path, other: bytes) -> None:
+def test_loading_a_foreign_run_executes_no_code(simulated: list[tuple[str, int]], tmp_path: Path, other: bytes) -> None:
     """Everybody can make a checksum."""
     run(variants=["base"], replications=1)
     (file,) = files(tmp_path / "store")
@@ -141,7 +143,9 @@ def test_a_folder_that_cannot_be_written_ends_no_run(tmp_path: Path, monkeypatch
     assert len(told) == 1
 
 
-def test_off_means_off(simulated: list[tuple[str, int]], tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_disabled_store_is_not_used(
+    simulated: list[tuple[str, int]], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setenv("DSIM_STORE", "off")
     monkeypatch.setenv("DSIM_CACHE_DIR", str(tmp_path))
     run()
@@ -150,7 +154,7 @@ def test_off_means_off(simulated: list[tuple[str, int]], tmp_path: Path, monkeyp
     assert files(tmp_path) == []
 
 
-def test_the_runs_used_least_recently_go(tmp_path: Path) -> None:
+def test_the_least_recently_used_runs_are_evicted(tmp_path: Path) -> None:
     some = fakes.run()
     RunStore(tmp_path).keep("a0", some)
     size = files(tmp_path)[0].stat().st_size
@@ -162,7 +166,7 @@ def test_the_runs_used_least_recently_go(tmp_path: Path) -> None:
     assert sorted(path.name for path in files(tmp_path)) == ["0", "2", "3"]
 
 
-def test_litter_of_killed_writers_is_swept(tmp_path: Path) -> None:
+def test_leftovers_of_killed_writers_are_removed(tmp_path: Path) -> None:
     store = tmp_path / PARTIAL
     store.mkdir()
     for name, age_s in (("old", ABANDONED_S + 1), ("new", 0)):
@@ -172,7 +176,7 @@ def test_litter_of_killed_writers_is_swept(tmp_path: Path) -> None:
     assert [path.name for path in store.iterdir()] == ["new"]
 
 
-def test_the_key_follows_the_contents_of_files_and_not_their_place(tmp_path: Path) -> None:
+def test_the_key_depends_on_file_contents_not_paths(tmp_path: Path) -> None:
     def digest(name: str, times: str) -> str:
         (tmp_path / name).write_text(times)
         text = SCENARIO.replace("poisson(100/s)", f"{{trace: {{file: {name}}}}}")

@@ -44,7 +44,7 @@ def test_options_replace_what_the_scenario_says() -> None:
 
 
 @pytest.mark.parametrize("option, given, least", [("replications", 0, 1), ("workers", 0, 1), ("seed", -1, 0)])
-def test_numbers_that_are_too_small(option: str, given: int, least: int) -> None:
+def test_too_small_option_values_are_refused(option: str, given: int, least: int) -> None:
     with pytest.raises(DsimError, match=f"{option}: got {given}; must be an integer of at least {least}"):
         run(**{option: given})
 
@@ -94,9 +94,7 @@ def test_recorded_requests_live_as_long_as_the_results(tmp_path: Path, monkeypat
 
 @pytest.mark.parametrize("failure", [RuntimeError, KeyboardInterrupt])
 @pytest.mark.parametrize("plan", [fakes.PLAN, RECORDING])
-def test_nothing_is_left_of_what_failed(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, failure: Any, plan: Any
-) -> None:
+def test_a_failed_run_leaves_no_files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, failure: Any, plan: Any) -> None:
     def fail_late(model: Any, replication: int, **options: Any) -> Any:
         if replication == 2:
             raise failure

@@ -1,4 +1,4 @@
-"""Results on disk: what is read again equals what was written, and damage is a sentence."""
+"""Results on disk: what is read back equals what was written, and damage gives a clear error."""
 
 from __future__ import annotations
 
@@ -83,7 +83,7 @@ def test_every_measurement_is_the_same(fresh_and_loaded: tuple[Results, Results]
             np.testing.assert_array_equal(one.latency.histogram, other.latency.histogram)
 
 
-def test_the_comparison_and_its_pictures_are_the_same(fresh_and_loaded: tuple[Results, Results]) -> None:
+def test_the_comparison_and_its_plots_are_the_same(fresh_and_loaded: tuple[Results, Results]) -> None:
     fresh, loaded = fresh_and_loaded
     assert_frame_equal(loaded.compare().to_frame(), fresh.compare().to_frame(), check_exact=True)
     assert loaded.estimates("plain", "users").keys() == fresh.estimates("plain", "users").keys()
@@ -109,7 +109,7 @@ def test_the_control_planes_log_is_kept_with_what_is_read_of_it(tmp_path: Path) 
     fresh = Results({"base": fakes.outlined()}, runs, wall_s=0.1, origin=origin)
     save(fresh, tmp_path)
     loaded = load_results(tmp_path)
-    for table in (Results.control, Results.registry, lambda of: of.registry("view")):
+    for table in (Results.control, Results.registry, lambda stored: stored.registry("view")):
         assert len(table(fresh)) > 0
         assert_frame_equal(table(loaded), table(fresh), check_exact=True)
     assert loaded.violations() == {"base": ["two leaders"]}
@@ -139,8 +139,13 @@ def test_tables_are_tidy(tmp_path: Path) -> None:
     assert list(metrics.columns) == ["variant", "replication", "kind", "name", "metric", "value"]
     assert not metrics.duplicated(["variant", "replication", "kind", "name", "metric"]).any()
     chosen = metrics.query("variant == 'base' and replication == 1 and kind == 'source' and name == 'users'")
-    of = chosen.set_index("metric")["value"]
-    assert (of["offered"], of["outcome_ok"], of["outcome_timeout"], of["total_good"]) == (2007, 2000, 7, 2000)
+    values = chosen.set_index("metric")["value"]
+    assert (values["offered"], values["outcome_ok"], values["outcome_timeout"], values["total_good"]) == (
+        2007,
+        2000,
+        7,
+        2000,
+    )
     histograms = pd.read_parquet(tmp_path / "histograms.parquet")
     assert histograms.groupby(["kind", "name"], observed=True)["count"].sum().tolist() == [4 * 1000, 4 * 2000]
 
@@ -164,7 +169,7 @@ def refused(folder: Path) -> str:
     return str(caught.value).removeprefix(f"{folder}")
 
 
-def test_what_is_no_folder_of_results(tmp_path: Path) -> None:
+def test_a_folder_without_results_is_refused(tmp_path: Path) -> None:
     assert refused(tmp_path / "none").startswith(": there is no such folder; give a folder that `dsim run --out`")
     (tmp_path / "file").write_text("")
     assert refused(tmp_path / "file").startswith(": is a file; give a folder")
@@ -214,7 +219,7 @@ def test_tables_that_lack_a_replication(tmp_path: Path, table: str) -> None:
 
 def test_requests_that_have_gone(tmp_path: Path) -> None:
     runs = json.loads((saved(tmp_path) / "manifest.json").read_text())["runs"]
-    change_manifest(tmp_path, runs=[of | {"requests": "base-0.parquet"} for of in runs])
+    change_manifest(tmp_path, runs=[entry | {"requests": "base-0.parquet"} for entry in runs])
     with pytest.raises(DsimError, match=r"base-0\.parquet: is missing"):
         load_results(tmp_path).requests()
 

@@ -1,4 +1,4 @@
-"""Sweeps: a point is a run with other settings; one that cannot be run, or that stops, ends nothing."""
+"""Sweeps: each point is a run with other settings; a point that fails or stops does not end the sweep."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ def sweep(scenario: Scenario) -> Sweep:
 
 def test_every_point_is_there_in_order(sweep: Sweep) -> None:
     values = [("1", "100%"), ("1", "1000%"), ("2", "100%"), ("2", "1000%")]
-    assert [(p.variant, p.values) for p in sweep.points] == [(v, of) for v in ("plain", "fast") for of in values]
+    assert [(p.variant, p.values) for p in sweep.points] == [(v, value) for v in ("plain", "fast") for value in values]
 
 
 def test_a_point_is_a_run_with_these_settings(scenario: Scenario, sweep: Sweep) -> None:
@@ -46,7 +46,7 @@ def test_a_point_is_a_run_with_these_settings(scenario: Scenario, sweep: Sweep) 
     assert sweep.points[6].estimates["users"] == results.estimates("fast", "users")
 
 
-def test_what_cannot_be_run_is_a_gap(sweep: Sweep) -> None:
+def test_a_point_that_cannot_be_run_leaves_a_gap(sweep: Sweep) -> None:
     gaps = [point for point in sweep.points if point.invalid]
     assert [point.values[0] for point in gaps] == ["1"] * 4
     assert "failures.dies.crash: got the unknown node or instance app-2" in gaps[0].invalid
@@ -54,7 +54,7 @@ def test_what_cannot_be_run_is_a_gap(sweep: Sweep) -> None:
     assert list(table["availability"].isna()) == [True, True, False, False] * 2
 
 
-def test_a_point_that_stops_at_a_limit_ends_nothing(sweep: Sweep) -> None:
+def test_a_point_that_stops_at_a_limit_does_not_end_the_sweep(sweep: Sweep) -> None:
     stopped = [(point.variant, point.values) for point in sweep.points if point.stopped]
     assert stopped == [("plain", ("2", "1000%"))]
 

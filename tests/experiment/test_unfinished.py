@@ -1,4 +1,4 @@
-"""What killed processes leave on the disk goes when somebody writes beside it."""
+"""Partial files left by killed processes are removed by the next write to the same folder."""
 
 from __future__ import annotations
 
@@ -46,7 +46,7 @@ def write() -> None:
 
 
 @pytest.mark.slow
-def test_rests_of_the_dead_go_and_those_of_the_living_stay(folder: Path) -> None:
+def test_leftovers_of_dead_processes_are_removed_and_those_of_live_ones_stay(folder: Path) -> None:
     environment = os.environ | {"PYTHONPATH": str(ROOT)}
     process = subprocess.Popen([sys.executable, "-c", WRITER], stdout=subprocess.PIPE, env=environment)
     assert process.stdout and process.stdout.readline()
@@ -61,7 +61,7 @@ def test_rests_of_the_dead_go_and_those_of_the_living_stay(folder: Path) -> None
     assert [path.name for path in (folder / "another").iterdir()] == ["whole"]
 
 
-def test_rests_of_an_older_version(folder: Path) -> None:
+def test_leftovers_of_an_older_version(folder: Path) -> None:
     """They do not show whether somebody writes there, so only old ones of the same name go."""
     for name in (".another.partial-old", ".another.partial-new", ".others.partial-old"):
         (folder / name).mkdir()
@@ -72,7 +72,7 @@ def test_rests_of_an_older_version(folder: Path) -> None:
 
 
 @pytest.mark.parametrize("command, option", [("report", "--out"), ("check", "--junit")])
-def test_a_file_that_cannot_be_written_is_told_before_anything_runs(folder: Path, command: str, option: str) -> None:
+def test_an_unwritable_file_is_reported_before_anything_runs(folder: Path, command: str, option: str) -> None:
     Path("small.yaml").write_text(
         "scenario: small\nrun: {duration: 2s}\nservices: {api: {cpu: 1ms}}\nexpect: [p99 < 1s]\n"
         "traffic: {users: {to: api, arrivals: poisson(9/s)}}\n"

@@ -1,4 +1,4 @@
-"""`warmup: auto`: the cut that is found, what is run with it, and when it is refused to say anything."""
+"""`warmup: auto`: the detected warm-up time, its use in runs, and the cases without a steady state."""
 
 from __future__ import annotations
 
@@ -85,13 +85,13 @@ def test_replications_are_averaged_first() -> None:
     assert 300.0 <= together <= alone + 10.0
 
 
-def test_a_steady_start_needs_none() -> None:
+def test_a_steady_start_needs_no_warm_up() -> None:
     found = find_warmup({"one": [run(np.full(WINDOWS, 3.0), np.full(WINDOWS, 0.1))]})
     assert found == Warmup(0.0, True, "warm-up by MSER-5: none, the runs are steady from their start")
     assert found.caveat == ""
 
 
-def test_what_grows_has_no_steady_state() -> None:
+def test_a_growing_series_has_no_steady_state() -> None:
     found = find_warmup({"one": [run(settling(10), settling(10))], "two": [run(np.arange(WINDOWS), settling(10))]})
     assert (found.found, found.cut_s, found.caveat) == (False, 500.0, NO_STEADY_STATE)
     assert found.sentence == (
@@ -111,9 +111,9 @@ def test_a_run_that_stopped_has_no_steady_state() -> None:
 def test_windows_in_which_nothing_ended_do_not_matter() -> None:
     latency_s = settling(50)
     latency_s[:20] = math.nan
-    of = run(settling(50), latency_s)
-    of.series.loc[of.series["latency_mean_s"].isna(), "ok"] = 0
-    assert 0.0 < find_warmup({"one": [of]}).cut_s < 120.0
+    measured = run(settling(50), latency_s)
+    measured.series.loc[measured.series["latency_mean_s"].isna(), "ok"] = 0
+    assert 0.0 < find_warmup({"one": [measured]}).cut_s < 120.0
     nothing = run(settling(50), np.full(WINDOWS, math.nan))
     nothing.series["ok"] = 0
     assert find_warmup({"one": [nothing]}).found

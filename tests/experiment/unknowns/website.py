@@ -1,4 +1,4 @@
-"""A web server and a database, of which a recording has left three values open."""
+"""A web server and a database, with three values that a recording has left unknown."""
 
 from __future__ import annotations
 

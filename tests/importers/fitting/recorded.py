@@ -1,4 +1,4 @@
-"""Spans as plain records that tests can spoil, and the same spans as each tool saves them."""
+"""Spans as plain records that tests can corrupt, and the same spans in each tool's format."""
 
 from __future__ import annotations
 
@@ -51,28 +51,37 @@ def simulated(text: str, duration: str = "60s", one_in: int = 1) -> tuple[Span, 
         message = json.loads(traces_of(scenario(text, duration), Path(folder) / "t.json", one_in).read_bytes())
     found = []
     for batch in message["resourceSpans"]:
-        where = [of["value"]["stringValue"] for of in batch["resource"]["attributes"]]
-        for of in batch["scopeSpans"][0]["spans"]:
-            times = (int(of[key]) // 1000 for key in ("startTimeUnixNano", "endTimeUnixNano"))
-            about = {item["key"]: item["value"]["stringValue"] for item in of["attributes"]}
-            ids = of["traceId"], of["spanId"], of.get("parentSpanId", "")
+        where = [attribute["value"]["stringValue"] for attribute in batch["resource"]["attributes"]]
+        for raw in batch["scopeSpans"][0]["spans"]:
+            times = (int(raw[key]) // 1000 for key in ("startTimeUnixNano", "endTimeUnixNano"))
+            about = {item["key"]: item["value"]["stringValue"] for item in raw["attributes"]}
+            ids = raw["traceId"], raw["spanId"], raw.get("parentSpanId", "")
             found.append(
-                Span(*ids, *where, of["name"], of["kind"], *times, bool(of["status"]), about, of.get("traceState", ""))
+                Span(
+                    *ids,
+                    *where,
+                    raw["name"],
+                    raw["kind"],
+                    *times,
+                    bool(raw["status"]),
+                    about,
+                    raw.get("traceState", ""),
+                )
             )
     return tuple(found)
 
 
 def without(spans: Iterable[Span], is_hidden: Callable[[Span], bool]) -> list[Span]:
     """As if these had never been written: their children hang on the span above."""
-    hidden = {(of.trace, of.id): of.parent for of in spans if is_hidden(of)}
+    hidden = {(record.trace, record.id): record.parent for record in spans if is_hidden(record)}
 
-    def parent(of: Span) -> str:
-        found = of.parent
-        while (of.trace, found) in hidden:
-            found = hidden[of.trace, found]
+    def parent(record: Span) -> str:
+        found = record.parent
+        while (record.trace, found) in hidden:
+            found = hidden[record.trace, found]
         return found
 
-    return [replace(of, parent=parent(of)) for of in spans if (of.trace, of.id) not in hidden]
+    return [replace(record, parent=parent(record)) for record in spans if (record.trace, record.id) not in hidden]
 
 
 def _by(spans: Iterable[Span], key: Callable[[Span], Any]) -> dict[Any, list[Span]]:
@@ -93,19 +102,24 @@ def otlp(spans: Iterable[Span], as_tempo: bool = False) -> Any:
     def id_of(text: str) -> str:
         return base64.b64encode(bytes.fromhex(text)).decode() if as_tempo else text.upper()
 
-    def span(of: Span) -> Any:
-        found = {"traceId": id_of(of.trace), "spanId": id_of(of.id), "parentSpanId": id_of(of.parent), "name": of.name}
-        found |= {"kind": f"SPAN_KIND_{KINDS[of.kind]}" if as_tempo else of.kind, "traceState": of.state}
-        found |= {"startTimeUnixNano": str(of.start_us * 1000), "endTimeUnixNano": of.end_us * 1000}
-        status = {"code": "STATUS_CODE_ERROR" if as_tempo else 2} if of.failed else {}
-        return found | {"attributes": _typed(of.about), "status": status}
+    def span(record: Span) -> Any:
+        found = {
+            "traceId": id_of(record.trace),
+            "spanId": id_of(record.id),
+            "parentSpanId": id_of(record.parent),
+            "name": record.name,
+        }
+        found |= {"kind": f"SPAN_KIND_{KINDS[record.kind]}" if as_tempo else record.kind, "traceState": record.state}
+        found |= {"startTimeUnixNano": str(record.start_us * 1000), "endTimeUnixNano": record.end_us * 1000}
+        status = {"code": "STATUS_CODE_ERROR" if as_tempo else 2} if record.failed else {}
+        return found | {"attributes": _typed(record.about), "status": status}
 
     batches = [
         {
             "resource": {"attributes": _typed({"service.name": service, "service.instance.id": instance})},
-            "instrumentationLibrarySpans" if as_tempo else "scopeSpans": [{"spans": [span(of) for of in part]}],
+            "instrumentationLibrarySpans" if as_tempo else "scopeSpans": [{"spans": [span(record) for record in part]}],
         }
-        for (service, instance), part in _by(spans, lambda of: (of.service, of.instance)).items()
+        for (service, instance), part in _by(spans, lambda record: (record.service, record.instance)).items()
     ]
     return {"batches" if as_tempo else "resourceSpans": batches}
 
@@ -114,24 +128,25 @@ def jaeger(spans: Iterable[Span]) -> Any:
     def tags(values: dict[str, Any]) -> list[Any]:
         return [{"key": key, "type": type(value).__name__, "value": value} for key, value in values.items()]
 
-    def span(of: Span) -> Any:
+    def span(record: Span) -> Any:
         more = (
-            {"span.kind": KINDS[of.kind].lower()}
-            | ({"error": True} if of.failed else {})
-            | {"w3c.tracestate": of.state}
+            {"span.kind": KINDS[record.kind].lower()}
+            | ({"error": True} if record.failed else {})
+            | {"w3c.tracestate": record.state}
         )
-        how = "FOLLOWS_FROM" if of.kind == CONSUMER else "CHILD_OF"
-        references = [{"refType": how, "traceID": of.trace, "spanID": of.parent}] * bool(of.parent)
-        found = {"traceID": of.trace, "spanID": of.id, "operationName": of.name, "references": references}
-        times = {"startTime": of.start_us, "duration": of.end_us - of.start_us}
-        return found | times | {"tags": tags(of.about | more), "processID": of.instance}
+        how = "FOLLOWS_FROM" if record.kind == CONSUMER else "CHILD_OF"
+        references = [{"refType": how, "traceID": record.trace, "spanID": record.parent}] if record.parent else []
+        found = {"traceID": record.trace, "spanID": record.id, "operationName": record.name, "references": references}
+        times = {"startTime": record.start_us, "duration": record.end_us - record.start_us}
+        return found | times | {"tags": tags(record.about | more), "processID": record.instance}
 
-    def process(of: Span) -> Any:
-        return {"serviceName": of.service, "tags": tags({"hostname": of.instance})}
+    def process(record: Span) -> Any:
+        return {"serviceName": record.service, "tags": tags({"hostname": record.instance})}
 
-    traces = _by(spans, lambda of: of.trace).items()
+    traces = _by(spans, lambda record: record.trace).items()
     data = [
-        {"traceID": t, "spans": [*map(span, of)], "processes": {s.instance: process(s) for s in of}} for t, of in traces
+        {"traceID": t, "spans": [*map(span, records)], "processes": {s.instance: process(s) for s in records}}
+        for t, records in traces
     ]
     return {"data": data, "total": 0, "errors": None}
 
@@ -139,32 +154,38 @@ def jaeger(spans: Iterable[Span]) -> Any:
 def zipkin(spans: Iterable[Span]) -> Any:
     """The two sides of a call share an id, as in Brave."""
     spans = list(spans)
-    clients = {(of.trace, of.id): of for of in spans if of.kind == CLIENT}
-    shared = {(of.trace, of.id): clients[of.trace, of.parent] for of in spans if (of.trace, of.parent) in clients}
+    clients = {(record.trace, record.id): record for record in spans if record.kind == CLIENT}
+    shared = {
+        (record.trace, record.id): clients[record.trace, record.parent]
+        for record in spans
+        if (record.trace, record.parent) in clients
+    }
 
-    def span(of: Span) -> Any:
-        side = shared.get((of.trace, of.id), of)
-        parent = shared[of.trace, side.parent].id if (of.trace, side.parent) in shared else side.parent
-        tags = {key: str(value) for key, value in of.about.items()} | {
-            "host.name": of.instance,
-            "w3c.tracestate": of.state,
+    def span(record: Span) -> Any:
+        side = shared.get((record.trace, record.id), record)
+        parent = shared[record.trace, side.parent].id if (record.trace, side.parent) in shared else side.parent
+        tags = {key: str(value) for key, value in record.about.items()} | {
+            "host.name": record.instance,
+            "w3c.tracestate": record.state,
         }
         found = {
-            "traceId": of.trace,
+            "traceId": record.trace,
             "id": side.id,
-            "name": of.name.lower(),
-            "localEndpoint": {"serviceName": of.service},
+            "name": record.name.lower(),
+            "localEndpoint": {"serviceName": record.service},
         }
         found |= {
-            "timestamp": of.start_us,
-            "duration": of.end_us - of.start_us,
-            "tags": tags | ({"error": ""} if of.failed else {}),
+            "timestamp": record.start_us,
+            "duration": record.end_us - record.start_us,
+            "tags": tags | ({"error": ""} if record.failed else {}),
         }
         return (
-            found | ({"parentId": parent} if parent else {}) | ({"kind": KINDS[of.kind]} if of.kind != INTERNAL else {})
+            found
+            | ({"parentId": parent} if parent else {})
+            | ({"kind": KINDS[record.kind]} if record.kind != INTERNAL else {})
         )
 
-    return [[*map(span, part)] for part in _by(spans, lambda of: of.trace).values()]
+    return [[*map(span, part)] for part in _by(spans, lambda record: record.trace).values()]
 
 
 def fit(spans: Iterable[Span], **how: Any) -> Fit:

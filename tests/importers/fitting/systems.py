@@ -106,7 +106,7 @@ def mistakes(tree: Tree, found: Fit) -> Iterator[str]:
     true_model, model = truth.resolve("baseline"), found.scenario.resolve("baseline")
     was, now = sim.explain(truth), sim.explain(found.scenario)
     services = {service.name: service for service in model.services}
-    for service in (of for of in true_model.services if of.name in tree["services"]):
+    for service in (candidate for candidate in true_model.services if candidate.name in tree["services"]):
         if service.name not in services:
             yield f"{service.name} is missing"
             continue
@@ -129,7 +129,9 @@ def mistakes(tree: Tree, found: Fit) -> Iterator[str]:
 def _at_a_higher_load(tree: Tree, found: Fit, duration: str) -> list[str]:
     more = {"traffic.main.arrivals": f"poisson({1.25 * RATE}/s)", "run.duration": duration, "run.replications": "1"}
     scenarios = load(tree, more), found.changed({key.replace("main", "web"): value for key, value in more.items()})
-    true_run, run = (sim.run(of, workers=1).runs[0].scope("endpoint", "web.main").latency for of in scenarios)
+    true_run, run = (
+        sim.run(scenario, workers=1).runs[0].scope("endpoint", "web.main").latency for scenario in scenarios
+    )
     return [
         f"p{100 * q:g} at a higher load: {run.quantile_s(q):.4f} s, not {true_run.quantile_s(q):.4f} s"
         for q, most in ((0.5, 0.15), (0.99, 0.25))

@@ -1,4 +1,4 @@
-"""Each thing that traces can show is found, with the value that it has; and nothing is found where nothing is."""
+"""Fitting finds each mechanism that traces can show, with its true value, and reports none that is absent."""
 
 from __future__ import annotations
 
@@ -56,19 +56,19 @@ def test_steps_come_back_as_they_were_written(steps: str) -> None:
     assert not found.agreements[0].difference
 
 
-def test_loops_side_by_side_keep_their_turns() -> None:
+def test_concurrent_loops_keep_their_iteration_counts() -> None:
     steps = "[{parallel: {times: 3, of: [{repeat: {times: 3, steps: [{call: a}]}}]}}]"
     found = fit(simulated(system(f"{{steps: {steps}}}", "a: {io: {gamma: {mean: 50ms, cv: 0.6}}}"), "5s"))
     assert shape(tree(found)["services"]["web"]["steps"]) == yaml.load(steps, yaml.CBaseLoader)
 
 
-def test_own_time_is_without_calls_and_network_is_counted_once() -> None:
+def test_self_time_excludes_calls_and_network_time_is_counted_once() -> None:
     found = tree(fit(simulated(system("{steps: [{io: 2ms}, {parallel: [{call: a}, {call: b}]}, {io: 1ms}]}"), "20s")))
     assert found["network"] == {"same_zone": {"latency": "300us"}}
     assert found["services"]["web"]["steps"][0] == {"io": "3ms"}
 
 
-def test_own_time_that_depends_on_the_branch_stands_in_it() -> None:
+def test_branch_dependent_self_time_is_placed_in_the_branch() -> None:
     web = "{steps: [{choose: [{weight: 3, steps: [{io: 1ms}]}, {weight: 1, steps: [{call: a}, {io: 40ms}]}]}]}"
     (step,) = tree(fit(simulated(system(web), "20s")))["services"]["web"]["steps"]
     assert [option["steps"][0] for option in step["choose"]] == [{"io": "1ms"}, {"io": "40ms"}]
@@ -93,7 +93,7 @@ def test_calls_that_outlive_their_request_do_not_hold_it_up() -> None:
         ("none", None),
     ],
 )
-def test_retries_within_a_loop_are_told_from_its_turns(retry: str, seen: Any) -> None:
+def test_retries_within_a_loop_are_distinguished_from_its_iterations(retry: str, seen: Any) -> None:
     web = f"{{steps: [{{repeat: {{times: 2..4, steps: [{{call: a, retry: {retry}}}]}}}}]}}"
     found = fit(simulated(system(web, "a: {io: 4ms, fail: 20%}"), "30s"))
     services = tree(found)["services"]
@@ -102,7 +102,7 @@ def test_retries_within_a_loop_are_told_from_its_turns(retry: str, seen: Any) ->
     assert not found.agreements[0].difference
 
 
-def test_a_timeout_shows_where_it_struck() -> None:
+def test_a_timeout_is_found_where_it_fired() -> None:
     found = fit(simulated(system("{steps: [{call: b, timeout: 25ms, optional: true}]}"), "20s"))
     web = tree(found)["services"]["web"]
     assert web["calls"]["b"]["timeout"] == "25ms" and web["steps"][-1]["optional"] == "true"
@@ -113,12 +113,14 @@ def limits(spans: Any) -> dict[str, str]:
     found = fit(spans)
     assert not found.agreements[0].difference
     pools = {
-        f"{of.name} → {call.partition(',')[0]})": ""
-        for of in found.services
-        for call in of.calls
+        f"{service.name} → {call.partition(',')[0]})": ""
+        for service in found.services
+        for call in service.calls
         if "utilization" in call
     }
-    return {of.name: of.limit.partition(",")[0] for of in found.services if "utilization" in of.limit} | pools
+    return {
+        service.name: service.limit.partition(",")[0] for service in found.services if "utilization" in service.limit
+    } | pools
 
 
 SLOW = "{io: exponential(50ms)}"
@@ -132,7 +134,7 @@ def test_threads_are_found_where_they_are_and_not_behind_that() -> None:
 
 def test_threads_show_without_the_spans_of_clients() -> None:
     spans = simulated(system("{concurrency: {threads: {workers: 3}}, io: exponential(30ms)}", "a: {io: 1ms}"))
-    assert "3 threads" in fit(without(spans, lambda of: of.kind != SERVER)).services[0].limit
+    assert "3 threads" in fit(without(spans, lambda span: span.kind != SERVER)).services[0].limit
 
 
 @pytest.mark.slow
@@ -158,14 +160,14 @@ def test_a_pool_that_is_held_for_a_loop_of_queries() -> None:
       db: {zone: out, io: exponential(8ms)}
     traffic: {users: {to: web, from: {zone: default}, arrivals: poisson(30/s)}}
     """)
-    spans = without(simulated(text), lambda of: of.name == "pool.main" or of.service == "db")
-    found = fit(replace(of, service="web", instance="web-1") if of.service == "pool" else of for of in spans)
-    assert {of.name: of.limit[:13] for of in found.services}["web-db-pool"] == "2 connections"
+    spans = without(simulated(text), lambda span: span.name == "pool.main" or span.service == "db")
+    found = fit(replace(span, service="web", instance="web-1") if span.service == "pool" else span for span in spans)
+    assert {service.name: service.limit[:13] for service in found.services}["web-db-pool"] == "2 connections"
     more = {"run.load": "150%", "run.duration": "5min"}
     truth = sim.load_text(f"scenario: s\n{text}", "s.yaml", more)
     was, now = (
-        sim.run(of, replications=2, workers=1).runs[1].scope("endpoint", "web.main")
-        for of in (truth, found.changed(more))
+        sim.run(scenario, replications=2, workers=1).runs[1].scope("endpoint", "web.main")
+        for scenario in (truth, found.changed(more))
     )
     assert now.latency.mean_s == pytest.approx(was.latency.mean_s, rel=0.2) and was.latency.mean_s > 0.055
 
@@ -180,10 +182,10 @@ def test_a_connection_that_is_given_back_during_another_call() -> None:
       db: {{io: exponential(8ms)}}
     traffic: {{users: {{to: web, arrivals: poisson(30/s)}}}}
     """
-    spans = without(simulated(text, "15s"), lambda of: of.name == "pool.main" or of.service == "db")
-    found = fit(replace(of, service="web", instance="web-1") if of.service == "pool" else of for of in spans)
+    spans = without(simulated(text, "15s"), lambda span: span.name == "pool.main" or span.service == "db")
+    found = fit(replace(span, service="web", instance="web-1") if span.service == "pool" else span for span in spans)
     assert shape(tree(found)["services"]["web"]["steps"]) == [
-        {"call": of} for of in ("web-db-pool", "a", "web-db-pool.main_2")
+        {"call": callee} for callee in ("web-db-pool", "a", "web-db-pool.main_2")
     ]
 
 
@@ -191,7 +193,7 @@ def test_a_queue_inside_a_database_that_writes_no_spans() -> None:
     spans = simulated(
         system("{steps: [{call: db}]}", "db: {concurrency: {threads: {workers: 2}}, io: exponential(35ms)}")
     )
-    assert limits(without(spans, lambda of: of.service == "db")) == {"db": "2 connections"}
+    assert limits(without(spans, lambda span: span.service == "db")) == {"db": "2 connections"}
 
 
 def test_cores_show_in_work_that_takes_longer() -> None:
@@ -207,9 +209,9 @@ def test_no_limit_is_found_where_there_is_none(arrivals: str) -> None:
         "poisson(30/s)", arrivals
     )
     assert not [
-        of
-        for of in fit(without(simulated(text, "30s"), lambda of: of.service == "users")).services
-        if "utilization" in of.limit
+        service
+        for service in fit(without(simulated(text, "30s"), lambda item: item.service == "users")).services
+        if "utilization" in service.limit
     ]
 
 
@@ -219,11 +221,15 @@ def test_a_slow_shard_is_a_service_of_its_own_and_a_hot_one_has_its_weight() -> 
     others = "one: {io: exponential(9ms)}, two: {io: exponential(9ms)}, big: {io: exponential(30ms)}"
     others += ", hot: {instances: 2, io: 1ms}"
 
-    def as_shard(of: Span) -> Span:
-        return replace(of, service="shard") if of.service in ("one", "two", "big") else of
+    def as_shard(span: Span) -> Span:
+        return replace(span, service="shard") if span.service in ("one", "two", "big") else span
 
     found = fit(map(as_shard, simulated(system(web, others), "30s")))
-    assert [(of.name, of.instances) for of in found.services][1:] == [("hot", 2), ("shard", 2), ("shard-slow", 1)]
+    assert [(service.name, service.instances) for service in found.services][1:] == [
+        ("hot", 2),
+        ("shard", 2),
+        ("shard-slow", 1),
+    ]
     weights = tree(found)["services"]["web"]["calls"]["hot"]["balance"]["random"]["weights"]
     assert int(weights[0]) == pytest.approx(75, abs=5) and not found.agreements[0].difference
 
@@ -256,7 +262,7 @@ DRAWS = np.random.default_rng(1)
         (0.01 * (1.0 + DRAWS.pareto(1.8, 3000)), "{p"),
     ],
 )
-def test_a_law_has_the_mean_and_the_tail_of_its_sample(sample: np.ndarray, begins: str) -> None:
+def test_a_fitted_distribution_has_the_mean_and_tail_of_its_sample(sample: np.ndarray, begins: str) -> None:
     text = to_inline_yaml(fit_distribution(sample))
     truth = scenario(f"services: {{a: {{io: {text}}}}}\ntraffic: {{u: {{to: a, arrivals: constant(2000/s)}}}}", "30s")
     drawn = sim.run(truth, replications=1, workers=1).runs[0].scope("endpoint", "a.main").latency

@@ -1,4 +1,4 @@
-"""Pools and shards in the spans of a program. Taking a connection and giving it back take time; no span says so."""
+"""Fitting finds pools and shards in a program's spans, although no span shows acquiring or releasing a connection."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ class Program:
             self.spans.append(replace(self.span("page", SERVER, arrival), id="f" * 16, parent="", failed=failed))
 
     def span(self, name: str, kind: int, start: float, **about: Any) -> Span:
-        times = (START_US + round(1000 * of) for of in (start, self.now))
+        times = (START_US + round(1000 * time_ms) for time_ms in (start, self.now))
         return Span(
             self.trace, f"{len(self.spans) + 1:016x}", "f" * 16, "web", self.instance, name, kind, *times, **about
         )
@@ -58,15 +58,15 @@ class Program:
 def pools(found: Fit) -> dict[str, tuple[int, int]]:
     """Their number and their size, of those that are services."""
     return {
-        name: (int(of.get("instances", 1)), int(of["concurrency"]["threads"]["workers"]))
-        for name, of in tree(found)["services"].items()
-        if "concurrency" in of
+        name: (int(service.get("instances", 1)), int(service["concurrency"]["threads"]["workers"]))
+        for name, service in tree(found)["services"].items()
+        if "concurrency" in service
     }
 
 
 def busy(found: Fit) -> float:
     """In per cent, of the only limit."""
-    (text,) = (text for of in found.services for text in (of.limit, *of.calls) if "utilization" in text)
+    (text,) = (text for service in found.services for text in (service.limit, *service.calls) if "utilization" in text)
     return float(text.partition(", ")[2].partition(" ")[0])
 
 
@@ -89,10 +89,12 @@ def test_a_pool_for_small_queries_on_a_slow_host_counts_as_a_limit_everywhere() 
 
     found = fit(Program(handler, 200).spans)
     assert tree(found)["services"]["web"]["calls"]["db"]["limit"]["fixed"]["concurrent"] == "2"
-    assert busy(found) == pytest.approx(40.0, rel=0.08) and not any("core" in of.limit for of in found.services)
+    assert busy(found) == pytest.approx(40.0, rel=0.08) and not any(
+        "core" in service.limit for service in found.services
+    )
     assert not any("cores" in service for service in tree(found)["services"].values())
     assert "services.web.calls.db.limit.fixed.concurrent" in tree(found)["play"]
-    assert not [of for of in found.assumptions if "can db work on" in of.question]
+    assert not [assumption for assumption in found.assumptions if "can db work on" in assumption.question]
 
 
 def test_each_instance_has_its_own_pool_within_its_spans() -> None:
@@ -133,26 +135,26 @@ def test_starts_in_whole_milliseconds_make_no_calls_at_once() -> None:
         for _ in web.holding(2):
             web.loop(10)
 
-    found = fit(of.moved(-(of.start_us % 1000)) for of in Program(handler, 25).spans)
+    found = fit(span.moved(-(span.start_us % 1000)) for span in Program(handler, 25).spans)
     assert pools(found) == {"web-db-pool": (1, 2)} and "parallel" not in found.text
 
 
-def test_long_own_work_before_short_calls_is_no_pool() -> None:
+def test_long_self_time_before_short_calls_is_not_a_pool() -> None:
     found = fit(Program(lambda web: (web.work(80), web.loop(1)), 100).spans)
     assert "utilization" not in found.text and "fixed" not in found.text
 
 
-def test_a_queue_within_a_handler_and_the_part_that_needs_no_place() -> None:
+def test_a_queue_within_a_handler_and_the_part_that_needs_no_slot() -> None:
     def handler(web: Program) -> None:
         for _ in web.holding(2):
             web.work(30)
         web.now += 10
 
-    def with_caller(of: Span) -> list[Span]:
-        client = replace(of, service="gate", id="c" * 16, parent="a" * 16, kind=CLIENT, end_us=of.end_us + 300)
-        return [replace(client, id="a" * 16, parent="", kind=SERVER), client, replace(of, parent=client.id)]
+    def with_caller(span: Span) -> list[Span]:
+        client = replace(span, service="gate", id="c" * 16, parent="a" * 16, kind=CLIENT, end_us=span.end_us + 300)
+        return [replace(client, id="a" * 16, parent="", kind=SERVER), client, replace(span, parent=client.id)]
 
-    found = fit(span for of in Program(handler, 35).spans for span in with_caller(of))
+    found = fit(span for server_span in Program(handler, 35).spans for span in with_caller(server_span))
     assert pools(found) == {"web": (1, 2)} and busy(found) == pytest.approx(35 * 3 / 2, rel=0.1)
     assert tree(found)["network"]["same_zone"]["latency"] == "150us"
 
@@ -160,7 +162,9 @@ def test_a_queue_within_a_handler_and_the_part_that_needs_no_place() -> None:
 def test_errors_that_happen_to_be_the_slowest_attempts_are_no_timeout() -> None:
     spans = Program(lambda web: web.query(10, fails=0.2), 10, 300).spans
     slow = {f"{number:032x}" for number in (50, 100, 150)}
-    found = fit(replace(of, end_us=of.start_us + 60_000, failed=True) if of.trace in slow else of for of in spans)
+    found = fit(
+        replace(span, end_us=span.start_us + 60_000, failed=True) if span.trace in slow else span for span in spans
+    )
     assert tree(found)["services"]["web"]["calls"]["db"]["timeout"] == "none"
 
 
@@ -173,7 +177,7 @@ def test_retries_go_to_another_instance_also_from_a_slow_one() -> None:
     assert list(services) == ["web", "db"]
 
 
-def test_one_instance_that_fails_is_told_as_the_reason() -> None:
+def test_one_failing_instance_is_reported_as_the_reason() -> None:
     def handler(web: Program) -> bool:
         return any(web.query(10, f"db-{at}", fails=0.9 * (at == 0)) for at in web.dice.permutation(2))
 

@@ -1,4 +1,4 @@
-"""Traces as they really come: in each format, packed, with clocks that differ, with holes, sampled, or none."""
+"""Fitting handles real-world traces: every format, compressed, with clock skew, with gaps, sampled, or empty."""
 
 from __future__ import annotations
 
@@ -61,7 +61,7 @@ def clean() -> Fit:
 
 
 def rate(found: Fit) -> float:
-    return sum(of.per_s for of in found.agreements)
+    return sum(agreement.per_s for agreement in found.agreements)
 
 
 def lines(spans: Any) -> bytes:
@@ -77,7 +77,7 @@ SAVED: dict[str, Callable[[Any], bytes]] = {
     "gzip": lambda spans: gzip.compress(lines(spans), 1),
     "zstd": lambda spans: zstd(lines(spans)),
     "the collector's zstd": lambda spans: b"".join(
-        len(z := zstd(of)).to_bytes(4) + z for of in lines(spans).splitlines()
+        len(z := zstd(line)).to_bytes(4) + z for line in lines(spans).splitlines()
     ),
     "Tempo": lambda spans: json.dumps(otlp(spans, as_tempo=True)).encode(),
     "Tempo's API 2": lambda spans: json.dumps({"trace": otlp(spans)}).encode("utf-8-sig"),
@@ -92,16 +92,16 @@ def table(*places: Path) -> Any:
     order = np.lexsort((spans.label, spans.end_s, spans.start_s))
     above = np.where(spans.parent >= 0, spans.start_s[spans.parent], -1.0)
     return [
-        [spans.labels[of] for of in spans.label[order]],
-        *(of[order].tolist() for of in (spans.start_s, spans.end_s, above)),
+        [spans.labels[label] for label in spans.label[order]],
+        *(column[order].tolist() for column in (spans.start_s, spans.end_s, above)),
     ]
 
 
 @pytest.mark.parametrize("how", SAVED)
 def test_each_format_gives_the_same_spans(how: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Also where a file is larger than what is parsed at once."""
-    spans = sorted(shop(), key=lambda of: of.trace)[:1500]
-    spans = [of for of in spans if of.trace != spans[-1].trace]
+    spans = sorted(shop(), key=lambda span: span.trace)[:1500]
+    spans = [span for span in spans if span.trace != spans[-1].trace]
     (tmp_path / "one.json").write_text(json.dumps(otlp(spans)))
     (tmp_path / "other").write_bytes(SAVED[how](spans))
     expected = table(tmp_path / "one.json")
@@ -111,7 +111,9 @@ def test_each_format_gives_the_same_spans(how: str, tmp_path: Path, monkeypatch:
 
 def test_formats_mixed_in_a_folder_give_the_same_scenario(tmp_path: Path) -> None:
     for number, how in enumerate(("Jaeger", "Zipkin", "gzip", "Tempo")):
-        (tmp_path / f"{number}.json").write_bytes(SAVED[how]([of for of in shop() if int(of.trace, 16) % 4 == number]))
+        (tmp_path / f"{number}.json").write_bytes(
+            SAVED[how]([span for span in shop() if int(span.trace, 16) % 4 == number])
+        )
     (tmp_path / "README.md").write_text("Traces of the shop")
     assert sim.fit(tmp_path).text == clean().text
 
@@ -129,8 +131,8 @@ def test_a_file_that_is_given_twice_counts_once_and_one_that_is_cut_short_is_rea
 
 def test_clocks_that_differ_change_nothing() -> None:
     ahead_us = {"stock-1": -40_000, "mailer-1": 900_000}
-    found = fit(of.moved(ahead_us.get(of.instance, 0)) for of in shop())
-    assert found.services == tuple(replace(of, per_s=pytest.approx(of.per_s)) for of in clean().services)
+    found = fit(span.moved(ahead_us.get(span.instance, 0)) for span in shop())
+    assert found.services == tuple(replace(service, per_s=pytest.approx(service.per_s)) for service in clean().services)
     assert tree(found)["network"] == tree(clean())["network"]
     assert found.agreements[0].simulated.p50_s == pytest.approx(clean().agreements[0].simulated.p50_s, rel=0.02)
     assert any("clocks of hosts differ by 40 ms" in note for note in found.notes)
@@ -139,65 +141,69 @@ def test_clocks_that_differ_change_nothing() -> None:
 def test_starts_in_whole_milliseconds_still_show_the_limit() -> None:
     assert (
         "2 threads"
-        in {of.name: of.limit for of in fit(of.moved(-(of.start_us % 1000)) for of in shop()).services}["stock"]
+        in {item.name: item.limit for item in fit(item.moved(-(item.start_us % 1000)) for item in shop()).services}[
+            "stock"
+        ]
     )
 
 
 def test_lost_spans_make_no_branches_and_no_entries() -> None:
     lost = np.random.default_rng(1).random(len(shop())) < 0.03
     found = fit(
-        of
-        for of, is_lost in zip(shop(), lost, strict=True)
-        if not is_lost or of.about.get("db.system.name") or of.kind > CLIENT
+        span
+        for span, is_lost in zip(shop(), lost, strict=True)
+        if not is_lost or span.about.get("db.system.name") or span.kind > CLIENT
     )
     assert list(tree(found)["traffic"]) == ["web"] and "choose" not in str(tree(found)["services"]["web"])
     assert rate(found) == pytest.approx(rate(clean()), rel=0.02)
 
 
 def test_a_recording_that_begins_and_ends_within_requests() -> None:
-    found = fit(of for of in shop() if START_US + 5_000_000 < of.end_us < START_US + 20_000_000)
+    found = fit(span for span in shop() if START_US + 5_000_000 < span.end_us < START_US + 20_000_000)
     assert list(tree(found)["traffic"]) == ["web"] and "choose" not in found.text
 
 
 def test_two_recordings_a_day_apart_have_the_rate_of_each() -> None:
-    later = {of.trace for of in shop() if of.start_us > START_US + 14_000_000}
-    assert rate(fit(of.moved(86_400_000_000 * (of.trace in later)) for of in shop())) == pytest.approx(
+    later = {span.trace for span in shop() if span.start_us > START_US + 14_000_000}
+    assert rate(fit(span.moved(86_400_000_000 * (span.trace in later)) for span in shop())) == pytest.approx(
         rate(clean()), rel=0.01
     )
 
 
 def test_a_proxy_whose_spans_are_missing_is_bridged() -> None:
-    found = fit(replace(of, parent="f" * 16) if of.service == "stock" and of.kind == SERVER else of for of in shop())
-    assert [of.calls for of in found.services] == [of.calls for of in clean().services]
+    found = fit(
+        replace(span, parent="f" * 16) if span.service == "stock" and span.kind == SERVER else span for span in shop()
+    )
+    assert [service.calls for service in found.services] == [service.calls for service in clean().services]
 
 
 def test_spans_within_spans_count_once() -> None:
-    def wrapped(of: Span) -> list[Span]:
-        if of.service != "web":
-            return [of]
-        outer = replace(of, id=f"a{of.id[1:]}")
-        middle = replace(of, id=f"b{of.id[1:]}", parent=outer.id, kind=INTERNAL)
-        return [outer, middle, replace(of, parent=middle.id)] if of.kind in (SERVER, CLIENT) else [of]
+    def wrapped(span: Span) -> list[Span]:
+        if span.service != "web":
+            return [span]
+        outer = replace(span, id=f"a{span.id[1:]}")
+        middle = replace(span, id=f"b{span.id[1:]}", parent=outer.id, kind=INTERNAL)
+        return [outer, middle, replace(span, parent=middle.id)] if span.kind in (SERVER, CLIENT) else [span]
 
-    assert tree(fit(part for of in shop() for part in wrapped(of))) == tree(clean())
+    assert tree(fit(part for span in shop() for part in wrapped(span))) == tree(clean())
 
 
 def test_servers_without_spans_of_clients_or_kinds() -> None:
-    spans = without(shop(), lambda of: of.kind != SERVER)
-    found = fit(replace(of, kind=INTERNAL) for of in spans)
-    assert [(of.name, of.calls) for of in found.services] == [("web", ("stock",)), ("stock", ())]
+    spans = without(shop(), lambda span: span.kind != SERVER)
+    found = fit(replace(span, kind=INTERNAL) for span in spans)
+    assert [(service.name, service.calls) for service in found.services] == [("web", ("stock",)), ("stock", ())]
     assert "2 threads" in found.services[1].limit
     recorded, simulated = found.agreements[0].recorded, found.agreements[0].simulated
     assert simulated.p50_s == pytest.approx(recorded.p50_s, rel=0.1)  # the wait for a thread counts once
 
 
 def test_sidecars_are_a_part_of_the_network() -> None:
-    def meshed(of: Span) -> list[Span]:
+    def meshed(span: Span) -> list[Span]:
         about = {"upstream_cluster": "inbound|8080||"}
-        sidecar = replace(of, id=f"a{of.id[1:]}", service=f"{of.service}.default", about=about)
-        return [sidecar, replace(of, parent=sidecar.id)] if of.kind == SERVER else [of]
+        sidecar = replace(span, id=f"a{span.id[1:]}", service=f"{span.service}.default", about=about)
+        return [sidecar, replace(span, parent=sidecar.id)] if span.kind == SERVER else [span]
 
-    assert tree(fit(part for of in shop() for part in meshed(of))) == tree(clean())
+    assert tree(fit(part for span in shop() for part in meshed(span))) == tree(clean())
 
 
 def request(number: int, service: str, name: str, kind: int, at_s: float, length_s: float, **about: Any) -> Span:
@@ -250,10 +256,10 @@ def test_paths_with_values_are_one_endpoint_and_other_paths_are_not() -> None:
 
 def test_one_service_under_two_names() -> None:
     def renamed(name: str) -> list[Span]:
-        return [replace(of, service=name) if of.instance == "web-2" else of for of in shop()]
+        return [replace(span, service=name) if span.instance == "web-2" else span for span in shop()]
 
     for found in (fit(renamed("Web_Service")), fit(renamed("shop-v2"), same={"shop-v2": "web"})):
-        assert [of.instances for of in found.services] == [of.instances for of in clean().services]
+        assert [service.instances for service in found.services] == [service.instances for service in clean().services]
     with pytest.raises(DsimError, match="did you mean web"):
         fit(shop(), same={"wbe": "stock"})
 
@@ -261,7 +267,7 @@ def test_one_service_under_two_names() -> None:
 def test_odd_spans_give_a_scenario(tmp_path: Path) -> None:
     """A name that is a number, no instances, spans that are their own ancestors, and too large a fan-out."""
     roots = [request(n, "web", "page", SERVER, n + (n % 3) / 4, 0.1) for n in range(25)]
-    spans = [replace(of, instance="") for of in roots]
+    spans = [replace(span, instance="") for span in roots]
     spans += [replace(spans[0], id=f"{n + 2:016x}", parent=spans[0].id, kind=CLIENT, name="get") for n in range(1100)]
     spans[1] = replace(spans[1], parent="2" * 16)
     spans.append(replace(spans[1], id="2" * 16, parent=spans[1].id, kind=CLIENT))
@@ -288,10 +294,10 @@ def test_services_keep_their_names_where_the_language_has_them() -> None:
 @pytest.mark.slow
 def test_sampled_traces_give_the_rate_of_all_requests() -> None:
     spans = simulated(SHOP, "200s", one_in=10)
-    silent = [replace(of, state="") for of in spans]
-    by_id = [replace(of, trace=f"{of.trace[:16]}{int(of.trace[16:], 16) // 10:016x}") for of in silent]
+    silent = [replace(span, state="") for span in spans]
+    by_id = [replace(span, trace=f"{span.trace[:16]}{int(span.trace[16:], 16) // 10:016x}") for span in silent]
     by_jaeger = [
-        replace(of, about=of.about | {"sampler.type": "probabilistic", "sampler.param": "0.1"}) for of in silent
+        replace(span, about=span.about | {"sampler.type": "probabilistic", "sampler.param": "0.1"}) for span in silent
     ]
     for found in (fit(spans), fit(silent, sampled="10%"), fit(silent, rate="25/s"), fit(by_id), fit(by_jaeger)):
         assert rate(found) == pytest.approx(25.0, rel=0.1) and "poisson" in found.text
@@ -299,14 +305,18 @@ def test_sampled_traces_give_the_rate_of_all_requests() -> None:
     assert rate(fit(silent)) == pytest.approx(2.5, rel=0.1)
 
 
-def test_tail_sampling_is_said() -> None:
+def test_tail_sampling_is_reported() -> None:
     lengths_s = np.random.default_rng(4).gamma(2, 0.025, 5000)
-    kept = [request(n, "web", "page", SERVER, n / 25, of) for n, of in enumerate(lengths_s) if of > 0.1 or n % 10 == 0]
+    kept = [
+        request(n, "web", "page", SERVER, n / 25, length_s)
+        for n, length_s in enumerate(lengths_s)
+        if length_s > 0.1 or n % 10 == 0
+    ]
     assert "just over 100 ms" in fit(kept).warnings[0]
     assert not clean().warnings
 
 
-def test_a_difference_is_told_with_where_it_begins() -> None:
+def test_a_difference_is_reported_with_where_it_begins() -> None:
     """Both calls of a request are slow together, which the scenario does not know."""
     dice, spans = np.random.default_rng(3), []
     for n, at_s in enumerate(np.cumsum(dice.exponential(0.5, 1500))):
@@ -329,13 +339,13 @@ def test_a_difference_is_told_with_where_it_begins() -> None:
         (b"\n\x83\x01\n\x1c\n\x1a\x0cservice.name\x12", "Protocol Buffers"),
         (b'{"resourceSpans": [{"scopeSpans": [{"spans": [{"name": "x"}]}]}]}', "missing required field `traceId`"),
         (b"[" * 100_000, "not valid JSON"),
-        (lambda: otlp(of for of in shop() if of.trace == shop()[0].trace), "got 1 request, with"),
-        (lambda: otlp(of for of in shop() if of.kind == CLIENT), "only spans of clients"),
+        (lambda: otlp(span for span in shop() if span.trace == shop()[0].trace), "got 1 request, with"),
+        (lambda: otlp(span for span in shop() if span.kind == CLIENT), "only spans of clients"),
         (None, "has no files"),
     ],
     ids=lambda value: value if isinstance(value, str) else "",
 )
-def test_bad_input_gets_a_sentence(content: Any, said: str, tmp_path: Path) -> None:
+def test_bad_input_gives_a_clear_error(content: Any, said: str, tmp_path: Path) -> None:
     (folder := tmp_path / "traces").mkdir()
     if content is not None:
         (folder / "t.json").write_bytes(json.dumps(content()).encode() if callable(content) else content)

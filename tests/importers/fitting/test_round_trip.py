@@ -1,4 +1,4 @@
-"""What dsim simulated, traced and fitted is the scenario again."""
+"""Simulating, tracing and fitting a scenario recovers that scenario."""
 
 from __future__ import annotations
 
@@ -14,13 +14,13 @@ FAST = range(1, 5)
 
 @pytest.mark.one_in(4)
 @pytest.mark.parametrize("seed", [*FAST, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(5, 200))])
-def test_a_random_system_comes_back(seed: int) -> None:
+def test_a_random_system_is_recovered(seed: int) -> None:
     tree = system(seed)
     assert not list(mistakes(tree, fitted(load(tree))))
 
 
 @pytest.mark.slow
-def test_the_comparison_finds_a_planted_mistake() -> None:
+def test_the_comparison_finds_an_injected_error() -> None:
     tree = next(
         tree for tree in map(system, range(1, 99)) if "'workers': 1" in str(tree) and len(tree["services"]) == 3
     )

@@ -19,7 +19,9 @@ def deployment(
     name: str, namespace: str = "", *, labels=None, env=None, main=None, pod=None, kind="Deployment", **spec
 ):
     labels = labels or {"app": name}
-    variables = [{"name": key} | (of if isinstance(of, dict) else {"value": of}) for key, of in (env or {}).items()]
+    variables = [
+        {"name": key} | (value if isinstance(value, dict) else {"value": value}) for key, value in (env or {}).items()
+    ]
     container = {"name": "server", "image": f"me/{name}", "env": variables} | (main or {})
     template = {"metadata": {"labels": labels}, "spec": {"containers": [container]} | (pod or {})}
     return thing(kind, name, namespace, selector={"matchLabels": labels}, template=template, **spec)

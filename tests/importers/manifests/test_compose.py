@@ -142,7 +142,7 @@ def test_policies(tmp_path, variable: str, policy) -> None:
     assert tree(tmp_path, text)["services"]["web"].get("calls", {}).get("cart") == policy
 
 
-def test_only_a_swarm_restarts_who_fails_a_health_check(tmp_path) -> None:
+def test_only_swarm_restarts_a_container_that_fails_a_health_check(tmp_path) -> None:
     text = "services: {api: {image: x, healthcheck: {test: ok, interval: 5s, retries: '${R}'}, deploy: {%s}}}"
     plain = fitted(tmp_path, text % "")
     assert "liveness_probe" not in plain.text and "No value of R is known" in plain.warnings[0]
@@ -192,7 +192,7 @@ def test_what_a_scenario_cannot_have_is_left_out_with_the_reason(tmp_path) -> No
         ("", "is empty"),
     ],
 )
-def test_a_file_without_a_system_gets_a_sentence(tmp_path, text: str, told: str) -> None:
+def test_a_file_without_a_system_gives_a_clear_error(tmp_path, text: str, told: str) -> None:
     with pytest.raises(DsimError, match=told):
         fitted(tmp_path, text)
 
@@ -216,8 +216,8 @@ services:
 @pytest.mark.parametrize("count", [1, 2])
 def test_numbered_brokers_are_one_cluster_and_nobody_calls_a_consumer(tmp_path, count: int) -> None:
     brokers = [f"kafka-{number}" for number in range(count)]
-    variables = {"BROKERS": ",".join(f"{of}:9092" for of in brokers)}
-    services = {of: {"image": "apache/kafka"} for of in brokers}
+    variables = {"BROKERS": ",".join(f"{broker}:9092" for broker in brokers)}
+    services = {broker: {"image": "apache/kafka"} for broker in brokers}
     services["web"] = {"image": "a", "ports": [80], "environment": variables, "depends_on": ["mail-consumer"]}
     services["mail-consumer"] = {"image": "a", "depends_on": brokers[-1:]}
     found = tree(tmp_path, yaml.safe_dump({"services": services}))
@@ -225,7 +225,7 @@ def test_numbered_brokers_are_one_cluster_and_nobody_calls_a_consumer(tmp_path, 
     assert calls(found["services"]["web"]) == ["kafka-0.mail-consumer"]
 
 
-def test_a_pool_is_that_of_the_database_with_its_prefix_and_a_missing_file_is_told(tmp_path) -> None:
+def test_a_pool_belongs_to_the_database_with_its_prefix_and_a_missing_file_is_reported(tmp_path) -> None:
     text = """
 services:
   web: {image: a, env_file: .env.live, environment: {LOG_HOST: logs, DATABASE_URL: "mysql://main", DATABASE_POOL: 7}}

@@ -64,17 +64,19 @@ def merged(old, patch):
     found = dict(old) if isinstance(old, dict) else {}
     for key, value in patch.items():
         if key == "containers":
-            own = {of["name"]: of for of in value}
-            found[key] = [merged(of, own.get(of["name"], {})) for of in old[key]]
+            own = {item["name"]: item for item in value}
+            found[key] = [merged(item, own.get(item["name"], {})) for item in old[key]]
         else:
             found[key] = merged(found.get(key), value)
     return {key: value for key, value in found.items() if value is not None}
 
 
 def applied(objects, text: str):
-    patches = {(of["kind"], of["metadata"]["name"]): of for of in yaml.safe_load_all(text)}
-    found = [merged(of, patches.pop((of["kind"], of["metadata"]["name"]), {})) for of in objects]
-    return [of for of in found if "$patch" not in of] + list(patches.values())
+    patches = {(patch["kind"], patch["metadata"]["name"]): patch for patch in yaml.safe_load_all(text)}
+    found = [
+        merged(manifest, patches.pop((manifest["kind"], manifest["metadata"]["name"]), {})) for manifest in objects
+    ]
+    return [manifest for manifest in found if "$patch" not in manifest] + list(patches.values())
 
 
 def check_round_trip(folder, beside) -> None:
@@ -92,19 +94,21 @@ def check_round_trip(folder, beside) -> None:
 
 
 @pytest.mark.parametrize("beside", [[], BESIDE], ids=["new objects", "patches"])
-def test_there_and_back(tmp_path, beside) -> None:
+def test_patched_manifests_fit_to_the_better_scenario(tmp_path, beside) -> None:
     check_round_trip(tmp_path, beside)
 
 
 @pytest.mark.slow
 def test_attempts_written_as_retries_are_noticed(tmp_path, monkeypatch) -> None:
     right = mesh_edits._istio_route_fields
-    monkeypatch.setattr(mesh_edits, "_istio_route_fields", lambda of: merged(right(of), {"retries": {"attempts": 2}}))
+    monkeypatch.setattr(
+        mesh_edits, "_istio_route_fields", lambda policy: merged(right(policy), {"retries": {"attempts": 2}})
+    )
     with pytest.raises(AssertionError):
         check_round_trip(tmp_path, [])
 
 
-def test_what_no_manifest_says_is_listed(tmp_path) -> None:
+def test_changes_that_no_manifest_can_express_are_listed(tmp_path) -> None:
     objects = [
         deployment("web", "shop", env={"CART_TIMEOUT": "2s"}),
         deployment("cart", "shop"),
