@@ -11,12 +11,12 @@ from importlib.util import find_spec
 from pathlib import Path
 
 import pytest
-from sim.moved import MOVED
 
 import sim
 from sim.answer import metrics
 from sim.answer.without_effect import without_effect
 from sim.forms import listed
+from sim.moved import MOVED
 from sim.report import Comparison
 from sim.statistics import Estimate
 
@@ -58,9 +58,8 @@ def test_a_comparison_takes_extra_measures_by_name_or_in_extras(name: str) -> No
 
 
 def test_names_that_the_report_package_offered_without_exporting_them() -> None:
-    from sim.report.states import states_html
-
     from sim.experiment.states import States
+    from sim.report.states import states_html
 
     assert (sim.report.States, sim.report.states_html) == (States, states_html)
 

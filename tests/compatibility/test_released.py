@@ -8,10 +8,10 @@ from importlib.util import find_spec
 from pathlib import Path
 
 import pytest
-from sim.moved import MOVED, MOVED_CLASSES, MOVED_MEMBERS, MOVED_PACKAGES
-from sim.plugins import load_plugin
 
 from sim.engine import Simulation, simulate
+from sim.moved import MOVED, MOVED_CLASSES, MOVED_MEMBERS, MOVED_PACKAGES
+from sim.plugins import load_plugin
 from sim.scenario import load_text
 from tests.compatibility.surface import surface
 

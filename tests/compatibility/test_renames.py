@@ -6,10 +6,10 @@ from pathlib import Path
 
 import pytest
 from jsonschema import Draft202012Validator
-from sim.errors import DsimError, ScenarioErrors
 from typer.testing import CliRunner
 
 from sim.cli import app
+from sim.errors import DsimError, ScenarioErrors
 from sim.scenario import load, load_text, schema
 from sim.scenario.notes import raise_notes_as_errors
 from sim.scenario.renames import RENAMES, upgraded

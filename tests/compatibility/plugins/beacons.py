@@ -2,9 +2,8 @@
 
 from dataclasses import dataclass
 
-from sim.registries import Registry, setting
-
 from sim.engine.daemons import Daemon
+from sim.registries import Registry, setting
 
 
 class Beacon(Daemon):

@@ -3,9 +3,9 @@
 from dataclasses import dataclass
 
 from pydantic import Field
+
 from sim.failures.slowness import Slowness, SlownessForm
 from sim.failures.targets import NodesField
-
 from sim.model import all_of
 
 

@@ -4,11 +4,10 @@ from dataclasses import dataclass, replace
 
 from sim.distributions import Parameter
 from sim.machines import Threads
+from sim.model import Endpoint
 from sim.registries import Registry, setting
 from sim.steps import HookedStep, register
 from sim.steps.hooked import Hooked
-
-from sim.model import Endpoint
 
 
 @register
