@@ -14,7 +14,7 @@ from sim.scenario.findings import Findings
 from sim.scenario.processors import requested_cores
 from sim.scenario.services import ServiceForm
 from sim.systems.failures.drain import DrainForm
-from sim.systems.scaling.nodes import Group, NodeScaling
+from sim.systems.scaling.nodes import NodeScaling, ScalableNodeGroup
 
 MAX_SLOTS = 20_000
 """Maximum number of instances of one service, including those that are off."""
@@ -69,7 +69,7 @@ class StartSlots:
         """Yield the node autoscaler, if any group has one."""
         services = self._form.services
         groups = [
-            Group(
+            ScalableNodeGroup(
                 name,
                 later,
                 tuple(s for s, service in services.items() if name in (service.nodes or ())),

@@ -1,14 +1,15 @@
 """`flagger@1.44`: a canary gets more and more requests while its metrics are good, and none after too many bad checks.
 
-Flagger 1.44.0 (`pkg/controller/scheduler.go`) with Istio. It looks once an interval. First it starts as many canaries
-as there are old pods. When they are ready, they get the first share of the requests. From then on each look begins with
-a check: if it passes, the share grows by a step; if it fails, the share stays. A look compares the number of failed
-checks with `threshold` before it makes its own check. So the last failed check only counts, and the next look rolls
-back: a bad version keeps its requests for `threshold` + 1 intervals. (Flagger's documentation forgets the last one.)
-When a check passes at the highest share, the old pods get the new version by a rolling update. After it all requests go
-to them again, and the canaries end.
+Flagger 1.44.0 (`pkg/controller/scheduler.go`) with Istio. The controller runs once per interval. First it starts as
+many canaries as there are old pods; when they are ready, they get the first share of the requests. Each later run
+checks the metrics: if they pass, the share grows by a step; if not, it stays. A run compares the number of failed
+checks with `threshold` before making its own check, so the rollback comes one run after the last failed check: a bad
+version keeps its traffic for `threshold` + 1 intervals. (Flagger's documentation omits the last one.)
 
-With `match` instead of `step` it is an A/B test: all requests with a label go to the canaries, and no others.
+When a check passes at the highest share, the old pods get the new version by a rolling update. Then all requests go
+back to them, and the canaries stop.
+
+With `match` instead of `step` it is an A/B test: exactly the requests with a label go to the canaries.
 """
 
 from __future__ import annotations
@@ -26,8 +27,8 @@ if TYPE_CHECKING:
     from sim.engine.clock import Process
 
 DEADLINE_S = 600.0
-"""After which pods that are not ready end the roll-out (progressDeadlineSeconds)."""
-HOLDS = {"<": operator.lt, "<=": operator.le, ">": operator.gt, ">=": operator.ge}
+"""Time after which pods that are not ready cause a rollback (progressDeadlineSeconds)."""
+COMPARISONS = {"<": operator.lt, "<=": operator.le, ">": operator.gt, ">=": operator.ge}
 
 
 @register
@@ -38,9 +39,14 @@ class Flagger(Strategy):
     has_canaries = True
     one_of = ("step", "match")
     parameters = {
-        "while": Parameter("claims", "what has to hold at the canaries"),
+        "while": Parameter("claims", "conditions that the canaries' metrics must meet"),
         "step": Parameter(
-            "percentage", "requests that they get more each time", default=0.0, at_most=1.0, above=0.0, example="10%"
+            "percentage",
+            "increase of the canaries' traffic share per check",
+            default=0.0,
+            at_most=1.0,
+            above=0.0,
+            example="10%",
         ),
         "max": Parameter("percentage", "the highest share that is checked", default=1.0, above=0.0, at_most=1.0),
         "interval": Parameter("duration", "time between two checks", default=60.0, at_least=10.0),
@@ -80,9 +86,9 @@ class Flagger(Strategy):
             if failed >= self.params["threshold"]:
                 self.record("rolled_back", f"after {failed} failed check{'s' if failed > 1 else ''}")
                 return False
-            if passed and (complaint := self._complaint()):
+            if passed and (failure := self._failed_check()):
                 failed += 1
-                self.record("check_failed", complaint)
+                self.record("check_failed", failure)
                 continue
             if share >= self.params["max"] or (self.params["match"] and passed >= self.params["iterations"]):
                 return True
@@ -91,14 +97,14 @@ class Flagger(Strategy):
             self.cluster.route(self.service, share, self.params["match"])
             self.record("canary", f"{100.0 * share:g} %" if share else f"with the label, look {passed}")
 
-    def _complaint(self) -> str:
-        """The first claim that the metrics do not bear out, with what they say."""
+    def _failed_check(self) -> str:
+        """Return the first condition that the metrics violate, with the measured value, or an empty string."""
         increase = self._scrapes.increase()
         for claim in self.params["while"]:
             value = MEASURES[claim.metric](increase)
             if math.isnan(value):
                 return f"{claim.text}: no values"
-            if not HOLDS[claim.op](value, claim.limit):
+            if not COMPARISONS[claim.op](value, claim.limit):
                 return f"{claim.text}: got {value:.4g}"
         return ""
 

@@ -14,14 +14,14 @@ if TYPE_CHECKING:
 
     from sim.engine.clock import Process
 
-LOOK_S = 1.0
-"""How often the kubelet looks whether its pods are ready (relistPeriod of its pod lifecycle event generator)."""
+READINESS_POLL_S = 1.0
+"""Interval at which the kubelet checks its pods' readiness (relistPeriod of its pod lifecycle event generator)."""
 SURGE = UNAVAILABLE = 0.25
 
 
 def fenceposts(surge: int | float, unavailable: int | float, pods: int) -> tuple[int, int]:
-    """How many pods there may be too many, and too few (`ResolveFenceposts`). A whole number is one of pods, any other
-    a share of them."""
+    """Return maxSurge and maxUnavailable as numbers of pods (`ResolveFenceposts`). An int is a count, a float a
+    fraction."""
     more = surge if isinstance(surge, int) else math.ceil(round(surge * pods, 9))
     fewer = unavailable if isinstance(unavailable, int) else math.floor(round(unavailable * pods, 9))
     return more, min(fewer, pods) if more or fewer else 1
@@ -43,7 +43,7 @@ class RollingUpdate:
         self.resize(len(self._old))
 
     def resize(self, pods: int) -> None:
-        """Aim at so many pods from now on."""
+        """Set the desired number of pods."""
         self.pods = pods
         self._surge, self._unavailable = fenceposts(*self._fences, pods)
 
@@ -62,10 +62,10 @@ class RollingUpdate:
                 pass
             if self.is_done:
                 return
-            yield self._cluster.env.timeout(LOOK_S)
+            yield self._cluster.env.timeout(READINESS_POLL_S)
 
     def start_some(self) -> bool:
-        """Start as many new pods as there is room for (`NewRSNewReplicas`). False: none."""
+        """Start as many new pods as the surge allows (`NewRSNewReplicas`). Return whether any were started."""
         room = min(self.pods + self._surge - len(self._old), self.pods) - len(self._new)
         chosen, self._waiting = self._waiting[: max(room, 0)], self._waiting[max(room, 0) :]
         for name in chosen:
@@ -74,7 +74,8 @@ class RollingUpdate:
         return bool(chosen)
 
     def stop_some(self) -> bool:
-        """Stop old pods: first dead ones, then as many as leave enough that are ready (`reconcileOldReplicaSets`)."""
+        """Stop old pods, unready ones first, while enough stay ready (`reconcileOldReplicaSets`). Return whether any
+        were."""
         least = self.pods - self._unavailable
         unready = len(self._new) - len(self._ready(self._new))
         room = len(self._old) + len(self._new) - least - unready
@@ -95,11 +96,13 @@ class RollingUpdate:
 
 @register
 class Kubernetes(Strategy):
-    """Nobody looks at how the new version does: a bad one that starts replaces them all."""
+    """A rolling update without metric checks: a bad version that starts replaces all pods."""
 
     name = "kubernetes@1.35"
     parameters = {
-        "surge": Parameter("pods", "pods that it may run too many (`maxSurge`)", default=SURGE, also=("maxSurge",)),
+        "surge": Parameter(
+            "pods", "extra pods allowed during the update (`maxSurge`)", default=SURGE, also=("maxSurge",)
+        ),
         "unavailable": Parameter(
             "pods", "pods that may be missing (`maxUnavailable`)", default=UNAVAILABLE, also=("maxUnavailable",)
         ),

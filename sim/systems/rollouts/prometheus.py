@@ -1,9 +1,9 @@
-"""What Prometheus knows of some instances: counters that it asked for every 5 s, and how they grew.
+"""A model of Prometheus for canary analysis: counters scraped every 5 s, and their increase over a window.
 
-5 s is the `scrape_interval` of the Prometheus that comes with Flagger. The counters are those of Istio's proxies at the
-server: `istio_requests_total` by response code, and `istio_request_duration_milliseconds`. A counter exists from its
-first request on, so the requests before its first answer to Prometheus are never seen to grow it. Health checks do not
-pass those proxies.
+5 s is the `scrape_interval` of the Prometheus that comes with Flagger. The counters are those of Istio's server-side
+proxies: `istio_requests_total` by response code, and `istio_request_duration_milliseconds`. A counter exists only from
+its first request on, so requests before its first scrape never count as an increase. Health checks bypass those
+proxies.
 """
 
 from __future__ import annotations
@@ -23,15 +23,15 @@ if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
 
 SCRAPE_S = 5.0
-WELL, BADLY = (OK, CANCELLED), (ERROR, SHED, REFUSED, KILLED)
-"""Outcomes at a server whose response code does not begin with 5, and those whose code does."""
+NON_5XX, ANY_5XX = (OK, CANCELLED), (ERROR, SHED, REFUSED, KILLED)
+"""Server-side outcomes without and with a 5xx response code."""
 BOUNDS_MS = [0.5, 1, 5, 10, 25, 50, 100, 250, 500, 1e3, 2.5e3, 5e3, 1e4, 3e4, 6e4, 3e5, 6e5, 1.8e6, 3.6e6]
 BOUNDS_S = np.array(BOUNDS_MS) / 1e3
 """Upper bounds of the buckets that Envoy counts durations in."""
 
 
 class Scrapes:
-    """Counters of some instances, as they were each time that they answered."""
+    """The recently scraped request counters of a set of instances."""
 
     def __init__(self, cluster: Cluster, instances: Sequence[str], window_s: float) -> None:
         self._cluster, self._window_s = cluster, window_s
@@ -40,8 +40,9 @@ class Scrapes:
             if instance in rows:
                 rows[instance].append(row)
         self._rows = rows
-        self._seen: dict[str, deque[tuple[float, np.ndarray]]] = {name: deque() for name in instances}
-        """(time in s, counters): answers with a good code, with a bad one, and those in each bucket of durations."""
+        self._samples: dict[str, deque[tuple[float, np.ndarray]]] = {name: deque() for name in instances}
+        """Samples of each instance as (time in s, counters): non-5xx responses, 5xx responses, then the latency
+        buckets."""
         self._first_bins = np.concatenate([[0], np.searchsorted(bin_edges()[:-1], BOUNDS_S)])
         self.is_needed = True
         cluster.env.process(self._run())
@@ -55,14 +56,14 @@ class Scrapes:
             yield self._cluster.env.timeout(SCRAPE_S)
 
     def ask(self) -> None:
-        """Ask all instances; one that is dead or stands still does not answer."""
+        """Scrape all instances, except those that are down or paused."""
         now_s = self._cluster.env.now
         for name, rows in self._rows.items():
-            host, seen = self._cluster.hosts.find(name), self._seen[name]
+            host, samples = self._cluster.hosts.find(name), self._samples[name]
             if host.up and not host.paused:
-                seen.append((now_s, self._counters(rows)))
-            while seen and seen[0][0] < now_s - self._window_s - SCRAPE_S:
-                seen.popleft()
+                samples.append((now_s, self._counters(rows)))
+            while samples and samples[0][0] < now_s - self._window_s - SCRAPE_S:
+                samples.popleft()
 
     def _counters(self, rows: Sequence[int]) -> np.ndarray:
         tables = self._cluster.env.tables
@@ -70,18 +71,17 @@ class Scrapes:
         bins = sum(tables.bins[row * BINS : (row + 1) * BINS].astype(np.int64) for row in rows)
         return np.concatenate(
             [
-                [outcomes[list(WELL)].sum(), outcomes[list(BADLY)].sum()],
+                [outcomes[list(NON_5XX)].sum(), outcomes[list(ANY_5XX)].sum()],
                 np.add.reduceat(bins, self._first_bins),
             ]
         )
 
     def increase(self) -> np.ndarray:
-        """By how much each counter grew in the last window, all instances together: from the first to the last answer
-        in it."""
+        """Return each counter's increase from the first to the last scrape in the window, summed over instances."""
         since_s = self._cluster.env.now - self._window_s
         total = np.zeros(2 + len(self._first_bins))
-        for seen in self._seen.values():
-            counters = np.array([of for at_s, of in seen if at_s >= since_s])
+        for samples in self._samples.values():
+            counters = np.array([values for at_s, values in samples if at_s >= since_s])
             if len(counters) > 1:
                 exists = counters[:, :2] > 0
                 first = np.where(exists.any(axis=0), counters[exists.argmax(axis=0), [0, 1]], 0)
@@ -89,16 +89,17 @@ class Scrapes:
         return total
 
 
-def errors(increase: np.ndarray) -> float:
-    """The share of bad answers; nan without any answer."""
+def error_rate(increase: np.ndarray) -> float:
+    """Return the fraction of 5xx responses, or NaN if there were no responses."""
     answers = increase[:2].sum()
     return float(increase[1] / answers) if answers else float("nan")
 
 
 def quantile(q: float) -> Callable[[np.ndarray], float]:
-    """Of durations in seconds, as `histogram_quantile` estimates it: evenly spread in each bucket."""
+    """Return a function that estimates the latency quantile `q`, in seconds, by interpolation as `histogram_quantile`
+    does."""
 
-    def of(increase: np.ndarray) -> float:
+    def estimate(increase: np.ndarray) -> float:
         counts = increase[2:]
         if not counts.any():
             return float("nan")
@@ -109,15 +110,15 @@ def quantile(q: float) -> Callable[[np.ndarray], float]:
         low = BOUNDS_S[bucket - 1] if bucket else 0.0
         return float(low + (BOUNDS_S[bucket] - low) * (rank - below[bucket] + counts[bucket]) / counts[bucket])
 
-    return of
+    return estimate
 
 
 MEASURES: Mapping[str, Callable[[np.ndarray], float]] = {
-    "errors": errors,
-    "availability": lambda increase: 1.0 - errors(increase),
+    "errors": error_rate,
+    "availability": lambda increase: 1.0 - error_rate(increase),
     "p50": quantile(0.5),
     "p95": quantile(0.95),
     "p99": quantile(0.99),
     "p999": quantile(0.999),
 }
-"""What a claim about these instances may be about."""
+"""Metrics that a canary condition can refer to, by name."""

@@ -1,4 +1,4 @@
-"""What a strategy of roll-outs is, and where strategies are registered."""
+"""Base class and registry of rollout strategies."""
 
 from __future__ import annotations
 
@@ -17,11 +17,11 @@ if TYPE_CHECKING:
 
 STRATEGIES: dict[str, type[Strategy]] = {}
 ROLLOUTS = "rollouts"
-"""The component of its lines in the journal."""
+"""Component name of rollout entries in the journal."""
 
 
 class Strategy(Hooked):
-    """Brings a new version of one service. Its parameters are in `params`.
+    """Base class of strategies that roll out a new version of one service. Its parameters are in `params`.
 
     `run()` is a SimPy process that begins when the version is released. It starts and stops instances: `old` run at
     first; `new` have the new version and are off, and so are the `canaries`, to which `cluster.route` sends requests.
@@ -33,13 +33,13 @@ class Strategy(Hooked):
     def __init__(self, cluster: Cluster, service: Service, params: Mapping[str, Any]) -> None:
         self.cluster, self.service, self.params = cluster, service.name, params
         new = [instance.name for instance in service.new_instances]
-        of_old = service.all_instances[: len(service.all_instances) - len(new)]
-        self.old = [instance.name for instance in of_old if cluster.hosts.find(instance.name).is_wanted]
+        old_instances = service.all_instances[: len(service.all_instances) - len(new)]
+        self.old = [instance.name for instance in old_instances if cluster.hosts.find(instance.name).is_wanted]
         self.canaries, self.new = new[: service.canaries], new[service.canaries :]
 
     @classmethod
     def mistake(cls, params: Mapping[str, Any]) -> str:
-        """What is wrong with parameters that are fine one by one."""
+        """Return an error message if the parameters are invalid in combination, else an empty string."""
         return ""
 
     @abstractmethod
@@ -51,12 +51,12 @@ class Strategy(Hooked):
         self.cluster.record(ROLLOUTS, event, self.service, detail)
 
     def are_ready(self, instances: list[str]) -> bool:
-        """Are all of them ready?"""
+        """Return whether all the instances are ready."""
         return all(self.cluster.spares.is_ready(name) for name in instances)
 
 
 def register(kind: type[Strategy]) -> type[Strategy]:
-    """Make a strategy known by its name. Raises PluginError where the class is not a usable one."""
+    """Register a rollout strategy under its name. Raises PluginError if the class is invalid."""
     if kind.run is Strategy.run:
         raise PluginError(f"strategy {kind.__name__}: needs `run(self)`, which replaces the old version")
     return register_hooked(kind, STRATEGIES)
@@ -79,8 +79,8 @@ class Rollout(Component):
         service = next(known for known in cluster.env.tables.model.services if known.name == self.service)
         strategy = STRATEGIES[self.by.name](cluster, service, self.by.params)
         cluster.components[self.name] = strategy
-        place = len(cluster.episodes)
+        index = len(cluster.episodes)
         cluster.episodes.append((self.name, self.at_s, float("inf")))
         strategy.record("released", self.name)
         yield from strategy.run()
-        cluster.episodes[place] = (self.name, self.at_s, cluster.env.now)
+        cluster.episodes[index] = (self.name, self.at_s, cluster.env.now)

@@ -1,4 +1,4 @@
-"""`behavior` of a Horizontal Pod Autoscaler: how long it hesitates, and how fast it may grow and shrink.
+"""`behavior` of a Horizontal Pod Autoscaler: stabilization windows and limits on the scaling rate.
 
 Source: `stabilizeRecommendationWithBehaviors` and `convertDesiredReplicasWithBehaviorRate` in
 `pkg/controller/podautoscaler/horizontal.go` of Kubernetes 1.35; the defaults are in `pkg/apis/autoscaling/v2`.
@@ -11,24 +11,24 @@ from math import ceil, floor
 
 from sim.core.parameters import Settings, choice, needed, setting, words
 
-LONGEST_S = 3600.0
-"""No window and no period is longer."""
-SAME_S = 1e-6
-"""What happened a whole period ago no longer counts, however the times were rounded."""
+MAX_WINDOW_S = 3600.0
+"""Upper limit of any stabilization window or policy period."""
+TIME_TOLERANCE_S = 1e-6
+"""Rounding margin that excludes events exactly one period old."""
 
 
 @dataclass(frozen=True, slots=True)
 class ScalingPolicy(Settings):
-    """A change that is allowed within a period."""
+    """A limit on the change of the replica count within a period."""
 
     type: str = needed("word", "what `value` counts", words=words("pods", "percent"), example="pods")
-    value: int = needed("integer", "so many instances, or per cent of them", at_least=1, example="4")
+    value: int = needed("integer", "the allowed change, in instances or per cent", at_least=1, example="4")
     period_s: float = needed(
         "duration", "within this time", above=0, at_most=1800.0, example="1min", also=("period seconds",)
     )
 
     def reach(self, start: int, sign: int) -> int:
-        """How many there may be at the end of a period that began with so many. `sign`: 1 to grow, -1 to shrink."""
+        """Return the replica limit for a period that began with `start`. `sign` is 1 to scale up, -1 to scale down."""
         if self.type == "pods":
             return start + sign * self.value
         return (ceil if sign > 0 else floor)(start * (100 + sign * self.value) / 100)
@@ -36,14 +36,14 @@ class ScalingPolicy(Settings):
 
 @dataclass(frozen=True, slots=True)
 class ScalingRules(Settings):
-    """Of one direction. What is None is as Kubernetes has it for this direction."""
+    """Scaling rules for one direction. None means Kubernetes' default for that direction."""
 
     window_s: float | None = setting(
         "duration",
         "a change must have been called for during all this time",
         None,
         at_least=0,
-        at_most=LONGEST_S,
+        at_most=MAX_WINDOW_S,
         example="1min",
         also=("stabilization", "stabilization window", "stabilization window seconds"),
         left_out="`0s` up, `5min` down",
@@ -53,7 +53,13 @@ class ScalingRules(Settings):
     )
     select_policy: str = choice("the policy that allows most, or least, or no change at all", "max", "min", "disabled")
     tolerance: float | None = setting(
-        "ratio", "of this direction", None, at_least=0, at_most=10, example="5%", left_out="the autoscaler's"
+        "ratio",
+        "the tolerance in this direction",
+        None,
+        at_least=0,
+        at_most=10,
+        example="5%",
+        left_out="the autoscaler's",
     )
 
 
@@ -63,33 +69,36 @@ class Behavior(Settings):
     scale_down: ScalingRules = setting("settings", "how it shrinks", ScalingRules(), of=ScalingRules, also=("down",))
 
 
-ALL = ScalingPolicy("percent", 100, 15.0)
-UP, DOWN = ScalingRules(0.0, (ScalingPolicy("pods", 4, 15.0), ALL)), ScalingRules(300.0, (ALL,))
+FULL_STEP = ScalingPolicy("percent", 100, 15.0)
+UP, DOWN = ScalingRules(0.0, (ScalingPolicy("pods", 4, 15.0), FULL_STEP)), ScalingRules(300.0, (FULL_STEP,))
 
 
-class Pace:
-    """What an autoscaler remembers of its wishes and changes, and what they allow now."""
+class ScalingLimiter:
+    """Limits scaling by the stabilization windows and policies, from the history of recommendations and changes."""
 
     def __init__(self, behavior: Behavior) -> None:
         self._rules = {1: (behavior.scale_up, UP), -1: (behavior.scale_down, DOWN)}
-        self._wishes: list[tuple[float, int]] = []
+        self._recommendations: list[tuple[float, int]] = []
         self._changes: list[tuple[float, int]] = []
 
-    def wished(self, now_s: float, count: int) -> None:
-        self._wishes = [*_since(self._wishes, now_s - LONGEST_S), (now_s, count)]
+    def record_recommendation(self, now_s: float, count: int) -> None:
+        self._recommendations = [*_since(self._recommendations, now_s - MAX_WINDOW_S), (now_s, count)]
 
     def changed(self, now_s: float, by: int) -> None:
         if by:
-            self._changes = [*_since(self._changes, now_s - LONGEST_S), (now_s, by)]
+            self._changes = [*_since(self._changes, now_s - MAX_WINDOW_S), (now_s, by)]
 
-    def allowed(self, now_s: float, running: int, wish: int) -> int:
-        """How many instances should run: as near to the wish as earlier wishes and the policies allow."""
-        sign = 1 if wish > running else -1
+    def allowed(self, now_s: float, running: int, recommended: int) -> int:
+        """Return the replica count closest to `recommended` that the stabilization window and the policies allow."""
+        sign = 1 if recommended > running else -1
         rules, usual = self._rules[sign]
         if rules.select_policy == "disabled":
             return running
         window_s = (usual.window_s or 0.0) if rules.window_s is None else rules.window_s
-        steps = [sign * (count - running) for _, count in [*_since(self._wishes, now_s - window_s), (now_s, wish)]]
+        steps = [
+            sign * (count - running)
+            for _, count in [*_since(self._recommendations, now_s - window_s), (now_s, recommended)]
+        ]
         reaches = [
             sign * (policy.reach(running - self._change_since(now_s - policy.period_s), sign) - running)
             for policy in rules.policies or usual.policies or ()
@@ -102,4 +111,4 @@ class Pace:
 
 
 def _since(events: list[tuple[float, int]], time_s: float) -> list[tuple[float, int]]:
-    return [event for event in events if event[0] > time_s + SAME_S]
+    return [event for event in events if event[0] > time_s + TIME_TOLERANCE_S]

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from sim.model import Service
     from sim.model.messaging import Consumption
 
-_OF_HPA = HorizontalPodAutoscaler.parameters
+_HPA_PARAMETERS = HorizontalPodAutoscaler.parameters
 
 
 @register
@@ -29,8 +29,8 @@ class Keda(HorizontalPodAutoscaler):
 
     name = "keda@2.17"
     parameters = {
-        "min": replace(_OF_HPA["min"], default=0, at_least=0, also=("minReplicaCount",)),
-        "max": replace(_OF_HPA["max"], also=("maxReplicaCount",)),
+        "min": replace(_HPA_PARAMETERS["min"], default=0, at_least=0, also=("minReplicaCount",)),
+        "max": replace(_HPA_PARAMETERS["max"], also=("maxReplicaCount",)),
         "queue": Parameter(
             "number",
             "messages for each instance",
@@ -40,7 +40,7 @@ class Keda(HorizontalPodAutoscaler):
         ),
         "activation": Parameter(
             "integer",
-            "so many messages start no instance",
+            "message count above which the first instance starts",
             0,
             at_least=0,
             also=("activation value", "activation lag threshold"),
@@ -50,12 +50,12 @@ class Keda(HorizontalPodAutoscaler):
         ),
         "cooldown": Parameter(
             "duration",
-            "from the last look that found some to the stop of all",
+            "time from the last poll with messages to scaling to zero",
             300.0,
             at_least=0,
             also=("cooldown period",),
         ),
-        "behavior": _OF_HPA["behavior"],
+        "behavior": _HPA_PARAMETERS["behavior"],
     }
     shown = ("min", "max", "queue")
     activation: int
@@ -72,7 +72,7 @@ class Keda(HorizontalPodAutoscaler):
         self.repeat(self.poll, self.polling, "keda")
 
     def messages_in(self, consumed: Consumption) -> int:
-        """At most so many that each instance has work (`allowIdleConsumers: false`)."""
+        """Return the queue's length, capped so that no consumer would be idle (`allowIdleConsumers: false`)."""
         most = self.cluster.env.tables.broker(consumed.broker)[0].most_at_once(consumed.queue) * self.queue
         return int(min(super().messages_in(consumed), max(most, self.activation + 1)))
 

@@ -1,10 +1,10 @@
-"""Knative's Pod Autoscaler: by the requests in flight, down to none. While there is no instance, requests wait for one.
+"""Knative's Pod Autoscaler: scales by concurrency, down to zero. While there is no instance, requests wait for one.
 
 Source: `Scale` in `pkg/autoscaler/scaling/autoscaler.go` of Knative Serving 1.18, with the defaults of
 `pkg/autoscaler/config`, and `handleScaleToZero` in `pkg/reconciler/autoscaling/kpa`.
 
-Departures: means are over samples of 2 s, not of 1 s, and of all instances, not of some. The activator stands at each
-client: it holds attempts only while the client knows no instance, and their `timeout` begins again when they go on.
+Departures: means are over samples of 2 s, not of 1 s, and of all instances, not of some. The activator runs in each
+client: it holds attempts only while the client knows no instance, and their `timeout` restarts when they are released.
 """
 
 from __future__ import annotations
@@ -18,24 +18,25 @@ import numpy as np
 
 from sim.core.distributions import Parameter
 from sim.core.parameters import words
-from sim.systems.scaling.kubernetes import aim
+from sim.systems.scaling.kubernetes import target_parameter
 from sim.systems.scaling.scaler import Scaler, register
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
     from sim.model import Service
 
-USUAL_TARGETS = {"concurrency": 100.0, "rps": 200.0}
+DEFAULT_TARGETS = {"concurrency": 100.0, "rps": 200.0}
 PANIC_WINDOW, PANIC_THRESHOLD = 0.1, 2.0
-"""The share of the window, and how many times the ready instances it must call for."""
-MOST_UP, MOST_DOWN = 1000, 2
-"""At one look the ready instances are multiplied, or divided, by so much at most."""
+"""The panic window as a fraction of the stable window, and the ratio of desired to ready instances that starts a
+panic."""
+MAX_SCALE_UP_RATE, MAX_SCALE_DOWN_RATE = 1000, 2
+"""Maximum factors by which one decision may multiply or divide the number of ready instances."""
 TO_ZERO_S = 30.0
-"""`scale-to-zero-grace-period`: the last instance stays for so long after none was wanted."""
-HOLDS_FOR_S = 300.0
-"""`revision-timeout-seconds`"""
+"""Time that the last instance stays after the recommendation fell to zero (`scale-to-zero-grace-period`)."""
+HOLD_TIMEOUT_S = 300.0
+"""Maximum time that the activator holds a request (`revision-timeout-seconds`)."""
 WAKE_S = 0.1
-"""The activator reports the first request at once. Here the autoscaler looks for it so often."""
+"""Polling interval for the first request while scaled to zero. The real activator reports it immediately."""
 
 
 @register
@@ -48,8 +49,12 @@ class Knative(Scaler):
     parameters = {
         "min": Parameter("integer", "how many instances run at least", 0, at_least=0, also=("min scale",)),
         "max": Parameter("integer", "how many instances run at most", at_least=1, example="16", also=("max scale",)),
-        "metric": Parameter("word", "requests in flight, or a second", "concurrency", words=words(*USUAL_TARGETS)),
-        "target": aim("number", "for each instance; 100 requests in flight, or 200 a second, if left out", "10"),
+        "metric": Parameter(
+            "word", "requests in flight, or requests per second", "concurrency", words=words(*DEFAULT_TARGETS)
+        ),
+        "target": target_parameter(
+            "number", "for each instance; 100 requests in flight, or 200 a second, if left out", "10"
+        ),
         "utilization": Parameter(
             "percentage",
             "the share of the target to aim at",
@@ -58,7 +63,9 @@ class Knative(Scaler):
             at_most=1.0,
             also=("target utilization",),
         ),
-        "window": Parameter("duration", "of its mean", 60.0, at_least=6.0, at_most=3600.0, also=("stable window",)),
+        "window": Parameter(
+            "duration", "the averaging window", 60.0, at_least=6.0, at_most=3600.0, also=("stable window",)
+        ),
     }
     min: int
     max: int
@@ -74,13 +81,15 @@ class Knative(Scaler):
 
     def __init__(self, cluster: Cluster, service: str, params: Mapping[str, Any]) -> None:
         super().__init__(cluster, service, params)
-        self._law = Law(self.utilization * (self.target or USUAL_TARGETS[self.metric]), self.window)
-        self._row = cluster.hold_requests(service, HOLDS_FOR_S)
+        self._recommender = KnativeRecommender(
+            self.utilization * (self.target or DEFAULT_TARGETS[self.metric]), self.window
+        )
+        self._row = cluster.hold_requests(service, HOLD_TIMEOUT_S)
         tables = cluster.env.tables
-        number = [of.name for of in tables.model.services].index(service)
+        number = [candidate.name for candidate in tables.model.services].index(service)
         to_it = np.flatnonzero(tables.state["edge"]["service"][: len(tables.edges)] == number)
         self._edges = [edge for edge in to_it if edge not in tables.probe_row.values()]
-        """Of its callers: probes do not count as requests."""
+        """Rows of the call edges into the service, without probes."""
         self._instances = [tables.instance_row[name] for name in cluster.instances_of(service)]
         self._before, self._wanted_s = self._count(), 0.0
         self._is_asleep = False
@@ -91,18 +100,18 @@ class Knative(Scaler):
             return
         self._before = now
         more = now.sent - before.sent if self.metric == "rps" else now.spent_s - before.spent_s
-        self._law.saw(more / (now.at_s - before.at_s) if now.was_used_since(before) else 0.0)
-        wish = self._law.wish(now.at_s, sum(map(self.cluster.spares.is_ready, self.names)))
-        if wish or now.held_s > before.held_s:
+        self._recommender.record_sample(more / (now.at_s - before.at_s) if now.was_used_since(before) else 0.0)
+        desired = self._recommender.desired_count(now.at_s, sum(map(self.cluster.spares.is_ready, self.names)))
+        if desired or now.held_s > before.held_s:
             self._wanted_s = now.at_s
         last = int(now.at_s - self._wanted_s <= TO_ZERO_S)
-        self.scale_to(min(max(wish, self.min, last), self.max))
+        self.scale_to(min(max(desired, self.min, last), self.max))
         if not self.running:
             self._is_asleep = True
             self._wake()
 
     def _wake(self) -> None:
-        """Without instances there are no samples: the window begins with the first request."""
+        """Poll for the first request while scaled to zero. The averaging window restarts with that request."""
         env = self.cluster.env
         sent = env.tables.state["edge"]["started"][self._edges].sum()  # by clients that still know an instance
         if self._row.held_area == self._before.held_s and sent == self._before.sent:
@@ -110,18 +119,22 @@ class Knative(Scaler):
         else:
             self._is_asleep, self._wanted_s = False, env.now
             self._before = self._count()._replace(held_s=self._before.held_s)
-            self._law.forget()
+            self._recommender.forget()
             self.scale_to(1)
 
     def _count(self) -> Counters:
         state, now_s = self.cluster.env.tables.state, self.cluster.env.now
-        of, edges, held_s = state["instance"][self._instances], state["edge"][self._edges], float(self._row.held_area)
-        served_s = float((of["in_system_area"] + of["in_system"] * (now_s - of["settled"])).sum())
+        instances, edges, held_s = (
+            state["instance"][self._instances],
+            state["edge"][self._edges],
+            float(self._row.held_area),
+        )
+        served_s = float((instances["in_system_area"] + instances["in_system"] * (now_s - instances["settled"])).sum())
         return Counters(now_s, int(edges["started"].sum()), int(edges["attempt"].sum()), held_s, held_s + served_s)
 
 
 class Counters(NamedTuple):
-    """Of the attempts to a service up to a time: how many, and the seconds that they were held, and spent in all."""
+    """Cumulative counters of a service's attempts: number sent and ended, and total seconds held and in the system."""
 
     at_s: float
     sent: int
@@ -133,28 +146,32 @@ class Counters(NamedTuple):
         return self.sent > before.ended or self.held_s > before.held_s
 
 
-class Law:
-    """How many instances are right, by a metric of all together with a target for each."""
+class KnativeRecommender:
+    """Knative's scaling algorithm: the desired instance count from a service-wide metric and a per-instance target."""
 
     def __init__(self, each: float, window_s: float) -> None:
         self._each, self._window_s = each, window_s
         self._samples: deque[float] = deque(maxlen=ceil(window_s / Knative.every_s))
         self._short = ceil(round(PANIC_WINDOW * window_s / Knative.every_s, 9))
         self._panic_s, self._most = -inf, 0
-        """When it last had reason to panic, and the most that it has wished for since it began to."""
+        """Last time that the panic threshold was reached, and the highest desired count during the current panic."""
 
-    def saw(self, value: float) -> None:
+    def record_sample(self, value: float) -> None:
         self._samples.append(value)
 
     def forget(self) -> None:
         self._samples.clear()
 
-    def wish(self, now_s: float, ready: int) -> int:
+    def desired_count(self, now_s: float, ready: int) -> int:
         ready, samples = max(ready, 1), list(self._samples)
-        stable, sudden = (ceil(round(sum(of) / len(of) / self._each, 9)) for of in (samples, samples[-self._short :]))
+        stable, sudden = (
+            ceil(round(sum(window) / len(window) / self._each, 9)) for window in (samples, samples[-self._short :])
+        )
         if sudden >= PANIC_THRESHOLD * ready:
             self._panic_s = now_s
-        stable, sudden = (min(max(count, ready // MOST_DOWN), MOST_UP * ready) for count in (stable, sudden))
+        stable, sudden = (
+            min(max(count, ready // MAX_SCALE_DOWN_RATE), MAX_SCALE_UP_RATE * ready) for count in (stable, sudden)
+        )
         if now_s > self._panic_s + self._window_s + 1e-6:
             self._most = 0
             return stable

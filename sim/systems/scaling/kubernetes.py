@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any, ClassVar
 
 from sim.core.distributions import Parameter
 from sim.model.machines import METRICS_EVERY_S, Threads
-from sim.systems.scaling.behavior import Behavior, Pace
+from sim.systems.scaling.behavior import Behavior, ScalingLimiter
 from sim.systems.scaling.scaler import Scaler, register
 
 if TYPE_CHECKING:
@@ -23,34 +23,39 @@ if TYPE_CHECKING:
     from sim.model import Service
 
 TOLERANCE = 0.1
-"""It changes nothing while a metric is within 10 % of its target."""
-USUAL_CPU = 0.8
-"""The target where none is given."""
-HIGHEST = 0.9
-"""Of what an instance can use, the highest target that it can exceed by the tolerance."""
+"""The autoscaler changes nothing while a metric is within this fraction of its target."""
+DEFAULT_CPU_TARGET = 0.8
+"""CPU utilization target if no target is given."""
+MAX_TARGET = 0.9
+"""Highest target, as a fraction of an instance's limit, that can still be exceeded by the tolerance."""
 TARGETS = ("cpu", "requests", "workers", "queue")
 
 
-def aim(kind: Any, meaning: str, example: str, **rule: Any) -> Parameter:
-    """A value to aim at; 0 where there is none."""
+def target_parameter(kind: Any, meaning: str, example: str, **rule: Any) -> Parameter:
+    """Return the parameter for a metric's target; 0 means no target."""
     return Parameter(kind, meaning, 0.0, above=0, example=example, words={"none": 0.0}, **rule)
 
 
 @register
 class HorizontalPodAutoscaler(Scaler):
-    """Every 15 s it compares metrics that are up to 15 s old with their targets, and follows the one that asks most."""
+    """Every 15 s it compares metrics that are up to 15 s old with their targets, and takes the highest
+    recommendation."""
 
     name = "kubernetes@1.35"
     also = ("hpa",)
     parameters = {
         "min": Parameter("integer", "how many instances run at least", default=1, at_least=1, also=("minReplicas",)),
         "max": Parameter("integer", "how many instances run at most", at_least=1, example="16", also=("maxReplicas",)),
-        "cpu": aim("percentage", "the share of the requested CPU to aim at; 80% if there is no other target", "60%"),
-        "requests": aim("rate", "requests a second for each instance", "100/s", also=("rps", "requests per second")),
-        "workers": aim(
-            "percentage", "the share of busy workers", "70%", at_most=HIGHEST, also=("threads", "busy workers")
+        "cpu": target_parameter(
+            "percentage", "the share of the requested CPU to aim at; 80% if there is no other target", "60%"
         ),
-        "queue": aim(
+        "requests": target_parameter(
+            "rate", "requests a second for each instance", "100/s", also=("rps", "requests per second")
+        ),
+        "workers": target_parameter(
+            "percentage", "the share of busy workers", "70%", at_most=MAX_TARGET, also=("threads", "busy workers")
+        ),
+        "queue": target_parameter(
             "number", "messages in its queues, or waiting requests, for each instance", "30", also=("queue length",)
         ),
         "tolerance": Parameter("ratio", "how far a metric may be from its target", TOLERANCE, at_least=0, at_most=10),
@@ -73,46 +78,46 @@ class HorizontalPodAutoscaler(Scaler):
     @classmethod
     def objection(cls, params: Mapping[str, Any], service: Service) -> str:
         first = service.instances[0]
-        most = HIGHEST * (max(first.cores / first.cgroup.requested, 1.0) if first.cgroup else 1.0)
+        most = MAX_TARGET * (max(first.cores / first.cgroup.requested, 1.0) if first.cgroup else 1.0)
         if params["cpu"] > most + 1e-9:
             text = f"got cpu: {100 * params['cpu']:g}%, which an instance never exceeds by a tenth; must be at most"
             return f"{text} {100 * most:.4g}%; lower it, or request less than it may use: cores: {{request: 100m}}"
         has_pool = isinstance(service.concurrency, Threads)
         if not has_pool and (params["workers"] or (params["queue"] and not service.consumes)):
-            what = "no workers" if params["workers"] else "no queue"
-            return f"{service.name} has {what} to measure; write e.g. concurrency: {{threads: {{workers: 64}}}}"
+            missing = "no workers" if params["workers"] else "no queue"
+            return f"{service.name} has {missing} to measure; write e.g. concurrency: {{threads: {{workers: 64}}}}"
         return ""
 
     def __init__(self, cluster: Cluster, service: str, params: Mapping[str, Any]) -> None:
         super().__init__(cluster, service, params)
         if not any(getattr(self, name) for name in TARGETS):
-            self.cpu = USUAL_CPU
-        self._pace, self._is_first = Pace(self.behavior), True
-        down, up = (of.tolerance for of in (self.behavior.scale_down, self.behavior.scale_up))
+            self.cpu = DEFAULT_CPU_TARGET
+        self._limiter, self._is_first = ScalingLimiter(self.behavior), True
+        down, up = (rules.tolerance for rules in (self.behavior.scale_down, self.behavior.scale_up))
         self._band = 1.0 - (self.tolerance if down is None else down), 1.0 + (self.tolerance if up is None else up)
-        """Of a metric to its target, within which nothing changes."""
+        """Range of the ratio of a metric to its target within which nothing changes."""
         self._new: dict[str, float] = {}
-        """Instances that have had no metrics yet, and when it started them."""
+        """Start times of the instances that have no metrics yet."""
 
     def look(self) -> None:
         running, names, now_s = self.running, self.names, self.cluster.env.now
         if self._is_first:
-            self._pace.wished(now_s, running)
+            self._limiter.record_recommendation(now_s, running)
             self._is_first = False
-        wishes = list(self._wishes(names))
-        wish = max((count for count in wishes if count is not None), default=None)
-        if wish is None or (None in wishes and wish < running):
+        recommendations = list(self._recommendations(names))
+        recommended = max((count for count in recommendations if count is not None), default=None)
+        if recommended is None or (None in recommendations and recommended < running):
             return
-        self._pace.wished(now_s, wish)
-        count = self._pace.allowed(now_s, running, wish)
+        self._limiter.record_recommendation(now_s, recommended)
+        count = self._limiter.allowed(now_s, running, recommended)
         self.scale_to(min(count, self.max) if count > running else min(running, max(count, self.min, 1)))
-        self._pace.changed(now_s, self.running - running)
+        self._limiter.changed(now_s, self.running - running)
         self._new |= dict.fromkeys(set(self.names) - set(names), now_s)
 
-    def _wishes(self, names: Sequence[str]) -> Iterator[int | None]:
-        """How many instances would be right, by each metric of these; None where it is not known."""
+    def _recommendations(self, names: Sequence[str]) -> Iterator[int | None]:
+        """Yield the desired instance count for each metric, or None where the metric is unavailable."""
         if self.cpu:
-            yield self._wish(names)
+            yield self._recommend_by_cpu(names)
         loads, is_consumer = self.cluster.load(self.service), bool(self.queue and self.queues)
         waiting = 0.0 if is_consumer else self.queue
         for target, metric in ((self.requests, "requests_per_s"), (self.workers, "workers"), (waiting, "waiting")):
@@ -122,8 +127,8 @@ class HorizontalPodAutoscaler(Scaler):
         if is_consumer:
             yield count_by_total(self.queue, self.messages, self.running, self._band)
 
-    def _wish(self, names: Sequence[str]) -> int | None:
-        """By the use of CPU."""
+    def _recommend_by_cpu(self, names: Sequence[str]) -> int | None:
+        """Return the desired instance count by CPU utilization, or None without metrics."""
         loads = self.cluster.load(self.service)
         used = [loads[name].busy for name in names if name in loads]
         self._new = {name: at_s for name, at_s in self._new.items() if name in names and name not in loads}
@@ -133,23 +138,23 @@ class HorizontalPodAutoscaler(Scaler):
         unready = sum(at_s <= asked_s - METRICS_EVERY_S for at_s in self._new.values())
         missing = len(names) - len(used) - unready
         unready += self.pending
-        return right_count(self.cpu, used, missing=missing, unready=unready, wanted=self.running, band=self._band)
+        return count_by_cpu(self.cpu, used, missing=missing, unready=unready, wanted=self.running, band=self._band)
 
 
 Band = tuple[float, float]
-USUAL_BAND = 1.0 - TOLERANCE, 1.0 + TOLERANCE
+DEFAULT_BAND = 1.0 - TOLERANCE, 1.0 + TOLERANCE
 
 
-def right_count(
+def count_by_cpu(
     target: float,
     used: Sequence[float],
     *,
     missing: int = 0,
     unready: int = 0,
     wanted: int | None = None,
-    band: Band = USUAL_BAND,
+    band: Band = DEFAULT_BAND,
 ) -> int:
-    """How many instances would bring the use of CPU to its target (`GetResourceReplicas`).
+    """Return the instance count that brings CPU utilization to its target (`GetResourceReplicas`).
 
     Args:
         used: the share of its cores that each instance with metrics uses.
@@ -162,31 +167,35 @@ def right_count(
     wanted = len(used) + missing + unready if wanted is None else wanted
     grows = _ratio(target, used) > 1.0
     counted = [*used, *[0.0 if grows else max(1.0, target)] * missing, *[0.0] * (unready if grows else 0)]
-    return _count(_ratio(target, counted), grows, len(used), len(counted), wanted, band)
+    return _desired_count(_ratio(target, counted), grows, len(used), len(counted), wanted, band)
 
 
 def count_by_pods(
     target: float, values: Sequence[float], missing: int, wanted: int, band: Band, pending: int = 0
 ) -> int | None:
-    """The same for another metric of each instance (`calcPlainMetricReplicas`). Where there is too little work, the
-    `missing` ones count as being at the target, and the `pending` ones not at all."""
+    """Return the desired instance count for a per-pod metric (`calcPlainMetricReplicas`), or None without values.
+
+    When scaling down, `missing` pods count as being at the target, and `pending` pods are ignored.
+    """
     if not values:
         return None
     grows = sum(values) / len(values) > target
     counted = len(values) + missing + (pending if grows else 0)
     total = sum(values) + (0.0 if grows else target * missing)
-    return _count(total / counted / target, grows, len(values), counted, wanted, band)
+    return _desired_count(total / counted / target, grows, len(values), counted, wanted, band)
 
 
 def count_by_total(target: float, total: int | None, wanted: int, band: Band) -> int | None:
-    """And for one of all together, with a target for each (`GetExternalPerPodMetricReplicas`)."""
+    """Return the desired instance count for a service-wide metric with a per-pod target
+    (`GetExternalPerPodMetricReplicas`)."""
     if total is None:
         return None
     return wanted if band[0] <= total / (target * wanted) <= band[1] else ceil(total / target)
 
 
-def _count(ratio: float, grows: bool, measured: int, counted: int, wanted: int, band: Band) -> int:
-    """`ratio` is of all that are counted; those that were not measured never turn a change round."""
+def _desired_count(ratio: float, grows: bool, measured: int, counted: int, wanted: int, band: Band) -> int:
+    """Return the desired count for `ratio` over all counted pods. Unmeasured pods never reverse the direction of
+    scaling."""
     if band[0] <= ratio <= band[1] or (ratio > 1.0) != grows:
         return wanted
     count = ceil(ratio * counted)
@@ -196,5 +205,5 @@ def _count(ratio: float, grows: bool, measured: int, counted: int, wanted: int, 
 
 
 def _ratio(target: float, used: Sequence[float]) -> float:
-    """Of the use to its target. Kubernetes rounds the use down to whole per cent."""
+    """Return the ratio of mean utilization to its target. Kubernetes rounds utilization down to whole per cent."""
     return floor(100.0 * sum(used) / len(used) + 1e-6) / round(100.0 * target, 6)

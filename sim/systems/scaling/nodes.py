@@ -26,13 +26,13 @@ if TYPE_CHECKING:
 
 
 def nodes_for(requests: Iterable[float], cores: float) -> int:
-    """How many empty nodes of so many cores hold these pods: first fit, decreasing. Too large ones get none."""
+    """Return how many empty nodes of `cores` the pods need, by first-fit decreasing. Oversized pods are ignored."""
     free: list[float] = []
     for request in sorted((request for request in requests if request <= cores + SLACK), reverse=True):
-        place = next((place for place, left in enumerate(free) if request <= left + SLACK), len(free))
-        if place == len(free):
+        index = next((index for index, left in enumerate(free) if request <= left + SLACK), len(free))
+        if index == len(free):
             free.append(cores)
-        free[place] -= request
+        free[index] -= request
     return len(free)
 
 
@@ -41,15 +41,15 @@ class NodeScaling(Component):
     """The autoscaler of all groups of nodes, as a part of a model."""
 
     name: str
-    groups: tuple[Group, ...]
+    groups: tuple[ScalableNodeGroup, ...]
 
     def start(self, cluster: Cluster) -> None:
         cluster.components[self.name] = ClusterAutoscaler(cluster, self.groups)
 
 
 @dataclass(frozen=True)
-class Group:
-    """The `nodes` of a group that are not there at first, and the `services` that may run on them."""
+class ScalableNodeGroup:
+    """A node group that can grow: its initially absent `nodes`, and the `services` that may run on them."""
 
     name: str
     nodes: tuple[Node, ...]
@@ -58,15 +58,15 @@ class Group:
 
 
 class ClusterAutoscaler:
-    """Of several groups that could take a pod, the first grows that is not at its `max`."""
+    """Adds and removes nodes. If several groups could take a pod, the first that is below its `max` grows."""
 
-    def __init__(self, cluster: Cluster, groups: tuple[Group, ...]) -> None:
+    def __init__(self, cluster: Cluster, groups: tuple[ScalableNodeGroup, ...]) -> None:
         self._cluster, self._env, self._pods, self._groups = cluster, cluster.env, cluster.pods, groups
         self._coming: set[str] = set()
         self._asked: Counter[str] = Counter()
         self._asked_s = float("-inf")
         self._empty_s: dict[str, float] = {}
-        """Since when nodes that it added hold no pod."""
+        """Time since which each added node has been empty."""
         for group in groups:
             self._pods.absent.update(node.name for node in group.nodes)
             self._env.process(self._run(group))
@@ -75,25 +75,25 @@ class ClusterAutoscaler:
         tables = self._env.tables
         return stream_key(tables.model.run.seed, tables.replication, f"cluster autoscaler:{name}")
 
-    def _run(self, group: Group) -> Process:
+    def _run(self, group: ScalableNodeGroup) -> Process:
         yield self._env.timeout(group.growth.scan_s * draw(self._key("scan"), 0))
         while True:
             self._grow(group)
             self._shrink(group)
             yield self._env.timeout(group.growth.scan_s)
 
-    def _grow(self, group: Group) -> None:
-        requests = [of.request_cores for of in self._pods.pending if self._group_for(of) is group]
+    def _grow(self, group: ScalableNodeGroup) -> None:
+        requests = [service.request_cores for service in self._pods.pending if self._group_for(service) is group]
         absent = [node.name for node in group.nodes if node.name in self._pods.absent]
         more = nodes_for(requests, group.nodes[0].cores) - len(self._coming.intersection(absent))
         for name in [name for name in absent if name not in self._coming][: max(more, 0)]:
             self._coming.add(name)
             self._env.process(self._add(name, group.growth))
 
-    def _group_for(self, service: Service) -> Group | None:
-        able = (of for of in self._groups if service.name in of.services)
-        able = (of for of in able if service.request_cores <= of.nodes[0].cores + SLACK)
-        return next((of for of in able if any(node.name in self._pods.absent for node in of.nodes)), None)
+    def _group_for(self, service: Service) -> ScalableNodeGroup | None:
+        able = (group for group in self._groups if service.name in group.services)
+        able = (group for group in able if service.request_cores <= group.nodes[0].cores + SLACK)
+        return next((group for group in able if any(node.name in self._pods.absent for node in group.nodes)), None)
 
     def _add(self, node: str, growth: Growth) -> Process:
         self._asked_s = self._env.now
@@ -105,8 +105,9 @@ class ClusterAutoscaler:
         self._cluster.record(NODE_SCALER, NODE_ADDED, node)
         self._pods.schedule()
 
-    def _shrink(self, group: Group) -> None:
-        """Not within `unneeded` of its last growth either (`--scale-down-delay-after-add`)."""
+    def _shrink(self, group: ScalableNodeGroup) -> None:
+        """Remove nodes that were empty for `unneeded`, but not that soon after a scale-up
+        (`--scale-down-delay-after-add`)."""
         now_s = self._env.now
         for name in (node.name for node in group.nodes):
             if name in self._pods.absent or self._pods.held(name):

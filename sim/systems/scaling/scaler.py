@@ -1,4 +1,4 @@
-"""What an autoscaler is, and where autoscalers are registered."""
+"""Base class and registry of autoscalers."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ class Scaler(Hooked):
 
     Where `min` and `max` are among them, they say how many instances there may be, and the service needs no `spare:`.
 
-    `look()` is called every `every_s`, from a time on that is drawn. It may ask what a monitor knows
+    `look()` is called every `every_s`, with a random phase. It may read the service's metrics
     (`self.cluster.load(self.service)`), and say how many instances should run (`self.scale_to(5)`).
     """
 
@@ -39,54 +39,57 @@ class Scaler(Hooked):
 
     @classmethod
     def objection(cls, params: Mapping[str, Any], service: Service) -> str:
-        """Why it cannot scale this service, and what to write; empty if it can."""
+        """Return why this autoscaler cannot scale the service and how to fix it, or an empty string."""
         return ""
 
     def look(self) -> None:
-        """Look at the service, and scale it."""
+        """Read the service's metrics and scale it; called every `every_s`."""
 
     @property
     def names(self) -> list[str]:
-        """Instances that run, or are about to. Canaries, and those that were told to stop, are not among them."""
+        """Names of the instances that are running or starting, without canaries and instances that are stopping."""
         names = [name for name in self.cluster.instances_of(self.service) if name not in self.cluster.spares.canaries]
         return [name for name in names if self.cluster.hosts.find(name).is_wanted]
 
     @property
     def running(self) -> int:
-        """How many these are, with pending ones; during a roll-out, how many there should be, as more may run."""
+        """Current replica count, including pending pods. During a rollout it is the desired count, without the
+        surge."""
         update = self.cluster.spares.updates.get(self.service)
         return len(self.names) + self.pending if update is None else update.pods
 
     @property
     def pending(self) -> int:
-        """How many wait for a node."""
+        """Number of pods that wait for a node."""
         return self.cluster.pods.waiting(self.service)
 
     @property
     def queues(self) -> list[tuple[str, str]]:
         """The broker and the name of each queue that the service consumes."""
-        service = next(of for of in self.cluster.env.tables.model.services if of.name == self.service)
+        service = next(
+            candidate for candidate in self.cluster.env.tables.model.services if candidate.name == self.service
+        )
         return [(one.broker, one.queue) for one in service.consumes]
 
     @property
     def messages(self) -> int | None:
-        """How many are in these queues now, with those that consumers have; None while a broker does not answer."""
+        """Number of messages in the consumed queues, including those being processed; None while a broker is down."""
         cluster, tables = self.cluster, self.cluster.env.tables
         for broker, _ in self.queues:
             if not any(cluster.hosts.find(name).is_running for name in cluster.instances_of(broker)):
                 return None
-        service = next(of for of in tables.model.services if of.name == self.service)
+        service = next(candidate for candidate in tables.model.services if candidate.name == self.service)
         return sum(self.messages_in(one) for one in service.consumes if one.broker in tables.broker_tables)
 
     def messages_in(self, consumed: Consumption) -> int:
-        """Of one queue, as its broker counts them."""
+        """Return the number of messages in one queue, as its broker counts them."""
         tables, name = self.cluster.env.tables, consumed.backlog(self.service)
         rules, own = tables.broker(consumed.broker)
         lag = rules.lag(own, list(tables.queue_row).index(name))
         return int(tables.state["instance"]["in_system"][tables.queue_row[name]]) if lag is None else lag
 
     def scale_to(self, count: int) -> None:
-        """Let so many instances run, or as near to that as there are spare ones. The last of them stop first."""
+        """Scale to `count` instances, as far as spare ones allow. The last instances stop first."""
         if self.service in self.cluster.spares.updates:
             self.cluster.spares.updates[self.service].resize(count)
             return
@@ -103,7 +106,7 @@ class Scaler(Hooked):
         return self.cluster.spares.of(self.service, on=on)
 
     def repeat(self, act: Callable[[], None], every_s: float, name: str) -> None:
-        """Do something every so often, from a time on that is drawn from the stream of this name."""
+        """Call `act` every `every_s`, with a random phase drawn from the stream `name`."""
         self.cluster.env.process(self._run(act, every_s, name))
 
     def _run(self, act: Callable[[], None], every_s: float, name: str) -> Process:
@@ -116,7 +119,7 @@ class Scaler(Hooked):
 
 
 def register(kind: type[Scaler]) -> type[Scaler]:
-    """Make an autoscaler known by its name. Raises PluginError where the class is not a usable one."""
+    """Register an autoscaler under its name. Raises PluginError if the class is invalid."""
     if kind.look is Scaler.look:
         raise PluginError(f"scaler {kind.__name__}: needs `look(self)`, which says how many instances should run")
     return register_hooked(kind, SCALERS)

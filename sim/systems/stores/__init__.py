@@ -1,4 +1,4 @@
-"""Ready-made servers, for the section `stores`. A new one is a folder here, with a subclass of `Store`."""
+"""Built-in databases, caches and brokers for the section `stores`. Each is a folder with a subclass of `Store`."""
 
 from sim.core.plugins import import_all
 from sim.systems.registries import STORES

@@ -1,5 +1,4 @@
-"""What the compiled commands of all caches share. Their entries stand in the kernel's table
-(`sim.kernel.rpc.caches`)."""
+"""Base class and helpers for the compiled commands of caches. Entries are stored in `sim.kernel.rpc.caches`."""
 
 from __future__ import annotations
 
@@ -15,9 +14,9 @@ from sim.model.steps.hooked import HookedStep
 
 
 class Command(HookedStep):
-    """`enter(S, task, memory, seed)` returns 0, or -1 where the command fails.
+    """Base class of compiled cache commands. `enter(S, task, memory, seed)` returns 0, or -1 if the command fails.
 
-    `memory` is the server's record (`client_state`). A crash empties it, and the entries.
+    `memory` is the server's state record (`client_state`). A crash clears it and the cache entries.
     """
 
     hooks = {"enter": Hook(float, ("S", "task", "memory", "seed"))}
@@ -28,7 +27,7 @@ class Command(HookedStep):
 
 @kernel(u8, STATE, i8)
 def name_of(S, task):
-    """The key of a command: what the request is about, with the endpoint whose answer it is."""
+    """Return the cache key of a command: the request's key, combined with the endpoint whose response is cached."""
     about = S.edge[S.task[task].edge].about
     key = key_of(S, S.task[task].source, S.task[task].index)
     return key if about == NONE else derive(key, np.uint64(S.edge[about].service << 32 | S.edge[about].endpoint))
@@ -36,19 +35,19 @@ def name_of(S, task):
 
 @kernel(f8, STATE, i8)
 def value_bytes(S, task):
-    """Of the answer that a `set` brings."""
+    """Return the size in bytes of the value that a `set` stores."""
     return size_of(S, S.task[task].source, S.task[task].index, S.edge[S.task[task].edge].request_bytes)
 
 
 @kernel(f8, STATE, i8)
 def expiry_of(S, task):
-    """When that answer is too old, in s; inf: never."""
+    """Return the expiry time of the value that a `set` stores, in seconds; inf if it has no TTL."""
     return S.now + S.edge[S.task[task].edge].ttl
 
 
 @kernel(i8, STATE, i8)
 def memory_row(S, task):
-    """The row of the instance's entries."""
+    """Return the row of the cache table that holds the entries of the task's instance."""
     host = S.task[task].instance
     service = S.service[S.instance[host].service]
     return service.cache + host - service.first_instance
@@ -56,7 +55,7 @@ def memory_row(S, task):
 
 @kernel(void, STATE, i8, b1)
 def tell_found(S, task, is_found):
-    """Let the caller of a `get` know whether there was an answer."""
+    """Report to the caller of a `get` whether it was a cache hit."""
     call = S.task[task].call
     if call != NONE and S.call[call].task != NONE:
         S.task[S.call[call].task].found = is_found

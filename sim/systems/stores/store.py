@@ -1,4 +1,4 @@
-"""What a store declares, and what caches and brokers declare besides. All other code knows stores only by this."""
+"""Base classes of stores, caches and brokers. All other code uses stores only through these interfaces."""
 
 from __future__ import annotations
 
@@ -15,29 +15,30 @@ from sim.model.steps.cached import Cached
 from sim.model.steps.step import Step, walk_steps
 from sim.systems.registries.form import STORES, Registry
 
-SHORT = 50.0
-"""Bytes of a message to or from a cache that carries no answer."""
+SHORT_MESSAGE_BYTES = 50.0
+"""Size of a cache request or response that carries no value."""
 
 
 @dataclass(frozen=True)
 class Store(Registry):
-    """A server that comes ready-made, and in which no services are registered.
+    """Base class of built-in servers such as databases, caches and brokers.
 
-    Its fields are its keys, and the first paragraph of its module is its line in `dsim list stores`. `services` places
-    it on nodes, `endpoints` has its servers' steps, and `start` begins the daemons by which it fails over.
+    Its fields are its scenario keys, and the first paragraph of its module's docstring is its line in `dsim list
+    stores`. `services` places it on nodes, `endpoints` defines its servers' steps, and `start` starts its failover
+    daemons.
     """
 
     is_registry, is_store = False, True
     traced_as: ClassVar[str] = ""
-    """Its `db.system.name` or `messaging.system` in OpenTelemetry. Then only its clients write spans."""
+    """Its `db.system.name` or `messaging.system` in OpenTelemetry. If set, only its clients emit spans."""
     example: ClassVar[str] = ""
-    """As messages suggest it to somebody who lacks a cache, or a broker. One kind of each has it."""
+    """Example that messages suggest when a cache or broker is missing. Set for one kind of each."""
     images: ClassVar[str] = ""
-    """The names of its images, without registry and tag, as a regular expression: `dsim fit` finds it by them."""
+    """Regular expression for its container images, without registry and tag; `dsim fit` detects the store by them."""
     tools: ClassVar[str] = ""
-    """Likewise, those of its dashboards, which `dsim fit` leaves out."""
+    """Regular expression for the images of its dashboards, which `dsim fit` ignores."""
     workloads: ClassVar[str] = ""
-    """Likewise, the names of workloads that are taken for such a broker, whatever their image."""
+    """Regular expression for the names of workloads that count as this broker, whatever their image."""
     exporter_port: ClassVar[int] = 0
     """The default port of its Prometheus exporter, if that is a process of its own."""
     cpu_counters: ClassVar[tuple[str, ...]] = ()
@@ -45,21 +46,23 @@ class Store(Registry):
     queue_tag: ClassVar[str] = ""
     """The tag in which Zipkin's instrumentation names the queue or topic of a message."""
     is_single_threaded: ClassVar[bool] = False
-    """Whether one server computes on one core, however many it has."""
+    """Whether a server uses only one core, however many it has."""
     usual_call: ClassVar[str] = ""
-    """The endpoint that `dsim fit` lets its clients call, where it only knows that they do."""
+    """The endpoint that `dsim fit` assumes for calls whose endpoint is unknown."""
 
     @classmethod
     def deployed(cls, instances: int, settings: str) -> dict[str, Any]:
-        """Its keys, where a manifest runs so many with these options and variables. They may hold secrets: take only
-        numbers and known words."""
+        """Return scenario keys for a deployment of `instances` servers with the given options and environment
+        variables.
+
+        `settings` may contain secrets: extract only numbers and known words.
+        """
         return {}
 
 
 @dataclass(frozen=True)
 class CacheStore(Store):
-    """Calls keep their answers in it: `cache: {shared: {in: …}}`. Its commands build on
-    `sim.systems.stores.commands`."""
+    """Base class of shared caches (`cache: {shared: {in: …}}`). Commands build on `sim.systems.stores.commands`."""
 
     is_cache = True
     usual_call = "get"
@@ -67,24 +70,26 @@ class CacheStore(Store):
 
     @property
     def room_bytes(self) -> float:
-        """What the answers in one server take together, at most."""
+        """Capacity of one server for cached values, in bytes."""
         raise NotImplementedError
 
     def commands(self) -> tuple[Sequence[Step], Sequence[Step]]:
-        """The steps of `get` and of `set`."""
+        """Return the steps of `get` and of `set`."""
         raise NotImplementedError
 
     def answers(self, size_bytes: float) -> float:
-        """How many answers of one size it holds, for `explain`."""
+        """Return how many values of one size fit into the cache; used by `explain`."""
         return self.room_bytes / size_bytes
 
     def largest(self) -> tuple[float, str]:
-        """Bytes of the largest answer that it keeps, and the key that raises them."""
+        """Return the maximum size of a value in bytes, and the scenario key that raises it."""
         return self.room_bytes, "memory"
 
     def endpoints(self) -> tuple[Endpoint, ...]:
         get, put = map(tuple, self.commands())
-        return Endpoint("get", get, request_bytes=SHORT), Endpoint("set", put, response_bytes=SHORT)
+        return Endpoint("get", get, request_bytes=SHORT_MESSAGE_BYTES), Endpoint(
+            "set", put, response_bytes=SHORT_MESSAGE_BYTES
+        )
 
     def serving(self, servers: Service) -> Service:
         return replace(super().serving(servers), cache_bytes=self.room_bytes)
@@ -106,7 +111,7 @@ class CacheStore(Store):
 
 @dataclass(frozen=True)
 class BrokerStore(Store):
-    """Its endpoints are queues: steps `publish` to them, and services `consume` them.
+    """Base class of message brokers. Its endpoints are queues: steps `publish` to them, and services `consume` them.
 
     Each endpoint has the step `Enqueue`, and `serving` gives the service a `sim.model.messaging.BrokerRules` with its
     rules.
@@ -115,14 +120,14 @@ class BrokerStore(Store):
     has_queues = True
     keeps = "messages"
     consuming: ClassVar[type[Consuming]] = Consume
-    """The keys under `consume`. A key that several kinds have means the same in all."""
+    """Settings class for the keys under `consume`. A key shared by several kinds means the same in all."""
 
     @classmethod
     def stand_in(cls, queues: Sequence[str], is_busy: bool) -> dict[str, Any]:
-        """What `dsim fit` writes for a broker of which traces tell only the queues. Needed where it has an `example`.
+        """Return the entry that `dsim fit` writes if traces show only the queues. Required for kinds with an `example`.
 
         Args:
-            is_busy: so many messages pass that its own work must not count.
+            is_busy: whether the message rate is so high that the broker's own work must be left out.
         """
         raise NotImplementedError
 
@@ -130,9 +135,9 @@ class BrokerStore(Store):
         return f"publish: {self.name}.{self.endpoints()[0].name}"
 
 
-def names_of(what: Literal["tools", "workloads"]) -> str:
-    """Of all kinds, as one regular expression."""
-    return "|".join(filter(None, (getattr(kind, what, "") for kind in STORES.values())))
+def names_of(attribute: Literal["tools", "workloads"]) -> str:
+    """Return one regular expression that matches the `tools` or `workloads` of all kinds of stores."""
+    return "|".join(filter(None, (getattr(kind, attribute, "") for kind in STORES.values())))
 
 
 def store_named(name: str) -> type[Store] | None:
@@ -158,7 +163,7 @@ def consuming_kinds() -> list[type[Consuming]]:
 
 
 def consuming_keys() -> dict[str, Parameter]:
-    """All that may stand under `consume`, with some kind of broker."""
+    """Return all keys that any kind of broker allows under `consume`."""
     return {key: rule for kind in consuming_kinds() for key, rule in kind.parameters.items()} | dict(Consume.parameters)
 
 
@@ -166,5 +171,5 @@ Role = TypeVar("Role", bound=Store)
 
 
 def usual(role: type[Role]) -> type[Role]:
-    """The kind of cache, or of broker, that is suggested to somebody who has none."""
+    """Return the default kind of cache or broker, which is suggested when a scenario has none."""
     return next(kind for kind in STORES.values() if issubclass(kind, role) and kind.example)

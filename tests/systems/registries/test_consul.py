@@ -119,7 +119,7 @@ def keeps_at_once(self: Agent, change: Callable[[dict[str, Entry]], object], the
 
 
 def test_an_agent_that_does_not_wait_for_its_disk_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(Agent, "_keep", keeps_at_once)
+    monkeypatch.setattr(Agent, "_persist", keeps_at_once)
     with pytest.raises(AssertionError):
         test_an_agent_keeps_only_what_was_flushed_to_disk(2.5, False)
 
@@ -261,14 +261,14 @@ def test_fault_free_runs_change_nothing_and_queries_are_renewed() -> None:
 
 
 def test_agents_that_report_no_changes_are_caught(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(Agent, "_turned", lambda self, local: None)
+    monkeypatch.setattr(Agent, "_on_health_change", lambda self, local: None)
     with pytest.raises(AssertionError):
         check_finds_the_dead(runs=1)
 
 
 @pytest.mark.slow
 def test_a_leader_that_does_not_listen_to_gossip_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(ConsulServer, "_see", lambda self, agent, status: None)
+    monkeypatch.setattr(ConsulServer, "_propose_node_health", lambda self, agent, status: None)
     with pytest.raises(AssertionError):
         gossip_finds_dead_hosts(runs=1)
 

@@ -63,7 +63,7 @@ def test_a_registry_that_lost_its_state_returns_partial_lists() -> None:
     story = Story(model_of(registry(), f"{{at: {AT_S}s, crash: go_micro-1, for: 1s}}", duration="240s", clients=6))
     sizes = [len(known) for at, _, known in story.views() if at > AT_S]
     assert 0 < min(sizes) < 10
-    assert len(story.cluster.components["go_micro"].seen["api"]) == 10
+    assert len(story.cluster.components["go_micro"].last_registered_s["api"]) == 10
     last: dict[str, int] = {client: len(known) for _, client, known in story.views()}
     assert set(last.values()) == {10}, "its events put the lists right"
 
@@ -98,7 +98,7 @@ def test_mutant_that_drops_its_list_with_the_registry(monkeypatch: pytest.Monkey
 
     def forgetful(self: GoMicroClient, service: str) -> None:
         self.caches[service].fetched((), self.clock_s)
-        self._show(service)
+        self._update_balancer(service)
         get(self, service)
 
     monkeypatch.setattr(GoMicroClient, "_get", forgetful)

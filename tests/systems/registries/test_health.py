@@ -46,7 +46,7 @@ def test_health_check_intervals() -> None:
     seen = []
     for result in "fail", "fail", "fail", "ok", "ok":
         prober._ended("api-1", result)
-        seen.append(prober._gap_s("api-1"))
+        seen.append(prober._next_delay_s("api-1"))
     assert seen == [0.5, 0.5, 7.0, 0.5, 2.0]
 
 

@@ -106,11 +106,11 @@ def check_side_by_side() -> None:
 
 PROBES, STOP = "sim.systems.registries.kubernetes.probes", "sim.engine.stops"
 MUTANTS = [
-    (check_a_process_that_hangs, Mutant(PROBES, "Container._judge", "failures >=", "failures >")),
-    (check_failures_in_a_row, Mutant(PROBES, "Container._judge", "0 if passed", "before if passed")),
+    (check_a_process_that_hangs, Mutant(PROBES, "ProbedContainer._record_result", "failures >=", "failures >")),
+    (check_failures_in_a_row, Mutant(PROBES, "ProbedContainer._record_result", "0 if passed", "before if passed")),
     (check_the_back_off, Mutant("sim.engine.memory", "OomKiller.restart", "self._backoff_s(name)", "0.0")),
-    (check_a_slow_boot, Mutant(PROBES, "Container._is_probed", "self.has_started == (kind == LIVENESS)", "True")),
-    (check_readiness_waits, Mutant(PROBES, "Container._judge", "self.on_started()", "pass")),
+    (check_a_slow_boot, Mutant(PROBES, "ProbedContainer._is_probed", "self.has_started == (kind == LIVENESS)", "True")),
+    (check_readiness_waits, Mutant(PROBES, "ProbedContainer._record_result", "self.on_started()", "pass")),
     (check_sigterm, Mutant(STOP, "Stops._stop", 'row["closed"] = 1', "pass")),
     (check_sigkill, Mutant(STOP, "Stops._stop", "hook_s + LEAST_GRACE_S", "hook_s")),
     (check_side_by_side, Mutant(STOP, "Stops.delete", "daemon.is_of_pod", "True")),

@@ -7,7 +7,7 @@ import pytest
 
 from sim.engine.control_messages import MessageRecord
 from sim.systems.registries.redis.sentinel import Sentinel
-from sim.systems.registries.redis.server import Delete, Put, Scan, Server, Value
+from sim.systems.registries.redis.server import Delete, Put, RedisServer, Scan, Value
 from tests.systems.registries.story import Story, model_of, stories
 
 AT_S = 60.0
@@ -120,8 +120,8 @@ def test_a_client_reads_from_any_replica_and_leaves_it_once() -> None:
     assert abs(drawn.count("redis-2") - 50) < 2.576 * 5.0
     [client, *_] = clients(story)
     left = client._server(Scan(""))
-    client._leave(left)
-    client._leave(left)
+    client._next_replica(left)
+    client._next_replica(left)
     assert client._server(Scan("")) not in (left, client._primary)
 
 
@@ -151,7 +151,7 @@ def test_a_key_that_is_over_when_it_is_set_again_has_expired() -> None:
 
 
 def test_mutant_whose_keys_end_by_the_monotonic_clock(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(Server, "_clock_jumped", lambda self: None)
+    monkeypatch.setattr(RedisServer, "_clock_jumped", lambda self: None)
     with pytest.raises(AssertionError):
         test_keys_expire_by_the_wall_clock()
 
@@ -224,7 +224,7 @@ def test_one_vote_per_epoch() -> None:
 
 def test_mutant_that_forgets_what_it_acknowledged(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(
-        Server, "_demote", lambda self: self.cluster.record(self.settings.name, "unwritable", self.host)
+        RedisServer, "_demote", lambda self: self.cluster.record(self.settings.name, "unwritable", self.host)
     )
     story, _ = traced(CUT)
     assert len(story.times("lost_writes")) == 1, "what was found at the promotion is all"

@@ -47,5 +47,5 @@ def test_mutant_whose_results_need_not_be_in_a_row(monkeypatch: pytest.MonkeyPat
         self.is_healthy, self.contrary_results = not self.is_healthy, 0
         return True
 
-    monkeypatch.setattr(HealthState, "saw", saw)
+    monkeypatch.setattr(HealthState, "record_result", saw)
     assert not all(agrees(HealthState(RISE, FALL), TOP, results) for results in RESULTS)

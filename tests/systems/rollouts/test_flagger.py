@@ -12,7 +12,7 @@ import pandas as pd
 import pytest
 
 from sim.engine import simulate
-from sim.systems.rollouts.prometheus import Scrapes, errors, quantile
+from sim.systems.rollouts.prometheus import Scrapes, error_rate, quantile
 from tests.systems.rollouts.stories import WORSE, got, model_of, released, story
 from tests.validation.reference.kernel_mutants import Mutant, planted
 
@@ -65,7 +65,7 @@ def check_what_counters_tell() -> None:
     scrapes = object.__new__(Scrapes)
     scrapes._cluster, scrapes._window_s = SimpleNamespace(env=SimpleNamespace(now=12.0)), 12.0
     scrapes._first_bins = np.zeros(1)
-    scrapes._seen = {
+    scrapes._samples = {
         str(k): deque((at_s, np.array([*counts, 0])) for at_s, *counts in samples) for k, samples in enumerate(said)
     }
     assert scrapes.increase().tolist() == [20 + 2, 0 + 1, 0]
@@ -142,4 +142,4 @@ def test_quantiles_are_those_of_histogram_quantile() -> None:
     increase[2 + 6], increase[2 + 7] = 99, 1
     assert quantile(0.99)(increase) == pytest.approx(0.1)
     assert quantile(0.995)(increase) == pytest.approx(0.175)
-    assert np.isnan(errors(np.zeros(22)))
+    assert np.isnan(error_rate(np.zeros(22)))

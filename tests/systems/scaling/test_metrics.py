@@ -12,7 +12,7 @@ from sim.engine import Simulation, simulate
 from sim.engine.observed.run import Run
 from sim.scenario import load_text
 from sim.systems.scaling import kubernetes
-from sim.systems.scaling.knative import Law
+from sim.systems.scaling.knative import KnativeRecommender
 from tests.ui.cli.command import Command
 from tests.validation.reference.kernel_mutants import Mutant, planted
 
@@ -92,11 +92,11 @@ def check_knative() -> None:
 def check_the_panic() -> None:
     """10 for each, one sample every 2 s. The last three must call for twice the ready instances. Then it does not
     shrink for 60 s, and after that by half at most."""
-    law = Law(10.0, 60.0)
+    law = KnativeRecommender(10.0, 60.0)
 
     def wish(now_s: float, value: float, ready: int) -> int:
-        law.saw(value)
-        return law.wish(now_s, ready)
+        law.record_sample(value)
+        return law.desired_count(now_s, ready)
 
     assert [wish(2.0 * look, 40.0, 4) for look in range(30)] == [4] * 30
     assert [wish(60.0, 100.0, 4), wish(62.0, 100.0, 4), wish(64.0, 100.0, 4)] == [5, 8, 10]
@@ -117,8 +117,21 @@ def test_metric_scaling_follows_its_source(check: Callable[[], None]) -> None:
             Mutant("sim.systems.scaling.keda", "Keda.poll", "> self.activation", ">= max(self.activation, 1)"),
         ),
         (check_knative, Mutant("sim.systems.scaling.knative", "Knative.look", "<= TO_ZERO_S", "<= 0.0")),
-        (check_the_panic, Mutant("sim.systems.scaling.knative", "Law.wish", ">= PANIC_THRESHOLD", "> PANIC_THRESHOLD")),
-        (check_the_panic, Mutant("sim.systems.scaling.knative", "Law.wish", "ready // MOST_DOWN", "0")),
+        (
+            check_the_panic,
+            Mutant(
+                "sim.systems.scaling.knative",
+                "KnativeRecommender.desired_count",
+                ">= PANIC_THRESHOLD",
+                "> PANIC_THRESHOLD",
+            ),
+        ),
+        (
+            check_the_panic,
+            Mutant(
+                "sim.systems.scaling.knative", "KnativeRecommender.desired_count", "ready // MAX_SCALE_DOWN_RATE", "0"
+            ),
+        ),
     ],
 )
 def test_metric_scaling_mutants_are_caught(check: Callable[[], None], mutant: Mutant) -> None:
@@ -188,4 +201,4 @@ services: {api: {cpu: 100ms, cores: {request: 100m, limit: 2}, autoscale: {kuber
 traffic: {users: {to: api, arrivals: constant(12/s)}}
 """
     assert len(simulate(load_text(text, "s.yaml").resolve("baseline")).logged("starting")) == 3
-    assert kubernetes.right_count(3.0, [1.0] * 2, missing=4) == 5
+    assert kubernetes.count_by_cpu(3.0, [1.0] * 2, missing=4) == 5

@@ -338,7 +338,7 @@ class ForgivesTheDead(MembershipTable):
     def alive(self, claim: Alive) -> None:
         before = self._roster.get(claim.node)
         if before is not None and before.status == "dead" and claim.incarnation == before.incarnation:
-            self._become(before._replace(status="alive"))
+            self._set_record(before._replace(status="alive"))
         super().alive(claim)
 
 

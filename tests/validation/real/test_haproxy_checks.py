@@ -112,7 +112,7 @@ def test_one_probe_fewer_does_not_fit(key: str) -> None:
 @pytest.mark.slow
 def test_probes_at_a_fixed_rate_do_not_fit(monkeypatch: pytest.MonkeyPatch) -> None:
     """A mutant: were a probe that timed out followed at once by the next, silence would be noticed after about 7 s."""
-    monkeypatch.setattr(probing.BalancerHealthChecker, "_gap_s", lambda self, server: 0.2)
+    monkeypatch.setattr(probing.BalancerHealthChecker, "_next_delay_s", lambda self, server: 0.2)
     model = model_of("asking", Pause, 14.0)
     out, _ = out_and_back_s(model, simulate(model))
     assert not predicts(out, 11.1)

@@ -77,10 +77,10 @@ def test_mistaking_silence_for_a_periodic_exchange_is_caught(monkeypatch: pytest
 
     def deaf(self: Any, turn: int) -> float:
         self._unanswered.clear()
-        self._kept_turn = self._asked_turn
+        self._confirmed_tick = self._sent_tick
         return until(self, turn)
 
-    monkeypatch.setattr(LeaseRenewal, "_until", deaf)
+    monkeypatch.setattr(LeaseRenewal, "_skippable_until", deaf)
     assert is_noticed("etcd_locks")
 
 
@@ -91,9 +91,9 @@ def test_a_leader_that_goes_quiescent_before_all_replies_is_caught(monkeypatch: 
     def hasty(self: Any, leader: Any) -> bool:
         raft = leader.raft
         for progress in raft.progress.values():
-            progress.acknowledged_tick = raft.last_beat(raft.now)
+            progress.acknowledged_tick = raft.last_heartbeat_tick(raft.now)
         leader.heard_s = dict.fromkeys(raft.progress, 0.0) | leader.heard_s
         return agrees(self, leader)
 
-    monkeypatch.setattr(RaftGroup, "_agrees", hasty)
+    monkeypatch.setattr(RaftGroup, "_is_steady", hasty)
     assert is_noticed("consul")

@@ -11,6 +11,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
+from functools import partial
 from math import inf
 from typing import TYPE_CHECKING, Any
 
@@ -167,12 +168,10 @@ class Agent(Daemon):
         for local in self.locals.values():
             if not local.in_sync:
                 local.in_sync = True
-                self.servers.call(
-                    Write(Register(local.entry)), lambda answer, one=local: self._on_register_reply(one, answer)
-                )  # type: ignore[misc]
+                self.servers.call(Write(Register(local.entry)), partial(self._on_register_reply, local))
         deregistering, self._deregistering = self._deregistering, {}
         for command in deregistering.values():
-            self.servers.call(Write(command), lambda answer, one=command: self._on_deregister_reply(one, answer))  # type: ignore[misc]
+            self.servers.call(Write(command), partial(self._on_deregister_reply, command))
 
     def _on_register_reply(self, local: LocalInstance, answer: Any) -> None:
         if isinstance(answer, Failed):

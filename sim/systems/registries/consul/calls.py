@@ -6,6 +6,7 @@ A silent connection is closed when a keep-alive times out, which fails all reque
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from functools import partial
 from math import inf
 from typing import Any, NamedTuple
 
@@ -75,9 +76,7 @@ class Connections:
     def _send_keepalives(self) -> None:
         for server in dict.fromkeys(waiting.to for waiting in self._open.values()):
             numbers = [number for number, waiting in self._open.items() if waiting.to == server]
-            self._owner.ask(
-                server, KeepAlive(), lambda answer, n=numbers: self._on_keepalive_reply(n, answer), KEEPALIVE_TIMEOUT_S
-            )  # type: ignore[misc]
+            self._owner.ask(server, KeepAlive(), partial(self._on_keepalive_reply, numbers), KEEPALIVE_TIMEOUT_S)
 
     def _on_keepalive_reply(self, numbers: list[int], answer: Answer) -> None:
         for number in numbers:

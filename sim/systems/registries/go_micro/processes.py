@@ -57,7 +57,7 @@ class MemoryRegistry(Daemon):
         """The value of `last_registered_s` at time 0."""
 
     def started(self) -> None:
-        self.seen = {service: dict(nodes) for service, nodes in self.first.items()} if self.is_old else {}
+        self.last_registered_s = {service: dict(nodes) for service, nodes in self.first.items()} if self.is_old else {}
         """Time of the last registration, by service and node."""
         self._watchers: set[str] = set()
         self.every(PRUNE_S, self._prune, PRUNE_S * self.uniform() if self.is_old else PRUNE_S)
@@ -67,21 +67,21 @@ class MemoryRegistry(Daemon):
             case Watch():
                 self._watchers.add(sender)
             case GetService(service):
-                known = self.seen.get(service)
+                known = self.last_registered_s.get(service)
                 reply(None if known is None else tuple(name for name in self.order[service] if name in known))
             case Change("update"):
                 self._register(message)
                 reply(True)
             case Change("delete", service, node):
-                if self.seen.get(service, {}).pop(node, None) is not None:
+                if self.last_registered_s.get(service, {}).pop(node, None) is not None:
                     self.cluster.record(self.settings.name, "deregistered", node)
-                if not self.seen.get(service, True):
-                    del self.seen[service]
+                if not self.last_registered_s.get(service, True):
+                    del self.last_registered_s[service]
                 self._tell(message)
                 reply(True)
 
     def _register(self, change: Change) -> None:
-        nodes = self.seen.setdefault(change.service, {})
+        nodes = self.last_registered_s.setdefault(change.service, {})
         is_new = change.node not in nodes
         nodes[change.node] = self.clock_s
         if is_new:
@@ -89,7 +89,7 @@ class MemoryRegistry(Daemon):
             self._tell(change)
 
     def _prune(self) -> None:
-        for service, nodes in self.seen.items():
+        for service, nodes in self.last_registered_s.items():
             for node in [node for node, seen_s in nodes.items() if self.clock_s - seen_s > self.settings.ttl_s]:
                 del nodes[node]
                 self.cluster.record(self.settings.name, "expired", node)

@@ -24,7 +24,7 @@ from sim.systems.registries.form import MAX_SERVERS, Registry, RegistryScope, ch
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
     from sim.systems.registries.redis.sentinel import Sentinel
-    from sim.systems.registries.redis.server import Server
+    from sim.systems.registries.redis.server import RedisServer
 
 
 @dataclass(frozen=True)
@@ -79,20 +79,20 @@ class Redis(Registry):
     def start(self, cluster: Cluster) -> None:
         from sim.systems.registries.redis.client import RedisRegistryClient
         from sim.systems.registries.redis.sentinel import Sentinel
-        from sim.systems.registries.redis.server import Ledger, Server
+        from sim.systems.registries.redis.server import RedisServer, WriteLedger
 
         clients = [RedisRegistryClient(cluster, self, party) for party in self.parties(cluster)]
         last_s = self.ttl_s - self.refresh_s
         keys = {one.key: one.refresh_phase_s + last_s for one in clients if one.key is not None and one.is_up}
-        ledger = Ledger()
-        servers = tuple(Server(cluster, host, self, ledger, keys) for host in self.hosts)
+        ledger = WriteLedger()
+        servers = tuple(RedisServer(cluster, host, self, ledger, keys) for host in self.hosts)
         sentinels = tuple(Sentinel(cluster, host, self) for host in self.agents)
         cluster.components[self.name] = RedisDeployment(servers, sentinels)
 
 
 @dataclass(eq=False)
 class RedisDeployment:
-    servers: tuple[Server, ...]
+    servers: tuple[RedisServer, ...]
     sentinels: tuple[Sentinel, ...]
 
     def leader(self) -> str | None:

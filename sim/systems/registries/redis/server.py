@@ -1,4 +1,4 @@
-"""A Redis server: keys that expire, and replicas that follow without anybody waiting for them.
+"""A Redis server: keys that expire, and asynchronous replication.
 
 Redis 7.0: `replication.c` (replicationCron, shiftReplicationId), `expire.c`. What is in memory is gone after a crash:
 there is no persistence. A replica that lost its primary tries again every second.
@@ -21,14 +21,14 @@ if TYPE_CHECKING:
 NAME = "redis"
 REPLICATION_CRON_S = 1.0
 EXPIRE_CYCLE_S = 0.1
-"""`hz 10`: how often a primary looks for keys that are over by the wall clock. Departs from it as long as that clock
-does not jump: then a key is removed when its time is over."""
+"""Interval of a primary's active expiry cycle (`hz 10`). It is used only after a clock jump; otherwise keys are removed
+exactly when they expire."""
 REPLICATION_TIMEOUT_S = 60.0
 CONFIG_BYTES = 2000.0
 
 
 class Info(NamedTuple):
-    """`link_down_ms`: how long a replica has not heard of its primary; 0 while it does."""
+    """Reply to INFO. `link_down_ms` is how long a replica's link to its primary has been down, or 0."""
 
     is_primary: bool
     primary: str
@@ -37,26 +37,26 @@ class Info(NamedTuple):
 
 
 class SlaveOf(NamedTuple):
-    """Follow a primary; None: be one."""
+    """The SLAVEOF command: replicate `primary`, or become a primary if it is None."""
 
     primary: str | None
 
 
 class Put(NamedTuple):
-    """SET key … PX ttl"""
+    """The command `SET key … PX ttl`."""
 
     key: str
     ttl_s: float
 
 
 class Delete(NamedTuple):
-    """DEL key"""
+    """The command `DEL key`."""
 
     key: str
 
 
 class Scan(NamedTuple):
-    """Keys that begin with a text."""
+    """Request for all keys with a prefix."""
 
     prefix: str
 
@@ -65,21 +65,21 @@ Command = Put | Delete | Scan
 
 
 class Value(NamedTuple):
-    """`read_only`: the server is a replica, and takes no writes."""
+    """Reply to a command. `read_only` means that a replica rejected a write."""
 
     keys: tuple[str, ...] = ()
     read_only: bool = False
 
 
 class Sync(NamedTuple):
-    """A replica asks for all data, or says how far it is in the history `branch`."""
+    """A replica's periodic sync request, with its replication ID (`branch`) and offset."""
 
     branch: str
     offset: int
 
 
 class Snapshot(NamedTuple):
-    """All data at an offset of a history; of an answer that the replica has it all already, none."""
+    """Reply to `Sync`: the full data set at an offset, or no data if the replica is in sync."""
 
     branch: str
     offset: int
@@ -87,7 +87,7 @@ class Snapshot(NamedTuple):
 
 
 class Write(NamedTuple):
-    """One change, on its way to replicas; None: the key is gone."""
+    """A write sent to a replica. `expires_s` is None for a deletion."""
 
     branch: str
     offset: int
@@ -96,27 +96,30 @@ class Write(NamedTuple):
 
 
 @dataclass(slots=True)
-class Ledger:
-    """For records: how far each history was acknowledged to clients, and how much of that is known to be lost."""
+class WriteLedger:
+    """Counts lost writes for the journal: the acknowledged and the already counted offset of each replication
+    history."""
 
     acknowledged: dict[str, int] = field(default_factory=dict)
     counted: dict[str, int] = field(default_factory=dict)
 
     def lost_beyond(self, branch: str, offset: int) -> int:
-        """Writes of a history behind an offset, that were not counted before."""
+        """Return the number of acknowledged writes beyond `offset` that have not been counted as lost yet."""
         known = max(offset, self.counted.get(branch, 0))
         lost = max(0, self.acknowledged.get(branch, 0) - known)
         self.counted[branch] = known + lost
         return lost
 
 
-class Server(Daemon):
-    """One server. Clients are answered at once, before any replica has heard of a write."""
+class RedisServer(Daemon):
+    """A Redis server. It acknowledges a write before any replica has received it."""
 
-    def __init__(self, cluster: Cluster, host: str, settings: Redis, ledger: Ledger, data: Mapping[str, float]) -> None:
+    def __init__(
+        self, cluster: Cluster, host: str, settings: Redis, ledger: WriteLedger, data: Mapping[str, float]
+    ) -> None:
         super().__init__(cluster, host, NAME)
         self.settings, self.ledger, self.data = settings, ledger, dict(data)
-        """`data`: by key, when it expires: on the wall clock, which replicas are told as since 7.0."""
+        """`data` maps each key to its wall-clock expiry time, which is replicated as an absolute time (since 7.0)."""
         self.kept["primary"] = settings.hosts[0]
         self.branch, self.offset = f"{settings.hosts[0]}-0", 0
         self._lives = 0
@@ -130,7 +133,7 @@ class Server(Daemon):
         primary = self.kept["primary"]
         self._lives += 1
         self.primary = None if primary == self.host else primary
-        """The server that this one replicates; None: it replicates no other."""
+        """The primary that this server replicates, or None if it is a primary itself."""
         self._heard_s, self._is_linked, self._replicas = self.clock_s, self.is_old, set[str]()
         if self.is_old:
             if self.is_primary:
@@ -160,7 +163,8 @@ class Server(Daemon):
         self._apply(message.key, message.expires_s)
 
     def asked(self, sender: str, message: Any, reply: Callable[[Any], None]) -> None:
-        """`hold`: a connection stands; its end is told to whoever opened it, if the machine at the other end lives."""
+        """Handle a request. `hold` is never answered: it stands for an open connection, whose failure its sender
+        notices."""
         match message:
             case "hold":
                 return
@@ -177,20 +181,20 @@ class Server(Daemon):
                 reply(True)
 
     def _record(self, event: str, key: str = "", detail: str = "") -> None:
-        """Of itself, or of the instance that has a key."""
+        """Journal an event about this server or, with `key`, about the instance that owns the key."""
         self.cluster.record(self.settings.name, event, key.partition("/")[2] or self.host, detail)
 
     # Commands
 
     def execute(self, command: Command) -> Value:
         if isinstance(command, Scan):
-            return Value(tuple(key for key in self.data if key.startswith(command.prefix) and self._has(key)))
+            return Value(tuple(key for key in self.data if key.startswith(command.prefix) and self._is_live(key)))
         if not self.is_primary:
             return Value(read_only=True)
         key = command.key
-        if key in self.data and not self._has(key):
+        if key in self.data and not self._is_live(key):
             self._expire(key, self.data[key])
-        was_there = self._has(key)
+        was_there = self._is_live(key)
         if isinstance(command, Put):
             self._write(key, self._at.clock.wall() + command.ttl_s)
             if not was_there:
@@ -203,8 +207,8 @@ class Server(Daemon):
         self.ledger.acknowledged[self.branch] = self.offset
         return Value()
 
-    def _has(self, key: str) -> bool:
-        """By this server's clock: replicas tell by themselves, too."""
+    def _is_live(self, key: str) -> bool:
+        """Return whether a key exists and has not expired by this server's clock; replicas check this too."""
         return self.data.get(key, -inf) > self._at.clock.wall()
 
     def _write(self, key: str, expires_s: float | None) -> None:
@@ -224,7 +228,7 @@ class Server(Daemon):
         self.after(expires_s - self._at.clock.wall(), self._expire, key, expires_s)
 
     def _expire(self, key: str, expires_s: float) -> None:
-        """Only a primary removes keys, and tells its replicas."""
+        """Delete an expired key and replicate the deletion; only a primary does this."""
         if self.data.get(key) != expires_s or not self.is_primary:
             return
         if expires_s - self._at.clock.wall() > 1e-9:
@@ -235,16 +239,16 @@ class Server(Daemon):
 
     def _clock_jumped(self) -> None:
         if self.is_up:
-            self.after(EXPIRE_CYCLE_S * self.uniform(), self._look_at_all)
+            self.after(EXPIRE_CYCLE_S * self.uniform(), self._expire_all)
 
-    def _look_at_all(self) -> None:
+    def _expire_all(self) -> None:
         for key, expires_s in list(self.data.items()):
             self._expire(key, expires_s)
 
     # Replication
 
     def _slave_of(self, primary: str | None, then: Callable[[], None]) -> None:
-        """Change the role at once, and keep it (CONFIG REWRITE) before the answer."""
+        """Change the role immediately, and persist it (CONFIG REWRITE) before replying."""
         was_primary = self.is_primary
         self.primary = None if primary == self.host else primary
         if self.is_primary and not was_primary:
@@ -265,7 +269,7 @@ class Server(Daemon):
         self.flush(CONFIG_BYTES, kept)
 
     def _promote(self) -> None:
-        """Its history goes on under a new name; what the old primary had acknowledged beyond it is lost."""
+        """Start a new replication history. Writes that the old primary acknowledged beyond this offset are lost."""
         self._count_lost(self.branch, self.offset)
         self.branch = f"{self.host}-{self._lives}-{self.offset}"
         self._replicas = set()
@@ -273,7 +277,7 @@ class Server(Daemon):
             self._expire_later(key, expires_s)
 
     def _demote(self) -> None:
-        """A primary that comes back behind another loses what it took meanwhile."""
+        """Become a replica, losing the writes accepted since another server was promoted."""
         self._record("unwritable", detail="follows another")
         self._count_lost(self.branch, self.ledger.counted.get(self.branch, self.offset))
 
@@ -282,7 +286,7 @@ class Server(Daemon):
             self._record("lost_writes", detail=str(lost))
 
     def _connect(self) -> None:
-        """Once a second a replica says how far it is, and hears whether that is where it should be."""
+        """Send this replica's offset to its primary, and load a full snapshot if one comes back; runs once a second."""
         if self.primary is None:
             return
         asked = self.primary
@@ -302,7 +306,8 @@ class Server(Daemon):
         self.ask(f"{asked}/{NAME}", sync, ended, REPLICATION_TIMEOUT_S)
 
     def _sync(self, sender: str, sync: Sync) -> Snapshot | None:
-        """None: no primary. A replica that is of another history, or unknown, gets all of it."""
+        """Answer a replica: None if this is not a primary, or a full snapshot if the replica is unknown or has
+        diverged."""
         if not self.is_primary:
             return None
         if sync.branch == self.branch and sender in self._replicas:

@@ -29,7 +29,7 @@ if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
 
 STAND_IN_PARTITIONS = 12
-OWN = "hosts of their own"
+DEDICATED_HOSTS = "hosts of their own"
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -47,12 +47,18 @@ class Kafka(BrokerStore):
     has_leader = finds_its_servers = uses_disk = True
     consuming = Poll
 
-    nodes: tuple[str, ...] | None = setting("names", "groups of nodes that its brokers run on", None, left_out=OWN)
+    nodes: tuple[str, ...] | None = setting(
+        "names", "groups of nodes that its brokers run on", None, left_out=DEDICATED_HOSTS
+    )
     brokers: int = setting("integer", "how many brokers it has", 3, at_least=1, at_most=MAX_SERVERS)
     topics: Mapping[str, Topic] = needed("named", "its topics", of=Topic, example="{orders: {partitions: 6}}")
-    controller_nodes: tuple[str, ...] | None = setting("names", "where its three controllers run", None, left_out=OWN)
+    controller_nodes: tuple[str, ...] | None = setting(
+        "names", "where its three controllers run", None, left_out=DEDICATED_HOSTS
+    )
     cpu_s: float = setting("duration", "CPU time of each message at each replica", 2e-6, above=0, example="2us")
-    batch_cpu_s: float = setting("duration", "that of each batch", 30e-6, at_least=0, example="30us")
+    batch_cpu_s: float = setting(
+        "duration", "CPU time of each batch at each replica", 30e-6, at_least=0, example="30us"
+    )
     session_timeout_s: float = setting(
         "duration",
         "a silent broker loses its partitions after this",
@@ -109,7 +115,8 @@ class Kafka(BrokerStore):
         return brokers, scope.servers(3, self.controller_nodes, role="controller", key="controller_nodes")
 
     def endpoints(self) -> tuple[Endpoint, ...]:
-        """The rules answer at the first step. The second tells `explain` what they take of the brokers' CPU."""
+        """Return one endpoint per topic. The broker replies at the first step; the second gives `explain` the CPU
+        cost."""
         found = []
         for name, topic in self.topics.items():
             replicas = self._complete(topic).replicas or 0

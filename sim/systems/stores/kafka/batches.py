@@ -1,4 +1,4 @@
-"""How a producer's batches end: confirmed, given up, lost, or put back to be sent again (`producers.py`)."""
+"""Completion of a producer's batches: acknowledged, failed, lost, or requeued for a retry (`producers.py`)."""
 
 from __future__ import annotations
 
@@ -28,13 +28,13 @@ def topic_of(K, lane):
 
 @kernel(i8, KAFKA, i8, inline=True)
 def buffer_of(K, n):
-    """The first lane of the same producer and topic, which keeps count of their buffer."""
+    """Return the first lane of the same producer and topic, which tracks their buffer usage."""
     return n - K.lane[n].partition + topic_of(K, K.lane[n]).first_partition
 
 
 @kernel(void, STATE, KAFKA, i8, i8)
 def confirm(S, K, b, outcome):
-    """The publishers of a batch hear what became of it, if they have not yet. It is counted at its leader."""
+    """Report a batch's outcome to the publishers that still wait for it, and count it at the partition's leader."""
     lane, m = K.lane[K.batch[b].lane], b
     at_broker = outcome if outcome in (OK, codes.ERROR) else codes.KILLED if outcome == codes.RESET else codes.LOST
     while m != NONE:
@@ -53,7 +53,7 @@ def confirm(S, K, b, outcome):
 
 @kernel(void, KAFKA, i8)
 def disown(K, b):
-    """Nobody will be told of what a batch has left in the log."""
+    """Record that a batch's entries in the log are orphans, whose commit is reported to no publisher."""
     batch = K.batch[b]
     if batch.end != NONE:
         orphan = K.orphan[K.orphans % ORPHANS]
@@ -63,7 +63,7 @@ def disown(K, b):
 
 @kernel(void, STATE, KAFKA, i8, i8)
 def end_batch(S, K, n, outcome):
-    """The oldest batch of a lane is over. If it was confirmed and is in no log, it is lost."""
+    """Complete the oldest batch of a lane. If it was acknowledged but is in no log, it is lost."""
     lane = K.lane[n]
     m = b = take_batch(lane, K.batch)
     batch = K.batch[b]
@@ -89,7 +89,7 @@ def end_batch(S, K, n, outcome):
 
 @kernel(void, STATE, KAFKA, i8)
 def back_off(S, K, n):
-    """Ask who leads, and wait before the next try, unless the leader has changed (`shouldBackoff`, KIP-951)."""
+    """Refresh metadata and back off before the next try, unless the leader has changed (`shouldBackoff`, KIP-951)."""
     lane = K.lane[n]
     K.producer[lane.producer].refreshed = S.now
     if lane.backs_off == 0:
@@ -103,15 +103,17 @@ def back_off(S, K, n):
 
 @kernel(void, STATE, KAFKA, i8)
 def take_answers(S, K, n):
-    """Answers that have left the broker come, whatever happens to it now. Here they come at once."""
+    """Deliver the responses that have already left the broker; they arrive whatever happens to it, here immediately."""
     while K.lane[n].first != NONE and K.batch[K.lane[n].first].state == tables.ANSWERING:
         end_batch(S, K, n, OK)
 
 
 @kernel(void, STATE, KAFKA, i8)
-def break_off(S, K, n):
-    """The connection has failed: all that was under way waits to be sent again, if it has retries left
-    (`Sender.canRetry`). With `acks: 0` it is gone."""
+def on_connection_failure(S, K, n):
+    """Handle a failed connection: requeue the in-flight batches that have retries left (`Sender.canRetry`).
+
+    With `acks: 0` they are dropped.
+    """
     lane = K.lane[n]
     take_answers(S, K, n)
     while lane.flying > 0 and topic_of(K, lane).acks == 0:

@@ -1,4 +1,4 @@
-"""`send()`: a message finds its partition, and room in its producer's buffer.
+"""`send()`: partitioning of a message, and allocation in its producer's buffer.
 
 Read in `RecordAccumulator.java` and `BufferPool.java`. A batch takes its full size from `buffer.memory` until it is
 answered, however few records it has. A send that needs a new batch and finds no room blocks, first come, first served.
@@ -31,8 +31,10 @@ append_blocked, take_blocked = fifo_list("first_blocked", "last_blocked", "next"
 
 @kernel(i8, STATE, KAFKA, i8, i8)
 def choose_lane(S, K, m, producer):
-    """By the hash of the request's key. The sticky partitioner fills a batch's worth, then picks another partition that
-    has a leader (KIP-794)."""
+    """Return a message's lane (producer and partition), by the hash of its key or by the sticky partitioner.
+
+    The sticky partitioner fills one batch, then picks another partition that has a leader (KIP-794).
+    """
     message = S.message[m]
     topic = K.topic[K.group[message.queue - K.first_queue].topic]
     first = producer * K.lanes_each + topic.first_partition
@@ -59,21 +61,21 @@ def has_open_batch(K, n):
 
 @kernel(b1, KAFKA, i8, inline=True)
 def is_full(K, first):
-    """Does a send block that needs a new batch? `first` is the first lane of its producer and topic."""
+    """Return whether a send that needs a new batch would block. `first` is the first lane of its producer and topic."""
     lane = K.lane[first]
     return lane.first_blocked != NONE or lane.batches >= topic_of(K, lane).most_batches
 
 
 @kernel(void, STATE, KAFKA, i8)
 def free_sender(S, K, m):
-    """A task that does not wait for the answer has waited for room."""
+    """Resume an asynchronous sender that was blocked on a full buffer."""
     if K.batch[m].sender != NONE:
         schedule(S, S.now, codes.DATA, codes.STEP, K.batch[m].sender, K.batch[m].generation)
 
 
 @kernel(void, STATE, KAFKA, i8, i8)
-def gather(S, K, m, n):
-    """A message joins the newest batch of its lane, or begins one."""
+def append_to_batch(S, K, m, n):
+    """Append a message to the newest batch of its lane, or start a new batch."""
     lane = K.lane[n]
     topic = topic_of(K, lane)
     if has_open_batch(K, n):
@@ -97,8 +99,8 @@ def gather(S, K, m, n):
 
 
 @kernel(void, STATE, KAFKA, i8, i8)
-def turn_away(S, K, first, outcome):
-    """The send that has blocked longest fails."""
+def fail_blocked_send(S, K, first, outcome):
+    """Fail the send that has been blocked longest."""
     m = take_blocked(K.lane[first], K.batch)
     free_sender(S, K, m)
     confirm(S, K, m, outcome)
@@ -108,7 +110,7 @@ def turn_away(S, K, first, outcome):
 
 @kernel(void, STATE, KAFKA, i8)
 def make_room(S, K, first):
-    """Blocked sends go on as far as there is room, or fail if their time is over."""
+    """Resume blocked sends while the buffer has room, and fail those that exceeded `max.block.ms`."""
     lane = K.lane[first]
     topic, has_gone_on = topic_of(K, lane), False
     while lane.first_blocked != NONE:
@@ -116,10 +118,10 @@ def make_room(S, K, first):
         ends = K.record[m].published + topic.max_block
         if lane.batches < topic.most_batches:
             free_sender(S, K, m)
-            gather(S, K, take_blocked(lane, K.batch), K.batch[m].lane)
+            append_to_batch(S, K, take_blocked(lane, K.batch), K.batch[m].lane)
             has_gone_on = True
         elif ends <= S.now:
-            turn_away(S, K, first, codes.TIMEOUT)
+            fail_blocked_send(S, K, first, codes.TIMEOUT)
         else:
             if lane.block_ends <= S.now:
                 lane.block_ends = ends
@@ -131,15 +133,15 @@ def make_room(S, K, first):
 
 @kernel(void, STATE, KAFKA, i8)
 def drop_blocked(S, K, producer):
-    """A producer has died."""
+    """Fail all blocked sends of a producer that has crashed."""
     for n in range(producer * K.lanes_each, (producer + 1) * K.lanes_each):
         while K.lane[n].first_blocked != NONE:
-            turn_away(S, K, n, codes.RESET)
+            fail_blocked_send(S, K, n, codes.RESET)
 
 
 @kernel(void, STATE, KAFKA, i8)
 def produce(S, K, m):
-    """A publisher gives its producer a message."""
+    """Add a published message to its producer's buffer, or block the send if the buffer is full."""
     message, task = S.message[m], S.task[S.message[m].task]
     traces.trace_event(S, traces.ARRIVED, message.task, 0)
     client = ATTEMPTS + task.source if task.client_instance == NONE else task.client_instance
@@ -147,7 +149,7 @@ def produce(S, K, m):
     first = buffer_of(K, n)
     message.command, message.log_next, K.record[m].published = tables.BUFFERED, NONE, S.now
     if has_open_batch(K, n) or not is_full(K, first):
-        gather(S, K, m, n)
+        append_to_batch(S, K, m, n)
         send_ready(S, K, n)
         return
     K.batch[m].lane, K.batch[m].sender = n, K.sending

@@ -25,11 +25,11 @@ from sim.systems.stores.kafka import log, tables
 from sim.systems.stores.kafka.batches import (
     ORPHANS,
     back_off,
-    break_off,
     buffer_of,
     confirm,
     disown,
     end_batch,
+    on_connection_failure,
     take_answers,
     topic_of,
 )
@@ -148,7 +148,7 @@ def check_timeouts(S, K, n):
             schedule_event(S, K, due, tables.TIME_UP, n, 0)
             return
         if lane.flying:
-            break_off(S, K, n)
+            on_connection_failure(S, K, n)
         else:
             end_batch(S, K, n, codes.TIMEOUT)
     lane.timed = 0
@@ -216,7 +216,7 @@ def write(S, K, b):
     partition, topic = K.partition[lane.partition], topic_of(K, lane)
     counts = lane.leader == partition.serving
     if K.replica[lane.leader].leads == 0 or (counts and topic.acks == ALL and partition.in_sync < topic.min_insync):
-        break_off(S, K, n)
+        on_connection_failure(S, K, n)
         return
     if counts and (batch.end == NONE or topic.idempotent == 0):
         disown(K, b)
@@ -263,12 +263,12 @@ def reconcile_producer(S, K, producer):
         if has_died:
             lane.refreshed = -1.0
             if lane.flying:
-                break_off(S, K, n)
+                on_connection_failure(S, K, n)
             while lane.first != NONE:
                 end_batch(S, K, n, codes.RESET)
         elif lane.flying and is_host_responding(S, K, n):
             broker = K.broker[K.replica[lane.leader].broker]
             is_deposed = K.replica[lane.leader].leads == 0 and not is_paused(S, broker.instance)
             if lane.stalled or broker.deaths != lane.deaths or is_deposed:
-                break_off(S, K, n)
+                on_connection_failure(S, K, n)
         send_ready(S, K, n)

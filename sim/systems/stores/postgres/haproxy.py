@@ -51,7 +51,9 @@ class Haproxy(Daemon):
         if is_new:
             self.primary = server
             self._publish()
-        if self.verdicts[server].saw(answer.outcome == "ok" and answer.message.is_primary == self.wants_primary):
+        if self.verdicts[server].record_result(
+            answer.outcome == "ok" and answer.message.is_primary == self.wants_primary
+        ):
             self._publish()
             if not self.verdicts[server].is_healthy:
                 self.cluster.cut_sessions(self.host, self.view, server)

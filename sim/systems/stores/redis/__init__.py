@@ -138,7 +138,7 @@ class RedisCache(CacheStore):
             )
         if self.is_watched and self.quorum > self.sentinels:
             text = f"got {self.quorum} of {self.sentinels} sentinels; must be at most {self.sentinels}"
-            yield InputProblem(("quorum",), f"{text}, or nobody is ever found down")
+            yield InputProblem(("quorum",), f"{text}, or the primary can never be declared down")
 
     def _ineffective_keys(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
         idle = dict.fromkeys(
