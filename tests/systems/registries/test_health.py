@@ -45,7 +45,7 @@ def test_health_check_intervals() -> None:
     prober = checker(interval="2s", fast_interval="500ms", down_interval="7s")
     seen = []
     for result in "fail", "fail", "fail", "ok", "ok":
-        prober._ended("api-1", result)
+        prober._on_result("api-1", result)
         seen.append(prober._next_delay_s("api-1"))
     assert seen == [0.5, 0.5, 7.0, 0.5, 2.0]
 
