@@ -14,14 +14,14 @@ from tests.model.balancing import test_reports as stories
 from tests.validation.reference.kernel_mutants import Mutant
 
 REPORTS = "sim.kernel.transport.load_reports"
-answer = stories.test_an_answer_says_how_the_server_was_when_it_left
+answer = stories.test_a_response_reports_the_server_load_at_the_time_it_was_sent
 
 
 def silence(fault: str, answers: int, reports: int) -> Callable[[], None]:
     """The story of one fault."""
 
     def test_silence() -> None:
-        stories.test_who_is_dead_or_cut_off_says_nothing(fault, answers, reports)
+        stories.test_a_dead_or_partitioned_server_sends_no_reports(fault, answers, reports)
 
     return test_silence
 

@@ -1,4 +1,4 @@
-"""Where compilation departs from Numba's ordinary way, results do not; nor where a version of Numba has no such way."""
+"""Shortcuts into Numba's internals do not change results, nor does their absence in another Numba version."""
 
 from __future__ import annotations
 
@@ -62,7 +62,7 @@ def works() -> list[str]:
     return [jit.raised.pop() for _ in list(jit.raised)]
 
 
-def test_numba_is_left_as_it_was() -> None:
+def test_numba_is_left_unmodified() -> None:
     before = dict(vars(codegen.JITCodeLibrary))
     assert all(piece() for piece in internals.OPTIMIZATIONS.values())
     assert works() == ["ValueError: below zero"]
@@ -70,9 +70,9 @@ def test_numba_is_left_as_it_was() -> None:
 
 
 @pytest.mark.parametrize("piece", [*internals.OPTIMIZATIONS, "all"])
-def test_each_piece_from_inside_numba_can_be_switched_off(piece: str) -> None:
+def test_each_use_of_numba_internals_can_be_switched_off(piece: str) -> None:
     internals.off.add(piece)
-    assert not all(of() for of in internals.OPTIMIZATIONS.values())
+    assert not all(is_enabled() for is_enabled in internals.OPTIMIZATIONS.values())
     assert works() == ["Exception: in compiled code" if piece == "exceptions" else "ValueError: below zero"]
 
 
@@ -95,10 +95,12 @@ def test_only_one_file_looks_inside_numba() -> None:
 
 
 @pytest.mark.slow
-def test_the_whole_kernel_gives_the_same_bits_without_any_piece() -> None:
+def test_the_kernel_gives_the_same_bits_without_any_numba_internals() -> None:
     program = "import sim; print(sim.run(sim.load('quickstart'), replications=2, workers=1).summary().to_csv())"
     environments = ({**os.environ, "DSIM_STORE": "off", "DSIM_NUMBA_WITHOUT": pieces} for pieces in ("", "all"))
-    usual, plain = (subprocess.check_output([sys.executable, "-c", program], env=of) for of in environments)
+    usual, plain = (
+        subprocess.check_output([sys.executable, "-c", program], env=environment) for environment in environments
+    )
     assert usual == plain
 
 

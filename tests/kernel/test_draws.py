@@ -145,7 +145,7 @@ def test_a_retry_at_the_source_changes_its_own_request_only() -> None:
     assert set(again.index) == set(base().index[slow_or_failed]) & set(rows.index)
 
 
-def test_requests_of_a_seed_and_of_a_replication_are_their_own() -> None:
+def test_each_seed_and_replication_has_its_own_requests() -> None:
     for rows in (runs(BASE, {"run.seed": "6"})[1], runs(BASE, replication=1)[1]):
         common = base().index.intersection(rows.index)
         assert not (rows.latency_s[common] == base().latency_s[common]).any()
@@ -229,7 +229,7 @@ def test_a_kept_draw_stays_the_same_below_a_retried_call() -> None:
     np.testing.assert_allclose(rows.latency_s - backoffs_s, rows.attempts * once.latency_s[rows.index], atol=1e-9)
 
 
-def test_a_fresh_draw_has_nothing_to_do_with_the_one_before() -> None:
+def test_a_fresh_draw_is_independent_of_the_previous_one() -> None:
     """The second attempt's latency is uncorrelated with the first's."""
     first = retried("{io: exponential(10ms)}")
     both = retried("{io: exponential(10ms)}, {fail: 40%}")

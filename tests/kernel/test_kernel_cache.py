@@ -1,4 +1,5 @@
-"""What runs is what the sources say: compiled once, and again after any edit of a kernel, policy or plugin file."""
+"""Compiled code matches its sources: it is compiled once, and again after any edit of a kernel, policy or plugin
+file."""
 
 from __future__ import annotations
 

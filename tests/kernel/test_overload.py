@@ -76,7 +76,7 @@ def test_an_overload_stops_at_the_limit(tmp_path: Path) -> None:
     assert not unbalanced(accounts_of(simulation, run))
 
 
-def test_the_command_line_keeps_what_there_is_and_says_so(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_command_line_keeps_partial_results_and_says_so(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """The other variant is finished as if nothing had happened; exit status 3."""
     monkeypatch.chdir(tmp_path)
     Path("overload.yaml").write_text(OVERLOAD)
@@ -118,7 +118,7 @@ traffic: {{users: {{to: api, arrivals: constant(100/s)}}}}
 
 
 @pytest.mark.slow
-def test_requests_whose_callers_have_given_up_are_called_so() -> None:
+def test_requests_whose_callers_have_given_up_are_reported_as_such() -> None:
     text = """
 scenario: given up
 run: {duration: 300s, warmup: 0s}
@@ -159,7 +159,7 @@ def test_memory_does_not_grow_with_what_has_finished(tmp_path: Path, record: str
     assert long - short < (16 * MB if record == "none" else 48 * MB), f"{short / MB:.0f} MB, {long / MB:.0f} MB"
 
 
-def test_the_fullest_place_may_be_a_link() -> None:
+def test_the_largest_backlog_may_be_at_a_link() -> None:
     text = """
     scenario: narrow
     run: {duration: 10s, max_in_flight: 50}
@@ -173,7 +173,7 @@ def test_the_fullest_place_may_be_a_link() -> None:
     assert "most of them at the link from b to a" in run.stopped
 
 
-def test_the_fullest_place_may_be_a_channel_or_a_queue() -> None:
+def test_the_largest_backlog_may_be_in_a_channel_or_a_queue() -> None:
     """The handlers of a request are done, and its work or its two messages wait."""
     text = """
     scenario: waiting

@@ -54,7 +54,7 @@ def all_in(thing: Any) -> Iterator[Any]:
         yield from all_in(part)
 
 
-def test_everything_is_everything() -> None:
+def test_the_everything_scenario_uses_every_feature() -> None:
     """The scenario uses each step, arrival process and distribution that is registered, but for those that need a
     store: its daemons cut runs into slices of their own. `tests/engine` compares replicated writes."""
     found = list(all_in(everything().resolve("as_it_is")))
@@ -70,19 +70,19 @@ def test_everything_is_everything() -> None:
     [*(pytest.param((name,), marks=pytest.mark.slow) for name in (NAMES[0], "every:policy")), RANDOM],
     ids=["everything", "every policy", "random"],
 )
-def test_compiled_or_interpreted(names: tuple[str, ...]) -> None:
+def test_same_bits_compiled_or_interpreted(names: tuple[str, ...]) -> None:
     interpreted = in_new_process(names, NUMBA_DISABLE_JIT="1")
     assert not {name: differences(whole(name), interpreted[name]) for name in names if whole(name) != interpreted[name]}
 
 
-def test_in_another_process() -> None:
+def test_same_bits_in_another_process() -> None:
     """Where sets, and dictionaries by hash, have another order."""
     again = in_new_process(NAMES, PYTHONHASHSEED="12345")
     assert not {name: differences(whole(name), again[name]) for name in NAMES if whole(name) != again[name]}
 
 
 @pytest.mark.parametrize("name", NAMES)
-def test_whole_or_in_a_thousand_slices(name: str) -> None:
+def test_same_bits_whole_or_in_a_thousand_slices(name: str) -> None:
     slices = 0
 
     def count(simulation: Simulation) -> None:
@@ -99,7 +99,7 @@ def test_whole_or_in_a_thousand_slices(name: str) -> None:
 
 @pytest.mark.skipif(INTERPRETED, reason="interpreted runs hold the interpreter, so that nobody calls them back")
 @pytest.mark.parametrize("name", NAMES[:2])
-def test_called_back_at_any_moment(name: str) -> None:
+def test_same_bits_with_callbacks_at_any_moment(name: str) -> None:
     """As Ctrl-C, a progress bar and the page do it, by the clock on the wall."""
     looks = 0
 
@@ -115,7 +115,7 @@ def test_called_back_at_any_moment(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", NAMES)
-def test_whatever_else_the_control_plane_looks_at(name: str) -> None:
+def test_same_bits_whatever_the_control_plane_observes(name: str) -> None:
     """A process that wakes up a thousand times to do nothing splits the kernel's run at times of its own."""
     wakes = 0
 
@@ -131,7 +131,7 @@ def test_whatever_else_the_control_plane_looks_at(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", NAMES)
-def test_traced_or_not(name: str) -> None:
+def test_same_bits_traced_or_not(name: str) -> None:
     def trace(simulation: Simulation) -> None:
         simulation.tracer = Tracer(simulation.tables, Tracing(one_in=2))
 
@@ -139,7 +139,7 @@ def test_traced_or_not(name: str) -> None:
 
 
 @pytest.mark.slow
-def test_one_worker_or_two(tmp_path: Path) -> None:
+def test_same_bits_with_one_worker_or_two(tmp_path: Path) -> None:
     runs = [run_scenario(everything(), workers=workers, directory=tmp_path / str(workers)).runs for workers in (1, 2)]
     assert len(runs[0]) == 4
     for one, two in zip(*runs, strict=True):
@@ -149,7 +149,7 @@ def test_one_worker_or_two(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("replication, seed", [(1, None), (0, 12)], ids=["replication", "seed"])
-def test_the_fingerprint_is_not_blind(replication: int, seed: int | None, tmp_path: Path) -> None:
+def test_the_fingerprint_detects_changes(replication: int, seed: int | None, tmp_path: Path) -> None:
     """Another replication and another seed change each part of it."""
     results = run_scenario(everything(), variants=["as_it_is"], seed=seed, replications=2, directory=tmp_path / "out")
     other = fingerprint(results.runs[replication])

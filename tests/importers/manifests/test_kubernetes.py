@@ -1,4 +1,4 @@
-"""Manifests as people have them, by the API references of Kubernetes, Istio, KEDA and the Gateway API."""
+"""Import of real-world manifests, following the API references of Kubernetes, Istio, KEDA and the Gateway API."""
 
 from __future__ import annotations
 
@@ -53,7 +53,7 @@ def test_a_pod(tmp_path) -> None:
     assert found["services"]["web"]["readiness_probe"] == "none"
 
 
-def test_calls_are_in_variables_and_lead_through_labels(tmp_path) -> None:
+def test_calls_are_found_in_variables_and_resolved_through_labels(tmp_path) -> None:
     settings = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "all", "namespace": "a"}}
     settings["data"] = {"PAY_ADDR": "pay.b.svc.cluster.local:5000", "name": "basket", "MAIL_URL": "http://mail"}
     env = {"WHO": {"valueFrom": {"configMapKeyRef": {"name": "all", "key": "name"}}}, "URL": "http://$(WHO):80/x"}
@@ -122,7 +122,7 @@ def test_zones_and_budgets_have_an_effect(tmp_path) -> None:
     model = scenario.resolve("drain")
     web, cart = model.services[:2]
     zones = {node.name: node.zone for node in model.nodes}
-    assert {zones[of.node] for of in cart.instances} == {"a", "b", "c"}
+    assert {zones[instance.node] for instance in cart.instances} == {"a", "b", "c"}
     assert (web.budget, cart.budget.min_available) == (None, 0.5) and not notes(scenario)
     run = Simulation(scenario.resolve("drain", ["run.duration=40s"])).run()
     assert run.logged("deregistered")[0].subject == "cart-1"
@@ -130,7 +130,7 @@ def test_zones_and_budgets_have_an_effect(tmp_path) -> None:
 
 def test_many_pods_with_limits_share_nodes(tmp_path) -> None:
     found = tree(tmp_path, *[deployment(name, main=FULL, replicas=40) for name in "abc"], deployment("free"))
-    assert [of.get("nodes") for of in found["services"].values()] == ["plain", "plain", "plain", None]
+    assert [service.get("nodes") for service in found["services"].values()] == ["plain", "plain", "plain", None]
 
 
 def test_a_budget_for_several_workloads(tmp_path) -> None:
@@ -171,7 +171,7 @@ def test_subsets_pools_and_ejection(tmp_path) -> None:
     rule = thing("DestinationRule", "x", host="cart.default.svc.cluster.local", trafficPolicy=policy, subsets=subsets)
     to = [{"destination": {"host": "cart", "subset": v}, "weight": n} for v, n in (("old", 90), ("new", 10))]
     found = tree(tmp_path, pair()[0], service("cart"), *versions, rule, route(route=to))["services"]
-    assert [of["weight"] for of in found["cart"]["steps"][1]["choose"]] == [90, 10] and "cart-off" not in found
+    assert [branch["weight"] for branch in found["cart"]["steps"][1]["choose"]] == [90, 10] and "cart-off" not in found
     own = found["cart"]["calls"]["cart-new"]
     assert (own["balance"], own["locality"], own["limit"]["envoy"]["connections"]) == ("random", "envoy", 7)
     assert own["eject"] == {"envoy": {"errors": 3, "out_for": "10min", "share": "50%", "panic": "0%"}}
@@ -189,7 +189,7 @@ def test_the_gateway_api_and_ingress(tmp_path) -> None:
 
 
 @pytest.mark.parametrize("kind", ["DEPLOYMENT", "CloneSet", None])
-def test_a_kind_that_is_not_known_is_told(tmp_path, kind: str | None) -> None:
+def test_an_unknown_kind_is_reported(tmp_path, kind: str | None) -> None:
     [warning] = fitted(tmp_path, deployment("web"), deployment("cart") | {"kind": kind}).warnings
     assert "kind" in warning and "left out" in warning
 
@@ -219,14 +219,14 @@ def test_lists_and_json_say_the_same(tmp_path) -> None:
         ("a.yaml", yaml.safe_dump(route()), "has 1 VirtualService, but no workload"),
     ],
 )
-def test_what_is_missing_is_said(tmp_path, name: str, text: str, said: str) -> None:
+def test_missing_information_is_reported(tmp_path, name: str, text: str, said: str) -> None:
     (tmp_path / name).write_text(text)
     for place in (tmp_path, tmp_path / name):
         with pytest.raises(DsimError, match=said):
             sim.fit(place)
 
 
-def test_secrets_stay_where_they_are(tmp_path) -> None:
+def test_secrets_are_not_copied_into_the_scenario(tmp_path) -> None:
     word = "hunter2"
     env = {"DB_URL": f"postgres://me:{word}@db/{word}", "API_URL": f"http://{word}", "CART_TIMEOUT": word}
     web = deployment("web", env=env, main={"args": [f"--key={word}"], "resources": {"limits": {"cpu": word}}})
@@ -245,7 +245,7 @@ def test_secrets_stay_where_they_are(tmp_path) -> None:
     "text, what",
     [(yaml.safe_dump_all(pair()), "a Kubernetes manifest"), ("services:\n  a:\n    image: b", "a Compose file")],
 )
-def test_they_are_no_scenarios(tmp_path, text: str, what: str) -> None:
+def test_manifests_are_not_accepted_as_scenarios(tmp_path, text: str, what: str) -> None:
     (tmp_path / "a.yaml").write_text(text)
     with pytest.raises(DsimError, match=f"is {what}.*, not a scenario; dsim fit"):
         sim.load(tmp_path / "a.yaml")
@@ -258,7 +258,7 @@ def test_a_rollout_runs_the_pods_of_the_deployment_that_it_names(tmp_path) -> No
     assert (name, web["instances"], web["cores"]) == ("web", 5, {"request": "200m"})
 
 
-def test_calls_stand_in_mounted_files_and_behind_secrets(tmp_path) -> None:
+def test_calls_are_found_in_mounted_files_and_behind_secrets(tmp_path) -> None:
     text = "# old: http://gone:80\nurl: http://ann:hunter2@cart:80/\n"
     settings = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "own"}, "data": {"app.yaml": text}}
     hidden = {"valueFrom": {"secretKeyRef": {"name": "s", "key": "k"}}}
@@ -270,14 +270,14 @@ def test_calls_stand_in_mounted_files_and_behind_secrets(tmp_path) -> None:
     )
     stores = deployment("x-pg", main={"image": "postgres"}), deployment("x-node", main={"image": "redis"}, replicas=3)
     found = fitted(tmp_path, web, settings, deployment("cart"), deployment("gone"), *stores)
-    assert set(next(of for of in found.services if of.name == "web").calls) == {"cart", "x-pg", "x-node"}
+    assert set(next(service for service in found.services if service.name == "web").calls) == {"cart", "x-pg", "x-node"}
     assert "hunter2" not in repr(found) and "x-node has 3 servers" in found.warnings[0]
 
 
 def ingress(to: str, **notes: str):
     found = thing("Ingress", f"to-{to}", rules=[{"http": {"paths": [{"backend": {"service": {"name": to}}}]}}])
     prefix = "nginx.ingress.kubernetes.io/"
-    found["metadata"]["annotations"] = {prefix + key.replace("_", "-"): of for key, of in notes.items()}
+    found["metadata"]["annotations"] = {prefix + key.replace("_", "-"): value for key, value in notes.items()}
     return found
 
 
@@ -285,7 +285,7 @@ def test_a_canary_of_an_ingress_gets_its_weight(tmp_path) -> None:
     ways = ingress("old"), ingress("new", canary="true", canary_weight="50", canary_weight_total="1000")
     found = tree(tmp_path, deployment("old"), deployment("new"), *ways)
     (_, choice) = found["services"][found["traffic"]["users"]["to"]]["steps"]
-    assert [(of["weight"], of["steps"][0]["call"]) for of in choice["choose"]] == [(95, "old"), (5, "new")]
+    assert [(branch["weight"], branch["steps"][0]["call"]) for branch in choice["choose"]] == [(95, "old"), (5, "new")]
 
 
 def test_a_rule_for_all_hosts_holds_where_there_is_no_other(tmp_path) -> None:
@@ -302,7 +302,7 @@ def test_a_rule_for_all_hosts_holds_where_there_is_no_other(tmp_path) -> None:
     assert found["services"]["web"]["calls"]["cart"]["balance"] == "envoy_round_robin"
 
 
-def test_what_changes_calls_and_is_not_read_is_named(tmp_path) -> None:
+def test_unread_settings_that_affect_calls_are_named(tmp_path) -> None:
     mirror = {"backendRefs": [{"name": "web"}], "filters": [{"requestMirror": {}}]}
     found = fitted(
         tmp_path,
@@ -312,13 +312,15 @@ def test_what_changes_calls_and_is_not_read_is_named(tmp_path) -> None:
         thing("BackendTrafficPolicy", "c"),
         ingress("web", proxy_read_timeout="5"),
     )
-    (note,) = (of for of in found.notes if of.startswith("Not read"))
-    assert all(of in note for of in ("portLevelSettings", "a mirror", "BackendTrafficPolicy c", "proxy-read-timeout"))
+    (note,) = (line for line in found.notes if line.startswith("Not read"))
+    assert all(
+        phrase in note for phrase in ("portLevelSettings", "a mirror", "BackendTrafficPolicy c", "proxy-read-timeout")
+    )
 
 
 def test_limits_of_knative_and_the_least_pods_of_keda(tmp_path) -> None:
     def knative(name: str, notes: dict[str, str], **pod):
-        meta = {"annotations": {f"autoscaling.knative.dev/{key}": of for key, of in notes.items()}}
+        meta = {"annotations": {f"autoscaling.knative.dev/{key}": value for key, value in notes.items()}}
         pod["containers"] = [{"image": name, "resources": {"requests": {"cpu": 1}}}]
         return thing("Service", name, api="serving.knative.dev/v1", template={"metadata": meta, "spec": pod})
 
@@ -329,7 +331,7 @@ def test_limits_of_knative_and_the_least_pods_of_keda(tmp_path) -> None:
         deployment("web"),
         thing("ScaledObject", "s", scaleTargetRef={"name": "web"}, minReplicaCount=3, triggers=[{"type": "cron"}]),
     )
-    hard, busy, web = (found["services"][of] for of in ("hard", "busy", "web"))
+    hard, busy, web = (found["services"][name] for name in ("hard", "busy", "web"))
     assert (hard["instances"], hard["autoscale"]["knative"]["target"], web["instances"]) == (12, 2, 3)
     assert hard["concurrency"] == {"threads": {"workers": 2}} and found["traffic"]["hard"]["timeout"] == "20s"
     assert busy["autoscale"]["kubernetes"]["cpu"] == "70%"
@@ -338,4 +340,4 @@ def test_limits_of_knative_and_the_least_pods_of_keda(tmp_path) -> None:
 def test_a_dry_run_of_helm_has_notes_behind_its_manifests(tmp_path) -> None:
     text = f"NAME: web\nMANIFEST:\n---\n{yaml.safe_dump(deployment('web'))}\nNOTES:\n1. Open it: so: here\n"
     (tmp_path / "out").write_text(text)
-    assert [of.name for of in sim.fit(tmp_path / "out").services] == ["web"]
+    assert [service.name for service in sim.fit(tmp_path / "out").services] == ["web"]

@@ -1,4 +1,4 @@
-"""A Compose file beside the traces of the same system: each gives what it knows, and what was seen holds."""
+"""Fitting a Compose file together with traces of the same system: both contribute, and observations take precedence."""
 
 from __future__ import annotations
 
@@ -15,24 +15,28 @@ from tests.importers.manifests.test_kubernetes import FULL
 SHOP = Path(__file__).parents[3] / "scenarios" / "traces"
 
 
-def test_the_collapse_of_the_real_shop_is_foretold_from_its_files_alone() -> None:
+def test_the_collapse_of_the_real_shop_is_predicted_from_its_files_alone() -> None:
     """Of six real runs at 56 and 60 requests a second, two never came back."""
     found = sim.fit(SHOP)
     front = yaml.safe_load(found.text)["services"]["front"]
     assert front["calls"]["stock"] == {"timeout": "1s", "retry": {"attempts": 2}} and not found.warnings
-    assert not any("wait for stock" in of.question for of in found.assumptions)
+    assert not any("wait for stock" in assumption.question for assumption in found.assumptions)
     at_60 = found.changed({"run.load": "296%", "run.duration": "150s"})
     told = answer(sim.run(at_60, replications=16, workers=1), "baseline").alerts[0]
     assert "never recovers" in told and 1 <= int(told.split()[1]) <= 12
 
 
-def test_what_was_seen_holds_and_the_difference_is_told(tmp_path) -> None:
+def test_observations_take_precedence_and_the_difference_is_reported(tmp_path) -> None:
     text = (SHOP / "compose.yml").read_text().replace(":-4}", ":-8}").replace("replicas: 2", "replicas: 3")
     text = text.replace("STOCK_TIMEOUT: 1s", "STOCK_TIMEOUT: 100ms").replace("  payment:", "  billing:")
     (tmp_path / "compose.yaml").write_text(text.replace("  prices:", "  shop-prices:"))
     found = sim.fit(tmp_path, SHOP / "shop.jsonl.zst", same={"billing": "payment"})
     services = yaml.safe_load(found.text)["services"]
-    workers = {name: of["concurrency"]["threads"]["workers"] for name, of in services.items() if "concurrency" in of}
+    workers = {
+        name: service["concurrency"]["threads"]["workers"]
+        for name, service in services.items()
+        if "concurrency" in service
+    }
     assert workers == {"front": 64, "catalog": 8, "prices": 16, "stock": 4, "payment": 16}
     assert services["catalog"]["instances"] == 2 and services["front"]["calls"]["stock"]["timeout"] == "none"
     assert [text.partition(" (")[0] for text in found.warnings] == [

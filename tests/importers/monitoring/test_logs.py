@@ -1,4 +1,4 @@
-"""Access logs of a known system give it again, and nothing of its clients."""
+"""Fitting the access logs of a known system recovers that system and leaks no client data."""
 
 from __future__ import annotations
 
@@ -24,38 +24,42 @@ def clock(at_s: float, form: str) -> str:
     return datetime.fromtimestamp(NOW_S + at_s, UTC).strftime(form)
 
 
-def asked(of: Request) -> tuple[str, int]:
-    return f"GET /{of.endpoint}/{int(of.at_s * 1000)}?token=secret HTTP/1.1", 503 if of.failed else 200
+def asked(entry: Request) -> tuple[str, int]:
+    return f"GET /{entry.endpoint}/{int(entry.at_s * 1000)}?token=secret HTTP/1.1", 503 if entry.failed else 200
 
 
-def combined(of: Request) -> str:
-    end = clock(of.at_s + of.length_s, "%d/%b/%Y:%H:%M:%S +0000")
-    return '{} - ann [{}] "{}" {} 12 "http://a/?secret" "curl"'.format(CLIENT, end, *asked(of))
+def combined(entry: Request) -> str:
+    end = clock(entry.at_s + entry.length_s, "%d/%b/%Y:%H:%M:%S +0000")
+    return '{} - ann [{}] "{}" {} 12 "http://a/?secret" "curl"'.format(CLIENT, end, *asked(entry))
 
 
-def ingress(of: Request) -> str:
-    took, server = f"{of.length_s:.3f}", f"10.0.0.{int(of.at_s * 1e3) % 3}:80"
-    return f"{combined(of)} 80 {took} [default-front-80] [] {server} 12 {took} 200 ab"
+def ingress(entry: Request) -> str:
+    took, server = f"{entry.length_s:.3f}", f"10.0.0.{int(entry.at_s * 1e3) % 3}:80"
+    return f"{combined(entry)} 80 {took} [default-front-80] [] {server} 12 {took} 200 ab"
 
 
-def istio(of: Request) -> str:
+def istio(entry: Request) -> str:
     return (
-        '[{}Z] "{}" {} - via_upstream - "-" 0 12 '.format(clock(of.at_s, "%Y-%m-%dT%H:%M:%S.%f")[:-3], *asked(of))
-        + f'{int(of.length_s * 1000)} 1 "{CLIENT}" "curl" "ab" "shop.example" "10.0.0.1:80" '
+        '[{}Z] "{}" {} - via_upstream - "-" 0 12 '.format(clock(entry.at_s, "%Y-%m-%dT%H:%M:%S.%f")[:-3], *asked(entry))
+        + f'{int(entry.length_s * 1000)} 1 "{CLIENT}" "curl" "ab" "shop.example" "10.0.0.1:80" '
         + f"outbound|80||front.default.svc.cluster.local 10.0.0.2:1 10.0.0.2:80 {CLIENT}:4 - -"
     )
 
 
-def envoy_json(of: Request) -> str:
-    fields = {"start_time": clock(of.at_s, "%Y-%m-%dT%H:%M:%S.%fZ"), "method": "GET", "path": asked(of)[0].split()[1]}
+def envoy_json(entry: Request) -> str:
+    fields = {
+        "start_time": clock(entry.at_s, "%Y-%m-%dT%H:%M:%S.%fZ"),
+        "method": "GET",
+        "path": asked(entry)[0].split()[1],
+    }
     to = {"upstream_cluster": "front", "upstream_host": "10.0.0.1:80", "x_forwarded_for": CLIENT}
-    return json.dumps(fields | to | {"response_code": asked(of)[1], "duration": int(of.length_s * 1000)})
+    return json.dumps(fields | to | {"response_code": asked(entry)[1], "duration": int(entry.length_s * 1000)})
 
 
-def haproxy(of: Request) -> str:
-    ms, (request, status) = round(of.length_s * 1000), asked(of)
+def haproxy(entry: Request) -> str:
+    ms, (request, status) = round(entry.length_s * 1000), asked(entry)
     return (
-        f"Jan  1 00:00:00 lb haproxy[1]: {CLIENT}:4 [{clock(of.at_s, '%d/%b/%Y:%H:%M:%S.%f')[:-3]}] in~ front/a "
+        f"Jan  1 00:00:00 lb haproxy[1]: {CLIENT}:4 [{clock(entry.at_s, '%d/%b/%Y:%H:%M:%S.%f')[:-3]}] in~ front/a "
         f'30/0/0/{ms}/{ms + 30} {status} 12 id=secret - ---- 1/1/0/0/0 0/0 {{secret}} "{request}"'
     )
 
@@ -69,16 +73,17 @@ def arrivals_s(found) -> np.ndarray:
     [
         (ingress, "ingress-nginx"),
         *(
-            pytest.param(*of, marks=pytest.mark.slow)
-            for of in ((istio, "envoy"), (envoy_json, "envoy"), (haproxy, "haproxy"))
+            pytest.param(*case, marks=pytest.mark.slow)
+            for case in ((istio, "envoy"), (envoy_json, "envoy"), (haproxy, "haproxy"))
         ),
     ],
 )
-def test_a_log_gives_its_system_again(tmp_path, form, proxy: str) -> None:
+def test_fitting_a_log_recovers_its_system(tmp_path, form, proxy: str) -> None:
     (tmp_path / "access.log.1.gz").write_bytes(gzip.compress("\n".join(["starting", *map(form, of_front())]).encode()))
     found = sim.fit(tmp_path)
     assert not misses(
-        found, {f"{proxy}.get_{name}": [of for of in of_front() if of.endpoint == name] for name in ("look", "buy")}
+        found,
+        {f"{proxy}.get_{name}": [entry for entry in of_front() if entry.endpoint == name] for name in ("look", "buy")},
     )
     assert list(tree(found)["services"]) == [proxy, "front"]
     assert tree(found)["services"]["front"].get("instances") == (3 if form is ingress else None)
@@ -89,7 +94,9 @@ def test_a_log_gives_its_system_again(tmp_path, form, proxy: str) -> None:
 def bursty(tmp_path) -> np.ndarray:
     """Ten a second, and 200 more in the second 30."""
     times_s = np.sort(np.concatenate([np.arange(0, 60, 0.1), 30 + np.arange(200) / 200]))
-    return arrivals_s(fitted(tmp_path, "\n".join(combined(Request("", "", "a", of, 0.0, False)) for of in times_s)))
+    return arrivals_s(
+        fitted(tmp_path, "\n".join(combined(Request("", "", "a", time_s, 0.0, False)) for time_s in times_s))
+    )
 
 
 def test_bursts_stay_and_whole_seconds_make_none(tmp_path) -> None:
@@ -140,14 +147,14 @@ BEGIN = '::1 - - [01/Jan/2026:01:00:10 +0100] "GET / HTTP/2.0" 200 1 "-" "a \\"b
         ),
     ],
 )
-def test_lines(text: str, expected) -> None:
+def test_log_lines_are_parsed(text: str, expected) -> None:
     assert {key: getattr(parse_log_line(text), key) for key in expected} == pytest.approx(
         expected, abs=1e-6, nan_ok=True
     )
 
 
 @pytest.mark.slow
-def test_a_log_and_metrics_that_disagree_are_told(tmp_path) -> None:
+def test_a_log_and_metrics_that_disagree_are_reported(tmp_path) -> None:
     metrics = 'http_requests_total{job="front"} 6\nprocess_uptime_seconds 60\n'
     [told] = fitted(tmp_path, "\n".join(map(ingress, of_front()[:100])), metrics).warnings
     assert told.startswith("front: ") and "0.100/s in got1.txt" in told
@@ -181,7 +188,7 @@ FIELDS = '"time": "2026-01-01T00:00:01Z", "url": "/a", "status": 200'
         (f'{{{FIELDS}, "duration": 50}}', math.nan, math.nan),
     ],
 )
-def test_times_in_formats_of_ones_own(text: str, length_s: float, waited_s: float) -> None:
+def test_custom_time_formats(text: str, length_s: float, waited_s: float) -> None:
     line = parse_log_line(text)
     assert (line.length_s, line.waited_s) == pytest.approx((length_s, waited_s), nan_ok=True)
     assert not line.request.startswith("- -")

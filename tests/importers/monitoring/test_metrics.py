@@ -1,4 +1,4 @@
-"""Metrics of a known system give it again; and the traps of Prometheus' formats."""
+"""Fitting the metrics of a known system recovers that system, despite the pitfalls of Prometheus formats."""
 
 from __future__ import annotations
 
@@ -25,44 +25,51 @@ COUNT = 'http_requests_total{{code="200"}} {}\n'
 def istio() -> str:
     labelled = [
         (
-            f'reporter="{reporter}",source_workload="{of.caller or "unknown"}",destination_workload="{of.service}",'
-            f'response_code="{503 if of.failed else 200}"',
-            of.length_s,
+            f'reporter="{reporter}",source_workload="{request.caller or "unknown"}",destination_workload="{request.service}",'
+            f'response_code="{503 if request.failed else 200}"',
+            request.length_s,
         )
-        for of in requests()
+        for request in requests()
         for reporter in ("source", "destination")
     ]
     return histogram("istio_request_duration_milliseconds", labelled, 1e-3) + UP
 
 
 def tempo() -> str:
-    labelled = [(f'client="{of.caller or "user"}",server="{of.service}"', of.length_s) for of in requests()]
-    count = sum(of.failed for of in of_front())
+    labelled = [
+        (f'client="{request.caller or "user"}",server="{request.service}"', request.length_s) for request in requests()
+    ]
+    count = sum(request.failed for request in of_front())
     failed = f'traces_service_graph_request_failed_total{{client="user",server="front"}} {count}'
     return histogram("traces_service_graph_request_server_seconds", labelled) + UP + failed
 
 
 def by_service():
-    return {name: [of for of in requests() if of.service == name] for name in ("front", "stock", "db")}
+    return {name: [request for request in requests() if request.service == name] for name in ("front", "stock", "db")}
 
 
 def test_a_histogram_gives_rates_latencies_and_errors_by_route(tmp_path) -> None:
     def scrape(times: int) -> str:
         labels = 'http_request_method="GET",http_route="/{}/{{id}}",http_response_status_code="{}"'
-        labelled = [(labels.format(of.endpoint, 500 if of.failed else 404), of.length_s) for of in of_front()]
+        labelled = [
+            (labels.format(request.endpoint, 500 if request.failed else 404), request.length_s)
+            for request in of_front()
+        ]
         return histogram(
             "http_server_request_duration_seconds", labelled * times, stamp=f" {(NOW_S + 60 * times) * 1000}"
         )
 
     found = fitted(tmp_path, scrape(3), scrape(2))
-    truth = {f"web.get_{name}": [of for of in of_front() if of.endpoint == name] for name in ("look", "buy")}
+    truth = {
+        f"web.get_{name}": [request for request in of_front() if request.endpoint == name] for name in ("look", "buy")
+    }
     assert not misses(found, truth) and not found.warnings
     assert "got0.txt: http_server_request_duration_seconds" in found.text
 
 
 @pytest.mark.parametrize("written", [istio, tempo])
 @pytest.mark.slow
-def test_a_graph_gives_the_calls_and_own_times(tmp_path, written) -> None:
+def test_a_service_graph_gives_the_calls_and_self_times(tmp_path, written) -> None:
     found = fitted(tmp_path, written())
     assert not misses(found, by_service())
     assert tree(found)["services"]["stock"]["steps"][1] == {"repeat": {"times": 2, "steps": [{"call": "db"}]}}
@@ -71,14 +78,14 @@ def test_a_graph_gives_the_calls_and_own_times(tmp_path, written) -> None:
 @pytest.mark.slow
 def test_counting_both_reporters_is_noticed(tmp_path, monkeypatch) -> None:
     monkeypatch.setattr(metrics, "_deduplicate_istio_reports", list)
-    assert any("rate" in of for of in misses(fitted(tmp_path, istio()), by_service()))
+    assert any("rate" in miss for miss in misses(fitted(tmp_path, istio()), by_service()))
 
 
 @pytest.mark.parametrize("mean_s", [0.02, 0.05, 0.11])
 def test_buckets_and_the_mean_both_hold(mean_s: float) -> None:
     sample_s = latency_from_buckets({0.1: 900, 0.2: 990, 1.0: 999}, 1000, mean_s).sample_s
     assert sample_s.mean() == pytest.approx(mean_s)
-    assert [np.mean(sample_s <= of) for of in (0.1, 0.2, 1.0)] == pytest.approx([0.9, 0.99, 0.999], abs=0.003)
+    assert [np.mean(sample_s <= bound_s) for bound_s in (0.1, 0.2, 1.0)] == pytest.approx([0.9, 0.99, 0.999], abs=0.003)
 
 
 @pytest.mark.slow
@@ -116,7 +123,7 @@ def test_a_summary_gives_its_quantiles(tmp_path) -> None:
 def test_where_a_rate_comes_from(tmp_path, texts, options, arrivals: str, told: str) -> None:
     found = fitted(tmp_path, *texts, **options)
     assert tree(found)["traffic"]["users"]["arrivals"] == arrivals
-    assert told in " ".join([*found.warnings, *found.notes, *(of.assumed for of in found.assumptions)])
+    assert told in " ".join([*found.warnings, *found.notes, *(assumption.assumed for assumption in found.assumptions)])
 
 
 def matrix(labels: dict[str, str], values, step_s: float = 1800.0) -> str:
@@ -150,15 +157,15 @@ def test_a_busy_day_passes_quickly_at_its_true_rates(tmp_path) -> None:
 
 
 @pytest.mark.slow
-def test_cpu_seconds_split_the_own_time(tmp_path) -> None:
+def test_cpu_seconds_split_the_self_time(tmp_path) -> None:
     lengths_s = np.random.default_rng(1).lognormal(np.log(0.04), 0.5, 12_000)
-    text = histogram("http_request_duration_seconds", [('job="api"', of) for of in lengths_s]) + UP
+    text = histogram("http_request_duration_seconds", [('job="api"', length_s) for length_s in lengths_s]) + UP
     found = fitted(tmp_path, text + 'process_cpu_seconds_total{job="api"} 120\n')
     api = tree(found)["services"]["api"]
-    assert [next(iter(of)) for of in api["steps"]] == ["cpu", "io"] and api["cores"] > 2
+    assert [next(iter(step)) for step in api["steps"]] == ["cpu", "io"] and api["cores"] > 2
     assert mean_s(api["steps"][0]["cpu"]) == pytest.approx(0.01, rel=0.01)
     assert found.agreements[0].simulated.p99_s == pytest.approx(np.quantile(lengths_s, 0.99), rel=0.15)
-    assert not any("CPU" in of.question for of in found.assumptions)
+    assert not any("CPU" in assumption.question for assumption in found.assumptions)
 
 
 def mean_s(law) -> float:
@@ -166,18 +173,24 @@ def mean_s(law) -> float:
 
 
 @pytest.mark.slow
-def test_beside_sampled_traces_they_give_the_rate_and_the_cpu(tmp_path) -> None:
+def test_with_sampled_traces_metrics_give_the_rate_and_the_cpu(tmp_path) -> None:
     traces = traces_of(scenario(SHOP), tmp_path / "traces.json", 1)
-    text = histogram("http_request_duration_seconds", [('job="front"', of.length_s) for of in of_front()] * 10) + UP
+    text = (
+        histogram("http_request_duration_seconds", [('job="front"', request.length_s) for request in of_front()] * 10)
+        + UP
+    )
     text += histogram("http_request_duration_seconds", [('job="stock"', 1.0)] * len(of_front()) * 10)
     (tmp_path / "m.prom").write_text(text + 'container_cpu_usage_seconds_total{pod="db-0",container="db"} 180\n')
     found = sim.fit(traces, tmp_path / "m.prom")
-    assert sum(of.per_s for of in found.agreements) == pytest.approx(len(of_front()) / 6, rel=0.01)
+    assert sum(agreement.per_s for agreement in found.agreements) == pytest.approx(len(of_front()) / 6, rel=0.01)
     cpu, io = tree(found)["services"]["db"]["steps"]
     assert (mean_s(cpu["cpu"]), mean_s(io["io"])) == pytest.approx((0.003, 0.006), rel=0.08)
-    assert not any(of.difference for of in found.agreements)
-    assert [of.partition(" of ")[0] for of in found.warnings] == ["stock: a mean"]
-    assert sorted(of.path[1] for of in found.assumptions if "CPU" in of.question) == ["front", "stock"]
+    assert not any(agreement.difference for agreement in found.agreements)
+    assert [warning.partition(" of ")[0] for warning in found.warnings] == ["stock: a mean"]
+    assert sorted(assumption.path[1] for assumption in found.assumptions if "CPU" in assumption.question) == [
+        "front",
+        "stock",
+    ]
 
 
 @pytest.mark.parametrize(
@@ -192,7 +205,7 @@ def test_beside_sampled_traces_they_give_the_rate_and_the_cpu(tmp_path) -> None:
         ('{"status": "error", "errorType": "bad_data", "error": "parse error"}', "the query failed"),
     ],
 )
-def test_what_is_missing_is_said(tmp_path, text: str, told: str) -> None:
+def test_missing_information_is_reported(tmp_path, text: str, told: str) -> None:
     with pytest.raises(DsimError, match=told):
         fitted(tmp_path, text)
 
@@ -214,8 +227,11 @@ def test_names_and_labels_of_the_usual_libraries() -> None:
     outcomes = [{"grpc_code": "NotFound"}, {"grpc_code": "Unavailable"}, {"status": "5xx"}, {"code": "429"}, {}]
     assert list(map(has_failed, outcomes)) == [False, True, True, False, None]
     assert route_of({"method": "get", "path": "/a/17?token=1", "endpoint": "http"}) == "GET /a/*"
-    pods = [{"pod": "cart-7d9f8b6c5d-x2x4z", "id": "/", "container": of} for of in ("app", "", "POD", "istio-proxy")]
-    assert [workload_of("container_cpu_usage_seconds_total", of) for of in pods] == ["cart", None, None, None]
+    pods = [
+        {"pod": "cart-7d9f8b6c5d-x2x4z", "id": "/", "container": container}
+        for container in ("app", "", "POD", "istio-proxy")
+    ]
+    assert [workload_of("container_cpu_usage_seconds_total", pod) for pod in pods] == ["cart", None, None, None]
 
 
 @pytest.mark.slow
@@ -223,10 +239,10 @@ def test_versions_share_the_calls_for_their_name_and_the_monitoring_is_left_out(
     line = 'istio_requests_total{{source_workload="{}",destination_service_name="{}",destination_workload="{}"}} {}\n'
     calls = ("unknown", "front", "front", 60), ("front", "cart", "cart-v1", 90), ("front", "cart", "cart-v2", 30)
     own = 'prometheus_http_requests_total{job="prometheus",handler="/api/v1/query"} 7\n'
-    services = tree(fitted(tmp_path, "".join(line.format(*of) for of in calls) + own + UP))["services"]
+    services = tree(fitted(tmp_path, "".join(line.format(*call) for call in calls) + own + UP))["services"]
     assert list(services) == ["front", "cart", "cart-v1", "cart-v2"]
     assert services["front"]["steps"][1]["repeat"] == {"times": 2, "steps": [{"call": "cart"}]}
-    assert [of["weight"] for of in services["cart"]["steps"][1]["choose"]] == ["75%", "25%"]
+    assert [branch["weight"] for branch in services["cart"]["steps"][1]["choose"]] == ["75%", "25%"]
 
 
 COMPOSE = """
@@ -241,7 +257,9 @@ services:
 def test_calls_that_a_manifest_suggests_are_counted_by_metrics(tmp_path) -> None:
     text = 'http_requests_total{job="api"} 120\nhttp_requests_total{job="stock"} 360\n' + UP
     found = fitted(tmp_path, COMPOSE, text)
-    assert {of.name: of.per_s for of in found.services} == pytest.approx({"edge": 2, "api": 2, "stock": 6})
+    assert {service.name: service.per_s for service in found.services} == pytest.approx(
+        {"edge": 2, "api": 2, "stock": 6}
+    )
     assert tree(found)["services"]["api"]["instances"] == 2 and not found.warnings
 
 
@@ -255,7 +273,7 @@ def test_a_single_route_beside_the_endpoint_of_probes(tmp_path) -> None:
 
 def test_a_sum_without_its_count_does_not_spoil_the_mean(tmp_path) -> None:
     lines = '_sum{code="200"} 2', '_count{code="200"} 100', '_sum{code="404"} 50'
-    text = "".join(f"http_request_duration_seconds{of}\n" for of in lines)
+    text = "".join(f"http_request_duration_seconds{line}\n" for line in lines)
     assert tree(fitted(tmp_path, text))["services"]["web"]["steps"] == [{"io": "exponential(20ms)"}]
 
 
@@ -303,19 +321,19 @@ def test_only_the_requests_that_were_served_count_and_each_once(tmp_path, case: 
     assert row.recorded.p50_s == pytest.approx(0.04, rel=0.1)
 
 
-def test_which_names_may_be_one() -> None:
+def test_which_names_may_denote_the_same_service() -> None:
     alike = "checkout chekout, checkout Check_Out, cart crat, cart cart-svc, order orders, cartservice cartservise"
     apart = "cart card, web-1 web-2, web1 web12, shard-a shard-b, shard shard-b, servicea serviceb, user users-db"
     assert all(are_alike(*pair.split()) for pair in alike.split(", "))
     assert not any(are_alike(*pair.split()) for pair in apart.split(", "))
 
 
-def test_a_misspelt_service_is_told_and_its_hint_adds_the_requests_up(tmp_path) -> None:
+def test_a_misspelt_service_is_reported_and_its_hint_adds_the_requests_up(tmp_path) -> None:
     text = 'http_requests_total{job="chekout"} 60\nhttp_requests_total{job="checkout"} 600\n' + UP
     (told,) = fitted(tmp_path, text).warnings
     assert "became two services" in told and "--same chekout=checkout." in told
     found = fitted(tmp_path, text, same={"chekout": "checkout"})
-    assert [(of.name, of.per_s) for of in found.services] == [("checkout", 11.0)] and not found.warnings
+    assert [(service.name, service.per_s) for service in found.services] == [("checkout", 11.0)] and not found.warnings
 
 
 def test_two_spellings_cut_a_graph_until_they_are_one(tmp_path) -> None:
@@ -326,9 +344,9 @@ def test_two_spellings_cut_a_graph_until_they_are_one(tmp_path) -> None:
     assert list(found["traffic"]) == ["users"] and {"call": "db"} in found["services"]["Cart"]["steps"]
 
 
-def test_a_label_is_held_against_the_names_of_manifests(tmp_path) -> None:
+def test_a_label_is_compared_with_the_names_in_manifests(tmp_path) -> None:
     compose = "services:\n  orders: {image: a}\n  reader: {image: a}\n  leader: {image: a}\n"
-    text = "".join(f'http_requests_total{{job="{of}"}} 60\n' for of in ("ordres", "reader", "leader")) + UP
+    text = "".join(f'http_requests_total{{job="{job}"}} 60\n' for job in ("ordres", "reader", "leader")) + UP
     (told,) = fitted(tmp_path, compose, text).warnings
     assert "--same ordres=orders" in told
 
@@ -342,10 +360,13 @@ def test_a_label_is_held_against_the_names_of_manifests(tmp_path) -> None:
         ),
         ('http_requests_total{serviceName="api",job="all"} 5', "call it service_name"),
         ('http_requests_total{code="200"} 5', "has series that name no service"),
-        ("\n".join(f'http_requests_total{{job="b",namespace="{of}"}} 5' for of in "xy"), "added up: b (x and y)"),
+        (
+            "\n".join(f'http_requests_total{{job="b",namespace="{namespace}"}} 5' for namespace in "xy"),
+            "added up: b (x and y)",
+        ),
         ('grpc_server_handled_total{service="api"} 5', "has requests in grpc_server_handled_total too"),
         ('http_latency_sum{job="b"} 200\nhttp_latency_count{job="b"} 5', "names no unit. As seconds its mean is 40 s"),
     ],
 )
-def test_what_may_be_misread_is_told(tmp_path, more: str, told: str) -> None:
+def test_ambiguous_metrics_are_reported(tmp_path, more: str, told: str) -> None:
     assert told in " ".join(fitted(tmp_path, f"{API}{more}\n{UP}").warnings)

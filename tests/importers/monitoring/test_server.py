@@ -1,4 +1,4 @@
-"""A Prometheus of our own, on this machine."""
+"""Importing metrics from a local Prometheus test server."""
 
 from __future__ import annotations
 
@@ -70,7 +70,7 @@ def prometheus(path: str, given: dict[str, str]) -> tuple[int, str]:
     elif "increase" in query:
         result = [{"metric": job, "value": [0, "360" if "_sum" in query else "7200"]}]
     else:
-        result = [{"metric": job | {"instance": of}, "value": [0, "1"]} for of in "ab"]
+        result = [{"metric": job | {"instance": instance}, "value": [0, "1"]} for instance in "ab"]
     return 200, json.dumps({"status": "success", "data": {"resultType": "vector", "result": result}})
 
 
@@ -79,7 +79,7 @@ def test_a_server_is_asked_for_the_time_that_it_has() -> None:
         found = sim.fit(f"{address}/prom/graph?g0.expr=up", since="2h")
     assumed = {"cores": 1, "cpu_share": "100%", "io_scale": "95%"}
     assert tree(found)["services"]["api"] == {"instances": 2, "steps": [{"io": "exponential(50ms)"}], **assumed}
-    rates = [float(of["rate"][:-2]) for of in tree(found)["traffic"]["users"]["arrivals"]["steps"]]
+    rates = [float(step["rate"][:-2]) for step in tree(found)["traffic"]["users"]["arrivals"]["steps"]]
     assert (rates[0], rates[-1]) == pytest.approx((1, 3), rel=0.03)
     login = "Basic " + base64.b64encode(b"ann:s3/cret").decode()
     assert all(path.startswith("/prom/api/v1/") and given == login for path, given in asked)
@@ -97,14 +97,14 @@ def test_a_server_is_asked_for_the_time_that_it_has() -> None:
         (lambda *_: (time.sleep(0.7), ""), "no complete response in 0.5 s"),
     ],
 )
-def test_what_goes_wrong_is_said_without_the_password(monkeypatch, answer, told: str) -> None:
+def test_errors_are_reported_without_the_password(monkeypatch, answer, told: str) -> None:
     monkeypatch.setattr(server, "TIMEOUT_S", 0.5 if "0.5 s" in told else 30.0)
     with serving(answer) as (address, asked), pytest.raises(DsimError, match=told) as error:
         sim.fit(address)
     assert len(asked) == 1 and "cret" not in str(error.value)
 
 
-def test_a_mistyped_address_keeps_its_password_too() -> None:
+def test_a_mistyped_address_does_not_leak_its_password() -> None:
     with serving(prometheus) as (address, asked):
         for wrong in (address.replace("%2F", "/"), address.removeprefix("http://")):
             with pytest.raises(DsimError) as error:
@@ -146,7 +146,7 @@ def test_a_bad_certificate_gets_no_password(tmp_path, monkeypatch, name: str, is
     assert not asked and "cret" not in str(error.value)
 
 
-def test_the_wrong_scheme_is_told_and_the_other_is_not_tried(tmp_path) -> None:
+def test_a_wrong_scheme_is_reported_and_the_other_is_not_tried(tmp_path) -> None:
     with serving(prometheus) as (address, asked), pytest.raises(DsimError, match=r"TLS .*write http://"):
         sim.fit(address.replace("http:", "https:"))
     with serving(prometheus, certificate(tmp_path)) as (address, too), pytest.raises(DsimError, match="needs https"):

@@ -1,4 +1,4 @@
-"""A known system, simulated, and its requests as Prometheus and proxies write them down."""
+"""A simulated known system, and its requests in the formats of Prometheus and of proxy logs."""
 
 from __future__ import annotations
 
@@ -42,23 +42,23 @@ class Request(NamedTuple):
 @cache
 def requests() -> tuple[Request, ...]:
     spans = simulated(SHOP, "62s")
-    service = {(of.trace, of.id): of.service for of in spans}
-    served, first_us = [of for of in spans if of.kind == SERVER], min(of.start_us for of in spans)
+    service = {(span.trace, span.id): span.service for span in spans}
+    served, first_us = [span for span in spans if span.kind == SERVER], min(span.start_us for span in spans)
     return tuple(
         Request(
-            service.get((of.trace, of.parent), "") * (of.service != "front"),
-            of.service,
-            of.name.rpartition(".")[2],
-            (of.start_us - first_us) / 1e6,
-            (of.end_us - of.start_us) / 1e6,
-            of.failed,
+            service.get((span.trace, span.parent), "") if span.service != "front" else "",
+            span.service,
+            span.name.rpartition(".")[2],
+            (span.start_us - first_us) / 1e6,
+            (span.end_us - span.start_us) / 1e6,
+            span.failed,
         )
-        for of in served
+        for span in served
     )
 
 
 def of_front() -> list[Request]:
-    return [of for of in requests() if of.service == "front"]
+    return [request for request in requests() if request.service == "front"]
 
 
 def histogram(name: str, labelled: Iterable[tuple[str, float]], unit_s: float = 1.0, stamp: str = "") -> str:
@@ -66,13 +66,16 @@ def histogram(name: str, labelled: Iterable[tuple[str, float]], unit_s: float = 
     lengths_s, lines = defaultdict(list), [f"# TYPE {name} histogram"]
     for labels, length_s in labelled:
         lengths_s[labels].append(length_s)
-    for labels, of in lengths_s.items():
-        lines.append(f'{name}_bucket{{{labels},le="+Inf"}} {len(of)}{stamp}')
+    for labels, samples_s in lengths_s.items():
+        lines.append(f'{name}_bucket{{{labels},le="+Inf"}} {len(samples_s)}{stamp}')
         for bound_s in sorted(BOUNDS_S, key=str, reverse=True):
             lines.append(
-                f'{name}_bucket{{{labels},le="{bound_s / unit_s:g}"}} {np.sum(np.array(of) <= bound_s)}{stamp}'
+                f'{name}_bucket{{{labels},le="{bound_s / unit_s:g}"}} {np.sum(np.array(samples_s) <= bound_s)}{stamp}'
             )
-        lines += [f"{name}_sum{{{labels}}} {sum(of) / unit_s}{stamp}", f"{name}_count{{{labels}}} {len(of)}{stamp}"]
+        lines += [
+            f"{name}_sum{{{labels}}} {sum(samples_s) / unit_s}{stamp}",
+            f"{name}_count{{{labels}}} {len(samples_s)}{stamp}",
+        ]
     return "\n".join(lines) + "\n"
 
 
@@ -91,10 +94,10 @@ def tree(found: Fit):
 
 def misses(found: Fit, truth: dict[str, list[Request]]) -> list[str]:
     """Rates within 2 %, p50 within 10 % and p99 within 20 % of the requests themselves, and errors within 3 σ."""
-    rows, missed = {of.source: of for of in found.agreements}, []
+    rows, missed = {agreement.source: agreement for agreement in found.agreements}, []
     for name, own in truth.items():
-        p50_s, p99_s = np.quantile([of.length_s for of in own if not of.failed], [0.5, 0.99])
-        errors, got = np.mean([of.failed for of in own]), rows[name].simulated
+        p50_s, p99_s = np.quantile([request.length_s for request in own if not request.failed], [0.5, 0.99])
+        errors, got = np.mean([request.failed for request in own]), rows[name].simulated
         for what, was, now, within in (
             ("rate", len(own) / 60.0, rows[name].per_s, 0.02),
             ("p50", p50_s, got.p50_s, 0.1),

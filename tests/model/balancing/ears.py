@@ -1,4 +1,4 @@
-"""A policy that writes down all that servers say."""
+"""A balancing policy that records all load reports of the servers."""
 
 # ruff: noqa: N805, RUF012 — hooks are compiled functions, not methods; declarations are read, never changed
 

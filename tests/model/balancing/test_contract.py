@@ -1,4 +1,4 @@
-"""What every balancing policy keeps, also those that are added later."""
+"""The contract of every balancing policy, including those added later."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ UNEVEN = {
 
 
 @pytest.mark.parametrize("name", POLICIES)
-def test_it_picks_a_server_that_it_is_given_and_counts_right(name: str) -> None:
+def test_a_policy_picks_one_of_the_given_servers_and_counts_correctly(name: str) -> None:
     """While servers come, go and are ejected, and attempts end in every way, in any order."""
     rng = np.random.default_rng(7)
     client = Client(name, SERVERS)

@@ -96,7 +96,7 @@ MUTANTS = [
 
 
 @pytest.mark.parametrize("function, right, wrong, check", MUTANTS)
-def test_planted_mistakes_are_noticed(function: str, right: str, wrong: str, check: Callable[[], None]) -> None:
+def test_mutants_are_caught(function: str, right: str, wrong: str, check: Callable[[], None]) -> None:
     with (
         planted(Mutant("sim.model.balancing.envoy", function, right, wrong)),
         pytest.raises((AssertionError, IndexError)),

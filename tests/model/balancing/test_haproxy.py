@@ -121,8 +121,6 @@ OTHERS = [
 
 
 @pytest.mark.parametrize("file, function, right, wrong, check", [("haproxy", *mutant) for mutant in MUTANTS] + OTHERS)
-def test_planted_mistakes_are_noticed(
-    file: str, function: str, right: str, wrong: str, check: Callable[[], None]
-) -> None:
+def test_mutants_are_caught(file: str, function: str, right: str, wrong: str, check: Callable[[], None]) -> None:
     with planted(Mutant(f"sim.model.balancing.{file}", function, right, wrong)), pytest.raises(AssertionError):
         check()

@@ -65,7 +65,7 @@ def shares(ring: Client) -> np.ndarray:
 
 
 @pytest.mark.parametrize("servers, rings, expected", [(10, 60, 1.159), (100, 8, 1.269)])
-def test_the_busiest_of_n_servers_with_100_places_each(
+def test_the_busiest_of_n_servers_with_100_ring_points_each(
     servers: int, rings: int, expected: float, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Shares are Beta(V, V(N - 1)); of the greatest of N the mean is known."""
@@ -236,10 +236,10 @@ MISTAKES = {
 
 
 @pytest.mark.parametrize("mistake", MISTAKES)
-def test_a_planted_mistake_is_noticed(mistake: str) -> None:
+def test_a_mutant_is_caught(mistake: str) -> None:
     with planted(MISTAKES[mistake]), pytest.raises((AssertionError, IndexError)):
         check_all()
 
 
-def test_clients_that_know_the_same_share_a_table() -> None:
+def test_clients_with_the_same_view_share_a_table() -> None:
     assert len(tables_of(5, "ring_hash")) == 1

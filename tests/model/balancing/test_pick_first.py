@@ -74,6 +74,6 @@ MUTANTS = [
 
 
 @pytest.mark.parametrize("function, right, wrong, check", MUTANTS)
-def test_planted_mistakes_are_noticed(function: str, right: str, wrong: str, check: Callable[[], None]) -> None:
+def test_mutants_are_caught(function: str, right: str, wrong: str, check: Callable[[], None]) -> None:
     with planted(Mutant("sim.model.balancing.pick_first", function, right, wrong)), pytest.raises(AssertionError):
         check()

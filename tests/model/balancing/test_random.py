@@ -19,7 +19,7 @@ def test_shares_follow_the_weights() -> None:
     check_shares()
 
 
-def test_a_planted_mistake_is_noticed() -> None:
+def test_a_mutant_is_caught() -> None:
     mutant = Mutant("sim.model.balancing.shared", "draw_by_weight", "seed, draw + 1", "seed, draw")
     with planted(mutant), pytest.raises(AssertionError):
         check_shares()

@@ -1,4 +1,4 @@
-"""Policies that go by what servers report, rule by rule: gRPC's weighted round robin, Prequal, C3, idle queues."""
+"""Policies based on servers' load reports, rule by rule: gRPC's weighted round robin, Prequal, C3 and idle queues."""
 
 from __future__ import annotations
 
@@ -226,6 +226,6 @@ def test_the_rules(check: Callable[[], None]) -> None:
 
 
 @pytest.mark.parametrize("check, mistake", MISTAKES)
-def test_a_planted_mistake_is_noticed(check: Callable[[], None], mistake: Mutant) -> None:
+def test_a_mutant_is_caught(check: Callable[[], None], mistake: Mutant) -> None:
     with planted(mistake), pytest.raises((AssertionError, IndexError)):
         check()

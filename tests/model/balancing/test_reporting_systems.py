@@ -1,4 +1,4 @@
-"""Whole systems whose clients go by what servers report: who wins and who loses, as papers and measurements say."""
+"""Whole systems that balance by load reports: which policy wins where, as papers and measurements show."""
 
 from __future__ import annotations
 
@@ -77,7 +77,7 @@ failures: {others: {at: 5s, stress: [machine-1, machine-2, machine-3], cores: 2}
 """
 
 
-def test_balancing_the_use_of_cpu_loses_where_others_take_it() -> None:
+def test_balancing_by_cpu_utilization_loses_where_neighbours_use_the_cpu() -> None:
     """Prequal's claim (Wydrowski et al., sections 1 and 5): equal use of CPU is not what requests need."""
     assert p99_s(ANTAGONISTS, "prequal") < 0.5 * p99_s(ANTAGONISTS, "grpc_weighted_round_robin")
 

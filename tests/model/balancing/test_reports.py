@@ -1,4 +1,4 @@
-"""What servers say about their load: in answers, to probes, and when they have nothing left to do."""
+"""Servers' load reports: in responses, in replies to probes, and on becoming idle."""
 
 from __future__ import annotations
 
@@ -46,7 +46,7 @@ def heard(times_s: Sequence[float], changes: dict[str, str] | None = None, more:
     return pd.DataFrame(words[1 : 1 + count * width].view(np.float64).reshape(count, width), columns=ears.FIELDS)
 
 
-def of(table: pd.DataFrame, what: int, *columns: str) -> list[Any]:
+def reported(table: pd.DataFrame, what: int, *columns: str) -> list[Any]:
     rows = table[table["what"] == what][list(columns)].round(6).to_numpy().tolist()
     return [row[0] for row in rows] if len(columns) == 1 else rows
 
@@ -55,17 +55,17 @@ ANSWER, REPORT, IDLE = range(3)
 
 
 @pytest.mark.slow
-def test_an_answer_says_how_the_server_was_when_it_left() -> None:
+def test_a_response_reports_the_server_load_at_the_time_it_was_sent() -> None:
     """Three requests, 10 ms apart, at a server that needs 100 ms for each, 5 ms away."""
     table = heard([1.0, 1.01, 1.02])
-    assert of(table, ANSWER, "now", "present", "waiting") == [[1.11, 2, 1], [1.21, 1, 0], [1.31, 0, 0]]
-    assert of(table, ANSWER, "service_s") == [0.01, 0.019, 0.0271]  # 10 % of the way to 100 ms each time
-    assert of(table, REPORT, "started", "now", "present", "waiting") == [
+    assert reported(table, ANSWER, "now", "present", "waiting") == [[1.11, 2, 1], [1.21, 1, 0], [1.31, 0, 0]]
+    assert reported(table, ANSWER, "service_s") == [0.01, 0.019, 0.0271]  # 10 % of the way to 100 ms each time
+    assert reported(table, REPORT, "started", "now", "present", "waiting") == [
         [1.0, 1.01, 1, 0],
         [1.01, 1.02, 2, 1],
         [1.02, 1.03, 3, 2],
     ]
-    assert of(table, IDLE, "now") == [0.005, 1.31]  # it starts, and it has served all
+    assert reported(table, IDLE, "now") == [0.005, 1.31]  # it starts, and it has served all
 
 
 def test_a_server_measures_itself_by_the_second() -> None:
@@ -77,12 +77,12 @@ def test_a_server_measures_itself_by_the_second() -> None:
     assert last["service_s"] == 0.0  # failures may be fast
 
 
-def test_it_promises_the_median_latency_of_requests_that_found_as_many() -> None:
+def test_a_server_reports_the_median_latency_of_requests_at_the_same_concurrency() -> None:
     """After bursts of three the server has served requests in 100, 200 and 300 ms, which found 0, 1 and 2 others."""
     bursts = [second + 0.001 * number for second in range(1, 7) for number in range(3)]
     table = heard([*bursts, 7.5])
-    assert of(table, REPORT, "present")[-4:] == [1, 2, 3, 1]
-    assert of(table, REPORT, "latency_s")[-4:] == pytest.approx([0.199, 0.298, 0.298, 0.199])
+    assert reported(table, REPORT, "present")[-4:] == [1, 2, 3, 1]
+    assert reported(table, REPORT, "latency_s")[-4:] == pytest.approx([0.199, 0.298, 0.298, 0.199])
 
 
 @pytest.mark.parametrize(
@@ -94,9 +94,9 @@ def test_it_promises_the_median_latency_of_requests_that_found_as_many() -> None
         ("pause: api-1", 2, 2),
     ],
 )
-def test_who_is_dead_or_cut_off_says_nothing(fault: str, answers: int, reports: int) -> None:
+def test_a_dead_or_partitioned_server_sends_no_reports(fault: str, answers: int, reports: int) -> None:
     """And who is paused answers afterwards."""
     table = heard([2.0, 2.1], more=f"failures: {{x: {{at: 1500ms, {fault}, for: 900ms}}}}\n")
-    assert sum(of(table, ANSWER, "known")) == answers
-    assert len(of(table, REPORT, "now")) == reports
-    assert min(of(table, REPORT, "now"), default=9.0) >= 2.4
+    assert sum(reported(table, ANSWER, "known")) == answers
+    assert len(reported(table, REPORT, "now")) == reports
+    assert min(reported(table, REPORT, "now"), default=9.0) >= 2.4

@@ -1,4 +1,4 @@
-"""Histories of clients of a correct lock, of any length; and the obvious slow checker."""
+"""Client histories of a correct lock, of any length, and a brute-force linearizability checker."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The search against the obvious one on small histories, and by itself on long ones."""
+"""The linearizability search, checked against brute force on small histories and run alone on long ones."""
 
 from __future__ import annotations
 
@@ -59,12 +59,12 @@ def compare(examples: int, derandomize: bool) -> None:
     assert told == {True, False}
 
 
-def test_it_says_what_the_obvious_search_says() -> None:
+def test_the_search_agrees_with_brute_force() -> None:
     compare(300, derandomize=True)
 
 
 @pytest.mark.slow
-def test_it_says_what_the_obvious_search_says_of_many() -> None:
+def test_the_search_agrees_with_brute_force_on_many_histories() -> None:
     """Other histories each time: a wrong reduction showed once in some thousands."""
     compare(5000, derandomize=False)
 
@@ -139,7 +139,7 @@ def test_a_search_that_is_too_long_says_so(monkeypatch: pytest.MonkeyPatch) -> N
     )
 
 
-def test_the_check_tells_each_lock_that_fails() -> None:
+def test_the_check_reports_each_lock_that_fails() -> None:
     check = LinearizableCheck()
     for key in ("x", "y", "z"):
         for called_s in (0.0, 6.0 if key == "z" else 2.0):

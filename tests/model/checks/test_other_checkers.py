@@ -1,4 +1,4 @@
-"""Gossip, fencing and views: good histories pass, violations made by hand are told."""
+"""The gossip, fencing and view checkers pass good histories and report hand-made violations."""
 
 from __future__ import annotations
 
@@ -52,7 +52,7 @@ def test_another_observer_may_still_have_it_alive(gossip: Gossip) -> None:
     assert not gossip.check.violations()
 
 
-def test_who_begins_anew_or_reaps_forgets(gossip: Gossip) -> None:
+def test_an_observer_that_restarts_or_reaps_forgets(gossip: Gossip) -> None:
     gossip.tell("a", "b", "forgotten", 2)
     gossip.tell("a", "b", "alive", 1)
     gossip.check.observe(ObserverRestarted(9.0, "lan", "a"))
@@ -69,7 +69,9 @@ def test_who_begins_anew_or_reaps_forgets(gossip: Gossip) -> None:
         ("c", "alive", 7, "has c at incarnation 7; the member itself never went beyond 1"),
     ],
 )
-def test_what_an_observer_may_not_believe(gossip: Gossip, member: str, state: str, incarnation: int, told: str) -> None:
+def test_invalid_observer_beliefs_are_violations(
+    gossip: Gossip, member: str, state: str, incarnation: int, told: str
+) -> None:
     gossip.tell("a", member, state, incarnation)
     (sentence,) = gossip.check.violations()
     assert told in sentence
@@ -96,7 +98,7 @@ def test_two_holders_of_one_token() -> None:
     assert sentence == "ledger at 1 s: b writes with token 1, which is a's"
 
 
-def test_resources_are_apart() -> None:
+def test_resources_are_checked_separately() -> None:
     check = FencingCheck()
     check.observe(GuardedWrite(0.0, "ledger", "a", 2, True))
     check.observe(GuardedWrite(1.0, "stock", "b", 1, True))

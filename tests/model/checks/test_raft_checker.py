@@ -78,7 +78,7 @@ def test_a_leader_that_overwrites_its_own_log(story: Story) -> None:
     assert "Leader Append-Only: a, leader of term 1, overwrites its log from index 3" in story.check.violations()[0]
 
 
-def test_an_entry_behind_another_than_elsewhere(story: Story) -> None:
+def test_an_entry_with_different_predecessors_in_two_logs(story: Story) -> None:
     story.tell("c", "follower", 3, appended=entries(1, 2, 3))
     story.tell("d", "follower", 3, appended=entries(1, 1, 3))
     assert "Log Matching: d has index 3 of term 3 behind an entry of term 1; another log has it" in story.sentence
@@ -123,7 +123,7 @@ def test_two_entries_committed_at_one_index(story: Story) -> None:
     )
 
 
-def test_something_else_is_applied(story: Story) -> None:
+def test_an_applied_entry_differs_from_the_committed_one(story: Story) -> None:
     story.tell("b", "follower", 1, 2, applied=(LogEntry(1, 2, "else"),))
     assert "State Machine Safety: b applies 'else' of term 1 at index 2; committed there is '2@1'" in story.sentence
 
@@ -170,7 +170,7 @@ def test_another_entry_than_the_committed_one_after_a_restart(story: Story) -> N
     assert "d restarts with index 2 of term 2; committed is term 1" in story.sentence
 
 
-def test_groups_are_apart(story: Story) -> None:
+def test_groups_are_checked_separately(story: Story) -> None:
     story.check.observe(MemberState(9.0, "consul", "b", "leader", 1, 0))
     assert not story.check.violations()
 
@@ -186,6 +186,6 @@ def test_memory_is_bounded(monkeypatch: pytest.MonkeyPatch) -> None:
     assert not check.violations()
 
 
-def test_it_is_registered() -> None:
+def test_the_raft_checker_is_registered() -> None:
     assert {name: check.name for name, check in CHECKS.items()} == {name: name for name in CHECKS}
     assert {"raft", "linearizable", "swim", "fencing"} <= set(CHECKS)

@@ -1,4 +1,4 @@
-"""Filters whose hooks are called by hand, for stories that can be checked line by line."""
+"""Call the hooks of filters directly, for worked examples that can be checked line by line."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
-"""Requests at known times to a service that takes 100 ms for each: what becomes of them, in the simulator, and by a
-plain twin of the line in which callers' requests wait."""
+"""Requests at known times to a service that takes 100 ms each: their outcomes in the simulator, and in a plain
+reference model of the client queue."""
 
 from __future__ import annotations
 

@@ -18,35 +18,35 @@ def client() -> Any:
 
 
 def check_quantiles() -> None:
-    times, of = np.random.default_rng(1).lognormal(-5.0, 1.0, 20_000), client()
+    times, state = np.random.default_rng(1).lognormal(-5.0, 1.0, 20_000), client()
     for number, seconds in enumerate(times):
-        response_times.record_response_time(of, 30.0 * number / len(times), seconds)
+        response_times.record_response_time(state, 30.0 * number / len(times), seconds)
     for share in (0.5, 0.95, 0.98, 0.999):
-        assert response_times.response_time_quantile(of, share, 100) == pytest.approx(
+        assert response_times.response_time_quantile(state, share, 100) == pytest.approx(
             np.quantile(times, share), rel=0.01
         )
 
 
 def check_what_it_forgets() -> None:
-    of = client()
+    state = client()
     for _ in range(100):
-        response_times.record_response_time(of, 5.0, 1.0)
-    assert response_times.response_time_quantile(of, 0.5, 101) == 0.0
+        response_times.record_response_time(state, 5.0, 1.0)
+    assert response_times.response_time_quantile(state, 0.5, 101) == 0.0
     for now, known in ((29.9, 101), (30.0, 2), (1000.0, 1)):
-        response_times.record_response_time(of, now, 0.001)
+        response_times.record_response_time(state, now, 0.001)
         assert (
-            response_times.response_time_quantile(of, 0.5, known)
+            response_times.response_time_quantile(state, 0.5, known)
             > 0.0
-            == response_times.response_time_quantile(of, 0.5, known + 1)
+            == response_times.response_time_quantile(state, 0.5, known + 1)
         ), now
-    assert response_times.response_time_quantile(of, 0.5, 1) == pytest.approx(0.001, rel=0.05)
+    assert response_times.response_time_quantile(state, 0.5, 1) == pytest.approx(0.001, rel=0.05)
 
 
 def test_quantiles_are_within_one_percent() -> None:
     check_quantiles()
 
 
-def test_old_answers_are_forgotten_and_a_few_say_nothing() -> None:
+def test_old_responses_are_forgotten_and_too_few_give_no_quantile() -> None:
     check_what_it_forgets()
 
 
@@ -59,6 +59,6 @@ def test_old_answers_are_forgotten_and_a_few_say_nothing() -> None:
         ("record_response_time", "window - WINDOWS", "window - 1", check_what_it_forgets),
     ],
 )
-def test_a_planted_mistake_is_noticed(function: str, right: str, wrong: str, check: Any) -> None:
+def test_a_mutant_is_caught(function: str, right: str, wrong: str, check: Any) -> None:
     with planted(Mutant("sim.model.filters.response_times", function, right, wrong)), pytest.raises(AssertionError):
         check()

@@ -170,7 +170,7 @@ MUTANTS = [
 
 
 @pytest.mark.parametrize("function, right, wrong, check", MUTANTS)
-def test_planted_mistakes_are_noticed(function: str, right: str, wrong: str, check: Callable[[], None]) -> None:
+def test_mutants_are_caught(function: str, right: str, wrong: str, check: Callable[[], None]) -> None:
     mutant = Mutant("sim.model.filters.breaker", function, right, wrong)
     with planted(mutant), pytest.raises(AssertionError):
         check()

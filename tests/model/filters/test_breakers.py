@@ -161,9 +161,7 @@ MUTANTS = [
 
 
 @pytest.mark.parametrize("module, function, right, wrong, check", MUTANTS)
-def test_planted_mistakes_are_noticed(
-    module: str, function: str, right: str, wrong: str, check: Callable[[], None]
-) -> None:
+def test_mutants_are_caught(module: str, function: str, right: str, wrong: str, check: Callable[[], None]) -> None:
     with planted(Mutant(f"sim.model.filters.{module}", function, right, wrong)), pytest.raises(AssertionError):
         check()
 
@@ -186,7 +184,7 @@ traffic:
     "breaker, values",
     [("gobreaker", ""), ("polly", "minimum: 10,"), ("hystrix", "minimum: 10,"), ("resilience4j", "window: 10,")],
 )
-def test_what_a_limit_refuses_has_failed_for_the_breaker(breaker: str, values: str) -> None:
+def test_a_call_rejected_by_a_limit_counts_as_a_failure_for_the_breaker(breaker: str, values: str) -> None:
     """Two calls are under way for the first second. 18 others are refused, and that opens the breaker."""
     model = load_text(SCENARIO.replace("BREAKER", breaker).replace("VALUES", values), "s.yaml").resolve("baseline")
     assert simulate(model).scope("source", "user").attempts["ok"] == 2

@@ -47,7 +47,7 @@ def test_a_fifth_of_the_active_requests_may_be_retries() -> None:
     "right, wrong",
     [("retrying < ", "retrying <= "), ("max(", "min("), ("int(client.share * active)", "active")],
 )
-def test_a_planted_mistake_is_noticed(right: str, wrong: str) -> None:
+def test_a_mutant_is_caught(right: str, wrong: str) -> None:
     with (
         planted(Mutant("sim.model.filters.budget", "is_within_budget", right, wrong)),
         pytest.raises(AssertionError),
@@ -87,7 +87,7 @@ def test_nothing_is_limited_without_a_budget() -> None:
 
 
 @pytest.mark.parametrize("more", ["", "failures: {dies: {at: 1s, crash: shop-1, for: 100ms}}\n"])
-def test_every_retry_is_counted_out_again(more: str) -> None:
+def test_every_retry_is_released_from_the_budget(more: str) -> None:
     """Whether it was answered, its call's deadline came in the back-off, or its client died."""
     how = "{timeout: 40ms, deadline: 90ms, retry: {attempts: 5, backoff: {initial: 50ms}, budget: envoy}}"
     times_s = np.append(np.linspace(0.0, 2.0, 2000), 8.0)

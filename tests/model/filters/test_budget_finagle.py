@@ -19,10 +19,10 @@ def client(share: float, a_second: int) -> Any:
     return SimpleNamespace(share=share, a_second=a_second, live_for=10.0, newest=0, paid=[0] * SLICES)
 
 
-def retries(of: Any, now: float) -> int:
+def retries(state: Any, now: float) -> int:
     """How many retries the client may make at once."""
     count = 0
-    while FinagleBudget.next_attempt(of, now, ERROR, WAIT_S) == WAIT_S:
+    while FinagleBudget.next_attempt(state, now, ERROR, WAIT_S) == WAIT_S:
         count += 1
     return count
 
@@ -71,6 +71,6 @@ def test_there_is_a_reserve() -> None:
         ("try_withdraw", "reserve < cost", "reserve <= cost", check_the_reserve),
     ],
 )
-def test_a_planted_mistake_is_noticed(function: str, right: str, wrong: str, check: Any) -> None:
+def test_a_mutant_is_caught(function: str, right: str, wrong: str, check: Any) -> None:
     with planted(Mutant("sim.model.filters.budget_finagle", function, right, wrong)), pytest.raises(AssertionError):
         check()

@@ -51,7 +51,7 @@ def test_half_of_the_tokens_must_be_there() -> None:
         ("on_response", "(client.on >> outcome) & 1", "True"),
     ],
 )
-def test_a_planted_mistake_is_noticed(function: str, right: str, wrong: str) -> None:
+def test_a_mutant_is_caught(function: str, right: str, wrong: str) -> None:
     mutant = Mutant("sim.model.filters.budget_grpc", f"GrpcThrottle.{function}", right, wrong)
     with planted(mutant), pytest.raises(AssertionError):
         check_the_rule()

@@ -1,4 +1,4 @@
-"""Bulkheads at callers: who may call, who waits, and who is refused; stories worked out by hand."""
+"""Client-side bulkheads: which calls pass, wait or are rejected, in worked examples."""
 
 from __future__ import annotations
 
@@ -67,7 +67,7 @@ MUTANTS = (
 
 
 @pytest.mark.parametrize("right, wrong, check", MUTANTS)
-def test_planted_mistakes_are_noticed(right: str, wrong: str, check: Any) -> None:
+def test_mutants_are_caught(right: str, wrong: str, check: Any) -> None:
     with (
         planted(Mutant("sim.model.filters.bulkheads", "FixedBulkhead.admit", right, wrong)),
         pytest.raises(AssertionError),
@@ -83,7 +83,7 @@ def test_defaults_of_libraries(name: str, most: int) -> None:
     assert kind.admit(client, most, 0, 0.0) == refuse(SHED)
 
 
-def test_calls_wait_for_a_semaphore_so_long() -> None:
+def test_calls_wait_for_a_semaphore_up_to_the_maximum_wait() -> None:
     """Any number of them; one that would wait for longer fails."""
     found = plainly("resilience4j@2.4", (0.0, 0.01, 0.02, 0.03), concurrent=1, wait=0.15)
     assert found == [("ok", 100.0), ("ok", 190.0), ("shed", 150.0), ("shed", 150.0)]
@@ -112,7 +112,7 @@ def test_a_deadline_ends_a_wait() -> None:
         ("on_timeout: cancel, deadline: 90ms, hedge: {after: 20ms}", "{dies: {at: 1s, crash: db-1, for: 100ms}}"),
     ],
 )
-def test_no_place_is_lost(how: str, more: str) -> None:
+def test_no_slot_is_leaked(how: str, more: str) -> None:
     """Whether attempts are answered, time out or are cancelled, and whether their client or their server dies."""
     text = SHOP.replace("HOW", f"{{timeout: 40ms, {how}, limit: {{fixed: {{concurrent: 5, queue: 9, wait: 50ms}}}}}}")
     rows, S = run(f"{text}failures: {more}\n", np.append(np.linspace(0.0, 2.0, 1000), 8.0))

@@ -1,4 +1,4 @@
-"""Caches in the caller's process: what they keep, what they give up, who waits for whom."""
+"""In-process caches of callers: retention, eviction and request coalescing."""
 
 from __future__ import annotations
 
@@ -95,7 +95,7 @@ def sieve(keys: Sequence[int], sizes: Sequence[int], room: int) -> int:
             visited.add(key)
             continue
         misses += 1
-        while size_of[key] <= room and sum(size_of[of] for of in kept) + size_of[key] > room:
+        while size_of[key] <= room and sum(size_of[kept_key] for kept_key in kept) + size_of[key] > room:
             while kept[hand] in visited:
                 visited.remove(kept[hand])
                 hand = (hand + 1) % len(kept)
@@ -110,7 +110,7 @@ TWINS: dict[str, Callable[[Sequence[int], Sequence[int], int], int]] = {"lru": l
 
 
 @pytest.mark.parametrize("policy", TWINS)
-def test_misses_are_those_of_an_obvious_twin(policy: str) -> None:
+def test_misses_match_a_naive_reference_cache(policy: str) -> None:
     """Through a whole run, with answers of different sizes, and some too large for the cache."""
     rng = np.random.default_rng(7)
     keys = rng.zipf(1.2, 9000) % 700
@@ -179,7 +179,7 @@ def test_the_rules_by_hand() -> None:
         ("sieve.Sieve.evict", "cache.hand if cache.hand != 0 else cache.oldest", "cache.oldest"),
     ],
 )
-def test_a_planted_mistake_is_noticed(function: str, right: str, wrong: str) -> None:
+def test_a_mutant_is_caught(function: str, right: str, wrong: str) -> None:
     module, _, name = function.partition(".")
     with planted(Mutant(f"sim.model.filters.eviction.{module}", name, right, wrong)), pytest.raises(AssertionError):
         check_by_hand()
@@ -240,7 +240,7 @@ def test_fifo_has_the_hit_ratio_of_its_formula(law: tuple[int, float, int]) -> N
 # How long, and for whom -----------------------------------------------------------------------------------------------
 
 
-def test_an_answer_lives_for_its_time() -> None:
+def test_an_entry_lives_for_its_ttl() -> None:
     """Renewed at a miss, by Poisson requests of rate λ for each key: hits are λT / (1 + λT)."""
     calls = run("{entries: 100, ttl: 2s}", "poisson(20/s)", key="uniform(20)").scope("call", "web.main → db.main")
     assert calls.cached["hits"] / calls.cohort.offered == pytest.approx(2.0 / 3.0, abs=0.005)
@@ -260,7 +260,7 @@ def test_callers_of_one_key_share_a_call() -> None:
     assert ran.scope("call", "web.main → db.main").total.outcomes["error"] == 15
 
 
-def test_who_waits_keeps_its_own_deadline() -> None:
+def test_a_coalesced_caller_keeps_its_own_deadline() -> None:
     """A call takes 4.5 s from time 0 on. Others wait for it from 1, 2, 3 and 4 s on, and for 2 s at most."""
     hurried = "  hurried: {to: web, arrivals: constant(1/s), key: uniform(1), deadline: 2s}\n"
     ran = run("{entries: 9}", Trace(np.zeros(1)), more=hurried, io="4500ms")
@@ -269,13 +269,13 @@ def test_who_waits_keeps_its_own_deadline() -> None:
     assert ran.scope("call", "web.main → db.main").total.outcomes["timeout"] == 2
 
 
-def test_a_crash_empties_it() -> None:
+def test_a_crash_empties_the_cache() -> None:
     """Requests every second about one key; the process dies between two of them."""
     crash = "failures: {dies: {at: 100500ms, crash: web-1, for: 100ms}}\n"
     assert sent(run("{entries: 9}", more=crash)) == 2
 
 
-def test_who_comes_after_its_deadline_does_not_wait() -> None:
+def test_a_caller_past_its_deadline_does_not_wait() -> None:
     """Handlers of `late` go on after their callers have given up. What they ask for is under way for `calm`. They do
     without it, and take 100 ms and 10 ms."""
     text = """

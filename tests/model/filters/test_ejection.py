@@ -143,9 +143,7 @@ MUTANTS = [
 
 
 @pytest.mark.parametrize("module, function, right, wrong, check", MUTANTS)
-def test_planted_mistakes_are_noticed(
-    module: str, function: str, right: str, wrong: str, check: Callable[[], None]
-) -> None:
+def test_mutants_are_caught(module: str, function: str, right: str, wrong: str, check: Callable[[], None]) -> None:
     with planted(Mutant(f"sim.model.filters.{module}", function, right, wrong)), pytest.raises(AssertionError):
         check()
 
@@ -160,7 +158,7 @@ failures: {dies: {at: 12s, crash: api-3}}
 
 
 @pytest.mark.parametrize("how, refused", [("envoy", 5 + 5), ("{linkerd: {jitter: 0}}", 7 + 6), ("none", 880)])
-def test_a_run(how: str, refused: int) -> None:
+def test_ejection_in_a_simulated_run(how: str, refused: int) -> None:
     """The dead server gets ten requests a second until it is left out. Envoy uses it again from 50 s on, and then after
     60 s more. Linkerd sends it one request after 1, 2, 4, 8, 16 and 32 s."""
     run = simulate(load_text(SCENARIO.replace("HOW", how), "s.yaml").resolve("baseline"))

@@ -1,4 +1,4 @@
-"""Envoy's circuit breakers: stories with known counts (`conn_pool_base.cc`, `RetryStateImpl`)."""
+"""Envoy's circuit breakers: worked examples with known counts (`conn_pool_base.cc`, `RetryStateImpl`)."""
 
 from __future__ import annotations
 
@@ -46,7 +46,7 @@ def test_copies_of_slow_requests_are_retries() -> None:
     assert rows.attempts.sum() == 13
 
 
-def test_what_it_refuses_is_not_retried() -> None:
+def test_rejected_requests_are_not_retried() -> None:
     text = SCENARIO.replace("HOW", f"{RETRY}}}, limit: {{envoy: {{connections: 1, pending: 1}}}}")
     rows, _ = run(text, [0.0, 0.0, 0.0, 0.5])
     assert [*zip(rows.outcome, rows.attempts, strict=True)] == [("ok", 1), ("ok", 1), ("shed", 1), ("ok", 1)]
@@ -59,7 +59,7 @@ def test_what_it_refuses_is_not_retried() -> None:
         ("under_way < client.requests", "True", check_requests),
     ],
 )
-def test_planted_mistakes_are_noticed(right: str, wrong: str, check: Callable[[Tell], None]) -> None:
+def test_mutants_are_caught(right: str, wrong: str, check: Callable[[Tell], None]) -> None:
     with (
         planted(Mutant("sim.model.filters.envoy_limits", "EnvoyLimits.admit", right, wrong)),
         pytest.raises(AssertionError),

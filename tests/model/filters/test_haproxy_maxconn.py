@@ -1,4 +1,4 @@
-"""HAProxy's limits for each server: the rule of `srv_dynamic_maxconn`, and stories worked out by hand."""
+"""HAProxy's per-server limits: the rule of `srv_dynamic_maxconn`, and worked examples."""
 
 from __future__ import annotations
 
@@ -65,7 +65,7 @@ def latencies_ms(how: str, times_s: Sequence[float], more: str = "", keys: str =
 
 
 @pytest.mark.parametrize("wait, failed", [("", 1), (", wait: none", 0), (", wait: 20ms", 2)])
-def test_without_a_time_requests_wait_as_long_as_for_a_connection(wait: str, failed: int) -> None:
+def test_without_a_queue_timeout_requests_wait_for_the_connect_timeout(wait: str, failed: int) -> None:
     """`timeout queue` is `timeout connect` where it is not set (configuration manual, 4.2). Both servers are free again
     at 100 ms; the first that waits gives up at 60 ms, the second is served."""
     how = f"transport: {{haproxy: {{connect_timeout: 50ms}}}}, limit: {{haproxy: {{maxconn: 1{wait}}}}}"
@@ -81,7 +81,7 @@ def test_a_session_waits_for_its_server() -> None:
         assert latencies_ms(f"key: uniform(1), {how}", times_s) == [100.0, 100.0, 190.0, 280.0]
 
 
-def test_who_waits_for_a_server_does_not_hold_up_others() -> None:
+def test_a_request_waiting_for_its_server_does_not_block_others() -> None:
     """Three requests of session a wait for its server. Session b has the other one, and only waits for itself."""
     keys = {0.0: "a", 0.01: "b", 0.2: "a", 0.21: "a", 0.22: "a", 0.23: "b", 0.24: "b"}
     found = dict(zip(keys, latencies_ms("stick: cookie", tuple(keys), keys="".join(keys.values())), strict=True))
@@ -115,7 +115,7 @@ HOW_MANY_WAIT = {"{haproxy_random: {draws: 1}}": (7, 23), "random": (0, 0)}
         ("candidates", "servers[endpoint].served < client.limit", "True", lambda: check_the_queue(plainly)),
     ],
 )
-def test_planted_mistakes_are_noticed(hook: str, right: str, wrong: str, check: Callable[[], None]) -> None:
+def test_mutants_are_caught(hook: str, right: str, wrong: str, check: Callable[[], None]) -> None:
     mutant = Mutant("sim.model.filters.haproxy_maxconn", f"HAProxyMaxconn.{hook}", right, wrong)
     with planted(mutant), pytest.raises(AssertionError):
         check()

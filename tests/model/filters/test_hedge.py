@@ -62,14 +62,14 @@ class Told:
             self.present.append(int(simulation.tables.state["instance"]["in_system"][:40].sum()))
 
 
-def test_one_two_three_and_four_are_under_way() -> None:
+def test_one_to_four_hedged_attempts_are_in_flight() -> None:
     """After 1ms there would be one outstanding RPC, after 501ms two, after 1001ms three, and after 1501ms four."""
     told = Told("hedge: {}", 0.001, 0.499, 0.501, 0.999, 1.001, 1.499, 1.501, 5.0, to="silent")
     assert told.present == [1, 1, 2, 2, 3, 3, 4, 4]
     assert (told.row["outcome"], told.row["latency_s"], told.row["attempts"]) == ("ok", 20.0, 4)
 
 
-def test_the_first_good_answer_cancels_the_others() -> None:
+def test_the_first_success_cancels_the_other_attempts() -> None:
     """The first server takes a second for what the others do in 10 ms."""
     told = Told("hedge: {after: 100ms}", 0.05, 0.105, 0.2)
     assert told.present == [1, 2, 0]
@@ -180,7 +180,7 @@ def test_a_client_measures_when_a_copy_is_due() -> None:
     assert told.attempts["started"] == pytest.approx(2000 * 1.04, rel=0.02)
 
 
-def test_so_many_calls_send_a_copy_as_are_slow() -> None:
+def test_the_share_of_hedged_calls_equals_the_share_of_slow_ones() -> None:
     """The times of copies don't count: they would let 5.5 % send one. 100,000 calls: the standard error is 0.07 %."""
     text = """
     scenario: s

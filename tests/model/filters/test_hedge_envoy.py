@@ -24,7 +24,7 @@ def test_a_late_attempt_is_repeated_and_not_cancelled() -> None:
     assert told.row["latency_s"] == pytest.approx(20.0)
 
 
-def test_the_first_good_answer_wins() -> None:
+def test_the_first_success_wins() -> None:
     """The first server needs 1 s, the second 10 ms, after a back-off of up to 25 ms."""
     told = Told("hedge: {envoy: {after: 100ms}}", 0.05, 0.2)
     assert told.present == [1, 0]
@@ -83,7 +83,7 @@ def test_the_rule() -> None:
         ("on_response", "now - started", "now - now"),
     ],
 )
-def test_a_planted_mistake_is_noticed(function: str, right: str, wrong: str) -> None:
+def test_a_mutant_is_caught(function: str, right: str, wrong: str) -> None:
     mutant = Mutant("sim.model.filters.hedge_envoy", f"EnvoyHedge.{function}", right, wrong)
     with planted(mutant), pytest.raises(AssertionError):
         check_the_rule()

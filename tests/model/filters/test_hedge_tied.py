@@ -1,4 +1,4 @@
-"""Tied requests (Dean & Barroso, "The Tail at Scale", 2013): the copy that begins first calls the other off."""
+"""Tied requests (Dean & Barroso, "The Tail at Scale", 2013): the copy that starts first cancels the other."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ def served(told: Told) -> list[dict[str, int]]:
     return [{name: count for name, count in scope.total.outcomes.items() if count} for scope in scopes]
 
 
-def test_an_idle_server_is_told_before_the_copy_comes() -> None:
+def test_an_idle_server_gets_the_cancellation_before_the_copy() -> None:
     """The first server begins at 0.5 ms, its message is at the other at 1 ms, and the copy at 1.5 ms."""
     told = Told("from: {zone: default}, hedge: tied", 0.1, to="workers", more=NETWORK)
     assert told.present == [1]
@@ -76,7 +76,7 @@ def test_the_rule() -> None:
 @pytest.mark.parametrize(
     "right, wrong", [(" or others", ""), ("sent == 1", "True"), ("sent >= MAX_ATTEMPTS", "sent >= 2")]
 )
-def test_a_planted_mistake_is_noticed(right: str, wrong: str) -> None:
+def test_a_mutant_is_caught(right: str, wrong: str) -> None:
     with (
         planted(Mutant("sim.model.filters.hedge_tied", "TiedRequests.next_attempt", right, wrong)),
         pytest.raises(AssertionError),

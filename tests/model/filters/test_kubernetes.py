@@ -1,4 +1,4 @@
-"""Kubernetes' ways to stay in a zone: the cases of its own tests (`topologycache_test.go`, `utils_test.go`)."""
+"""Kubernetes' topology-aware routing: the cases of its own tests (`topologycache_test.go`, `utils_test.go`)."""
 
 from __future__ import annotations
 
@@ -80,7 +80,7 @@ def test_hints(check: Any) -> None:
         ("assign_zone_hints", "server.hint = zone", "pass"),
     ],
 )
-def test_a_planted_mistake_is_noticed(function: str, right: str, wrong: str) -> None:
+def test_a_mutant_is_caught(function: str, right: str, wrong: str) -> None:
     with planted(Mutant("sim.model.filters.kubernetes", function, right, wrong)), pytest.raises(AssertionError):
         check_all()
 

@@ -81,7 +81,7 @@ def test_a_level_with_few_healthy_servers_panics() -> None:
         ("100 * client.servers[level] // ", "100 * client.healthy[level] // "),
     ],
 )
-def test_a_planted_mistake_is_noticed(right: str, wrong: str) -> None:
+def test_a_mutant_is_caught(right: str, wrong: str) -> None:
     with (
         planted(Mutant("sim.model.filters.locality", "distribute_priority_load", right, wrong)),
         pytest.raises(AssertionError),

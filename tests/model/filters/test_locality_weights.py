@@ -48,7 +48,7 @@ def test_a_zone_gets_its_weight_times_its_health() -> None:
     "right, wrong",
     [("client.overprovisioning * share", "share"), ("client.weights[zone] * ", ""), ("-= total", "-= 1")],
 )
-def test_a_planted_mistake_is_noticed(right: str, wrong: str) -> None:
+def test_a_mutant_is_caught(right: str, wrong: str) -> None:
     mutant = Mutant("sim.model.filters.locality_weights", "EnvoyWeighted.candidates", right, wrong)
     with planted(mutant), pytest.raises(AssertionError):
         check_the_documentation()
@@ -78,4 +78,4 @@ def test_calls_follow_the_weights_and_the_health_checks() -> None:
     offered = {scope.name: scope.cohort.offered for scope in run.scopes if scope.kind == "node"}
     in_x = sum(count for name, count in offered.items() if name.startswith("x"))
     assert in_x / sum(offered.values()) == pytest.approx(0.7 / 2.7, abs=0.01)
-    assert sum(of.share for of in explain(model).placement if of.zone == "x") == pytest.approx(1 / 3)
+    assert sum(placed.share for placed in explain(model).placement if placed.zone == "x") == pytest.approx(1 / 3)

@@ -242,8 +242,6 @@ MUTANTS = [
 
 
 @pytest.mark.parametrize("module, function, right, wrong, check", MUTANTS)
-def test_planted_mistakes_are_noticed(
-    module: str, function: str, right: str, wrong: str, check: Callable[[], None]
-) -> None:
+def test_mutants_are_caught(module: str, function: str, right: str, wrong: str, check: Callable[[], None]) -> None:
     with planted(Mutant(f"sim.model.filters.outliers{module}", function, right, wrong)), pytest.raises(AssertionError):
         check()

@@ -1,4 +1,4 @@
-"""resilience4j's rate limiter (`AtomicRateLimiter`): stories worked out by hand."""
+"""resilience4j's rate limiter (`AtomicRateLimiter`): worked examples."""
 
 from __future__ import annotations
 
@@ -66,7 +66,7 @@ def test_instances_have_periods_of_their_own() -> None:
         ("client.number, client.started = number, 0", "pass", check_the_third_period),
     ],
 )
-def test_planted_mistakes_are_noticed(right: str, wrong: str, check: Callable[[Tell], None]) -> None:
+def test_mutants_are_caught(right: str, wrong: str, check: Callable[[Tell], None]) -> None:
     mutant = Mutant("sim.model.filters.rate_limiter", "Resilience4jRateLimiter.admit", right, wrong)
     with planted(mutant), pytest.raises(AssertionError):
         check(plainly)

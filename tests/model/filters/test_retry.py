@@ -112,7 +112,7 @@ def test_decorrelated_waits_depend_on_the_one_before() -> None:
 
 
 @pytest.mark.parametrize("jitter", ["none", "full", "equal", "20%", "decorrelated"])
-def test_explain_says_how_long_they_are(jitter: str) -> None:
+def test_explain_reports_the_backoff_times(jitter: str) -> None:
     how = f"{{attempts: 8, backoff: {{initial: 10ms, max: 100ms, jitter: {jitter}}}}}"
     retry, drawn = policy(how).retry, waits(how, 1000)
     assert retry is not None
@@ -131,7 +131,7 @@ def test_explain_says_how_long_they_are(jitter: str) -> None:
         ("decorrelated_wait", "np.uint64(attempt)", "np.uint64(0)", check_decorrelated),
     ],
 )
-def test_a_planted_mistake_is_noticed(function: str, right: str, wrong: str, check: Any) -> None:
+def test_a_mutant_is_caught(function: str, right: str, wrong: str, check: Any) -> None:
     with planted(Mutant("sim.model.filters.retry", function, right, wrong)), pytest.raises(AssertionError):
         check()
 
@@ -253,9 +253,7 @@ NEITHER, UNCONNECTED, BOTH = (1 / 4, 2 / 4), (0.0, 1 / 3), (0.0, 0.0)
         *((client, BOTH) for client in ("nginx", "{attempts: 4, on: [timeout], server: untried}")),
     ],
 )
-def test_a_connection_that_times_out_is_no_request_that_does(
-    retry: str, failed: tuple[float, float], tmp_path: Path
-) -> None:
+def test_a_connect_timeout_is_not_a_request_timeout(retry: str, failed: tuple[float, float], tmp_path: Path) -> None:
     """HAProxy's `conn-failure`, Envoy's `connect-failure` and gRPC's transparent retries repeat only what no server has
     seen. `timeout` means both."""
     model = load_text(UNREACHED.replace("RETRY", f"retry: {retry}"), "s.yaml").resolve("baseline")

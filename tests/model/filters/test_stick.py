@@ -68,7 +68,7 @@ def test_haproxy(check: Any) -> None:
     check()
 
 
-def test_a_dead_server_keeps_its_sessions_until_health_checks_tell() -> None:
+def test_a_dead_server_keeps_its_sessions_until_health_checks_detect_it() -> None:
     """It is dead from 1.5 s on. HAProxy checks every 2 s, and believes it after three failures."""
     found = servers("health: haproxy@2.6, stick: haproxy", "a" * 16, more="failures: {x: {at: 1500ms, crash: api-1}}\n")
     assert found[:3] == ["1", "1", "-"] and found[-1] == "3"
@@ -99,7 +99,7 @@ def test_by_hand() -> None:
     "function, right, wrong",
     [("on_response", "outcome in (OK, ERROR, SHED)", "True"), ("candidates", "room[0] = endpoint", "pass")],
 )
-def test_a_planted_mistake_is_noticed(function: str, right: str, wrong: str) -> None:
+def test_a_mutant_is_caught(function: str, right: str, wrong: str) -> None:
     mistake = Mutant("sim.model.filters.stick", f"HaproxyStickTable.{function}", right, wrong)
     with planted(mistake), pytest.raises(AssertionError):
         check_by_hand()
@@ -120,7 +120,7 @@ DBS = tuple(f"db-{number}" for number in range(1, 5))
 
 
 @pytest.mark.parametrize("how", ["haproxy", "cookie", "haproxy, limit: {haproxy: {maxconn: 99}}"])
-def test_who_remembers(how: str) -> None:
+def test_where_session_affinity_is_stored(how: str) -> None:
     """One user. Each instance has a stick table of its own, which dies with it; a cookie is the same for all."""
     run = simulate(load_text(CLIENTS.replace("HOW", how), "s.yaml").resolve("baseline"))
     asked = [scope.name for scope in run.scopes if scope.name in DBS and scope.cohort.offered]

@@ -89,6 +89,6 @@ def test_subsets(check: Any) -> None:
         ("filter_to_subset", "client.least <= ", "0 <= "),
     ],
 )
-def test_a_planted_mistake_is_noticed(function: str, right: str, wrong: str) -> None:
+def test_a_mutant_is_caught(function: str, right: str, wrong: str) -> None:
     with planted(Mutant("sim.model.filters.subset", function, right, wrong)), pytest.raises(AssertionError):
         check_all()

@@ -1,4 +1,4 @@
-"""The client throttle of the SRE book: its formula, its window, and where it comes to rest."""
+"""The client throttle of the SRE book: its formula, its window and its equilibrium."""
 
 from __future__ import annotations
 
@@ -63,7 +63,7 @@ def test_an_overloaded_service_gets_k_requests_for_each_that_it_accepts(k: float
     "right, wrong",
     [("client.k * client.accepts", "client.accepts"), ("client.requests + 1.0", "client.requests + 99.0")],
 )
-def test_planted_mistakes_are_noticed(right: str, wrong: str) -> None:
+def test_mutants_are_caught(right: str, wrong: str) -> None:
     mutant = Mutant("sim.model.filters.throttle", "AdaptiveThrottle.admit", right, wrong)
     with planted(mutant), pytest.raises(AssertionError):
         check_the_formula()

@@ -70,7 +70,7 @@ def test_small_clusters_use_all_zones() -> None:
         ("len(view) < client.panic * len(peers)", "False"),
     ],
 )
-def test_a_planted_mistake_is_noticed(right: str, wrong: str) -> None:
+def test_a_mutant_is_caught(right: str, wrong: str) -> None:
     with (
         planted(Mutant("sim.model.filters.zone_aware", "ZoneAware.candidates", right, wrong)),
         pytest.raises(AssertionError),

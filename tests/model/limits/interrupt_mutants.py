@@ -1,7 +1,6 @@
-"""Planted mistakes in how requests interrupt others, which a story must catch.
+"""Mutants of request preemption, which a worked example must catch.
 
-`NUMBA_DISABLE_JIT=1 python -m tests.model.limits.interrupt_mutants` plants one after the other in the interpreted
-kernel.
+`NUMBA_DISABLE_JIT=1 python -m tests.model.limits.interrupt_mutants` applies each to the interpreted kernel.
 """
 
 from __future__ import annotations

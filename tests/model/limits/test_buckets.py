@@ -67,6 +67,6 @@ def test_each_key_or_client_has_a_bucket_of_its_own() -> None:
     assert asked([(0, 1, 7), (0, 2, 7), (0, 2, 8)], rate=10.0, per=CLIENT) == [0, -1, 0]
 
 
-def test_a_full_zone_forgets_who_asked_least_recently() -> None:
+def test_a_full_zone_evicts_the_least_recently_used_key() -> None:
     keys = [*range(WAYS), 0, WAYS, 0, 1]
     assert asked([(0, SETS * key, 7) for key in keys], rate=1.0)[WAYS:] == [-1, 0, -1, 0]

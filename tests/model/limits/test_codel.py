@@ -41,7 +41,7 @@ def test_short_waits_and_short_queues_are_left_alone() -> None:
     assert drops(queue(), 1000, waiting=2) == []
 
 
-def test_it_takes_up_where_it_was_when_the_queue_is_slow_again_soon() -> None:
+def test_codel_resumes_its_drop_rate_when_the_queue_is_soon_slow_again() -> None:
     client = queue()
     before = len(drops(client, 500))
     assert CoDel.next(client, 1.5, 50, 0.0) == TAKE
@@ -69,7 +69,7 @@ traffic:
 """
 
 
-def test_an_overloaded_pool_answers_soon_what_it_answers() -> None:
+def test_an_overloaded_pool_serves_admitted_requests_quickly() -> None:
     latency_s = {}
     for limit in ("none", "codel"):
         run = simulate(load_text(SCENARIO.replace("LIMIT", limit), "overloaded.yaml").resolve("baseline"))

@@ -38,14 +38,14 @@ def test_the_limit_grows_by_a_quarter_and_its_root_while_times_stay() -> None:
 
 
 @pytest.mark.parametrize("sojourn_s, then", [(1.0, 57), (0.001, 214)])
-def test_it_at_most_halves_or_doubles(sojourn_s: float, then: int) -> None:
+def test_the_limit_at_most_halves_or_doubles(sojourn_s: float, then: int) -> None:
     """g = 0.5: int(50 + √50); g = 2: int(200 + √200)."""
     client = measured()
     client.limit = 100
     assert limits(client, sojourn_s, 1) == [then]
 
 
-def test_it_measures_the_shortest_time_anew_at_a_limit_of_3() -> None:
+def test_the_minimum_rtt_is_remeasured_at_a_limit_of_3() -> None:
     """After a minute and up to 15 %. Requests from before do not count."""
     client = measured()
     assert 61.0 <= client.next_measure <= 70.0

@@ -1,4 +1,4 @@
-"""`fixed` lets so many requests in and so many wait, whatever serves them; `envoy_admission` under overload."""
+"""`fixed` limits concurrent and queued requests under any concurrency model; `envoy_admission` under overload."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def outcome_of(serving: str) -> tuple[dict[str, int], float]:
     return dict(users.cohort.outcomes), users.latency.mean_s
 
 
-def test_it_means_the_same_for_threads_and_for_goroutines() -> None:
+def test_fixed_means_the_same_for_threads_and_for_goroutines() -> None:
     """All have the same requests. Erlang's formulas for such a pool, with a queue and without:
     `tests/validation/theory`."""
     pool = outcome_of("concurrency: {threads: {workers: 4, queue: 6}}")
@@ -37,7 +37,7 @@ def test_it_means_the_same_for_threads_and_for_goroutines() -> None:
     assert outcome_of(f"concurrency: {{threads: {{workers: 4, queue: 6}}}}, {LIMIT.replace('4', '9')}") == pool
 
 
-def test_an_event_loop_serves_so_many_requests_at_once() -> None:
+def test_an_event_loop_serves_at_most_the_limit_at_once() -> None:
     """Without a limit, an event loop under overload takes all requests, and all of them wait. With one, those that it
     takes are answered in at most 10 × 10 ms, and 4 requests are answered in the time that 5 more need to arrive."""
     unlimited = outcome_of("concurrency: event_loop")

@@ -1,4 +1,4 @@
-"""The tests of limits notice planted mistakes in their rules."""
+"""The tests of limits catch mutants of their rules."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ BUCKET, ADAPTIVE, ADMISSION = (
 
 
 def rests() -> None:
-    netflix.test_gradient2_rests_at_4_by_one_minus_the_gradient(0.9, 40.0)
+    netflix.test_gradient2_settles_at_4_over_one_minus_the_gradient(0.9, 40.0)
 
 
 def looks_back() -> None:
@@ -86,7 +86,7 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
     ),
     "requests from before the measurement count": (
         Mutant(ADAPTIVE, "EnvoyAdaptive.on_done", "now - sojourn_s < client.epoch", "False"),
-        envoy.test_it_measures_the_shortest_time_anew_at_a_limit_of_3,
+        envoy.test_the_minimum_rtt_is_remeasured_at_a_limit_of_3,
     ),
     "it stays at the smallest limit": (
         Mutant(ADAPTIVE, "run_due_timers", "client.at_min >= 5", "False"),
@@ -104,7 +104,7 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
 
 
 @pytest.mark.parametrize("name", MUTANTS)
-def test_a_planted_mistake_is_noticed(name: str) -> None:
+def test_a_mutant_is_caught(name: str) -> None:
     mutant, story = MUTANTS[name]
     story()
     assert what_tells(mutant, story)

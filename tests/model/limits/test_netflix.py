@@ -58,7 +58,7 @@ def test_vegas_keeps_the_queue_between_bounds(limit: int, share: float, change: 
     assert after(Vegas, client, 0.1 / share, limit) == limit + change
 
 
-def test_vegas_shrinks_after_a_drop_and_rests_while_it_is_not_used() -> None:
+def test_vegas_shrinks_after_a_drop_and_holds_while_underused() -> None:
     client = record_of(Vegas, limit=20)
     after(Vegas, client, 0.1, 20)
     assert after(Vegas, client, 0.1, 9) == 20
@@ -81,7 +81,7 @@ def test_vegas_forgets_the_shortest_time_now_and_then() -> None:
 
 
 @pytest.mark.parametrize("gradient, rests_at", [(0.9, 40), (0.8, 20), (0.95, 80)])
-def test_gradient2_rests_at_4_by_one_minus_the_gradient(gradient: float, rests_at: float) -> None:
+def test_gradient2_settles_at_4_over_one_minus_the_gradient(gradient: float, rests_at: float) -> None:
     """L' = 0.8 L + 0.2 (gL + 4)."""
     client = record_of(Gradient2, window=0.0, min=1)
     client.samples, share = 11, 2.0 / 601.0
@@ -126,7 +126,7 @@ def test_a_window_gives_one_value_a_second_of_ten_samples_or_more() -> None:
     assert client.samples == 1
 
 
-def test_the_log_tells_where_a_limit_rests() -> None:
+def test_the_log_reports_where_a_limit_settles() -> None:
     """AIMD adds one while at least half of its limit is in flight: with 15 users who never think, up to 31."""
     text = """
     scenario: s

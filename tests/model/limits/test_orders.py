@@ -1,5 +1,5 @@
-"""Which waiting request a server serves next, and which it drops: stories worked out by hand. Each request takes 1 s of
-one worker's time."""
+"""Queue disciplines: which waiting request a server serves next or drops, in worked examples. Each request takes one
+worker 1 s."""
 
 from __future__ import annotations
 
@@ -68,7 +68,7 @@ def test_important_requests_interrupt_others() -> None:
     assert found == {"high": [("ok", 2.0), ("ok", 3.0)], "middle": [("ok", 4.0)], "low": [("ok", 1.0), ("ok", 5.0)]}
 
 
-def test_who_comes_back_to_the_processor_may_be_interrupted_at_once() -> None:
+def test_a_request_that_returns_to_the_cpu_may_be_preempted_at_once() -> None:
     """`low` waits in io from 0 to 1 s. `high` comes meanwhile, finds its worker busy, and takes it at 1 s."""
     priorities = {"high": "priority: 9", "low": "priority: 1"}
     found = told(
@@ -181,7 +181,7 @@ def test_a_client_with_many_requests_does_not_hold_up_others() -> None:
         ),
     ],
 )
-def test_a_planted_mistake_is_noticed(check: Any, where: str, right: str, wrong: str) -> None:
+def test_a_mutant_is_caught(check: Any, where: str, right: str, wrong: str) -> None:
     module, _, name = where.partition(".")
     with planted(Mutant(f"sim.model.limits.{module}", name, right, wrong)), pytest.raises((AssertionError, IndexError)):
         check()
@@ -211,7 +211,7 @@ def test_an_overloaded_server_answers_the_newest_in_time() -> None:
 
 
 @pytest.mark.slow
-def test_planted_mistakes_in_interruptions_are_noticed() -> None:
+def test_preemption_mutants_are_caught() -> None:
     done = subprocess.run(
         [sys.executable, "-m", "tests.model.limits.interrupt_mutants"],
         env={**os.environ, "NUMBA_DISABLE_JIT": "1"},

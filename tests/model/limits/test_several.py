@@ -133,7 +133,7 @@ def test_each_request_that_a_limit_took_leaves_it_once() -> None:
     assert counting["inside"] == api["in_system"]
 
 
-def test_fair_queues_know_who_waits() -> None:
+def test_fair_queues_track_the_waiting_clients() -> None:
     """A request that is dropped, or cancelled while it waits, makes room. A crash empties all queues."""
     text = BUSY.replace("counting, spaced_a_little", "{fair_queues: {queues: 4, hand: 2, by_key: true}}")
     text = text.replace(", {priorities: {preempt: true}}", "")
@@ -152,7 +152,7 @@ traffic: {users: {to: api, arrivals: poisson(400/s)}}
 """
 
 
-def test_who_is_held_back_waits() -> None:
+def test_a_delayed_request_counts_as_waiting() -> None:
     """In the results it is in the queue, and keeps no worker busy. It takes no place of those that wait for one."""
     run = Simulation(load_text(HELD, "s.yaml").resolve("baseline")).run()
     assert run.scope("source", "users").attempts["ok"] == 5

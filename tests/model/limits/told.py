@@ -1,4 +1,4 @@
-"""Stories of a few requests at one server, worked out by hand."""
+"""Helpers for worked examples with a few requests at one server."""
 
 from __future__ import annotations
 
@@ -33,4 +33,4 @@ def told(
     sources = [replace(s, arrivals=Trace(np.array(times_s[s.name], float))) for s in model.sources]
     _, rows = run_of(replace(model, sources=tuple(sources)))
     ended = rows.groupby("source", sort=False)
-    return {name: list(zip(of["outcome"], of["end_s"].round(6), strict=True)) for name, of in ended}
+    return {name: list(zip(requests["outcome"], requests["end_s"].round(6), strict=True)) for name, requests in ended}

@@ -1,5 +1,5 @@
-"""Messages of daemons cross the network as requests do: with the same key, the same latency and the same loss. What
-becomes of them is known before they leave."""
+"""Daemon messages cross the network like requests: the same key gives the same latency and loss. Their outcome is known
+when they are sent."""
 
 from pathlib import Path
 from typing import Any
@@ -49,7 +49,9 @@ failures:
 
 @pytest.mark.parametrize("faults", ["", FAULTS], ids=["calm", "faults"])
 @pytest.mark.parametrize("network, last", [(ZONES, "a"), (RING, "c")], ids=["zones", "graph"])
-def test_both_meet_the_same(network: str, last: str, faults: str, tmp_path: Path) -> None:
+def test_daemon_messages_and_requests_see_the_same_latency_and_loss(
+    network: str, last: str, faults: str, tmp_path: Path
+) -> None:
     model = load_text(BASE + network + faults.replace("LAST", last), "same.yaml").resolve("baseline")
     simulation = Simulation(model, requests_path=tmp_path / "requests.parquet")
     simulation.run()
@@ -78,7 +80,7 @@ class Wall(Ears):
         self.send(sender, message)
 
 
-def test_what_is_foretold_happens() -> None:
+def test_the_predicted_outcome_of_a_message_happens() -> None:
     """Datagrams go to and fro every 100 ms. It is known before which turns lose one, or take more than 60 ms."""
     found: list[float] = []
 

@@ -66,7 +66,7 @@ def test_routes_after_link_failures_are_those_of_networkx(seed: int) -> None:
     assert np.array_equal(next_hops(sites, dict(reversed(links.items()))), next_hops(sites, links))
 
 
-def test_a_way_back_may_be_another() -> None:
+def test_the_return_route_may_differ() -> None:
     links = {("a", "b"): 1.0, ("b", "a"): 5.0, ("b", "c"): 1.0, ("c", "a"): 1.0}
     hops = next_hops(["a", "b", "c"], links)
     assert way(hops, 0, 1) == [0, 1]

@@ -1,4 +1,4 @@
-"""What explain says of a load that nobody notices is what a simulation of it measures."""
+"""At negligible load, the predictions of `explain` match a simulation."""
 
 from __future__ import annotations
 

@@ -12,12 +12,12 @@ from sim.scenario.analysis import explain_scenario
 from sim.scenario.analysis.caches import FOREVER, hit_share
 
 
-def test_of_equally_popular_keys_a_cache_has_its_share() -> None:
+def test_with_uniform_keys_the_hit_ratio_is_the_cached_share() -> None:
     assert hit_share(UniformKeys(1000), 250, FOREVER) == pytest.approx(0.25)
     assert hit_share(ZipfKeys(1000), 1000, FOREVER) == pytest.approx(1.0)
 
 
-def test_an_answer_that_lives_for_so_many_requests_is_fetched_once_in_that_time() -> None:
+def test_an_entry_is_fetched_once_per_ttl() -> None:
     """Each key comes every 100 requests, and one fetch serves the 300 requests after it: 3 hits for each miss."""
     assert hit_share(UniformKeys(100), 100, 300) == pytest.approx(3 / 4)
 

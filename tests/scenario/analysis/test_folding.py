@@ -1,4 +1,4 @@
-"""The groups into which the picture of a large system folds."""
+"""The groups into which the diagram of a large system is collapsed."""
 
 from __future__ import annotations
 

@@ -46,7 +46,7 @@ def test_a_constant_beside_an_exponential() -> None:
     assert order_statistic(pair, 1).mean[0] == pytest.approx(1.0 - np.exp(-0.5), rel=1e-4)
 
 
-def test_constants_need_no_law() -> None:
+def test_constants_need_no_distribution() -> None:
     found = order_statistic([constant(3.0), constant(1.0), constant(2.0)], 2)
     assert (found.mean[0], found.variance[0]) == (2.0, 0.0)
 
@@ -64,7 +64,7 @@ def test_each_instance_has_its_own() -> None:
     assert found.mean == pytest.approx([1.5, 2.0 + 1.0 - 2.0 / 3.0, 1.5], rel=1e-4)
 
 
-def test_one_after_the_other_and_one_of_two() -> None:
+def test_moments_of_a_sequence_and_of_a_choice() -> None:
     both = constant(1.0).then(exponential(2.0))
     assert (both.mean[0], both.variance[0]) == pytest.approx((3.0, 4.0))
     sometimes = constant(1.0).then(constant(2.0), 0.25)

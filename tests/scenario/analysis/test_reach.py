@@ -1,4 +1,4 @@
-"""Whom calls reach while all is well: times and shares that follow from it, worked out by hand."""
+"""Which instances calls reach in a healthy system, and the resulting times and shares, calculated by hand."""
 
 from __future__ import annotations
 

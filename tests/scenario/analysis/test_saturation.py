@@ -1,4 +1,4 @@
-"""The saturation load is the load at which simulated throughput flattens."""
+"""The saturation load is the load at which simulated throughput stops growing."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ BOTTLENECKS = {
 
 
 @pytest.mark.parametrize("name", BOTTLENECKS)
-def test_throughput_flattens_where_explain_says(name: str) -> None:
+def test_throughput_saturates_where_explain_says(name: str) -> None:
     model = model_of(name)
     found = explain(model)
     promised = found.source("users").saturation_per_s

@@ -33,12 +33,12 @@ def said(found: Explanation) -> str:
     return " ".join((*found.verdict, *found.limits))
 
 
-def test_who_is_full_first_and_when(shop: Explanation) -> None:
+def test_the_first_resource_to_saturate_and_its_load_are_named(shop: Explanation) -> None:
     assert shop.verdict[0] == "Bottleneck: the 8 workers of store-1, 50 % utilization at the declared load."
     assert shop.verdict[1] == "Throughput saturates at 200/s, 2 times the declared 100/s."
 
 
-def test_an_overload_is_one() -> None:
+def test_an_overload_is_called_an_overload() -> None:
     scenario = load_text(SHOP, "shop.yaml")
     found = sim.explain(scenario, "more")
     assert found.variant == "more"
@@ -54,7 +54,7 @@ def test_one_worker_is_one() -> None:
     assert many == "The only worker of a-1 is overloaded: the declared load demands 200 % of it."
 
 
-def test_times_that_no_load_would_mend(shop: Explanation) -> None:
+def test_latencies_too_high_at_any_load_are_reported(shop: Explanation) -> None:
     assert any("longer than its timeout of 20 ms" in text and "web.page → store.main" in text for text in shop.verdict)
     assert any("above the objective of 40 ms" in text for text in shop.verdict)
 
@@ -96,7 +96,7 @@ def test_guards_that_never_act(guard: str, reason: str) -> None:
     assert found.idle == ((f"a.main → b.main: {reason}.",) if reason else ())
 
 
-def test_what_is_not_counted(shop: Explanation) -> None:
+def test_uncounted_work_is_reported(shop: Explanation) -> None:
     assert "Queueing, timeouts, full queues and crashes" in said(shop)
     assert "Failures that the scenario declares (fail) are counted" in said(shop)
     assert "they may saturate at a lower load than this" in said(shop)
@@ -105,7 +105,7 @@ def test_what_is_not_counted(shop: Explanation) -> None:
     assert "Load-aware balancing is assumed perfect" in said(explain(model_of("two_choices")))
 
 
-def test_python_is_not_looked_into() -> None:
+def test_python_handlers_are_not_analysed() -> None:
     scenario = sim.load("tests/kernel/everything/everything.yaml", plugins=["tests/kernel/everything/shop.py"])
     text = said(sim.explain(scenario))
     assert (

@@ -39,7 +39,7 @@ def server(traffic: str, cpu: str = "10ms") -> str:
     return f"scenario: server\nservices: {{a: {{cpu: {cpu}, io: 30ms}}}}\ntraffic: {{{traffic}}}"
 
 
-def test_a_peak_is_told() -> None:
+def test_a_peak_is_reported() -> None:
     found = explain(model_from(server("users: {to: a, arrivals: {spike: {base: 10/s, peak: 150/s, at: 9s, for: 1s}}}")))
     station = found.station("a-host-1")
     assert station.utilization == pytest.approx((10 + 140 / 60) * 0.01)
@@ -95,7 +95,7 @@ def test_a_trace_says_itself_which_endpoints_it_visits(tmp_path: Path) -> None:
     assert explain(scenario.resolve(scenario.baseline)).source("users").targets == {"a.main": 0.75, "b.main": 0.25}
 
 
-def test_gaps_without_a_mean_are_told() -> None:
+def test_gaps_without_a_mean_are_reported() -> None:
     text = server("users: {to: a, arrivals: {renewal: {gap: {pareto: {minimum: 1ms, shape: 0.8}}}}}")
     found = explain(model_from(text))
     assert found.source("users").rate_per_s == 0.0

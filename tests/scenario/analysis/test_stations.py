@@ -43,7 +43,7 @@ def test_a_spread_by_weight() -> None:
     assert saturation(with_policy("weighted_round_robin", weights=(1.0, 1.0, 1.0, 7.0))) == pytest.approx(500.0 / 0.7)
 
 
-def test_the_shortest_of_all_fills_everything() -> None:
+def test_shortest_of_all_queues_saturates_every_server() -> None:
     found = explain(with_policy("least_outstanding"))
     assert found.source("users").saturation_per_s == pytest.approx(7 * 500.0)
     assert {station.name for station in found.bottleneck} == {"big-1", "small-1", "small-2", "small-3"}
@@ -51,7 +51,7 @@ def test_the_shortest_of_all_fills_everything() -> None:
 
 
 @pytest.mark.parametrize("choices", [1, 2, 3, 4])
-def test_the_shortest_of_d_cannot_help_meeting_the_small(choices: int) -> None:
+def test_shortest_of_d_queues_cannot_avoid_small_servers(choices: int) -> None:
     """The smallest k of capacities μ have to take C(k, d) / C(n, d) of the load: it ends at the least
     Σμ · C(n, d) / C(k, d)."""
     capacities = [500.0, 500.0, 500.0, 2000.0]
@@ -153,7 +153,7 @@ def test_a_burst_has_one_core_at_most_and_its_instances_share_at_most() -> None:
     assert found.endpoint("narrow.main").residence_s == pytest.approx(0.008)
 
 
-def test_nothing_is_ever_full_where_nothing_is_needed() -> None:
+def test_nothing_saturates_where_there_is_no_demand() -> None:
     text = "scenario: idle\nservices: {a: {io: 5ms}}\ntraffic: {users: {to: a, arrivals: poisson(9/s)}}"
     found = explain(model_from(text))
     assert found.factor == math.inf

@@ -1,4 +1,4 @@
-"""The picture of an architecture: layers, and what is written into it."""
+"""The architecture diagram: its layers and labels."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ def texts(figure: Figure) -> list[str]:
     return [found.get_text() for found in figure.findobj(Text) if found.get_text()]
 
 
-def test_what_a_picture_says() -> None:
+def test_contents_of_the_diagram() -> None:
     written = texts(topology(model_from(SHOP)))
     for part in ("A shop with [brackets]", "users", "web", "2 × goroutines", "8 threads, queue 4", "100/s"):
         assert part in written, part
@@ -61,7 +61,7 @@ def test_text_is_cut_to_its_box() -> None:
 
 
 @pytest.mark.parametrize("text", ["calls: [{call: a}]", "alone"])
-def test_circles_and_lonely_services(text: str) -> None:
+def test_cycles_and_isolated_services(text: str) -> None:
     steps = "[{cpu: 1ms}, {choose: [{weight: 10%, steps: [{call: a}]}, {weight: 90%, steps: []}]}]"
     own = steps if text.startswith("calls") else "[{cpu: 1ms}]"
     model = model_from(
@@ -77,7 +77,7 @@ def heights(graph: nx.DiGraph) -> dict[str, float]:
     return dict.fromkeys(graph, 1.0)
 
 
-def test_layers_follow_the_longest_way() -> None:
+def test_layers_follow_the_longest_path() -> None:
     graph = nx.DiGraph([("s", "a"), ("a", "b"), ("b", "c"), ("a", "c"), ("s", "c")])
     layout = layered_layout(graph, heights(graph), 0.5, frozenset({"s"}))
     assert layout.layer == {"s": 0, "a": 1, "b": 2, "c": 3}
@@ -85,7 +85,7 @@ def test_layers_follow_the_longest_way() -> None:
     assert layout.back == frozenset()
 
 
-def test_nothing_shares_a_place() -> None:
+def test_no_two_boxes_share_a_position() -> None:
     graph = nx.DiGraph([("s", f"a{i}") for i in range(5)] + [(f"a{i}", f"b{i % 2}") for i in range(5)])
     layout = layered_layout(graph, heights(graph), 0.5, frozenset({"s"}))
     for layer in (1, 2):
@@ -102,7 +102,7 @@ def test_an_order_without_crossings_is_found() -> None:
     assert dict(zip(*order, strict=True)) == {"c": "x", "b": "y", "a": "z"}
 
 
-def test_circles_are_cut_where_they_lead_back() -> None:
+def test_cycles_are_cut_at_their_back_edges() -> None:
     graph = nx.DiGraph([("s", "a"), ("a", "b"), ("b", "c"), ("c", "a"), ("c", "c")])
     layout = layered_layout(graph, heights(graph), 0.5, frozenset({"s"}))
     assert layout.back == {("c", "a"), ("c", "c")}

@@ -1,4 +1,4 @@
-"""Visits: the traffic equations, with circles; what handlers ask for."""
+"""Visit ratios: the traffic equations, including cycles, and the demands of handlers."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def circle(weight: str, times: int = 1) -> str:
         """
 
 
-def test_a_circle_is_a_geometric_series() -> None:
+def test_a_cycle_is_a_geometric_series() -> None:
     """Half of the parses crawl again: two visits a request."""
     found = explain(model_from(circle("1")))
     assert found.endpoint("crawler.main").visits == pytest.approx({"users": 2.0, "others": 0.0})
@@ -37,7 +37,7 @@ def test_a_circle_is_a_geometric_series() -> None:
 
 
 @pytest.mark.parametrize("weight, times", [("1", 2), ("3", 2)])
-def test_a_circle_without_end_is_told_and_left_out(weight: str, times: int) -> None:
+def test_an_endless_cycle_is_reported_and_left_out(weight: str, times: int) -> None:
     """With two calls at every second visit, each round brings another one, or more."""
     found = explain(model_from(circle(weight, times)))
     assert math.isnan(found.factor)
@@ -63,7 +63,7 @@ def test_the_mix_is_counted_by_endpoint() -> None:
     assert found.endpoint("b.main").rate_per_s == pytest.approx(125.0)
 
 
-def test_what_stands_after_a_failure_is_reached_less_often() -> None:
+def test_steps_after_a_failure_are_reached_less_often() -> None:
     found = explain(
         model_from(
             """

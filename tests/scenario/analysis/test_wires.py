@@ -1,4 +1,4 @@
-"""What explain says of networks: sums over the links of a way, and how busy the links are. Figures by hand."""
+"""`explain` on networks: route latency as a sum over links, and link utilization, calculated by hand."""
 
 from __future__ import annotations
 
@@ -55,14 +55,14 @@ def busy(found: Explanation) -> dict[str, float]:
         ("{star: {leaves: 3, LINK}}", "leaf-1", "leaf-1", 0),
     ],
 )
-def test_a_way_takes_what_its_links_take_together(topology: str, api: str, client: str, links: int) -> None:
+def test_route_latency_is_the_sum_over_its_links(topology: str, api: str, client: str, links: int) -> None:
     """1 ms and 0.5 ms ± 0.5 ms a link and direction, and 1 ms for the request, 2 ms for the response on each link."""
     mean, variance = request_moments(model_of(topology.replace("LINK", LINK), api=api, client=client))
     assert mean == pytest.approx(0.005 + links * (2 * 0.0015 + 0.001 + 0.002))
     assert variance == pytest.approx(links * 2 * 0.0005**2, abs=1e-15)
 
 
-def test_a_longer_way_of_less_latency_is_taken() -> None:
+def test_a_longer_route_with_less_latency_is_taken() -> None:
     links = "{between: [a, b], latency: 9ms}, {between: [a, c], latency: 2ms}, {from: c, to: b, latency: 3ms}"
     mean, _ = request_moments(model_of(f"{{graph: {{links: [{links}]}}}}", api="b", client="a"))
     assert mean == pytest.approx(0.005 + 0.005 + 0.009)
@@ -83,7 +83,7 @@ def test_links_are_busy_with_the_messages_that_pass_them() -> None:
     )
 
 
-def test_a_link_can_be_full_first() -> None:
+def test_a_link_can_saturate_first() -> None:
     found = explain(model_of(f"{{star: {{leaves: 3, {LINK}}}}}", api="leaf-1, leaf-2", client="leaf-3"))
     assert [(station.kind, station.name) for station in found.bottleneck] == [("link", "hub → leaf-3")]
     assert found.source("users").saturation_per_s == pytest.approx(500.0)
@@ -106,7 +106,7 @@ traffic: {users: {to: api, arrivals: poisson(100/s)}}
     assert busy(explain(without)) == pytest.approx({"default → default": 1.0})
 
 
-def test_what_is_not_counted_is_said() -> None:
+def test_uncounted_traffic_is_reported() -> None:
     lossy = "{star: {leaves: 3, latency: 1ms, loss: 1%}}"
     assert any("lose" in sentence for sentence in explain(model_of(lossy, api="leaf-1", client="leaf-2")).limits)
     plain = "{star: {leaves: 3, latency: 1ms}}"

@@ -1,4 +1,4 @@
-"""Lines without effect: the scenario runs, and says so in a note, which is a mistake for those who are strict."""
+"""Lines without effect: the scenario runs with a note, which is an error in strict mode."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from tests.scenario.files.texts import CLAIM, IDLE, texts
 CASES = texts(IDLE)
 
 
-def test_there_are_enough() -> None:
+def test_there_are_enough_idle_scenarios() -> None:
     assert len(CASES) >= 50
 
 
@@ -53,7 +53,7 @@ def test_a_note_is_a_sentence() -> None:
     ]
 
 
-def test_three_notes_are_told_and_the_others_counted() -> None:
+def test_three_notes_are_shown_and_the_others_counted() -> None:
     notes = load_text(SHOP, "f.yaml").notes
     assert summarize_notes(notes, "f.yaml") == [str(note) for note in notes]
     assert summarize_notes([*notes, *notes], "f.yaml") == [*map(str, notes), "and 3 more: dsim explain f.yaml"]

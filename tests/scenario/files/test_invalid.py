@@ -1,4 +1,4 @@
-"""Every scenario with mistakes is answered with the sentences that its comments expect, one for each, no others."""
+"""Every invalid scenario gives exactly the error messages that its comments expect."""
 
 from __future__ import annotations
 
@@ -13,12 +13,12 @@ from tests.scenario.files.texts import CLAIM, INVALID, texts
 CASES = texts(INVALID)
 
 
-def test_there_are_enough() -> None:
+def test_there_are_enough_invalid_scenarios() -> None:
     assert len(CASES) >= 850
 
 
 @pytest.mark.parametrize("name", CASES)
-def test_each_mistake_has_its_sentence(name: str) -> None:
+def test_each_error_has_its_expected_message(name: str) -> None:
     """`…` in an expectation stands for anything: lists that grow with the language. Sentences name the file (perhaps an
     included one) and the line, have no line breaks, and nothing of Python's or pydantic's own words."""
     expected = CLAIM.findall(CASES[name])

@@ -37,7 +37,7 @@ def vocabulary(scenario: Scenario) -> dict[str, Any]:
         return (endpoints[0] if endpoint is None else named(endpoints, endpoint)).steps
 
     return {
-        **{name: getattr(of, name) for of in (model, failures) for name in dir(of) if name[0].isupper()},
+        **{name: getattr(module, name) for module in (model, failures) for name in dir(module) if name[0].isupper()},
         **{thing.__name__: thing for thing in STEPS},
         "m": m,
         "scenario": scenario,
@@ -57,7 +57,7 @@ def vocabulary(scenario: Scenario) -> dict[str, Any]:
     }
 
 
-def test_there_are_enough() -> None:
+def test_there_are_enough_valid_scenarios() -> None:
     assert len(SCENARIOS) >= 150
 
 

@@ -1,4 +1,4 @@
-"""Cases for what is found through Consul."""
+"""Cases for service discovery through Consul."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Cases for what is kept in etcd."""
+"""Cases for service discovery through etcd."""
 
 from __future__ import annotations
 

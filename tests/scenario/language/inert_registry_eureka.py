@@ -1,4 +1,4 @@
-"""Cases for what is found through Eureka."""
+"""Cases for service discovery through Eureka."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Cases for what is found through go-micro's registry."""
+"""Cases for service discovery through go-micro's registry."""
 
 from __future__ import annotations
 

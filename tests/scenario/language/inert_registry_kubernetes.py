@@ -1,4 +1,4 @@
-"""Cases for what is found through Kubernetes."""
+"""Cases for service discovery through Kubernetes."""
 
 from __future__ import annotations
 

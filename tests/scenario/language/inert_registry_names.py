@@ -1,4 +1,4 @@
-"""Cases for what clients know without a registry of its own kind: names, health checks, graceful stops."""
+"""Cases for service discovery without a dedicated registry: names, health checks and graceful stops."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Cases for what is kept in Redis."""
+"""Cases for service discovery through Redis."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Which circles of calls are certain, and so never end."""
+"""Detection of call cycles that are certain and therefore never end."""
 
 from __future__ import annotations
 
@@ -56,7 +56,7 @@ def scenario(services: dict[str, str]) -> str:
 
 
 @pytest.mark.parametrize("services", ENDLESS.values(), ids=ENDLESS)
-def test_refused(services: dict[str, str]) -> None:
+def test_endless_cycles_are_refused(services: dict[str, str]) -> None:
     with pytest.raises(ScenarioErrors) as caught:
         load_text(scenario(services), "f.yaml")
     [sentence] = caught.value.messages
@@ -64,11 +64,11 @@ def test_refused(services: dict[str, str]) -> None:
 
 
 @pytest.mark.parametrize("services", FINE.values(), ids=FINE)
-def test_legal(services: dict[str, str]) -> None:
+def test_cycles_that_can_end_are_accepted(services: dict[str, str]) -> None:
     load_text(scenario(services), "f.yaml")
 
 
-def test_each_circle_is_told_once_by_its_shortest_way() -> None:
+def test_each_cycle_is_reported_once_by_its_shortest_path() -> None:
     services = {"a": "[{call: b}, {call: a}]", "b": "[{call: a}]", "x": "[{call: y}]", "y": "[{call: x}]"}
     with pytest.raises(ScenarioErrors) as caught:
         load_text(scenario(services), "f.yaml")

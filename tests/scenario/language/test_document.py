@@ -1,4 +1,4 @@
-"""`docs/reference/scenario/` names every key and every registered thing, and its examples load."""
+"""`docs/reference/scenario/` names every key and every registered kind, and its examples load."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ def names() -> set[str]:
     return keys | parameters | {*DISTRIBUTIONS, *ARRIVALS, *STEP_FORMS}
 
 
-def test_every_name_is_told() -> None:
+def test_every_name_is_documented() -> None:
     told = {word for code in re.findall(r"`([^`\n]+)`", TEXT) for word in re.findall(r"\w+", code)}
     told |= set(re.findall(r"^ *(\w+):", TEXT, re.MULTILINE))
     assert names() <= told, sorted(names() - told)

@@ -1,4 +1,4 @@
-"""Files that are no scenarios: each is refused with a sentence, quickly, and nothing else happens."""
+"""Files that are not scenarios are refused quickly, with a clear error and no side effects."""
 
 from __future__ import annotations
 
@@ -148,7 +148,7 @@ def test_strange_escapes_and_directives(text: str) -> None:
 
 
 @pytest.mark.slow
-def test_many_mistakes_are_told_quickly() -> None:
+def test_many_errors_are_reported_quickly() -> None:
     """Each of 700 services is wrong in its own way."""
     services = "".join(f"  s{n}: {{cpu: {n}, calls: {{nobody{n}: {{timeout: 1s}}}}}}\n" for n in range(1, 701))
     started = time.perf_counter()

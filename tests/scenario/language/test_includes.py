@@ -88,7 +88,7 @@ def test_overrides_reach_what_was_included(folder: Path) -> None:
     assert call.policy.timeout_s == 0.007
 
 
-def test_mistakes_of_overrides_name_the_option(folder: Path) -> None:
+def test_errors_in_overrides_name_the_option(folder: Path) -> None:
     assert told(folder, "include: parts/shop.yaml\n", "services.db.io=5") == [
         "--set services.db.io: got 5, which has no unit; write 5ms or 5s"
     ]
@@ -96,7 +96,7 @@ def test_mistakes_of_overrides_name_the_option(folder: Path) -> None:
     assert sentence == "--set include: files are included before anything is changed; change the file"
 
 
-def test_mistakes_name_the_file_that_has_the_wrong_value(folder: Path) -> None:
+def test_errors_name_the_file_that_has_the_wrong_value(folder: Path) -> None:
     """What the including file overrides is its own, down to single keys."""
     text = "include: parts/shop.yaml\nservices:\n  api: {instances: -1}\n  db: {instances: 0, zones: a}\n"
     assert [re.split(": got|; allowed", sentence)[0] for sentence in told(folder, text)] == [
@@ -108,7 +108,7 @@ def test_mistakes_name_the_file_that_has_the_wrong_value(folder: Path) -> None:
     assert [s.partition(":")[0] for s in told(folder, text)] == ["main.yaml"] * 3 + [f"parts{os.sep}shop.yaml"]
 
 
-def test_the_same_mistake_of_a_file_included_twice_is_told_once(folder: Path) -> None:
+def test_an_error_in_a_file_included_twice_is_reported_once(folder: Path) -> None:
     (folder / "parts" / "shop.yaml").write_text(SHOP.replace("io: 5ms", "io: 5"))
     (folder / "parts" / "more.yaml").write_text("include: shop.yaml\n")
     assert len(told(folder, "include: [parts/shop.yaml, parts/more.yaml]\n")) == 1
@@ -122,7 +122,7 @@ def test_symlinks_are_followed(folder: Path) -> None:
     assert sentence == "main.yaml:1: include[1]: got other/shop.yaml a second time; remove one of the two"
 
 
-def test_a_circle_by_a_symlink_ends(folder: Path) -> None:
+def test_a_cycle_through_a_symlink_ends(folder: Path) -> None:
     os.symlink(folder / "main.yaml", folder / "again.yaml")
     [sentence] = told(folder, "include: again.yaml\n")
     assert sentence == (
@@ -131,7 +131,7 @@ def test_a_circle_by_a_symlink_ends(folder: Path) -> None:
     )
 
 
-def test_files_are_included_only_so_deep(folder: Path) -> None:
+def test_include_depth_is_limited(folder: Path) -> None:
     def chain(length: int) -> str:
         for n in range(length):
             below = f"include: p{n + 1}.yaml\n" if n + 1 < length else SHOP
@@ -143,7 +143,7 @@ def test_files_are_included_only_so_deep(folder: Path) -> None:
     assert sentence == f"p{MAX_INCLUDE_DEPTH - 1}.yaml:1: include: files included more than 8 deep; must be flatter"
 
 
-def test_there_are_only_so_many_files(folder: Path) -> None:
+def test_the_number_of_included_files_is_limited(folder: Path) -> None:
     """Two files that each include the same next two would be read 2^n times."""
     for n in range(7):
         for side in "ab":
@@ -166,7 +166,7 @@ def test_all_files_together_have_one_limit(folder: Path, monkeypatch: pytest.Mon
         assert sentence.startswith(f"{name}: with this file there are more than 1,048,576 characters and 1,000 values")
 
 
-def test_every_wrong_include_is_told(folder: Path) -> None:
+def test_every_invalid_include_is_reported(folder: Path) -> None:
     (folder / "parts" / "more.yaml").write_text("include: nowhere.yaml\n")
     (folder / "parts" / "torn.yaml").write_text("services: {\n")
     sentences = told(folder, "include: [gone.yaml, parts/more.yaml, parts/torn.yaml, 7]\n")
@@ -190,7 +190,7 @@ def test_a_scenario_with_included_files_can_be_sent_to_workers(folder: Path) -> 
 
 
 @given(st.text(max_size=40))
-def test_any_name_of_an_included_file_ends_in_sentences(name: str) -> None:
+def test_any_name_of_an_included_file_gives_clear_errors(name: str) -> None:
     with pytest.raises(ScenarioErrors) as caught:
         load_text(json.dumps({"include": name}), "main.yaml", folder=Path(__file__).parent)
     assert all("\n" not in message for message in caught.value.messages)
