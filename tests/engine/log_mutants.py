@@ -122,7 +122,7 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
         commands.test_a_member_learns_the_terms_that_its_log_has_seen,
     ),
     "a commit does not wait for its flush": (
-        Mutant(WAL_COMMITS, "answer_commits", "index > replica.stable.index or ", ""),
+        Mutant(WAL_COMMITS, "acknowledge_commits", "index > replica.stable.index or ", ""),
         databases.test_writes_that_arrive_during_a_flush_are_flushed_together,
     ),
     "a standby confirms what it has not flushed": (

@@ -194,7 +194,7 @@ def test_a_flush_waits_for_the_disk() -> None:
     assert heard(script) == ([(1.0, "started")], [(1.01, 1), (1.02, 2), (2.001, "crashed")])
 
 
-def test_sources_are_hosts_at_their_door() -> None:
+def test_a_traffic_source_can_host_a_daemon() -> None:
     def begin(cluster: Cluster) -> tuple[Ears, Ears]:
         pair = Ears(cluster, "source:users"), Ears(cluster, "api-1")
         pair[0].after(1.0, pair[0].send, pair[1].address, "hello")

@@ -25,7 +25,8 @@ COUNT = 'http_requests_total{{code="200"}} {}\n'
 def istio() -> str:
     labelled = [
         (
-            f'reporter="{reporter}",source_workload="{request.caller or "unknown"}",destination_workload="{request.service}",'
+            f'reporter="{reporter}",source_workload="{request.caller or "unknown"}",'
+            f'destination_workload="{request.service}",'
             f'response_code="{503 if request.failed else 200}"',
             request.length_s,
         )

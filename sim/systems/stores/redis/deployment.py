@@ -97,9 +97,8 @@ class PublishingSentinel(watching.Sentinel):
             "down_after_s": settings.down_after_s,
             "failover_timeout_s": settings.failover_timeout_s,
         }
-        super().__init__(
-            running.cluster, host, Redis(name=settings.name, hosts=settings.hosts, agents=settings.agents, **timers)
-        )  # type: ignore[arg-type]
+        registry = Redis(name=settings.name, hosts=settings.hosts, agents=settings.agents, **timers)  # type: ignore[arg-type]
+        super().__init__(running.cluster, host, registry)
         self._running = running
 
     def _switch(self, primary: str) -> None:
