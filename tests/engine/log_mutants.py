@@ -9,7 +9,7 @@ from __future__ import annotations
 import sys
 from collections.abc import Callable
 
-from tests.engine import test_commands_accept_old_results as commands
+from tests.engine import test_commands as commands
 from tests.engine import test_log as stories
 from tests.engine import test_wal as databases
 from tests.engine.planting import plant_all
@@ -126,7 +126,7 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
         databases.test_writes_that_arrive_during_a_flush_are_flushed_together,
     ),
     "a standby confirms what it has not flushed": (
-        Mutant(WAL, "confirm", "reached = replica.stable", "reached = replica.last"),
+        Mutant(WAL, "send_ack", "reached = replica.stable", "reached = replica.last"),
         databases.test_writes_that_arrive_during_a_flush_are_flushed_together,
     ),
     "one standby is enough": (

@@ -29,11 +29,11 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
         stories.test_a_message_is_confirmed_once_it_is_on_the_disk,
     ),
     "prefetch holds one message too many": (
-        Mutant(DELIVERIES, "line_up_consumer", "consumer.room <= 0", "consumer.room < 0"),
+        Mutant(DELIVERIES, "add_ready_consumer", "consumer.room <= 0", "consumer.room < 0"),
         stories.test_a_consumer_has_no_more_messages_than_its_prefetch,
     ),
     "an acknowledgement makes no room": (
-        Mutant(LOG, "carry_out", "S.consumer[c].room += 1", "pass"),
+        Mutant(LOG, "apply_command", "S.consumer[c].room += 1", "pass"),
         stories.test_a_consumer_has_no_more_messages_than_its_prefetch,
     ),
     "the first consumer gets all that it has room for": (
@@ -41,7 +41,7 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
         stories.test_consumers_take_turns,
     ),
     "a dead consumer's messages are forgotten": (
-        Mutant(CONSUMERS, "lose_consumer", "log_command(S, m, PUT_BACK)", "pass"),
+        Mutant(CONSUMERS, "close_connection", "log_command(S, m, PUT_BACK)", "pass"),
         stories.test_a_dead_consumers_messages_go_to_another_before_new_ones,
     ),
     "a dead host is missed at once": (
@@ -57,7 +57,7 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
         stories.test_a_paused_or_partitioned_consumer_is_detected_by_heartbeats,
     ),
     "who is back in time is missed too": (
-        Mutant(CONSUMERS, "give_up", "consumer.silences != silence or ", ""),
+        Mutant(CONSUMERS, "handle_heartbeat_timeout", "consumer.silences != silence or ", ""),
         stories.test_a_short_silence_changes_nothing,
     ),
     "who was missed never connects again": (
@@ -65,23 +65,25 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
         stories.test_a_consumer_that_returns_too_late_has_worked_in_vain,
     ),
     "a message fails once less than it may": (
-        Mutant(LOG, "put_back", "message.failures > queue.limit", "message.failures >= queue.limit"),
+        Mutant(LOG, "requeue", "message.failures > queue.limit", "message.failures >= queue.limit"),
         stories.test_a_message_that_fails_too_often_is_given_up,
     ),
     "what was not written survives": (
-        Mutant(LOG, "lose_unwritten", "forget_commands(S, broker.pending_head)", "carry_out(S, broker.pending_head)"),
+        Mutant(
+            LOG, "lose_unwritten", "discard_commands(S, broker.pending_head)", "apply_command(S, broker.pending_head)"
+        ),
         stories.test_unwritten_messages_are_lost_in_a_broker_crash,
     ),
     "a dead host's disk goes on": (
-        Mutant(LOG, "lose_unwritten", "forget_commands(S, broker.writing)", "carry_out_all(S, b)"),
+        Mutant(LOG, "lose_unwritten", "discard_commands(S, broker.writing)", "apply_written_commands(S, b)"),
         stories.test_unwritten_messages_are_lost_in_a_broker_crash,
     ),
     "a consumer that is about to end gets more": (
-        Mutant(CONSUMERS, "sign_off", "S.consumer[c].up", "False"),
+        Mutant(CONSUMERS, "cancel_subscription", "S.consumer[c].up", "False"),
         stories.test_a_stopping_consumer_gets_no_more_messages,
     ),
     "messages are about nothing": (
-        Mutant(DELIVERIES, "hand_over", "call.index = message.index", "call.index = m"),
+        Mutant(DELIVERIES, "deliver", "call.index = message.index", "call.index = m"),
         stories.test_a_message_has_the_key_of_its_request,
     ),
     "consumers are back with their broker": (
@@ -89,7 +91,7 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
         stories.test_confirmed_messages_survive_the_broker,
     ),
     "a broker forgets what its consumers had": (
-        Mutant(CONSUMERS, "disconnect", "put_back(S, m)", "pass"),
+        Mutant(CONSUMERS, "disconnect", "requeue(S, m)", "pass"),
         stories.test_confirmed_messages_survive_the_broker,
     ),
     "a request does not wait for what is on its way": (
@@ -101,7 +103,7 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
         stories.test_a_publisher_that_does_not_wait_long_enough_leaves_two_messages,
     ),
     "the oldest message is always new": (
-        Mutant(DELIVERIES, "add_up_age", "queue.aged - since, S.now - since", "0.0, S.now - queue.aged"),
+        Mutant(DELIVERIES, "integrate_oldest_age", "queue.aged - since, S.now - since", "0.0, S.now - queue.aged"),
         stories.test_the_age_of_the_oldest_message_is_known_in_every_window,
     ),
 }

@@ -56,7 +56,7 @@ def elections(
     lanes += sorted(elected - set(lanes))
     figure, axes = open_lanes(lanes, journal, from_s, end_s)
     for row, member in enumerate(lanes):
-        history = journal.fate(member)
+        history = journal.history(member)
         draw_spans(axes, row - 0.36, 0.72, complement_spans(history.down, journal.end_s), style.PALE)
         for kind, spans in (("paused", history.paused), ("down", history.down)):
             draw_spans(axes, row - 0.36, 0.72, spans, STATE_COLOURS[kind])
@@ -82,7 +82,7 @@ def leaderships(journal: Journal) -> list[Leadership]:
     found: list[Leadership] = []
     for line in journal.of_registries():
         if line.event == "elected":
-            ends = (start_s for start_s, _ in journal.fate(line.subject).down if start_s >= line.time_s)
+            ends = (start_s for start_s, _ in journal.history(line.subject).down if start_s >= line.time_s)
             later = (
                 other.time_s
                 for other in journal.of_registries()

@@ -42,7 +42,7 @@ def draw_spans(axes: Axes, top: float, height: float, spans: Iterable[Span], col
 
 def state_legend(journal: Journal, names: Iterable[str]) -> dict[str, str]:
     """Return the states other than `up` that these instances were in, with their colours."""
-    histories = [journal.fate(name) for name in names]
+    histories = [journal.history(name) for name in names]
     return {
         kind: colour
         for kind, colour in STATE_COLOURS.items()

@@ -9,7 +9,7 @@ import networkx as nx
 import pytest
 from matplotlib.figure import Figure
 from matplotlib.text import Text
-from tests.scenario.analysis.test_wording_of_evaluated_claims import SHOP
+from tests.scenario.analysis.test_sentences import SHOP
 
 from sim.ui.report.layers import layered_layout
 from sim.ui.report.topology import topology

@@ -30,7 +30,7 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
         stories.test_distribution_of_linger_delay,
     ),
     "the high watermark waits for nobody": (
-        mutant("log.advance", "high = min(high, K.replica[r].known)", "pass"),
+        mutant("log.advance_high_watermark", "high = min(high, K.replica[r].known)", "pass"),
         stories.test_acks_set_how_many_network_hops_a_publisher_waits_for,
     ),
     "every producer is idempotent": (
@@ -38,7 +38,7 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
         stories.test_a_retry_is_written_twice_unless_the_producer_is_idempotent,
     ),
     "a leader that is cut off knows that it is replaced": (
-        mutant("controller.review_partition", "if K.broker[K.replica[r].broker].in_touch:", "if True:"),
+        mutant("controller.reconcile_partition", "if K.broker[K.replica[r].broker].in_touch:", "if True:"),
         stories.test_a_partitioned_leader_acknowledges_writes_that_are_lost,
     ),
     "every election may be unclean": (
@@ -46,11 +46,11 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
         stories.test_the_last_replica_in_sync_is_waited_for_or_its_messages_are_lost,
     ),
     "what was never confirmed counts as lost": (
-        mutant("producers.take_back", "orphan.partition == p", "False"),
+        mutant("producers.revert_unacknowledged", "orphan.partition == p", "False"),
         stories.test_min_insync_refuses_writes_rather_than_lose_them,
     ),
     "the page cache outlives its host": (
-        mutant("controller.bury", "host_deaths != broker.host_deaths", "False"),
+        mutant("controller.handle_broker_crash", "host_deaths != broker.host_deaths", "False"),
         stories.test_the_page_cache_outlives_a_process_but_not_its_host,
     ),
     "a new owner goes on where the last one was": (
@@ -58,7 +58,7 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
         stories.test_committing_after_the_work_duplicates_it_and_committing_before_loses_it,
     ),
     "a poll may take for ever": (
-        mutant("consumers.watch_poll", "groups.expel(S, K, u, tables.SLOW)", "pass"),
+        mutant("consumers.check_poll_deadline", "groups.remove_member(S, K, u, tables.SLOW)", "pass"),
         stories.test_a_slow_consumer_loses_its_partitions_and_wastes_its_work,
     ),
     "range is cooperative": (
@@ -66,11 +66,11 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
         stories.test_an_eager_rebalance_stops_all_and_the_others_only_what_moves,
     ),
     "a death is known at once": (
-        mutant("consumers.review_member", " + member.session", ""),
+        mutant("consumers.reconcile_member", " + member.session", ""),
         stories.test_partitions_of_a_dead_consumer_stall_for_its_session_timeout,
     ),
     "records pass only the first narrow link": (
-        mutant("cargo.go_on", "beyond(S, link, cargo.goal)", "NONE"),
+        mutant("transfers.advance_transfer", "next_site(S, link, cargo.goal)", "NONE"),
         stories.test_a_consumer_is_limited_by_its_link_bandwidth,
     ),
     "a fetch brings all that a follower lacks": (
@@ -86,7 +86,7 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
         sourced.test_a_batch_leaves_when_memory_is_short,
     ),
     "a replica that has crashed stays eligible": (
-        mutant("controller.review_broker", "K.replica[r].broker != b", "1"),
+        mutant("controller.reconcile_broker", "K.replica[r].broker != b", "1"),
         sourced.test_since_4_1_a_replica_that_left_too_few_in_sync_may_lead,
     ),
     "windows give no grace": (
