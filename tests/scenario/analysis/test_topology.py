@@ -9,11 +9,11 @@ import networkx as nx
 import pytest
 from matplotlib.figure import Figure
 from matplotlib.text import Text
-from tests.scenario.analysis.test_sentences import SHOP
 
 from sim.ui.report.layers import layered_layout
 from sim.ui.report.topology import topology
 from tests.scenario.analysis.simulate import model_from, model_of
+from tests.scenario.analysis.test_sentences import SHOP
 
 
 def texts(figure: Figure) -> list[str]:

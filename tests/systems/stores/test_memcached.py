@@ -106,7 +106,7 @@ def test_invalid_memcached_settings_are_reported(key: str, value: str, text: str
 COMMANDS = "sim.systems.stores.memcached.commands"
 MUTANTS = {
     "no item gets active": (
-        Mutant(COMMANDS, "Get.enter", "ACTIVE if item.visited & FETCHED else FETCHED", "FETCHED"),
+        Mutant(COMMANDS, "MemcachedGet.enter", "ACTIVE if item.visited & FETCHED else FETCHED", "FETCHED"),
         test_a_popular_entry_survives_a_scan,
     ),
     "a late class gets no page": (
@@ -114,7 +114,7 @@ MUTANTS = {
         test_a_late_slab_class_gets_one_page,
     ),
     "expired items are found": (
-        Mutant(COMMANDS, "Get.enter", "entries[entry].expires <= S.now", "False"),
+        Mutant(COMMANDS, "MemcachedGet.enter", "entries[entry].expires <= S.now", "False"),
         test_an_entry_expires_after_its_ttl,
     ),
 }
