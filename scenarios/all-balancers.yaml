@@ -2,18 +2,18 @@
 scenario: all-balancers
 title: Every load balancing policy, with equal servers and with a slow one
 question: >-
-  Eight web servers call ten others, which are 70 % busy. How much does the balancing policy matter if all ten are equal,
-  and if one of them is 25 % slower?
+  Eight web servers call ten backends at 70 % utilization. How much does the balancing policy matter if all ten are
+  equal, and if one of them is 25 % slower?
 predict: >-
-  Each web server sees only its own requests, an eighth of all. Which policies notice the slow server, and by what? Eight
-  nginx servers all begin with the same server: is that better than chance?
+  Each web server sees only its own requests, an eighth of all. Which policies notice the slow server, and how? Eight
+  nginx servers all begin with the same server: is that better than random?
 look_at: >-
-  A lot if one server is slower: p99 is about 100 ms with policies that count their own requests, and four times as
-  long by chance, because the slow server is almost full. With equal servers it is 90 ms against 150 ms.
-  nginx_round_robin and haproxy_roundrobin double p50, because all web servers ask the same server at the same time;
-  with round_robin, as gRPC has it, each begins elsewhere. No real client can reach the 55 ms of join_shortest_queue,
-  which knows the requests of all clients. Old news is worse than none: with stale_least_loaded, everybody asks the
-  server that was idle a second ago. pick_first leaves some servers without any request, and others with too many.
+  A lot if one server is slower: p99 is about 100 ms with policies that count their own requests, and four times as long
+  with random, because the slow server is almost saturated. With equal servers it is 90 ms against 150 ms.
+  nginx_round_robin and haproxy_roundrobin double p50, because all web servers call the same server at once; with
+  round_robin, as in gRPC, each starts elsewhere. No real client can reach the 55 ms of join_shortest_queue, which knows
+  the requests of all clients. Stale data is worse than none: with stale_least_loaded, all clients call the server that
+  was idle a second ago. pick_first leaves some servers with no requests, and others with too many.
 
 run: {duration: 40s, warmup: 10s, replications: 10, seed: 5}
 

@@ -2,15 +2,15 @@
 scenario: balancers
 title: Which server gets the next request?
 question: >-
-  Ten servers share traffic that comes in bursts; five of them are 25 % faster. How much does the balancing policy
-  change the latency?
+  Ten servers share bursty traffic; five of them are 25 % faster. How much does the balancing policy change the
+  latency?
 predict: >-
-  All five policies see the same requests with the same work, and the servers are 78 % busy. Order the policies by their
-  mean latency. Which of them notice that the new servers are faster, and how?
+  All five policies see the same requests with the same work, and utilization is 78 %. Order the policies by their mean
+  latency. Which of them notice that the new servers are faster, and how?
 look_at: >-
   Mean latency falls from 89 to 24 ms: random, round_robin, weighted_round_robin (knows the speeds), power_of_two
   (compares two servers), least_outstanding (compares all ten). round_robin sends as much to an old server as to a new
-  one, so old ones are 87 % busy and new ones 70 %. power_of_two and least_outstanding are close. compare can still tell
+  one, so utilization is 87 % (old) and 70 % (new). power_of_two and least_outstanding are close. compare can still tell
   them apart, because both see the same bursts; it prints the correlation.
 
 run: {duration: 2min, warmup: 20s, replications: 10, seed: 3}
@@ -29,7 +29,7 @@ services:
 traffic:
   users:
     to: server
-    arrivals: {mmpp: {states: [{rate: 800/s, for: 2s}, {rate: 1200/s, for: 0.5s}]}}   # the servers can do 1125/s
+    arrivals: {mmpp: {states: [{rate: 800/s, for: 2s}, {rate: 1200/s, for: 0.5s}]}}   # capacity: 1125/s
     balance: power_of_two
 
 variants:

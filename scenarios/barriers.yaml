@@ -6,9 +6,9 @@ predict: >-
   Each machine needs 10 ms for its part of a step. The next step begins when all parts are done. One of 32 machines
   falls to a quarter of its speed, so the cluster loses 2.3 % of its computing power. How much longer does a job take?
 look_at: >-
-  Look at the time of a job. With equal machines, 20 steps take 20 · 10 ms = 200 ms. With the slow machine they
-  take 800 ms: all others wait for it in every step. Random times are as bad: the slowest of 32 exponential times is
-  4.06 times as long as their mean. A backup copy that starts after 12 ms ends each step after 12 + 10 ms.
+  Look at the job duration. With equal machines, 20 steps take 20 · 10 ms = 200 ms. With the slow machine they take
+  800 ms: all others wait for it in every step. Random times are as bad: the slowest of 32 exponential times is 4.06
+  times as long as their mean. A backup copy that starts after 12 ms ends each step after 12 + 10 ms.
 judge_by: {p50: time of a job}
 
 run: {duration: 4min, warmup: 10s, replications: 3, seed: 3}

@@ -7,12 +7,12 @@ question: >-
 predict: >-
   Both steps take 10 ms on average. Eight threads finish 8 / 20 ms = 400 photos a second, and so do four goroutines a
   stage: 4 / 10 ms. 350 photos arrive a second. But a goroutine that resizes is blocked while all that store are busy.
-  How many photos a second are left without a buffer, and with room for 16?
+  What is the throughput without a buffer, and with a buffer of 16?
 look_at: >-
-  Without a buffer 326/s are left: 6 % of the photos are refused, and the others wait 0.3 s for a goroutine that is
-  blocked 18 % of the time. Room for 16 gives 381/s, enough for all. A buffer adds no workers: it only keeps the stages
-  from blocking each other. Threads need none, and are faster still. Without select nobody is refused, but each handler
-  waits at the full channel: the queue grows by 24 photos a second, for ever.
+  Unbuffered, capacity is 326/s: 6 % of the photos are rejected, and the others wait 0.3 s for a goroutine that is
+  blocked 18 % of the time. A buffer of 16 gives 381/s, enough for all. A buffer adds no workers: it only keeps the
+  stages from blocking each other. Threads need none, and are faster still. Without select none is rejected, but each
+  handler waits at the full channel: the queue grows by 24 photos/s, forever.
 
 run: {duration: 1min, warmup: 10s, replications: 10, seed: 11}
 
@@ -35,7 +35,7 @@ traffic:
 variants:
   unbuffered: {}
   buffered: {services: {photos: {channels: {resized: {buffer: 16}}}}}
-  no_select: {services: {photos: {steps: [{send: uploads, reply: true}]}}}    # nobody is refused, everybody waits
+  no_select: {services: {photos: {steps: [{send: uploads, reply: true}]}}}    # no rejections: all handlers wait
   threads:
     services:
       photos:

@@ -6,14 +6,14 @@ question: >-
   that mostly wait, and which for requests that mostly compute?
 predict: >-
   Lookups mostly wait. By Little's law, 32 threads that are each busy for 50.5 ms finish at most 32 / 0.0505 = 634
-  lookups a second, and 700 arrive. How busy is the machine then? Renders compute: most take 2 ms, but one in ten takes
+  lookups a second, and 700 arrive. What is the CPU utilization? Renders compute: most take 2 ms, but one in ten takes
   32 ms. Which requests have to wait behind that one?
 look_at: >-
-  Lookups (waiting): threads answer 634/s and refuse one request in ten, while their machine is 8 % busy. The others
-  wait so long for a thread that none meets its objective of 100 ms. Goroutines and event loops need no thread to wait,
-  and lose none. Renders (computing): with event loops the median rises from 2.5 to 21 ms, because short renders wait
-  behind long ones. Goroutines and threads share the cores, so short renders pass. The models' own costs (stacks,
-  context switches) are not simulated.
+  Lookups (waiting): threads serve 634/s and reject one request in ten, at 8 % CPU utilization. The others wait so long
+  for a thread that none meets its 100 ms SLO. Goroutines and event loops need no thread to wait, and lose none. Renders
+  (computing): with event loops the median rises from 2.5 to 21 ms, because short renders wait behind long ones.
+  Goroutines and threads share the cores, so short renders pass. The models' own costs (stacks, context switches) are
+  not simulated.
 
 run: {duration: 1min, warmup: 10s, replications: 10, seed: 5}
 
@@ -22,7 +22,7 @@ nodes:
   right: {cores: 4}
 
 services:
-  lookup:     # 0.5 ms of CPU and 50 ms of waiting for others
+  lookup:     # 0.5 ms of CPU and 50 ms of I/O wait
     nodes: left
     concurrency: goroutines
     cpu: exponential(0.5ms)

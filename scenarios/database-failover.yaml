@@ -2,20 +2,20 @@
 scenario: database-failover
 title: What a synchronous replica costs, and what it saves
 question: >-
-  A database has its primary in Europe and a replica in the United States. After 4 min Europe loses its connections to the
+  A database has its primary in Europe and a replica in the United States. After 4 min Europe is partitioned from the
   rest of the world for a minute. Its own clients still reach the primary. Should each write wait until the replica has
   it?
 predict: >-
   A message across the ocean takes 40 ms, a flush to disk 1 ms. How long does a write take in normal times, with and
-  without the replica? The primary must renew its lock in a third place every 10 s. When it cannot, it tries for 10 s
+  without the replica? The primary must renew its lock in a third site every 10 s. When it cannot, it tries for 10 s
   more, and then stops. How many of the 100 writes a second are lost? And how many if its machine dies instead?
 look_at: >-
-  Look at p50, and at the lost writes. An asynchronous write takes 1.6 ms: one flush and a short way. A
-  synchronous one takes 82.6 ms: a round trip of 80 ms and a second flush more. After the cut the asynchronous primary goes
-  on for 10 to 20 s, and answers some 1,500 writes that nobody else has. The replica takes over when the lock has expired,
-  and they are gone. Synchronous writes wait instead, their clients give up, and no acknowledged write is lost. If only the
-  machine dies, nothing is lost either way, because each write leaves for the replica as soon as it is on disk. Timers are
-  those of Patroni 4.1 and its HAProxy.
+  Look at p50, and at the lost writes. An asynchronous write takes 1.6 ms: one flush and a short hop. A synchronous one
+  takes 82.6 ms: a round trip of 80 ms and a second flush. Once cut off, the asynchronous primary runs for 10 to 20 s,
+  and acknowledges some 1,500 unreplicated writes. The replica takes over when the lock has expired, and they are gone.
+  Synchronous writes wait instead, their clients time out, and no acknowledged write is lost. If only the machine dies,
+  nothing is lost either way, because each write is sent to the replica as soon as it is on disk. Timers are those of
+  Patroni 4.1 and its HAProxy.
 
 run: {duration: 6min, warmup: 10s, drain: 5s, replications: 6, seed: 17}
 

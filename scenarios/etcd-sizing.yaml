@@ -3,19 +3,19 @@ scenario: etcd-sizing
 title: How many members should etcd have?
 question: >-
   etcd commits a write when a majority of its members has it on disk: two of three, three of five, four of seven.
-  Machines die at random, each for 10 s in 70. How fast are writes with each size, and how often are they impossible?
+  Machines die at random, each for 10 s in 70. How fast are writes with each size, and how often are they unavailable?
 predict: >-
   A flush takes 2 ms, sometimes 6; a message takes 0.3 ms. Which write waits longer: one for the median disk of seven,
-  or one for the faster of two? In bulk, 64 users write without a break. How many writes a second can a disk with 500
-  flushes a second take? One member has no majority for 14 % of the time, three for 5.5 %, five for 2.3 %, seven for
-  1 %. Is that what writers see?
+  or one for the faster of two? In bulk, 64 users write continuously. How many writes a second can a disk with 500
+  flushes a second take? One member has no quorum for 14 % of the time, three for 5.5 %, five for 2.3 %, seven for 1 %.
+  Is that what writers see?
 look_at: >-
   p50 of writers: a single member only flushes. More members add a round trip, and hardly more, however many they are.
   Throughput of bulk is far above 500, because all writes that arrive during a flush are flushed together. With several
   members, the leader learns of the last flush while its next one runs, and most writes come through a follower.
-  Availability of writers: each additional member helps less. A majority is there more often, but when the leader dies,
+  Availability of writers: each additional member helps less. There is a quorum more often, but when the leader dies,
   nobody can commit until the next election, one to two seconds later. That happens to seven members as often as to
-  three. p99 shows the calls that hit a dead machine and were repeated 250 ms later. Members flush as etcd's do
+  three. p99 shows the calls that hit a dead machine and were retried 250 ms later. Members flush as etcd's do
   (server/etcdserver/raft.go); etcd's own CPU time is not simulated.
 
 run: {duration: 3min, warmup: 5s, drain: 10s, replications: 10, seed: 11}
@@ -30,7 +30,7 @@ stores:
   config: {etcd: {members: 3, nodes: db}}             # config-1 on db-1, and so on
 
 services:
-  api:                                                # asks another member after a timeout
+  api:                                                # retries another member on timeout
     calls: {config: {timeout: 250ms, retry: {attempts: 3}}}
     steps: [{cpu: 0.1ms}, {call: config.put}]
 

@@ -2,11 +2,11 @@
 scenario: go-micro
 title: A registry in memory, with a cache in every client
 question: >-
-  A process dies, then a whole machine, then the registry restarts and has forgotten all instances. How many requests
-  fail with go-micro, and what helps: a second attempt, a fresher cache, a shorter registration, or a registry that
-  reports expired entries?
+  A process dies, then a whole machine, then the registry restarts and loses all instances. How many requests fail
+  with go-micro, and what helps: a retry, a fresher cache, a shorter TTL, or a registry that reports expired
+  entries?
 predict: >-
-  Services register for 90 s, again every 30 s, and each client uses its own list, which is at most a minute old. How
+  Services register every 30 s with a 90 s TTL, and each client uses its own list, which is at most a minute old. How
   long does a client keep calling a dead process? Is a dead machine worse than a dead process, and why? After its
   restart, the registry learns of each instance within 30 s. What do clients see in the meantime?
 look_at: >-

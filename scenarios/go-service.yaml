@@ -1,14 +1,14 @@
 # yaml-language-server: $schema=schema.json
 scenario: go-service
 title: A web service in Go
-question: A page asks three backends at once. How much do more cores (GOMAXPROCS), parallel calls and a timeout help?
+question: A page calls three backends at once. How much do more cores (GOMAXPROCS), parallel calls and a timeout help?
 predict: >-
   300 pages a second take 3 ms of CPU each, so 0.9 cores. Guess p99 with a GOMAXPROCS of 1, 2 and 4. What if the page
-  calls its backends one after the other? And the page waits at most 30 ms for the ads: what do the ads do after that?
+  calls its backends sequentially? And the page waits at most 30 ms for the ads: what do the ads do after that?
 look_at: >-
-  p99 is 200, 40 and 37 ms: the second core helps a lot, the others hardly. One call after the other adds 10 ms to the
-  mean. No page takes much longer than the 30 ms for the ads. One call in eight to the ads is abandoned, but the ads
-  finish the work anyway (net/http cancels a handler's context, not the handler).
+  p99 is 200, 40 and 37 ms: the second core helps a lot, the others hardly. Sequential calls add 10 ms to the mean. No
+  page takes much longer than the 30 ms for the ads. One call in eight to the ads is abandoned, but the ads finish the
+  work anyway (net/http cancels a handler's context, not the handler).
 
 run: {duration: 1min, warmup: 10s, replications: 10, seed: 9}
 
@@ -26,10 +26,10 @@ services:
     concurrency: goroutines
     steps:
       - cpu: exponential(1ms)               # read and parse
-      - parallel:                           # a sync.WaitGroup: continues when all have answered
+      - parallel:                           # a sync.WaitGroup: continues when all have returned
           - call: users
           - call: prices
-          - {call: ads, optional: true, timeout: 30ms}    # context.WithTimeout: without an answer, the page has no ads
+          - {call: ads, optional: true, timeout: 30ms}    # context.WithTimeout: on timeout, the page has no ads
       - cpu: exponential(2ms)               # render and write
   users: {nodes: backend, cpu: exponential(0.5ms), io: exponential(5ms)}
   prices: {nodes: backend, cpu: exponential(0.5ms), io: exponential(5ms)}

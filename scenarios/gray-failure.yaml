@@ -5,18 +5,18 @@ question: >-
   One of eight machines has a problem for 20 s. What is worst for users: a dead process, a dead machine, or a machine at
   a tenth of its speed?
 predict: >-
-  A machine can do 250/s and gets 100/s; the slow one can do 25/s. The gateways send one call in eight to it, and each
-  call keeps one of their 64 workers busy: for 0.5 ms if it is refused, for 100 ms if nobody answers the dial, for 1 s
-  if it is accepted and not answered. Multiply 100/s by each of the three times. How many workers is that?
+  A machine can serve 250/s and gets 100/s; the slow one serves 25/s. The gateways send one call in eight to it, and
+  each call keeps one of their 64 workers busy: for 0.5 ms if it is refused, for 100 ms if the connect times out, for
+  1 s if it is accepted and then hangs. Multiply 100/s by each of the three times. How many workers is that?
 look_at: >-
   Look at availability, and at the verdicts against host_dead. A dead process or host costs less than 1 % of the
   requests: those that hit it with both attempts. The slow machine costs 19 %, most of them requests to healthy
-  machines: 100/s times 1 s is more than all workers (Little's law), so the gateway sheds, also for seconds after the
-  machine has recovered. The slow machine answers every dial, so a simple health check finds nothing wrong. Users and
-  detectors see different systems: this is a gray failure (Huang et al., HotOS 2017). Balancers that count open requests
-  need no detector: slow_power_of_two and slow_least_outstanding lose nothing. But process_dead_least_outstanding loses
-  more than process_dead: an instance that refuses at once never has open requests, so it looks idle. A dead host is as
-  bad as a slow one for callers that wait as long, as with Go's default connect timeout of 30 s: --set
+  machines: 100/s times 1 s is more than all workers (Little's law), so the gateway sheds load, even seconds after the
+  machine has recovered. The slow machine accepts connections, so a simple health check passes. Users and detectors see
+  different systems: this is a gray failure (Huang et al., HotOS 2017). Balancers that count active requests need no
+  detector: slow_power_of_two and slow_least_outstanding lose nothing. But process_dead_least_outstanding loses more
+  than process_dead: an instance that refuses at once never has active requests, so it looks idle. A dead host is as bad
+  as a slow one for callers that wait as long, as with Go's default connect timeout of 30 s: --set
   services.gateway.calls.store.transport=go-net-http@1.22
 
 run: {duration: 1min, warmup: 10s, replications: 6, seed: 17}

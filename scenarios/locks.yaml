@@ -2,19 +2,19 @@
 scenario: locks
 title: A lock that its holder has lost
 question: >-
-  Three workers take turns to write to a ledger, under a lock with a lease of 5 s. Sometimes a worker stops for 8 s
+  Three workers take turns to write to a ledger, under a lock with a lease of 5 s. Sometimes a worker pauses for 8 s
   (garbage collection, a stalled machine) and then continues. What prevents it from overwriting newer data?
 predict: >-
-  A worker needs the lock for 0.3 s a job, 1.5 jobs arrive a second, and each worker stops every 30 s on average. How
-  often does the stopped worker hold the lock? How many of its late writes does the ledger accept: without fencing, with
+  A worker needs the lock for 0.3 s a job, 1.5 jobs arrive a second, and each worker pauses every 30 s on average. How
+  often does the paused worker hold the lock? How many of its late writes does the ledger accept: without fencing, with
   it, with Redlock, with a lease of 30 s, and with Consul, whose shortest session ends after 20 s? How long do the
   others wait?
 look_at: >-
   Look at the stale writes, accepted and fenced, and at the violations. Without fencing, about one pause in five ends in
   a stale write, with etcd's lock as with Redlock's. No lock service can prevent this, because the write does not pass
-  through it. With fencing, each write carries a token (the lock's create revision), and the ledger refuses old tokens.
+  through it. With fencing, each write carries a token (the lock's create revision), and the ledger rejects old tokens.
   A lease longer than the pause works too, until a pause is longer still, and the others wait for the whole pause. In
-  clocks no worker stops, but now and then three of Redlock's five clocks jump forward by 10 s. Their keys expire at
+  clocks no worker pauses, but now and then three of Redlock's five clocks jump forward by 10 s. Their keys expire at
   once, and two workers hold the lock. M. Kleppmann, How to do distributed locking, 2016.
 
 run: {duration: 3min, warmup: 10s, drain: 30s, window: 5s, replications: 5, seed: 5}
@@ -57,7 +57,7 @@ variants:
       worker:
         steps:
           - lock: {store: locks, key: orders, lease: 30s, wait: 20s, steps: [{io: exponential(300ms)}, {call: ledger.write}]}
-  consul: # refuses sessions below 10 s
+  consul: # rejects sessions below 10 s
     stores: {locks: {etcd@3.5: null, consul: {servers: 3, nodes: control}}}
     services:
       worker:

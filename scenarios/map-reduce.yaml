@@ -4,13 +4,13 @@ title: Map, shuffle, reduce, with one slow machine
 question: A job runs on ten machines, and one of them is slow. How much longer does it take, and do backup tasks help?
 predict: >-
   A job reads its input in 100 map tasks of 100 ms, sends the results over the network, and adds them up in 10 reduce
-  tasks of 500 ms. One of the ten machines works at a fifth of its speed, so the cluster loses 8 % of its power. How
+  tasks of 500 ms. One of the ten machines runs at a fifth of its speed, so the cluster loses 8 % of its capacity. How
   much longer does the job take?
 look_at: >-
-  Look at the time of a job. With equal machines it is ten map tasks in a row (1 s), 100 MB over a link of 10 Gbps
-  twice (0.16 s), and a reduce task (0.5 s). The slow machine makes the tasks five times as long, and everybody waits
-  for it. MapReduce starts backup copies of tasks that are still running when most are done. They cost little work
-  and save more than half of the time.
+  Look at the job duration. With equal machines it is ten map tasks in a row (1 s), 100 MB over a link of 10 Gbps twice
+  (0.16 s), and a reduce task (0.5 s). The slow machine makes the tasks five times as long, and everybody waits for it.
+  MapReduce starts backup copies of tasks that are still running when most are done. They cost little work and save more
+  than half of the time.
 judge_by: {p50: time of a job}
 
 run: {duration: 3min, warmup: 10s, replications: 3, seed: 9}

@@ -4,17 +4,17 @@ title: Ten seconds of trouble, and an outage that stays
 question: >-
   A database is five times slower for ten seconds. Minutes later, all requests still fail. Which policy ends the outage?
 predict: >-
-  The database can do 400 requests a second and gets 240. Callers wait for a second and try three times, so while all of
-  them give up it gets 720. Which of these helps: two tries instead of three, a budget for retries, a circuit breaker, a
-  short queue, to serve the newest request first, or to cancel requests that have timed out? Which of them ends the
-  outage soonest?
+  The database can serve 400 requests a second and gets 240. Callers make three attempts with a 1 s timeout, so while
+  all of them time out it gets 720. Which of these helps: two tries instead of three, a retry budget, a circuit breaker,
+  a short queue, serving the newest request first, or canceling timed-out requests? Which of them ends the outage
+  soonest?
 look_at: >-
-  All of them but two tries. With two tries callers still send 480 requests a second, more than the database can do,
-  so that outage never ends. The database is well again after 70 s. With a short queue, so are its callers: requests
-  that would be answered too late are refused. With lifo it takes a second more, because old requests wait, and new
-  ones are answered in time. cancel does as well: the database drops what nobody waits for. The breaker needs 4 s: it
-  stops all calls until the queue is empty. The budget needs 15 to 20 s: it stops the storm of retries, but the queue
-  is still long, and new requests keep coming.
+  All of them but two tries. With two tries callers still send 480 requests a second, above the database's capacity, so
+  that outage never ends. The database is back to normal after 70 s. With a short queue, so are its callers: requests
+  that would finish too late are rejected. With lifo it takes a second more, because old requests wait, and new ones
+  succeed in time. cancel does as well: the database drops abandoned requests. The breaker needs 4 s: it stops all calls
+  until the queue is empty. The budget needs 15 to 20 s: it stops the retry storm, but the queue is still long, and new
+  requests keep coming.
 
 run: {duration: 4min, warmup: 20s, replications: 4, seed: 4}
 
@@ -41,7 +41,7 @@ variants:
   breaker: {services: {shop: {calls: {db: {breaker: {resilience4j: {open_for: 5s}}}}}}}
   short_queue: {services: {db: {limit: {fixed: {concurrent: 4, queue: 100}}}}}
   lifo: {services: {db: {limit: lifo}}}
-  cancel: {services: {shop: {calls: {db: {on_timeout: cancel}}}}}     # the database drops what nobody waits for
+  cancel: {services: {shop: {calls: {db: {on_timeout: cancel}}}}}     # the database drops abandoned requests
 
 expect:
   - {variant: nothing, that: availability < 5%, after: 2min}

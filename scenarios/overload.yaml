@@ -1,18 +1,18 @@
 # yaml-language-server: $schema=schema.json
 scenario: overload
 title: More load than a service can handle
-question: A service gets 60 % more requests than it can handle. Which limit lets it answer as many as it can, and soon?
+question: A service gets 60 % more requests than it can handle. Which limit gives the most goodput, at low latency?
 predict: >-
-  The service can do 800/s and gets 1,280/s, and callers give up after a second. So at best 62 % are answered in time.
-  Without any limit, how many are? Some limits count requests, some measure how long they take, and one looks at how
-  many fail. Which of them notices the overload?
+  The service can serve 800/s and gets 1,280/s, and callers time out after a second. So at best 62 % succeed in time.
+  Without any limit, how many do? Some limits count requests, some measure their latency, and one tracks the error rate.
+  Which of them notices the overload?
 look_at: >-
-  adaptive_lifo, quick_codel, vegas and envoy_adaptive: with them the service answers 60 % or more, half of these
-  within 30 ms. It cannot answer more than 62 %. Without a limit nobody is answered in time, because all requests wait
-  for too long. The other limits let more requests wait. aimd lets 200 into each server, since none of them takes 5 s.
-  codel with the interval of networks drops too late. The two buckets only help because somebody knew what a server
-  can do. envoy_admission refuses nothing: it looks for failures, and these answers are not wrong but late. Try other
-  loads: dsim sweep overload --over run.load=50%..300%
+  adaptive_lifo, quick_codel, vegas and envoy_adaptive: with them the service completes 60 % or more, half of these
+  within 30 ms. The maximum is 62 %. Without a limit no request succeeds in time, because all of them queue for too
+  long. The other limits let more requests wait. aimd lets 200 into each server, since none of them takes 5 s. codel
+  with its network interval drops too late. The two buckets only help because somebody knew a server's capacity.
+  envoy_admission rejects nothing: it looks for failures, and these responses are only late. Try other loads: dsim sweep
+  overload --over run.load=50%..300%
 
 run: {duration: 40s, warmup: 10s, replications: 4, seed: 5, load: 160%}
 

@@ -7,14 +7,14 @@ question: >-
 predict: >-
   For 10 s one of the four nodes is dead. Each first attempt has a 25 % chance of hitting it, and then waits for its
   timeout. The monolith needs one such attempt for a request, the microservices four. What share of the requests is
-  delayed in each? And how many milliseconds do the extra calls cost on a good day? Write both numbers down before you
-  run it.
+  delayed in each? And how many milliseconds do the extra calls cost normally? Write both numbers down before you run
+  it.
 look_at: >-
-  p50 shows the good day: the extra calls cost 4 ms. p99 and availability show the 10 s without app-2. p99 doubles, and
+  p50 shows normal times: the extra calls cost 4 ms. p99 and availability show the 10 s without app-2. p99 doubles, and
   almost four times as many requests fail: 0.51 instead of 0.14 %. The reason: 1 - (3/4)^4 = 68 % of the microservices'
   requests hit the dead node at first, not 25 %. Then try a balancer that avoids the dead node, because it prefers
-  instances with fewer open requests: --set traffic.shoppers.balance=power_of_two --set
-  defaults.calls.balance=power_of_two. Hardly a request fails, and p99 is 61 and 248 ms.
+  instances with fewer active requests: --set traffic.shoppers.balance=power_of_two --set
+  defaults.calls.balance=power_of_two. Almost none fail, and p99 is 61 and 248 ms.
 
 run: {duration: 2min, warmup: 20s, replications: 10, seed: 7}
 

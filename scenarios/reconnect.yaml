@@ -3,13 +3,13 @@ scenario: reconnect
 title: 100,000 devices reconnect at once
 question: A network is back, and 100,000 devices connect again within a second. How long until all are connected?
 predict: >-
-  The gateway accepts 2,000 connections a second, so it needs at least 50 s. A device gives up after 10 s and tries
-  again. What does the gateway do after these 10 s? Does it help if devices wait longer before they try again?
+  The gateway accepts 2,000 connections a second, so it needs at least 50 s. A device times out after 10 s and retries.
+  What does the gateway do after these 10 s? Does it help if devices back off longer before they retry?
 look_at: >-
-  Look at availability: only 20,000 devices connect, those whose turn comes within 10 s. The others give up, but
-  their requests still wait in the queue. So the gateway goes on answering devices that no longer listen. Longer waits
-  do not help, because the old requests are there already. A queue of 10,000 requests (5 s of work) does: the gateway
-  refuses the others at once, and all are connected after little more than a minute.
+  Look at availability: only 20,000 devices connect, those whose turn comes within 10 s. The others time out, but their
+  requests still wait in the queue. So the gateway keeps serving devices that have already left. Longer backoff does not
+  help, because the old requests are still queued. A queue of 10,000 requests (5 s of work) does: the gateway rejects
+  the others at once, and all are connected after little more than a minute.
 
 run: {duration: 2min, warmup: 0s, drain: 10s, replications: 2, seed: 6, max_in_flight: 200k}
 

@@ -5,9 +5,9 @@ question: >-
   One of ten instances is killed, then three at once. Later the registry loses its leader, then all its servers, and
   finally a zone is cut off. With which registry do callers learn of it, and after how long?
 predict: >-
-  These are six ways to find a service, each with its default timers. Which removes a dead instance from its callers'
-  lists within seconds, which within minutes, which never? Which copes worse with three deaths than with one? And what
-  does each do when no registry server answers?
+  These are six kinds of service discovery, each with its default timers. Which removes a dead instance from its
+  callers' lists within seconds, which within minutes, which never? Which copes worse with three crashes than one? And
+  what does each do when no registry server responds?
 look_at: >-
   Look at the table of what clients knew, and at views-VARIANT.png from dsim compare scenarios/registries.yaml --plots
   runs/views. Red is a dead instance that callers still list; purple is a live one that they miss. Then look at the
@@ -45,7 +45,7 @@ failures:
 
 variants:
   static: {registry: static} # a list in a file
-  dns: {registry: {dns: {nodes: control}}} # names with a TTL of 60 s; nobody checks the instances
+  dns: {registry: {dns: {nodes: control}}} # names with a TTL of 60 s; no health checks
   etcd: {registry: {etcd: {nodes: control}}} # leases of 10 s that each instance keeps alive; watches
   consul: {registry: {consul: {nodes: control}}} # an agent on each node probes every 10 s; blocking queries
   eureka: {registry: {eureka: {nodes: control}}} # renewals every 30 s, and several caches

@@ -9,11 +9,11 @@ predict: >-
   10 s. Which of the three events do callers notice on a day when they happen apart? What changes if the disks become
   slow five minutes before the deploy?
 look_at: >-
-  Apart, hardly a request fails all day: callers notice the crash only until the lease of the dead instance ends, 10 s
-  later, and they notice neither the deploy nor the slow disks. A registry that cannot write still answers with what it
-  knows, and that is right for as long as nothing changes. The deploy changes everything. The new instances cannot
-  register, the old ones cannot leave the list, and callers go on calling servers that are gone. Before a deploy, check
-  that the registry takes writes: no retry helps against a list on which nobody is alive.
+  Apart, almost no request fails all day: callers notice the crash only until the lease of the dead instance ends, 10 s
+  later, and they notice neither the deploy nor the slow disks. A registry that cannot write still serves its last
+  state, which is correct as long as nothing changes. The deploy changes everything. The new instances cannot register,
+  the old ones cannot deregister, and callers keep calling servers that are gone. Before a deploy, check that the
+  registry accepts writes: no retry helps against a list of dead instances.
 
 run: {duration: 24h, warmup: 10min, window: 10min, replications: 5, seed: 9}
 

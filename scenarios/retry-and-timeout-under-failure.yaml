@@ -2,19 +2,19 @@
 scenario: retry-and-timeout-under-failure
 title: Which timeouts and retries help when a host dies?
 question: >-
-  One of six hosts is silent for 30 s; later two are. Which helps most: waiting, retries, a timeout, both, or a timeout
-  for the connection only?
+  One of six hosts is unreachable for 30 s; later two are. Which helps most: waiting, retries, a timeout, both, or only
+  a connect timeout?
 predict: >-
-  An answer counts if it comes within a second. Each first attempt has a chance of 1/6 to hit the dead host, later 1/3.
-  The dead host sends nothing back, not even a refusal. What do retries do without a timeout? What does a timeout do
-  without retries? With a timeout of 250 ms and three attempts, how many requests hit a dead host three times?
+  A request must succeed within a second. Each first attempt has a chance of 1/6 to hit the dead host, later 1/3. The
+  dead host sends nothing back, not even a reset. What do retries do without a timeout? What does a timeout do without
+  retries? With a timeout of 250 ms and three attempts, how many requests hit a dead host three times?
 look_at: >-
-  Look at availability: answers within a second. Without timeouts 13 % are lost, because Go's dial waits for 30 s.
+  Look at availability: successes within a second. Without timeouts 13 % are lost, because Go's dial waits for 30 s.
   Retries alone change nothing, because nothing fails. A timeout alone turns waiting into errors. Both together lose
-  0.8 %. A timeout of 30 ms is too short: it gives up on healthy hosts too, on good days as well. For Go's client a
+  0.8 %. A timeout of 30 ms is too short: it gives up on healthy hosts too, even without faults. For Go's client a
   connect timeout is as good as a request timeout, because most requests to the dead host need a new connection. gRPC
-  keeps one connection for each server, and sends again only when the host has been back for 21 s: it loses 1.3 %. The
-  best is least_outstanding, even without a timeout: it avoids hosts with many open requests, and loses 0.03 %.
+  keeps one connection for each server, and retransmits only when the host has been back for 21 s: it loses 1.3 %. The
+  best is least_outstanding, even without a timeout: it avoids hosts with many active requests, and loses 0.03 %.
 
 run: {duration: 3min, warmup: 20s, replications: 6, seed: 8}
 

@@ -3,9 +3,9 @@ scenario: retry-storm
 title: A spike of one second, and an outage that never ends
 question: A database at 40 % load gets a spike of 1.25 s. When does it recover?
 predict: >-
-  The database can do 400 requests a second and gets 160. Callers give up after a second, but the database still works
-  on their requests. How many requests a second arrive while all callers give up, if each tries once, twice or four
-  times? Which of the three is more than the database can do?
+  The database can serve 400 requests a second and gets 160. Callers time out after a second, but the database still
+  works on their requests. How many requests a second arrive while all callers time out, if each tries once, twice or
+  four times? Which of the three exceeds the database's capacity?
 look_at: >-
   Look at availability, and at how many replications recovered. One or two attempts make 160/s and 320/s, less than
   400/s: one_try and two_tries recover. Four attempts make 640/s: with four_tries, 7 of 12 replications never recover,

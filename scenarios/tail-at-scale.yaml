@@ -1,15 +1,15 @@
 # yaml-language-server: $schema=schema.json
 scenario: tail-at-scale
 title: The slowest of a hundred calls decides
-question: A page makes a hundred calls at once, and one answer in 200 takes half a second. Does hedging help?
+question: A page makes a hundred calls at once, and one call in 200 takes half a second. Does hedging help?
 predict: >-
   A single call is slow in 0.5 % of all cases. How often is at least one of a hundred calls slow? If a second copy of a
-  call leaves as soon as it takes longer than 98 % of the calls, how many more calls do the servers get, and how often
-  are both copies slow?
+  call is sent once it takes longer than 98 % of the calls, how many more calls do the servers get, and how often are
+  both copies slow?
 look_at: >-
   Yes: p99 is 20 times shorter, for 2 % more calls. Without hedging, 1 - 0.995¹⁰⁰ = 39 % of the pages wait for a slow
-  call. With a second copy, a call is slow only if both copies are slow: once in 40,000 calls, which is one page in
-  400. The page measures by itself how long 98 % of its calls take.
+  call. With a second copy, a call is slow only if both copies are slow: once in 40,000 calls, which is one page in 400.
+  The page measures the p98 latency of its calls itself.
 
 run: {duration: 60s, warmup: 5s, replications: 5, seed: 4}
 

@@ -2,7 +2,7 @@
 scenario: utilization-knee
 title: The knee of the latency curve
 question: >-
-  A server answers in 1 ms when it has nothing else to do. How long does it take at 50, 70, 80, 90 and 95 % load?
+  A server responds in 1 ms when it is otherwise idle. How long does it take at 50, 70, 80, 90 and 95 % load?
 predict: >-
   95 % load is less than twice the work of 50 %. Draw the curve of the mean latency before you run it. Mark the load at
   which you would stop sending more.

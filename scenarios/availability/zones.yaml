@@ -11,10 +11,10 @@ predict: >-
 look_at: >-
   At least three hosts are up for 97.96, 99.58 and 99.84 % of the time, as the k-of-n formula says. The second zone
   makes downtime five times shorter, the third 2.6 times. With two zones, an outage leaves just the three hosts that are
-  needed, and none of them may die; with three zones it leaves four. These numbers come from years of simulated faults
-  without requests: dsim states FILE --variant NAME --requests --set run.duration=20min. The direct run agrees, but its
-  thirty hours cannot tell two zones from three, because such failures are rare. Fewer requests are lost than time, 0.22
-  and 0.08 % with two and three zones, because two hosts still answer 64 %.
+  needed, and none of them may die; with three zones it leaves four. These come from years of simulated faults without
+  requests: dsim states FILE --variant NAME --requests --set run.duration=20min. The direct run agrees, but its thirty
+  hours cannot tell two zones from three, because such failures are rare. Error rates are below downtime, 0.22 and
+  0.08 % with two and three zones, because two hosts still serve 64 %.
 
 run: {duration: 3h, warmup: 10min, window: 10s, replications: 10, seed: 5}
 
@@ -25,19 +25,19 @@ services:
   api:
     nodes: app
     instances: 6
-    concurrency: {threads: {workers: 4, queue: 4}}     # a full host sheds, and callers try another
+    concurrency: {threads: {workers: 4, queue: 4}}     # a full host sheds load; callers retry
     cpu: {lognormal: {mean: 100ms, cv: 0.5}}           # 10/s on each host
 
 traffic:
   users:
     to: api
     arrivals: poisson(24/s)
-    balance: least_outstanding                         # avoids silent hosts, which have many open requests
+    balance: least_outstanding                         # avoids dead hosts: they have many requests in flight
     timeout: 800ms
     retry: {attempts: 4}
     slo: {availability: 99.5%}
 
-failures:                                              # in fast motion: real hosts fail every few months
+failures:                                              # accelerated: real hosts fail every few months
   hosts die: {crash: [app-1, app-2, app-3, app-4, app-5, app-6], mtbf: exponential(20min), mttr: exponential(40s)}
   zones go dark: {outage: [{zone: a}, {zone: b}, {zone: c}], mtbf: exponential(80min), mttr: exponential(100s)}
 

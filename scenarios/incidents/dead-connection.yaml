@@ -2,11 +2,11 @@
 # Source: https://github.com/golang/go/issues/60301 (15 to 17 minutes). The sizes are ours.
 scenario: dead-connection
 title: A machine dies, and its HTTP/2 clients fail for a quarter of an hour
-question: Ten clients have one connection each to a Kubernetes service. One of its two machines dies. When are all well?
-predict: Kubernetes takes the machine out within a minute, and each request gives up after 5 s. Is that enough?
+question: Ten clients each have a connection to a Kubernetes service. One of its two machines dies. When do all recover?
+predict: Kubernetes removes the machine within a minute, and each request times out after 5 s. Is that enough?
 look_at: >-
-  A timeout ends the request, not the connection. Linux sends the data again for 15 minutes, and all new requests queue
-  behind it. TCP's keep-alive is silent while data waits. A ping of HTTP/2, or a user timeout, ends it within 30 s.
+  A timeout ends the request, not the connection. Linux retransmits for 15 minutes, and all new requests queue behind
+  it. TCP keepalive is off while data is unacknowledged. An HTTP/2 ping or a TCP user timeout ends it within 30 s.
 run: {duration: 20min, warmup: 30s, replications: 4, window: 10s}
 registry: kubernetes
 services:

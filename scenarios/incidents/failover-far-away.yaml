@@ -3,12 +3,12 @@
 scenario: failover-far-away
 title: The link between two coasts fails for 43 s, and the site is slow for the rest of the day
 question: >-
-  The application and the primary database are in the east, a replica is in the west. The east is cut off for 43 s.
-  What do users feel afterwards, and what is lost?
+  The application and the primary database are in the east, a replica is in the west. The east is cut off for 43 s. What
+  do users see afterwards, and what is lost?
 predict: A page makes eleven queries, and the coasts are 30 ms apart. Does automatic failover help here?
 look_at: >-
-  The failover is the outage. The west takes over without the last writes of the east, and from then on every query
-  crosses the country: a page takes a hundred times as long. A failover that waits longer than the cut loses nothing.
+  The failover is the outage. The west takes over without the east's last writes, and from then on every query crosses
+  the country: a page takes a hundred times as long. A failover that waits longer than the partition loses nothing.
 run: {duration: 5min, warmup: 30s, replications: 4, window: 5s}
 nodes:
   east: {count: 4, zones: [east], cores: 8}

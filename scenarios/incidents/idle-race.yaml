@@ -3,11 +3,11 @@
 scenario: idle-race
 title: Nothing is broken, and one request in ten thousand gets a 502
 question: Load balancers keep idle connections for 60 s, and the servers close them after 5 s. Does that matter?
-predict: A server says so when it closes a connection, and the news takes 1 ms. Can a request fail?
+predict: When a server closes a connection, its FIN takes 1 ms to arrive. Can a request fail?
 look_at: >-
-  A request that is sent while the news is on its way meets a closed connection, and is reset. That is rare, but it
-  never stops, and no server logs it. It is most common where a connection is used about once in 5 s. Let the servers
-  keep connections for longer than the balancers do, and it is gone.
+  A request that is sent while the FIN is in flight hits a closed connection, and is reset. That is rare, but it never
+  stops, and no server logs it. It is most common where a connection is used about once in 5 s. Let the servers keep
+  connections for longer than the balancers do, and it is gone.
 run: {duration: 30min, warmup: 1min, replications: 4}
 network: {same_zone: {latency: 1ms}}
 services:

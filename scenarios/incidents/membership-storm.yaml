@@ -3,12 +3,12 @@
 scenario: membership-storm
 title: The network is cut for 10 s, and storage servers never get their membership back
 question: >-
-  2,000 storage servers renew their membership every few seconds. Over the years an answer has grown from 15 ms of
-  work to 40 ms. After a short cut of the network all of them ask at once. Do they ever get an answer in time?
-predict: The metadata service is 60 % busy. Which helps, smaller answers, a longer timeout, or asking less often?
+  2,000 storage servers renew their membership every few seconds. Over the years a response has grown from 15 ms of work
+  to 40 ms. After a short network partition all of them renew at once. Do they ever get a response in time?
+predict: The metadata service is at 60 % load. Which helps, smaller responses, a longer timeout, or fewer renewals?
 look_at: >-
-  Every answer comes too late, so every server asks again, and the service works only for callers that have given up.
-  Asking less often does not help, since the retries make the load. Smaller answers or more patience avoid the outage.
+  Every response is too late, so every server retries, and the service works only for callers that have timed out. Fewer
+  renewals do not help, since retries cause the load. Smaller responses or a longer timeout avoid the outage.
 run: {duration: 4min, warmup: 30s, replications: 3, window: 5s}
 nodes: {meta: {count: 4, cores: 8, zones: [b]}}
 network: {between: [{zones: [a, b], latency: 0.5ms}]}

@@ -6,9 +6,9 @@ title: An upgrade of the nodes takes a service down, or never ends
 question: Four nodes are drained one after the other, and each is back in 15 s. The service needs 90 s to start. Is that safe?
 predict: There are four instances, and only one node is away at a time. How many requests fail?
 look_at: >-
-  A drain waits until the old instances are gone, not until the new ones are ready. So it has taken all four before the
-  first replacement has started. A disruption budget makes it wait: the upgrade takes longer, and nobody notices it. A
-  budget that asks for all instances allows no eviction, and the upgrade hangs at the first node.
+  A drain waits until the old instances are gone, not until the new ones are ready. So it has evicted all four before
+  the first replacement has started. A disruption budget makes it wait: the upgrade takes longer, and nobody notices it.
+  A budget that requires all instances allows no eviction, and the upgrade hangs at the first node.
 run: {duration: 12min, warmup: 30s, replications: 5, window: 5s}
 nodes: {app: {count: 4, cores: 4}}
 registry: {kubernetes: {period: 5s}}

@@ -3,11 +3,11 @@
 scenario: pinned-client
 title: The autoscaler adds a server, and the gRPC client never calls it
 question: One gRPC client calls a Kubernetes service, and its load grows beyond one server. Does the autoscaler help?
-predict: It aims at 60 % CPU, and may start eight servers. How many does it start, and how busy is each?
+predict: It targets 60 % CPU, and may start eight servers. How many does it start, and how busy is each?
 look_at: >-
-  The service is one address, so the client has one connection and one server. The second server gets nothing. Their
-  mean is 50 %, so the autoscaler is content, and most requests time out. With a greatest age the connection moves, but
-  all load still goes to one server at a time. Only a client that balances each request uses them all.
+  The service is one address, so the client has one connection and one server. The second server gets nothing. Mean CPU
+  is 50 %, so scaling stops, and most requests time out. With a max connection age the connection moves, but all load
+  still goes to one server at a time. Only a client that balances each request uses them all.
 run: {duration: 6min, warmup: 20s, replications: 3, window: 5s}
 services:
   client:

@@ -2,12 +2,12 @@
 # Source: https://github.com/kubernetes/ingress-nginx/pull/5671. The sizes and times are ours.
 scenario: probes-under-load
 title: Probes fail under load, so servers are restarted, so the others get more
-question: Four servers get 5 % more than they can do for 90 s. Their probes wait for 1 s. How long is the outage?
+question: Four servers run 5 % over capacity for 90 s. Their probes time out after 1 s. How long is the outage?
 predict: Without any probe, requests would be some seconds late for a while. Can probes make that worse?
 look_at: >-
-  Probes wait in the same queue as users, so a busy server looks dead. The readiness probe takes it out, and the others
+  Probes wait in the same queue as users, so a busy server looks dead. The readiness probe removes it, and the others
   get its load. The liveness probe restarts it, and it comes back cold and slow, to fail again: the outage goes on long
-  after the peak. Probes that wait 5 s and may fail six times leave busy servers alone.
+  after the peak. A 5 s timeout and a failure threshold of 6 leave busy servers alone.
 run: {duration: 10min, warmup: 30s, replications: 5, window: 5s}
 registry: {kubernetes: {period: 10s, timeout: 1s, failures: 3}}     # the readiness probe
 services:

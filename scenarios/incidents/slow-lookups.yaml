@@ -2,11 +2,11 @@
 # Source: https://github.com/kubernetes/kubernetes/issues/56903. The 5 s are from there; the loss is ours.
 scenario: slow-lookups
 title: Some requests take exactly five seconds longer
-question: Each request opens a connection, and looks the name up first. One packet in 250 is lost. What is the p99?
+question: Each request opens a connection, after a DNS lookup. One packet in 250 is lost. What is the p99?
 predict: A lookup takes less than 1 ms. Kubernetes sets ndots to 5, so the client first tries three wrong names.
 look_at: >-
-  The resolver library waits 5 s before it asks again; musl waits half as long. With four names, one request in 30 loses a
-  question or an answer; with one name, fewer than one in 100. A cache on each node, or connections that are kept, cure it.
+  The resolver library waits 5 s before it retries; musl waits half as long. With four names, one request in 30 loses a
+  query or a response; with one name, fewer than one in 100. A cache on each node, or persistent connections, fix it.
 run: {duration: 3min, warmup: 10s, replications: 4}
 nodes: {app: {zones: [a]}, names: {zones: [b]}}
 network: {across_zones: {latency: 0.3ms, loss: 0.4%}}

@@ -4,11 +4,11 @@ scenario: small-request
 title: An autoscaler that scales idle servers
 question: Proxies may use 2 cores, and never use a tenth of that. Why does the autoscaler keep adding more?
 predict: >-
-  Each proxy requests 0.1 cores, and the autoscaler aims at 50 %. About every ten minutes, a burst takes
-  0.5 cores in all. What is it 50 % of, the limit or the request? How many proxies does the burst need, then?
+  Each proxy requests 0.1 cores, and the autoscaler targets 50 %. About every ten minutes, a burst takes 0.5 cores in
+  all. What is it 50 % of, the limit or the request? How many proxies does the burst need, then?
 look_at: >-
-  Of the request: the autoscaler wants each proxy to use 0.05 cores, so a burst takes it up to ten, and it stops
-  them five minutes later. Users gain nothing. With a request of one core, the three proxies stay as they are.
+  Of the request: the autoscaler wants each proxy to use 0.05 cores, so a burst scales it up to ten, and it scales down
+  five minutes later. Users gain nothing. With a request of one core, the three proxies stay as they are.
 
 run: {duration: 40min, warmup: 1min, replications: 8, window: 10s, seed: 7}
 services:

@@ -3,12 +3,12 @@
 scenario: stuck-breaker
 title: A circuit breaker never closes, because its trial calls never come back
 question: >-
-  A breaker has opened. Two minutes later it lets five trial calls pass, just when the host is silent. The calls have
-  no timeout. The host comes back. Does the breaker close?
-predict: From minute 4 on the server is well. When do the users notice?
+  A breaker has opened. Two minutes later it lets five trial calls pass, just when the host hangs. The calls have no
+  timeout. The host comes back. Does the breaker close?
+predict: From minute 4 on the server is healthy. When do the users notice?
 look_at: >-
-  Never. The five trials keep their places, and the breaker refuses all other calls while it waits for them. A timeout
-  on the calls, or a limit on the time of the trials, lets it open again and make new trials later.
+  Never. The five trials keep their slots, and the breaker rejects all other calls while it waits for them. A timeout on
+  the calls, or a time limit on the half-open state, lets it reopen and try again later.
 run: {duration: 10min, warmup: 30s, replications: 4, window: 5s}
 services:
   shop:

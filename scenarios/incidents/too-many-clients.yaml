@@ -2,11 +2,11 @@
 # Source: https://github.com/mdn/mdn-http-observatory/pull/386 (5 servers, 100 slots). The load is ours.
 scenario: too-many-clients
 title: The autoscaler adds servers, and the idle database refuses them
-question: Each server keeps 25 connections to PostgreSQL, which takes 100. What happens when the load needs six servers?
+question: Each server keeps 25 connections to PostgreSQL, which allows 100. What happens when the load needs six servers?
 predict: The database is nearly idle, and hardly ever has two queries at once. Can it be the limit?
 look_at: >-
-  Idle connections count too. Four servers have them all, and every request to a further server fails. Small pools cure
-  it. So does PgBouncer in transaction mode; in session mode an idle client still holds its place.
+  Idle connections count too. Four servers hold them all, and every request to a further server fails. Small pools fix
+  it. So does PgBouncer in transaction mode; in session mode an idle client still holds its slot.
 run: {duration: 5min, warmup: 20s, replications: 3, window: 5s}
 stores: {db: {postgres: {replicas: 0, max_connections: 100}}}
 services:

@@ -1,20 +1,20 @@
 # yaml-language-server: $schema=../schema.json
 scenario: cache
 title: A cache, and its cold start
-question: Does a cache pay, and what happens after a cold start?
+question: Does a cache help, and what happens after a cold start?
 predict: >-
-  The shop gets 1000 requests a second. The database can answer 400. A cache of 10,000 of the 100,000 products answers
+  The shop gets 1000 requests a second. The database can serve 400. A cache of 10,000 of the 100,000 products serves
   74 % of the requests. What is left for the database? At 70 s the shop restarts, and its cache is empty. For how long
   do requests fail? What changes if the cache is a Redis server, and what if that restarts?
 look_at: >-
-  With the cache, 260 requests a second reach the database; without it, nobody gets an answer in time. After the restart
-  the database gets more than it can do, and within a second its answers take longer than the 500 ms for which the shop
-  waits. The shop keeps no answer that comes too late. So its cache stays almost empty, and more than half of the requests
-  fail from then on. If at most 40 requests may wait at the database, answers come in time: the cache fills, and all is
-  well after some seconds.
-  A cache in Redis survives the restart of the shop (redis): only the requests of that second fail. A restart of Redis
-  itself (redis_cold) is worse than that of the shop, because there each product is fetched once for all who wait for it,
-  and with Redis each request fetches it by itself.
+  With the cache, 260 requests a second reach the database; without it, no request succeeds in time. After the
+  restart the database is overloaded, and within a second its latency exceeds the shop's timeout of 500 ms. The
+  shop does not cache a response that arrives too late. So its cache stays almost empty, and more than half of the
+  requests fail from then on. If at most 40 requests may queue at the database, responses arrive in time: the
+  cache fills, and the shop recovers within seconds. A cache in Redis survives the restart of the shop (redis):
+  only the requests of that second fail. A restart of Redis itself (redis_cold) is worse than that of the shop,
+  because the shop's cache coalesces concurrent misses for a product, while with Redis each miss is a separate
+  fetch.
 
 run: {duration: 3min, warmup: 1min, replications: 4, seed: 3}
 

@@ -5,12 +5,12 @@ question: >-
   A new version fails every tenth request. We send it 5 % of the traffic first: how long until we notice, and how many
   requests does it get until then?
 predict: >-
-  There are 400 requests a second. Flagger looks every 20 s. It rolls back at the look after two failed checks. How long
-  does the bad version keep its 5 %?
+  There are 400 requests a second. Flagger checks every 20 s. It rolls back one interval after two failed checks. How
+  long does the bad version keep its 5 %?
 look_at: >-
   Look at the lines that begin with “released”. The canaries get their 5 % 20 s after the release. Checks fail 20 s and
-  40 s later, and 20 s after that all traffic goes back. So 60 s with 20 requests a second are 1,200 requests, and 120 of
-  them failed. A rolling update only looks at whether the new pods start. So the bad version gets all requests for the
+  40 s later, and 20 s after that all traffic goes back. So 60 s with 20 requests a second are 1,200 requests, and 120
+  of them failed. A rolling update only checks whether the new pods start. So the bad version gets all requests for the
   rest of the run: 117 s with 400 requests a second are 46,800, and 4,680 of them failed.
 
 run: {duration: 3min, warmup: 10s, replications: 5}

@@ -3,13 +3,13 @@ scenario: daily-peak
 title: Autoscaling, or a fixed size for the daily peak?
 question: >-
   A service turns reports into PDF files. A file takes 200 ms of CPU. At night 3 users a second want one, at noon 21.
-  How many instances should run: enough for noon, enough for the mean, or as many as an autoscaler finds right?
+  How many instances should run: enough for noon, enough for the mean, or as many as an autoscaler chooses?
 predict: >-
-  Noon needs 21/s · 200 ms = 4.2 cores. At 60 % of use these are 7 instances, or 168 instance-hours a day. How many of
-  them does the autoscaler save, and what does it cost the users?
+  Noon needs 21/s · 200 ms = 4.2 cores. At 60 % utilization that is 7 instances, or 168 instance-hours a day. How many
+  of them does the autoscaler save, and what does it cost the users?
 look_at: >-
-  The instance-hours, and the availability. The autoscaler keeps every hour as busy as noon, so a few more answers are
-  late. With enough instances for the mean, the queue of the morning is there until the afternoon.
+  The instance-hours, and the availability. The autoscaler keeps every hour as busy as noon, so a few more responses are
+  late. With enough instances for the mean, the morning's backlog lasts until the afternoon.
 run: {duration: 24h, warmup: 0s, window: 10min, replications: 3}
 services:
   pdf: {instances: 7, cpu: exponential(200ms), start: {boot: 40s}, drain: 30s}

@@ -6,8 +6,8 @@ predict: >-
   Envoy ejects a server after five errors in a row, but never more than 10 % of all servers. How many are 10 % of five?
 look_at: >-
   Yes: a fifth of their calls fails, as without ejection. Envoy ejects at most 10 % of the servers by default, and one
-  of five is 20 %. With ten servers, or with a limit of 20 %, one may go, and nearly all calls succeed. gRPC has the
-  same limit of 10 %, but always lets one server go. It looks every 10 s: for so long a fifth of the calls fails, and
+  of five is 20 %. With ten servers, or with a limit of 20 %, one is ejected, and nearly all calls succeed. gRPC has the
+  same limit of 10 %, but always allows one ejection. It checks every 10 s: until then a fifth of the calls fails, and
   again when the server comes back after 30 s and is still dead.
 
 run: {duration: 2min, warmup: 10s, replications: 5}

@@ -1,14 +1,14 @@
 # yaml-language-server: $schema=../schema.json
 scenario: highest-load
 title: The highest load that meets the objective
-question: 99 % of the requests must be answered within 100 ms. How many requests a second can four workers take?
+question: 99 % of the requests must complete within 100 ms. How many requests a second can four workers take?
 predict: >-
-  A request takes 10 ms on average, so four workers can do 400 a second. Now 99 % shall take less than 100 ms. How many
-  can they take if each has a queue of its own, and how many if they share one?
+  A request takes 10 ms on average, so four workers can serve 400 a second. Now 99 % must take less than 100 ms. How
+  many can they take if each has its own queue, and how many if they share one?
 look_at: >-
-  Run dsim capacity highest-load "p99 < 100ms". With a queue of its own, a worker keeps p99 = 10 ms · ln 100 / (1 - busy)
-  below 100 ms if it is at most 54 % busy: 216 requests a second. With one queue, a request waits only if all four
-  workers are busy.
+  Run dsim capacity highest-load "p99 < 100ms". With its own queue, a worker keeps p99 = 10 ms · ln 100 / (1 - load)
+  below 100 ms up to 54 % utilization: 216 requests a second. With one queue, a request waits only if all four workers
+  are busy.
 
 run: {duration: 2min, warmup: 10s, replications: 6, seed: 8}
 

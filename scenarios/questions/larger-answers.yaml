@@ -1,15 +1,15 @@
 # yaml-language-server: $schema=../schema.json
 scenario: larger-answers
 title: Answers grow by 2 %, and the cache holds a fifth fewer
-question: Our cached answers grew by a few bytes. Why is the database so much busier?
+question: Our cached values grew by a few bytes. Why is the database so much busier?
 predict: >-
-  memcached has 16 MiB for 15,000 products, which are all equally popular. An answer has 1,100 bytes, and a new version
+  memcached has 16 MiB for 15,000 products, which are all equally popular. A value has 1,100 bytes, and a new version
   adds 20. How many more requests reach the database: 2 %, 30 %, or four times as many?
 look_at: >-
-  memcached puts each answer, with 71 bytes of its own, into a chunk of a fixed size. 1,171 bytes fit into a chunk of
-  1,184, so 14,160 answers fit, and 5.6 % of the requests miss. 1,191 bytes need a chunk of 1,480. Then 11,328 answers
-  fit, 24.5 % of the requests miss, and the database is almost full. With finer steps between the sizes of chunks
-  (finer_chunks) an answer takes 1,232 bytes, and 9.2 % miss. A quarter more memory gives the old 5.6 % again.
+  memcached puts each value, with 71 bytes of overhead, into a fixed-size chunk. 1,171 bytes fit into a chunk of 1,184,
+  so 14,160 values fit, and 5.6 % of the requests miss. 1,191 bytes need a chunk of 1,480. Then 11,328 values fit,
+  24.5 % of the requests miss, and the database is almost saturated. With finer steps between chunk sizes (finer_chunks)
+  a value takes 1,232 bytes, and 9.2 % miss. A quarter more memory gives the old 5.6 % again.
 
 run: {duration: 4min, warmup: 3min, replications: 4}
 

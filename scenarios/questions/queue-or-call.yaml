@@ -1,15 +1,15 @@
 # yaml-language-server: $schema=../schema.json
 scenario: queue-or-call
 title: Mail by a call, or through a queue
-question: An API lets workers send mails. The workers are dead for 20 s. Who gets a mail, and when?
+question: An API has workers send emails. They are down for 20 s. Who gets an email, and when?
 predict: >-
-  There are 50 mails a second, and the workers can send 100. While they are dead, how many calls fail? A queue keeps
-  those mails instead. How long does it take to catch up, and how long does the unluckiest mail wait?
+  There are 50 emails a second, and the workers can send 100. While they are down, how many calls fail? A queue keeps
+  those emails. How long does it take to catch up, and how long does the slowest email wait?
 look_at: >-
   Look at "all work done", and at the time until then. With a call, the 20 s × 50/s = 1,000 requests of the outage fail:
-  one in six. With a queue all are answered at once, and all mails are sent. 1,000 of them wait. The workers need 50/s
-  for new mails, so the other 50/s take 20 s to catch up. A mail from the start of the outage waits for 20 s. A second
-  later in the outage means half a second less: the outage is a second shorter, but 50 more mails stand in front.
+  one in six. With a queue all succeed at once, and all emails are sent. 1,000 of them wait. The workers need 50/s for
+  new emails, so the other 50/s take 20 s to catch up. An email from the start of the outage waits for 20 s. A second
+  later in the outage means half a second less: the outage is a second shorter, but 50 more emails are ahead of it.
 
 run: {duration: 2min, warmup: 0s, replications: 4}
 nodes:

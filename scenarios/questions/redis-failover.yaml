@@ -3,17 +3,17 @@ scenario: redis-failover
 title: What does a Redis with a replica lose?
 question: >-
   Sessions are written to a Redis with a replica and three sentinels. Its process dies, or its zone is cut off for 20 s
-  together with its clients. Are confirmed writes still there afterwards?
+  together with its clients. Do acknowledged writes survive?
 predict: >-
-  100 writes come each second. Sentinels promote the replica after 5 s of silence. A primary confirms a write before its
-  replica has it. How many writes fail, and how many are confirmed and then lost? What changes if a primary refuses
-  writes after 2 s without its replica, or if clients wait for the replica?
+  There are 100 writes/s. Sentinels promote the replica after 5 s of silence. A primary acknowledges a write before its
+  replica has it. How many writes fail, and how many are acknowledged but lost? What changes if a primary rejects writes
+  after 2 s without its replica, or if clients wait for the replica?
 look_at: >-
-  The lost writes. A dead primary loses none: each had left for the replica. About 600 fail: 5 s of silence, and a good
-  second for the failover. A primary that is cut off goes on confirming, so 20 s · 100/s = 2,000 are lost, and 1,200 more
-  until the sentinels have made it a replica. With min_replicas_to_write only 2.5 s · 100/s = 250 are: Redis
-  counts whole seconds. With wait none are, and each write takes a round trip of 2 ms. Both pay with failures, also while
-  the new primary has no replica.
+  The lost writes. A dead primary loses none: each was sent to the replica. About 600 fail: 5 s of silence, and just
+  over 1 s for the failover. A partitioned primary keeps acknowledging, so 20 s · 100/s = 2,000 are lost, and 1,200 more
+  until the sentinels have demoted it. With min_replicas_to_write only 2.5 s · 100/s = 250 are: Redis counts whole
+  seconds. With wait none are, and each write takes a round trip of 2 ms. Both cause failed writes, also while the new
+  primary has no replica.
 run: {duration: 1min, warmup: 0s, replications: 4}
 nodes: {here: {zones: [a]}, there: {zones: [b]}, watchers: {count: 3, zones: [c]}}
 network: {across_zones: {latency: 1ms}}

@@ -1,15 +1,15 @@
 # yaml-language-server: $schema=../schema.json
 scenario: stale-load
 title: The least loaded server, a second ago
-question: Each request goes to the server with the lowest load. The load is measured once a second. Does that beat chance?
+question: Each request goes to the server with the lowest load. The load is measured once a second. Does that beat random?
 predict: >-
-  20 servers can do 2000 requests a second, and get 1400. The balancer asks all of them how busy they are, once a second.
-  Which server gets the requests until it asks again? How many are that, and how long does one server work on them?
+  20 servers can serve 2000 requests a second, and get 1400. The balancer polls the load of each once a second. Which
+  server gets the requests until the next poll? How many is that, and how long does one server work on them?
 look_at: >-
-  No. All 1400 requests of a second go to the one server that was idle when the balancer asked. It needs 14 s for
-  them, while the others have nothing to do. Random choice answers in 33 ms on average, although it knows nothing.
-  Asking every 50 ms helps, and still loses: 70 requests at a time go to one server. Two random servers, and the
-  balancer's own count of open requests to each, beat them all: that count is never old.
+  No. All 1400 requests of a second go to the one server that was idle at the last poll. It needs 14 s for them, while
+  the others have nothing to do. Random choice responds in 33 ms on average, although it knows nothing. Polling every
+  50 ms helps, and still loses: 70 requests at a time go to one server. Two random servers, and the balancer's own count
+  of in-flight requests, beat them all: that count is never stale.
 
 run: {duration: 1min, warmup: 20s, replications: 4, seed: 7}
 

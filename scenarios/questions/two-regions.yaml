@@ -1,18 +1,18 @@
 # yaml-language-server: $schema=../schema.json
 scenario: two-regions
 title: Two regions, both active or one in reserve
-question: A whole region dies. Is it better if both regions serve users, or if one waits in reserve?
+question: A whole region dies. Is it better if both regions serve users, or if one is on standby?
 predict: >-
   Europe has 60 % of the users, and the database's primary. All its machines die after a minute. DNS checks them every
-  10 s, three failures count, and users keep an answer for up to 30 s. How long do users see errors, and which users? What
-  does a reserve cost while all is well?
+  10 s, three failures count, and users cache a record for up to 30 s. How long do users see errors, and which users?
+  What does a standby cost in normal times?
 look_at: >-
-  The third check fails 32 to 42 s after the death, and users move in the 30 s after that. So errors last 52 s on average,
-  and 72 s at most. With both regions active, 60 % of the users see them, and Americans only can't buy for half a minute,
-  until their replica is the primary. With a reserve, all users see them, and Americans wait 80 ms longer for each request
-  while all is well. The survivors must carry everybody: 400/s × 8 ms = 3.2 cores. With 2 cores they are overloaded for
-  good. No purchase is lost, since each reaches the replica 40 ms later. Synchronous commits would make each purchase 80 ms
-  slower; they pay when a region is cut off instead of dead.
+  The third check fails 32 to 42 s after the crash, and users move in the 30 s after that. So errors last 52 s on
+  average, and 72 s at most. With both regions active, 60 % of the users see them, and Americans just cannot buy for
+  half a minute, until their replica is the primary. With a standby, all users see them, and Americans wait 80 ms longer
+  for each request in normal times. The other region takes all load: 400/s × 8 ms = 3.2 cores. With 2 cores it stays
+  overloaded. No purchase is lost, since each reaches the replica 40 ms later. Synchronous commits would make each
+  purchase 80 ms slower; they help when a region is cut off instead of dead.
 
 run: {duration: 4min, warmup: 10s, replications: 8}
 nodes:

@@ -5,14 +5,14 @@ question: >-
   Forty web servers call ten API servers over gRPC. Each of the callers can pick a server for every request, a proxy can
   do it for all of them, or Kubernetes picks one for each connection. Does it matter?
 predict: >-
-  In three of the four variants, requests take turns (round_robin); in the last one, connections go to random servers.
-  The API servers are 64 % busy. How busy is the busiest one in each variant? What do forty independent turns look like
-  to a server?
+  In three of the four variants, requests use round_robin; in the last one, connections go to random servers. The API
+  servers average 64 % utilization. How busy is the busiest one in each variant? What load do forty independent round
+  robins give a server?
 look_at: >-
   Yes: if a server is picked for each connection, p99 is 2.6 s instead of 44 ms. A gRPC client sends all its requests
-  over one connection. So some API servers get the requests of seven web servers, and others of none. Forty callers
-  that each take turns do so independently, which is almost as uneven as chance. One proxy sees all requests, and its
-  turns are even: 33 ms. If it sends each request to the shortest queue, p99 falls again.
+  over one connection. So some API servers get the requests of seven web servers, and others of none. Forty callers run
+  round robin independently, which is almost as uneven as random. One proxy sees all requests, and spreads them evenly:
+  33 ms. If it sends each request to the shortest queue, p99 falls again.
 
 run: {duration: 60s, warmup: 10s, replications: 5, seed: 8}
 
