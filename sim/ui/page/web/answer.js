@@ -36,7 +36,7 @@ export function answer(root, page) {
     fit(cause);
     change.replaceChildren(...changed(point, page));
     foot.replaceChildren(...footnote(point));
-    foot.title = foot.textContent; // it may be too long for its line
+    foot.title = foot.textContent; // the text may be truncated
     renew(runs, squares(point, page));
     evidence.replaceChildren(...lines(point, page.opening));
     clearTimeout(announcement);
@@ -46,7 +46,7 @@ export function answer(root, page) {
   page.on("notice", () => notices.replaceChildren(...[...page.notices].map((notice) => bar(notice, page))));
 }
 
-// The cause has its lines from the beginning. A long one gets smaller letters, and only then more lines: none is cut.
+// Space for the cause is reserved up front. Long text first shrinks, then takes more lines; it is never truncated.
 function fit(cause) {
   for (const size of CAUSE_SIZES) {
     cause.style.fontSize = size;
@@ -54,7 +54,7 @@ function fit(cause) {
   }
 }
 
-// "Not sure yet" is no dead end. The button stays while it has the focus, and then says how it ended.
+// Button that adds runs to an inconclusive comparison. It stays while it has the focus, and then shows the result.
 function sureButton(page) {
   const isStuck = () => Boolean(page.last?.unsure) && page.last.runs >= page.last.of;
   const button = make("button", { id: "sure", hidden: true, onblur: () => show() });
@@ -90,7 +90,7 @@ function hint({ can, structure }) {
   return structure.knobs.length ? "Move a slider. Each position was simulated with the same requests." : "";
 }
 
-// An alert matters more than the sum of all changes, which is only said where it is not the last change itself.
+// An alert takes precedence over the total of all changes, which is shown only if it differs from the last change.
 function footnote({ stopped, alerts, changed, against_file: file }) {
   const alert = stopped || alerts[0];
   if (alert) return [make("span", { className: "alert" }, alert)];
@@ -98,7 +98,7 @@ function footnote({ stopped, alerts, changed, against_file: file }) {
   return [`Compared with the file: ${file.verdict}, ${file.text}`];
 }
 
-// All runs have their place from the beginning, so nothing moves when the next one is done.
+// Reserve a square for every run up front, so that the layout does not shift when a run completes.
 function squares(point, page) {
   const done = point.squares.map((square) => mark(square, point, page));
   const open = Array.from({ length: Math.max(0, point.of - done.length) }, () => make("span", { className: "square" }));
@@ -107,7 +107,7 @@ function squares(point, page) {
   return [make("span", {}, point.of > MOST_SQUARES ? `${point.runs} runs` : "Runs"), ...shown];
 }
 
-// A report may hold the courses of some runs only: the others are marks that cannot be pressed.
+// A report may hold time series for only some runs; the marks of the others are not clickable.
 function mark({ replication, tone, text }, { view, views }, page) {
   const looks = { className: `square ${tone}`, title: text, "aria-label": text };
   if (views && !views.includes(replication)) return make("span", { ...looks, role: "img" });
@@ -116,7 +116,7 @@ function mark({ replication, tone, text }, { view, views }, page) {
   return make("button", { ...looks, "aria-pressed": chosen, tabIndex: chosen ? 0 : -1, onclick });
 }
 
-// One stop for the Tab key, however many runs there are: arrows go on from there.
+// The runs share a single tab stop; the arrow keys move between them.
 function step(event) {
   const ways = { ArrowLeft: "previousElementSibling", ArrowRight: "nextElementSibling" };
   const next = event.target[ways[event.key]];

@@ -3,7 +3,7 @@
 import {machineName, most, stack, sum} from "./bands.js";
 import {fitting, noteOf, placeHeads} from "./heads.js";
 
-const HEAD = 1.9; // em, of a name between machines
+const HEAD = 1.9; // height of a service heading between machines, in em
 
 export function arrangeApart(plan, bands) {
   const {em, structure} = plan;
@@ -27,8 +27,8 @@ export function arrangeApart(plan, bands) {
   for (const band of bands) for (const slot of slots) placeSlot(plan, band, slot, {line, aside});
 }
 
-// Columns from left to right, as wide as their names and machines need. Where there are too many, services of the same
-// depth share one, below each other.
+// Lay out columns from left to right, as wide as their names and machines need. If there are too many, services of the
+// same depth are stacked in one slot.
 function slotsOf(plan) {
   const {em} = plan;
   const {columns, cells} = plan.structure;
@@ -45,7 +45,7 @@ function slotsOf(plan) {
   );
   const longest = (column) => most(machines(column), (cell) => nameWidth(plan, cell));
   const wishes = groups.map((group, at) => Math.max(needs[at], most(group, longest) + 7.6 * em));
-  const shares = sum(wishes, (wish) => wish) <= room ? wishes : needs; // with the names of machines, where they fit
+  const shares = sum(wishes, (wish) => wish) <= room ? wishes : needs; // include the machine names if they fit
   const all = sum(shares, (share) => share);
   let x = plan.left;
   return groups.map((group, at) => {
@@ -63,7 +63,7 @@ function countLines(slots, bands, aside) {
   return sum(bands, (band) => band.lines);
 }
 
-// How many machines stand side by side: one, if that leaves them high enough; else as many as make the largest squares.
+// Return the number of machines per line: one if they are then tall enough, else the number with the largest squares.
 function machinesAside(plan, slots, bands, height) {
   const free = height - sum(bands, (band) => band.extra);
   const longest = most(bands, (band) => most(band.blocks, (block) => block.length));
@@ -77,10 +77,10 @@ function machinesAside(plan, slots, bands, height) {
     if (Math.min(high, wide) > best.side) best = {side: Math.min(high, wide), aside};
     if (high >= 2.1 * plan.em && wide >= high) break;
   }
-  return best.aside === 1 || longest % (best.aside + 1) ? best.aside : best.aside + 1; // full lines look calmer
+  return best.aside === 1 || longest % (best.aside + 1) ? best.aside : best.aside + 1; // prefer full lines
 }
 
-// The machines of one band in one slot, in the middle of its height.
+// Place the machines of one band in one slot, centered vertically.
 function placeSlot(plan, band, slot, {line, aside}) {
   const blocks = slot.columns.filter((column) => band.blocks[column].length);
   const head = plan.stacked ? HEAD * plan.em : 0;
@@ -103,7 +103,7 @@ function headInside(plan, column, slot, y) {
   return {column, inside: true, note: noteOf(plan, column), x: slot.x, y: y + 1.25 * em, size};
 }
 
-// `cells` are positions in the structure's list.
+// `cells` are indices into the structure's list of cells.
 function placeMachines(plan, cells, slot, {y, line, aside}) {
   const {em, structure} = plan;
   const across = Math.min(aside, cells.length);
@@ -122,8 +122,8 @@ function placeMachines(plan, cells, slot, {y, line, aside}) {
   });
 }
 
-// A machine with one service: its name stands under the cell, or at its left, or nowhere. `longest` is the width of the
-// longest name beside it: all have one or none.
+// Place the cell of a single-service machine. The name goes below the cell, to its left, or is omitted. `longest` is the
+// width of the longest neighboring name, so that either all of them are labeled or none.
 function cellInside(plan, frame, name, longest) {
   const {em} = plan;
   const margin = frame.height > 2.4 * em ? 0.35 * em : 0;
@@ -138,7 +138,7 @@ function cellInside(plan, frame, name, longest) {
     frame.label = {x: frame.x + 0.6 * em, y: frame.y + frame.height - 0.45 * em, text: name};
   } else if (frame.height > 1.15 * em && longest + 4.5 * em < frame.width) {
     frame.label = {x: cell.x + 0.5 * em, y: cell.y + cell.height / 2 + 0.3 * em, text: name};
-    cell.beside = longest + em; // the number keeps to the right of the name
+    cell.beside = longest + em; // the count goes to the right of the name
   }
   return cell;
 }

@@ -4,7 +4,7 @@ import { isLink, readLink } from "./link.js";
 const OWN = "The page shows its own scenario.";
 const ELSEWHERE = "dsim play 'LINK' opens it.";
 
-// Before the page opens. Returns the link, if this source has its scenario.
+// Read a shared link before the page opens. Return the link if this data source has its scenario.
 export async function receive(page) {
   addEventListener("hashchange", () => isLink(location.hash) && location.reload());
   const link = await readLink(location.hash);
@@ -18,7 +18,7 @@ async function lacking(link, page) {
   const { source } = page;
   const own = await page.reach(source.open());
   if (own?.file.id === link.id) {
-    // The file may be edited from now on; the address must not bring back the old one.
+    // The file may be edited from now on, so a reload must not restore the old version from the URL.
     if (own.can.save) history.replaceState(null, "", location.pathname);
     return "";
   }
@@ -29,7 +29,7 @@ async function lacking(link, page) {
   return found ? found.error : "This link was not opened.";
 }
 
-// After the page has opened: the link's state, as one step that can be undone.
+// Apply the link's state after the page has opened, as a single undo step.
 export async function follow(link, page) {
   const { state, lacks } = page.source.nearest?.(link) ?? { state: link.state, lacks: [] };
   if (lacks.length) page.notice(`This report does not include part of the link: ${lacks.join(", ")}. It shows the rest; ${ELSEWHERE}`, "link");

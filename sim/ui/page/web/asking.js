@@ -1,14 +1,14 @@
 // Requests results from the data source whenever the state changes. During a drag, each request gets a short time to
 // draw its curves before the next one cancels it, so the charts follow the pointer and requests do not pile up.
 
-const LEAST_MS = 200; // so long a question may draw, from its first curves on: often enough for a whole run
-const PATIENCE_MS = 500; // a question that shows nothing for so long makes way
+const LEAST_MS = 200; // minimum time a query may draw after its first curves; often enough for a whole run
+const PATIENCE_MS = 500; // a query without output for this long may be canceled
 
 export class Asking {
   #page;
-  #wanted = false; // the state changed since the last question
+  #wanted = false; // the state changed since the last query
   #latest = 0;
-  #protected = 0; // the question that may not be ended yet, or 0
+  #protected = 0; // the query that must not be canceled yet, or 0
 
   constructor(page) {
     this.#page = page;
@@ -19,7 +19,7 @@ export class Asking {
     if (!this.#protected) this.#next();
   }
 
-  // The hand has let go: what it chose is asked at once.
+  // Send the query immediately, because the user has released the control.
   hurry() {
     this.#release(this.#protected);
   }
@@ -43,7 +43,7 @@ export class Asking {
     const page = this.#page;
     const question = page.question;
     const structure = page.reach(page.source.structure(question.state));
-    structure.then((found) => page.structure ?? page.build(found)); // the system is there before its first answer
+    structure.then((found) => page.structure ?? page.build(found)); // draw the system before the first result arrives
     let drawn = false;
     const onUpdate = async (update) => {
       const found = update.busy || update.growing ? null : await structure;

@@ -6,7 +6,7 @@ export async function unpack(element) {
   return new Response(stream).json();
 }
 
-// Two states are the same if their variant and all that was changed are.
+// Return a key that is equal for states with the same variant and overrides.
 function nameOf({ variant, set }) {
   return JSON.stringify([variant, ...Object.keys(set).sort().map((key) => [key, set[key]])]);
 }
@@ -15,7 +15,7 @@ export function baked({ opening, structures, states }) {
   const places = new Map(states.map((entry, place) => [nameOf(entry.state), place]));
   const find = (state) => states[places.get(nameOf(known(state)))];
 
-  // A reader may change the variant after the sliders: keys that the other variant has no slider for say nothing there.
+  // The user may switch variants after moving sliders; ignore keys that have no slider in the new variant.
   function known({ variant, set }) {
     const own = states[places.get(nameOf({ variant, set: {} }))];
     const keys = new Set(structures[own.structure].knobs.map((knob) => knob.key));
@@ -28,7 +28,7 @@ export function baked({ opening, structures, states }) {
     return { ...found.point, ...(found.others[view] ?? {}), changed };
   }
 
-  // What this report has of a link's state, and the names of what it lacks. `1s` and `1000ms` have one label.
+  // Return the parts of a link's state that this report has, and the names of the rest. `1s` and `1000ms` share a label.
   function nearest({ state, labels }) {
     const variant = opening.variants.includes(state.variant) ? state.variant : opening.baseline;
     const { knobs } = structures[find({ variant, set: {} }).structure];

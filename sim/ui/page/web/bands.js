@@ -4,7 +4,7 @@ export const sum = (list, valueFor) => list.reduce((total, one) => total + value
 export const most = (list, valueFor) => Math.max(0, ...list.map(valueFor));
 export const machineName = (row) => (row.machines > 1 ? `${row.name} ×${row.machines}` : row.name);
 
-// Rows that stand together: a zone each, in the order of the file; the zones of a region follow each other.
+// Group rows into one band per zone, in file order; the zones of a region are adjacent.
 export function bandsOf(rows, used) {
   const regions = new Map();
   rows.forEach((row, index) => {
@@ -24,8 +24,8 @@ export function bandsOf(rows, used) {
   );
 }
 
-// Gives each band its place, and all lines the same height, which is returned. A band has `lines`, and `extra` pixels
-// for names inside it.
+// Position each band, and return the line height common to all. A band has `lines`, and `extra` pixels for the names
+// inside it.
 export function stack(plan, bands, top, highest) {
   const {em} = plan;
   const lines = sum(bands, (band) => band.lines);

@@ -7,7 +7,7 @@ import {say} from "./make.js";
 import {FULL_BAR, SATURATED} from "./moment.js";
 import {MIDDLE, box as rectangle, drawArrowhead, group, write} from "./picture.js";
 
-const FAILING = 0.05; // of its calls: then an arrow is dashed
+const FAILING = 0.05; // error rate above which an arrow is dashed
 
 // `breaks` says whether services and calls are buttons; groups always are.
 export function drawBoxes(root, graph, plan, breaks) {
@@ -24,13 +24,13 @@ export function drawBoxes(root, graph, plan, breaks) {
 
 const nameOf = ({name, kind, names}) => (kind === "group" ? `${name} and ${names.length - 1} more` : name);
 
-// What the pointer is told. It changes with the clock, so it is no part of a button's name.
+// Add a tooltip. It changes with the clock, so it is not part of a button's accessible name.
 function titled(root, text) {
   const holder = svg("g", {}, root);
   return {holder, title: svg("title", {}, holder, text)};
 }
 
-// A source without a place is at the service's door: no network lies between that could fail.
+// A source without a location is colocated with the service, so there is no network between them that could fail.
 function drawArrow(root, arrow, plan, isChain, breaks) {
   const {from, to} = arrow;
   const {curves, label, falls} = plan.lines.get(arrow);
@@ -41,18 +41,18 @@ function drawArrow(root, arrow, plan, isChain, breaks) {
   const d = `M${curves[0].slice(0, 2)}${curves.map((curve) => `C${curve.slice(2)}`).join("")}`;
   svg("path", {class: "line", d, "marker-end": `url(#${isChain ? "to-cause" : "arrow"})`}, element);
   svg("path", {class: "reach", d}, element);
-  const numbers = svg("g", {class: "numbers"}, holder); // they are not the name of the button
+  const numbers = svg("g", {class: "numbers"}, holder); // not part of the button's accessible name
   const text = (dx, dy, anchor) =>
     label && write(numbers, "", label.x + dx, label.y + dy, SMALL, {class: "load", "text-anchor": anchor});
   const sides = plan.across
     ? [text(0, -7, "middle"), text(0, 17, "middle")]
     : [text(-6, 5, "end"), text(6, 5, "start")];
-  const [load, tries] = falls ? sides.reverse() : sides; // the load is where the line is not
+  const [load, tries] = falls ? sides.reverse() : sides; // put the load label clear of the line
   return {arrow, element, breakable, name, load, tries, title};
 }
 
-// Sources and queues are round, stores are drums, registries have sharp corners, groups are a pile. A culprit has a
-// thick frame and a `word`.
+// Sources and queues are round, stores are cylinders, registries have square corners, groups are stacks. A culprit has a
+// thick frame and the label `word`.
 function drawBox(root, box, {x, y, width, height}, word, breaks) {
   const {kind} = box;
   const place = {x: x - width / 2, y: y - height / 2, width, height};
@@ -63,7 +63,7 @@ function drawBox(root, box, {x, y, width, height}, word, breaks) {
   const top = place.y + (kind === "store" ? LID : 0);
   write(element, shortName(box.name), x, top + 18, EM, {class: "head", ...MIDDLE});
   const more = kind === "group" ? `+${box.names.length - 1} more` : "";
-  element.append(" "); // between the words of its name
+  element.append(" "); // separates the words of its accessible name
   const note = write(element, more, x, top + 33, SMALL, {class: "note", ...MIDDLE});
   if (word) drawTag(element, word, place);
   nameByWords(element);
@@ -72,7 +72,7 @@ function drawBox(root, box, {x, y, width, height}, word, breaks) {
   return {box, element, place, busy, waits, note, closer, title};
 }
 
-// A button is called what is written on it.
+// Use a button's visible text as its accessible name.
 function nameByWords(element) {
   const words = [...element.querySelectorAll("text")].map((text) => text.textContent);
   if (element.hasAttribute("role")) element.setAttribute("aria-label", words.join(" "));
@@ -112,7 +112,7 @@ function announce(element, isOpen) {
   element.setAttribute("aria-expanded", isOpen);
 }
 
-// --- A window of the run ---
+// --- Metrics of one time window ---
 
 export function showLoads({graph, arrows, boxes}, point, index) {
   const {window_s} = point.course;
@@ -147,14 +147,14 @@ function showLoad({element, name, load, tries, title}, sum, window_s) {
   say(title, told.join(", "));
 }
 
-// At most four letters.
+// Format a rate in at most four characters.
 function brief(rate) {
   if (rate >= 999_500) return `${number(rate / 1e6, 2)}M`;
   if (rate >= 999.5) return `${number(rate / 1e3, 2)}k`;
   return rate >= 10 ? String(Math.round(rate)) : String(Number(rate.toFixed(rate < 1 ? 2 : 1)));
 }
 
-// The busiest of its machines fills a box.
+// Fill a box according to the utilization of its busiest machine.
 function showWork({box, place, busy, waits, title}, cells, index) {
   const values = (name) => box.cells.map((cell) => cells[name][cell]?.[index] ?? 0);
   const [present, waiting] = ["present", "waiting"].map((name) => values(name).reduce((a, b) => a + b, 0));
@@ -166,14 +166,14 @@ function showWork({box, place, busy, waits, title}, cells, index) {
   say(title, `${nameOf(box)}: ${told}`);
 }
 
-// --- What is broken at a time. `marks` has what was done by hand, by its target ---
+// --- Faults active at a given time. `marks` holds the manually injected faults, by target ---
 
 export function showBroken(picture, point, time_s, marks) {
   const now = ([, from_s, to_s]) => time_s >= from_s && time_s < to_s;
   const out = new Map(point.out.filter(now).map(([name, , , why]) => [name, why]));
   const hurt = new Set(point.hurt_instances.filter(now).map(([name]) => name));
   const state = JSON.stringify([[...out], [...hurt], [...marks]]);
-  if (state === picture.state) return; // as in most frames
+  if (state === picture.state) return; // unchanged, as in most frames
   picture.state = state;
   for (const {box, element, note} of picture.boxes) {
     const markOf = (name) => marks.get(`instance ${name}`);

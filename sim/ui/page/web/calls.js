@@ -12,14 +12,14 @@ export function callPaths(plan) {
   return [...pairs.values()].flatMap((pair) => {
     const from = ends.find((end) => end.name === pair.from);
     const to = ends.find((end) => end.name === pair.to);
-    // A source without a place is at the service's door: no network lies between that could fail.
+    // A source without a location is colocated with the service, so there is no network between them that could fail.
     return from && to
       ? [{...pair, breakable: !from.source || from.place !== "", path: route(plan, from, to, ends)}]
       : [];
   });
 }
 
-// Sources and names of columns, as places where lines begin and end.
+// Return the endpoints of call lines: sources and column headings.
 function endsOf(plan) {
   const {sources, columns} = plan.structure;
   return [
@@ -58,7 +58,7 @@ function route(plan, from, to, ends) {
     : over(plan, from, to);
 }
 
-// From a source up, then to the first name; straight on where the source is as high as the names.
+// Route from a source upwards, then to the first heading; go straight if the source is level with the headings.
 function elbow(from, to, em) {
   const end = to.x - to.half - 0.5 * em;
   const bend = Math.min(em, end - from.x, from.top - to.y);
@@ -66,7 +66,7 @@ function elbow(from, to, em) {
   return `M${from.x} ${from.top - 2}V${to.y + bend}Q${from.x} ${to.y} ${from.x + bend} ${to.y}H${end}`;
 }
 
-// From a source through the free lane beside it: to the first name, or over the names before it.
+// Route from a source through the free lane beside it: to the first heading, or over the headings before the target.
 function aside(plan, from, to, isFirst) {
   const {em} = plan;
   const x = plan.left - 1.1 * em;
@@ -76,7 +76,7 @@ function aside(plan, from, to, isFirst) {
   return `${up}V${3 + bend}Q${x} 3 ${x + bend} 3H${to.x - bend}Q${to.x} 3 ${to.x} ${to.top}`;
 }
 
-// An arc over the names between: the further, the higher.
+// Route in an arc over the headings in between; longer arcs are higher.
 function over(plan, from, to) {
   const side = Math.sign(to.x - from.x) || 1;
   const {em} = plan;
@@ -86,7 +86,7 @@ function over(plan, from, to) {
   return `M${start} ${from.top}C${start + side * em} ${peak} ${end - side * em} ${peak} ${end} ${to.top}`;
 }
 
-// Under the machines, where names fill the room above.
+// Route below the machines, for layouts in which headings fill the space above.
 function below(plan, from, to) {
   const {em} = plan;
   const floor = Math.max(...plan.machines.map((machine) => machine.y + machine.height)) + 2;
@@ -95,7 +95,7 @@ function below(plan, from, to) {
   return `M${from.x} ${start}C${from.x} ${deep} ${to.x} ${deep} ${to.x} ${floor}`;
 }
 
-// Between names at different heights; always into a name from its left, except on the way back.
+// Route between headings at different heights. Lines enter a heading from the left, except for backward calls.
 function across(from, to, em) {
   const back = to.x <= from.x;
   const start = from.x + from.half + 0.3 * em;

@@ -1,17 +1,17 @@
 // The playback clock of the displayed run. It drives the time marker and the message animation.
 
-const WHOLE_RUN_S = 30; // a run passes in this time, whatever it simulates
-const LONGEST_FRAME_S = 0.1; // after a pause of the browser the clock goes on; it does not jump
-const READINGS = 60; // in a run: numbers change twice a second, so that they can be read
-const LEAD = 0.05; // of the run: the clock starts so long before the first fault
+const WHOLE_RUN_S = 30; // playback time of a run, regardless of its simulated duration
+const LONGEST_FRAME_S = 0.1; // limits the step after the browser was suspended, so that the clock does not jump
+const READINGS = 60; // updates per run: numbers change twice a second, so that they stay readable
+const LEAD = 0.05; // playback starts this fraction of the run before the first fault
 
 export class Clock {
   time_s = 0;
   playing = false;
-  pace = 1; // 2 is twice as fast
+  pace = 1; // playback speed factor: 2 is twice as fast
   #page;
   #last = 0;
-  #next = 0; // the frame that is asked for
+  #next = 0; // the pending animation frame request
 
   constructor(page) {
     this.#page = page;
@@ -21,18 +21,18 @@ export class Clock {
     return this.#page.structure?.duration_s ?? 0;
   }
 
-  // Simulated seconds in a second on the wall.
+  // Simulated seconds per wall-clock second.
   get speed() {
     return (this.pace * this.end_s) / WHOLE_RUN_S;
   }
 
-  // Whose numbers are shown.
+  // The simulated time for which numbers are shown.
   get reading_s() {
     const step_s = this.end_s / READINGS;
     return this.playing ? Math.floor(this.time_s / step_s) * step_s : this.time_s;
   }
 
-  // A person moves the clock: it stays there.
+  // Move the clock to the time that the user chose, and stay there.
   seek(time_s) {
     this.playing = false;
     this.#move(time_s);
@@ -47,7 +47,7 @@ export class Clock {
     this.#page.tell("clock");
   }
 
-  // Begins where something happens: shortly before the first fault. Who wants no motion sees the fault itself.
+  // Start shortly before the first fault. With reduced motion, show the fault itself.
   begin() {
     const fault = this.#page.last.shaded.find((shade) => shade.kind === "fault");
     const lead_s = LEAD * this.end_s;

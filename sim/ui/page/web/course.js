@@ -37,7 +37,7 @@ export function course(root, page) {
   }
 }
 
-// Failed requests are hatched: they differ from the others without colour too.
+// Failed requests are hatched, so that they can be distinguished without colour.
 function hatch(picture) {
   const pattern = svg(
     "pattern",
@@ -48,7 +48,7 @@ function hatch(picture) {
   svg("rect", { class: "stripe", width: 1.5, height: 6 }, pattern);
 }
 
-// What is drawn, from what the page knows: the curves of now and of before the last change, other runs, shades.
+// Collect the data to draw: the current curves, those before the last change, other runs, and shaded intervals.
 function whatIsSeen(page) {
   const { duration_s, warmup_s, sources } = page.structure;
   const { point, last, before } = page;
@@ -67,7 +67,7 @@ function whatIsSeen(page) {
   };
 }
 
-// Where things stand, in pixels. All lengths follow the type size of the page.
+// Compute the layout in pixels. All lengths scale with the page's font size.
 function layout(root, seen, scale) {
   const { clientWidth: width, clientHeight: height } = root;
   const rem = parseFloat(getComputedStyle(document.documentElement).fontSize);
@@ -80,7 +80,7 @@ function layout(root, seen, scale) {
   const names = arrange(seen.shaded, x, right, type);
   const top = strip + names.rows * row + 0.45 * rem,
     bottom = height - 1.6 * rem;
-  const gap = 3.9 * rem; // holds the second title, and the place of requests without an answer
+  const gap = 3.9 * rem; // holds the second title and the row for requests without a response
   const middle = top + (bottom - top - gap) / 2,
     none = middle + gap - 1.2 * rem,
     slowest = middle + gap;
@@ -196,7 +196,7 @@ function drawDelays(scene, frame, seen) {
   }
 }
 
-// "before", where the curve from before the last change is farthest from the new one.
+// Put the label "before" where the curve from before the last change is farthest from the new one.
 function nameGhost(scene, { x, left, right, none, slowest, rem }, { now, before, warmup_s }, y) {
   const far = (window) => {
     if (y(before, window) === null || before.starts_s[window] < warmup_s) return 0;

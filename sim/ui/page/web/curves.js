@@ -1,7 +1,7 @@
 // Converts time series to SVG step paths. Each time window is a horizontal segment from the start of the window, so the
 // effect of a fault begins at the edge of its shaded interval.
 
-// What is drawn of a course: rates and delays a window, and where its windows lie.
+// Extract the plotted data from a time series: rates and latencies per window, and the window positions.
 export function curve(course, duration_s) {
   const { window_s } = course;
   const starts_s = course.starts_s.filter((start) => start < duration_s); // the run before an edit may be longer
@@ -17,7 +17,7 @@ export function curve(course, duration_s) {
   return { starts_s, ends_s, good, late, failed, answered, ended, half_s, slow_s };
 }
 
-// The window at a time; -1 where none is known yet.
+// Return the index of the window that contains a time, or -1 if there is no data for it yet.
 export function windowAt(series, time_s) {
   const last = series.starts_s.length - 1;
   if (last < 0 || time_s > series.ends_s[last] + 1e-9) return -1;
@@ -25,8 +25,8 @@ export function windowAt(series, time_s) {
   return after < 0 ? last : Math.max(after - 1, 0);
 }
 
-// Which windows are drawn: all, or, where there are more than there is room for, the extreme ones of each group: fewest
-// answers in time, most requests, slowest. Each is a real window, and no peak is lost.
+// Choose the windows to draw. If not all fit, keep the extremes of each group: lowest goodput, most requests and highest
+// latency. Each is a real window, so no peak is lost.
 export function kept(series, room) {
   const count = series.starts_s.length;
   if (count <= room) return series.starts_s.map((_, index) => index);
@@ -42,7 +42,7 @@ export function kept(series, room) {
   return [...chosen].sort((a, b) => a - b);
 }
 
-// Level pieces [from, to, y] of the kept windows. Where `y` gives null, there is none.
+// Return horizontal segments [from, to, y] for the kept windows, skipping those where `y` returns null.
 function pieces(series, windows, x, y) {
   return windows.map((window, place) => {
     const next = windows[place + 1];

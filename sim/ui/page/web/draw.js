@@ -3,7 +3,7 @@
 
 const SVG = "http://www.w3.org/2000/svg";
 
-// svg("rect", { x: 1, y: 2, class: "cell" }, parent): makes an element and appends it.
+// Create an element and append it: svg("rect", { x: 1, y: 2, class: "cell" }, parent).
 export function svg(tag, attributes = {}, parent = null, text = null) {
   const element = document.createElementNS(SVG, tag);
   for (const name in attributes) element.setAttribute(name, attributes[name]);
@@ -12,20 +12,20 @@ export function svg(tag, attributes = {}, parent = null, text = null) {
   return element;
 }
 
-// A colour of style.css as a value, for a canvas: colour("good").
+// Return the value of a colour in style.css, for use on a canvas: colour("good").
 export function colour(name) {
   return getComputedStyle(document.documentElement)
     .getPropertyValue("--" + name)
     .trim();
 }
 
-// A formatter for each number of decimals: making one takes longer than using it a hundred times.
+// Cache one formatter per number of decimals: creating one takes longer than using it a hundred times.
 const formats = Array.from(
   { length: 13 },
   (_, decimals) => new Intl.NumberFormat("en", { maximumFractionDigits: decimals }),
 );
 
-// 412.3 → "412", 11740 → "11,740", 0.0123 → "0.0123": three digits that mean something.
+// 412.3 → "412", 11740 → "11,740", 0.0123 → "0.0123": three significant digits.
 export function number(value, digits = 3) {
   if (value === null || Number.isNaN(value)) return "–";
   if (!Number.isFinite(value)) return "∞";
@@ -46,7 +46,7 @@ export function seconds(value, digits = 3) {
   return `${number(value / scale, digits)} ${unit}`;
 }
 
-// 0.958 → "95.8 %", 0.9934 → "99.34 %": close to 100 %, the digits show how far it is from there.
+// 0.958 → "95.8 %", 0.9934 → "99.34 %": values close to 100 % get more digits.
 export function share(value) {
   if (value === null || !Number.isFinite(value)) return number(value);
   const rest = 1 - value;
@@ -57,7 +57,7 @@ export function share(value) {
   return `${shown} %`;
 }
 
-// A time on the clock of the run: 66 → "1:06", 4000 → "1:06:40"; with a step below a second "0:02.5".
+// Format a simulated time: 66 → "1:06", 4000 → "1:06:40"; with a step below a second "0:02.5".
 export function clock(time_s, step_s = 1) {
   const decimals = [0, 1, 2].find((digits) => Math.abs((step_s * 10 ** digits) % 1) < 1e-6) ?? 3;
   const whole = Math.floor(time_s + 1e-9),
@@ -72,14 +72,14 @@ export function clock(time_s, step_s = 1) {
   return `${front}:${two(whole % 60)}${part}`;
 }
 
-// The smallest step of 1, 2, 5 × 10ⁿ that makes at most `count` steps of a length.
+// Return the smallest step of 1, 2, 5 × 10ⁿ that divides a length into at most `count` steps.
 export function step(length, count) {
   const least = length / count || 1,
     power = 10 ** Math.floor(Math.log10(least) + 1e-9);
   return power * [1, 2, 5, 10].find((factor) => factor * power >= least * (1 - 1e-9));
 }
 
-// The same for a length of time: steps that a clock has, such as 15 s, 30 s, 10 min.
+// Like `step`, but with round durations such as 15 s, 30 s or 10 min.
 export function clockStep(length_s, count) {
   const steps = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 10800, 21600, 43200, 86400];
   const least = length_s / count;

@@ -5,17 +5,17 @@ import {dagre} from "./dagre.js";
 
 export const EM = 16;
 export const SMALL = 14;
-const HEIGHT = 40; // of a box
-export const TAG = 16; // a culprit is higher by its word
-export const LID = 10; // and a store by its lid
+const HEIGHT = 40; // height of a box
+export const TAG = 16; // extra height of a culprit, for its label
+export const LID = 10; // extra height of a store, for the top of its cylinder
 const MOST_SPREAD = 1.5;
-const LOAD = {width: 34, height: 18}; // of the number at an arrow
+const LOAD = {width: 34, height: 18}; // size of an arrow's load label
 const MARGIN = 12;
-const LONGEST_NAME = 26; // letters
-const SMALLEST_PX = 13; // of names: a larger picture is scrolled
-const MOST_ARROWS = 22; // of more, only those are laid out and numbered that hold the picture together
+const LONGEST_NAME = 26; // characters
+const SMALLEST_PX = 13; // minimum font size of names; a diagram that does not fit then scrolls
+const MOST_ARROWS = 22; // beyond this, only the arrows that keep the graph connected are laid out and labeled
 
-// From left to right; from top to bottom where only that fits, as on a phone.
+// Lay out from left to right, or from top to bottom if only that fits, as on a phone.
 export function arrangeFlow(graph, {width, height, em, measure}) {
   const least = SMALLEST_PX / EM;
   const fit = (plan) => Math.min(width / plan.width, height / plan.height);
@@ -33,7 +33,7 @@ export function arrangeFlow(graph, {width, height, em, measure}) {
 
 const pointsOf = ({places, points}) => [...places.values(), ...[...points.values()].flat()];
 
-// Room that is left over goes between the boxes.
+// Distribute the remaining space between the boxes.
 function spread(plan, width, height) {
   const [wider, higher] = [width / plan.width, height / plan.height].map((factor) => Math.min(factor, MOST_SPREAD));
   for (const point of pointsOf(plan)) {
@@ -44,7 +44,7 @@ function spread(plan, width, height) {
   plan.height *= higher;
 }
 
-// The way to the culprit, and the shortest way to every other box.
+// Return the arrows on the path to the culprit, and on the shortest path to every other box.
 function mainArrows({boxes, arrows, chain}) {
   if (arrows.length <= MOST_ARROWS) return arrows;
   const main = new Set(chain);
@@ -75,7 +75,7 @@ function layOut(graph, across, measure) {
   const load = {width: across ? LOAD.width : 2 * LOAD.width, height: LOAD.height, labelpos: "c"};
   for (const {from, to} of laid.toReversed()) layers.setEdge(from.id, to.id, {...load}); // dagre begins with the last
   const called = new Set(laid.map((arrow) => arrow.to));
-  layers.setNode("start", {width: 0, height: 0}); // unseen: it keeps the first layer for the sources
+  layers.setNode("start", {width: 0, height: 0}); // invisible; reserves the first layer for the sources
   for (const box of boxes.filter((one) => !called.has(one)).reverse()) {
     layers.setEdge("start", box.id, box.kind === "source" ? {weight: 100} : {minlen: 2});
   }
@@ -83,7 +83,7 @@ function layOut(graph, across, measure) {
   const places = new Map(boxes.map((box) => [box, layers.node(box.id)]));
   const points = new Map(laid.map((arrow) => [arrow, layers.edge(arrow.from.id, arrow.to.id).points.slice(1, -1)]));
   const plan = {width: layers.graph().width, height: layers.graph().height, across, places, points};
-  for (const point of pointsOf(plan)) point[across ? "x" : "y"] -= gaps.ranksep; // the room of the start
+  for (const point of pointsOf(plan)) point[across ? "x" : "y"] -= gaps.ranksep; // remove the start node's layer
   plan[across ? "width" : "height"] -= gaps.ranksep;
   return plan;
 }
@@ -97,8 +97,8 @@ function sizeOf({name, kind, names, instances}, isCulprit, measure) {
   };
 }
 
-// From the side of one box through some points to the side of another: `curves` of eight numbers each, and where the
-// number stands, which is before the arrowhead. An arrow that was not laid out has no points, and no number.
+// Route an arrow between two boxes through `points`. Return `curves` of eight numbers each, and the label position, which
+// is before the arrowhead. An arrow that was not laid out has no points and no label.
 function lineOf({places, across}, arrow, points) {
   const [from, to] = [places.get(arrow.from), places.get(arrow.to)];
   if (from === to) return loop(from);

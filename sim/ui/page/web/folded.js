@@ -1,11 +1,11 @@
 // Builds the boxes and arrows of the call graph, given which service groups are expanded. The groups come from
 // sim/scenario/analysis/grouping.py.
 
-// A source may have the name of a service.
+// A source may have the same name as a service.
 export const sourceKey = (name) => `source ${name}`;
 
-// A box is a source, a service, or a closed `group` of `names`; it `closes` the open group that is named after it.
-// An arrow has all calls between two boxes. `boxOf` finds the box of a service, or of a source by its key.
+// A box is a source, a service, or a collapsed `group` of `names`; it `closes` the expanded group named after it. An arrow
+// holds all calls between two boxes. `boxOf` finds the box of a service, or of a source by its key.
 export function folded(structure, opened, cause) {
   const boxes = new Map();
   const boxOf = new Map();
@@ -45,7 +45,7 @@ function arrowsOf(calls, boxOf) {
   return {arrows: [...arrows.values()], arrowOf};
 }
 
-// The groups that a service is in, from the inside.
+// Return the groups that contain a service, innermost first.
 export function groupsAround({groups, group_of}, name) {
   const around = [];
   const innermost = Object.hasOwn(group_of, name) ? group_of[name] : null;
@@ -53,7 +53,7 @@ export function groupsAround({groups, group_of}, name) {
   return around;
 }
 
-// The boxes that are to blame, and the arrows along which requests waited for them.
+// Return the culprit boxes, and the arrows along which requests waited for them.
 function blamed(cause, boxOf, arrowOf) {
   const keyOf = (name, at) => (at === 0 && boxOf.has(sourceKey(name)) ? sourceKey(name) : name); // or it is a queue
   const chain = (cause?.chain ?? []).map(keyOf);

@@ -14,12 +14,12 @@ const MARKS = {good: "on time", late: "late", bad: "failed"};
 const VIEWS = {services: "Services", machines: "Machines"};
 const HINTS = {services: "Click a box or an arrow to inject a fault.", machines: "Click a machine or a call to inject a fault."};
 
-// Returns `say(point, view)`, which tells what is shown now. `choose(view)` shows another view.
+// Return `say(point, view)`, which describes the current view. `choose(view)` switches to another view.
 export function createFoot(root, page, choose) {
   const views = Object.entries(VIEWS).map(([value, name]) =>
     make("button", {type: "button", value, title: "Press V to switch views", onclick: () => choose(value)}, name),
   );
-  const moment = make("span", {className: "moment"}); // on paper there is no clock
+  const moment = make("span", {className: "moment"}); // for print, which has no clock
   addEventListener("beforeprint", () => (moment.textContent = `At ${clock(page.clock.time_s)}:`));
   const hint = make("span", {className: "hint"});
   const help = make("div", {id: "picture-help", className: "hands", popover: "auto"});

@@ -3,11 +3,11 @@
 import {clock, clockStep, seconds} from "./draw.js";
 import {make} from "./make.js";
 
-const SHORT_RUN_S = 600; // in a longer run, ten seconds would not be seen
+const SHORT_RUN_S = 600; // in a longer run, a ten-second fault would be invisible
 const MOST_AT_ONCE = 12; // instances
 
-// Makes the parts of a picture touchable, by mouse and keyboard. `items()` returns what touchableItems does; an item
-// with `press` does that instead of opening the menu.
+// Make the parts of a diagram interactive, by mouse and keyboard. `items()` returns items like touchableItems; an item
+// with `press` calls that instead of opening the menu.
 export function hands(root, svg, page, items) {
   const menu = make("div", {className: "hands", popover: "auto", role: "dialog"});
   root.append(menu);
@@ -29,11 +29,11 @@ export function hands(root, svg, page, items) {
     if (event.newState === "closed" && resumes) page.play(true);
   });
 
-  // Beside a machine; at a call or a zone where it was clicked, since they are long.
+  // Open the menu beside a machine, or at the pointer for calls and zones, which are long.
   function open(item, pointer) {
     if (item?.press) return item.press();
     if (!item || !page.can.act) return;
-    resumes = page.clock.playing; // the menu speaks of the time on the clock: it waits meanwhile
+    resumes = page.clock.playing; // the menu refers to the current time, so playback pauses
     page.play(false);
     fill(menu, page, item);
     item.element.focus();
@@ -43,8 +43,8 @@ export function hands(root, svg, page, items) {
   }
 }
 
-// What a hand can touch: `targets` are the names that an act takes. A fault of the network between two services strikes
-// all calls between them: one name is enough.
+// Return the interactive items; `targets` are the names that an injected fault accepts. A network fault between two
+// services affects all calls between them, so one name is enough.
 export function touchableItems({machines, frames, calls}) {
   const items = [];
   const add = (element, kind, name, targets, zone) => items.push({element, kind, name, targets, zone});
@@ -86,14 +86,14 @@ function fill(menu, page, item) {
   );
 }
 
-// One of a service's instances, or all.
+// Create a selector for one instance of a service, or all of them.
 function chooser({instances, targets}) {
   const options = instances.map((name, at) => make("option", {value: targets[at]}, name));
   if (options.length > 1 && options.length <= MOST_AT_ONCE) options.push(make("option", {value: ""}, "all instances"));
   return make("select", {"aria-label": "Instance"}, ...options);
 }
 
-// What was done here by hand, with a button that takes it back.
+// Show a fault that was injected here, with a button that removes it.
 function taken(menu, page, act) {
   const onclick = () => {
     menu.hidePopover();
@@ -113,7 +113,7 @@ function add(page, item, act) {
   page.change(`${act.do} ${item.name} ${item.targets} ${act.at_s}`, (state) => state.acts.push(...acts));
 }
 
-// What was done by hand to this, or to the zone that it is in.
+// Look up the faults injected into this item or its zone.
 export function done(page, item) {
   return (page.state?.acts ?? []).filter((act) =>
     act.zone ? act.target === item.zone : item.targets.includes(act.target),
@@ -125,7 +125,7 @@ export function labelOf(page, act) {
   return all.find((one) => one.do === act.do)?.label ?? act.do;
 }
 
-// The time on the clock in whole seconds, early enough that something is seen of it.
+// Return the fault's start: the current time in whole seconds, but early enough for its effect to be visible.
 function beginning(page) {
   const latest = page.structure.duration_s - lengthsOf(page.structure.duration_s)[0];
   const time_s = Math.min(page.clock.time_s, latest);
@@ -140,7 +140,7 @@ function lengthsOf(duration_s) {
 const lengthText = (length_s) =>
   length_s < 120 ? seconds(length_s) : length_s < 7200 ? `${length_s / 60} min` : `${length_s / 3600} h`;
 
-// Beside what was touched, inside the window.
+// Position the menu beside the selected item, within the viewport.
 function place(menu, around) {
   const {width, height} = menu.getBoundingClientRect();
   const gap = 8;
@@ -149,7 +149,7 @@ function place(menu, around) {
   menu.style.top = `${Math.max(gap, Math.min(around.top, innerHeight - height - gap))}px`;
 }
 
-// --- The keyboard: one tab stop for the whole picture, arrows go to the neighbours ---
+// --- Keyboard: one tab stop for the whole diagram; arrow keys move to neighbouring items ---
 
 export function rove(items, current) {
   for (const item of items) item.element.setAttribute("tabindex", item === (current ?? items[0]) ? 0 : -1);

@@ -2,7 +2,7 @@
 
 import {most} from "./bands.js";
 
-// In one line if they fit; else in two, by turns; else slanted. Returns where the machines begin.
+// Place headings in one line if they fit, else staggered in two, else slanted. Return where the machines begin.
 export function placeHeads(plan, columns) {
   const {em, width} = plan;
   const names = plan.structure.columns;
@@ -14,7 +14,7 @@ export function placeHeads(plan, columns) {
     [1, 2].find((count) => columns.every((column) => fits(plan, names[column.column], count * column.width))) ?? 0;
   const size = fit(lines || 1);
   const high = (1.2 + noted) * em;
-  plan.callsBelow = lines !== 1; // above there is no room for their lines
+  plan.callsBelow = lines !== 1; // there is no room for call lines above
   plan.arcs = lines === 1 ? 1.3 * em : 0;
   const longest = most(notes, (note, column) => plan.measure(`${names[column].name} ${note}`, size));
   const bottom = lines ? plan.arcs + lines * high : Math.min(0.72 * longest + 0.8 * em, 9 * em);
@@ -35,7 +35,7 @@ export function placeHeads(plan, columns) {
   return bottom + 0.5 * em;
 }
 
-// In small under a name: the kind, if it is no plain service, and how many machines share a place.
+// Return a heading's subtitle: the kind, unless it is a plain service, and how many machines share a position.
 export function noteOf(plan, column) {
   const {rows, columns, cells} = plan.structure;
   const {kind, name} = columns[column];
@@ -50,7 +50,7 @@ export function noteOf(plan, column) {
 
 const fits = (plan, column, width) => plan.measure(column.name, 0.85 * plan.em) < width - 0.5 * plan.em;
 
-// How far the last name reaches to the right of its column, if names are slanted.
+// Return how far the last heading extends to the right of its column when headings are slanted.
 export function overhang(plan, each) {
   const {columns} = plan.structure;
   const last = columns.length - 1;
@@ -58,7 +58,7 @@ export function overhang(plan, each) {
   return Math.max(0.72 * plan.measure(`${columns[last].name} ${noteOf(plan, last)}`, plan.em) - each / 2, 0);
 }
 
-// The largest size at which a text fits, or 0.85 em.
+// Return the largest font size at which a text fits, or 0.85 em.
 export function fitting(plan, text, width) {
   const size = plan.em * 1.05;
   const needed = plan.measure(text, size);

@@ -75,7 +75,7 @@ function legend(used) {
   return make("p", { className: "keys", "aria-hidden": "true" }, ...keys);
 }
 
-// Faults in force while the request was under way, from and to as parts of that time.
+// Return the faults active during the request, with start and end as fractions of its duration.
 function faultsDuring({ faults, started_s }, end_s, page) {
   const part = (time_s) => Math.min(Math.max((time_s - started_s) / end_s, 0), 1);
   const known = page.last?.shaded ?? [];
@@ -89,7 +89,7 @@ function faultsDuring({ faults, started_s }, end_s, page) {
 
 const percent = (part) => `${(100 * part).toFixed(2)}%`;
 
-// The part of a line that shows time: faults behind, then the marks of the axis.
+// Draw the background of a timeline row: faults first, then the axis ticks.
 function ground({ faults, marks, end_s }) {
   const picture = svg("svg", { "aria-hidden": "true" });
   for (const { from, to } of faults)
@@ -116,7 +116,7 @@ function axis(scene) {
   );
 }
 
-const THICKNESS = { work: 64, calls: 64, wait: 36, way: 10, lost: 10 }; // in percent of a line
+const THICKNESS = { work: 64, calls: 64, wait: 36, way: 10, lost: 10 }; // in percent of the row height
 
 function bar(picture, kind, from, to) {
   const place = {
@@ -149,7 +149,7 @@ function callRow({ span, depth }, scene) {
   );
 }
 
-// Who was called: the instance, how that failed, or its endpoint, and which try this was.
+// Label a call with its instance, its failure or endpoint, and its attempt number.
 function nameOf({ who, what, attempt, outcome }, depth) {
   const failed = outcome === "ok" || outcome === "cancelled" ? null : make("b", {}, OUTCOMES[outcome] ?? outcome);
   const endpoint = what.split(".").slice(1).join(".");

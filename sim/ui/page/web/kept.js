@@ -1,7 +1,7 @@
 // Persists the user's changes to a live page in browser storage. Each tab has its own changes, which survive a reload.
 // A new tab starts with the latest changes from any tab, even after a browser restart.
 
-// Tells whether something was restored. A tab that follows a link has kept something only if it was there before.
+// Return whether changes were restored. A tab that follows a link has saved changes only if it opened that link before.
 export async function keepChanges(page, link) {
   const isOwn = page.can.save;
   const key = `changes of ${isOwn ? page.opening.path : location.hash}`;
@@ -20,7 +20,7 @@ export async function keepChanges(page, link) {
   return wasKept;
 }
 
-// As one step, which can be undone. The file may have changed so much that its system has no such state any more.
+// Restore as a single undo step. The file may have changed so much that the saved state is no longer valid.
 async function restore(page, kept) {
   if (!kept || !page.opening.variants.includes(kept.variant)) return false;
   const structure = await page.reach(page.source.structure(kept));
@@ -29,7 +29,7 @@ async function restore(page, kept) {
   return true;
 }
 
-// A browser may keep nothing, least of all for a report that is opened from disk: then things last as long as the page.
+// Storage may be unavailable, especially for a report opened from disk; values then last only as long as the page.
 export function recall(storage, key) {
   try {
     return JSON.parse(window[storage].getItem(key));
@@ -42,6 +42,6 @@ export function remember(storage, key, value) {
   try {
     window[storage].setItem(key, JSON.stringify(value));
   } catch {
-    // see above
+    // storage is unavailable; see `recall`
   }
 }

@@ -2,30 +2,30 @@
 import { make, say } from "./make.js";
 import { addButton } from "./numbers.js";
 
-const A_ROW = 4; // knobs
-const ONE_GESTURE_MS = 1500; // a key that is pressed after a longer pause is a new step of undo
+const A_ROW = 4; // knobs per row
+const ONE_GESTURE_MS = 1500; // a key press after a longer pause starts a new undo step
 
 export function knobs(root, page) {
   const bar = make("div", { className: "bar" });
   const more = make("button", { className: "unneeded", "aria-expanded": false }, "More");
   root.append(playButton(page), bar, make("div", { className: "ends" }, more, addButton(page)));
-  let shown = new Map(); // a knob as text → its control
+  let shown = new Map(); // serialized knob → its control
 
   function build() {
     const texts = page.structure.knobs.map((knob) => JSON.stringify(knob));
     if (String(texts) === String([...shown.keys()])) return;
-    if (bar.matches(":active")) return addEventListener("pointerup", build, { once: true }); // somebody holds a slider
+    if (bar.matches(":active")) return addEventListener("pointerup", build, { once: true }); // a slider is being dragged
     const old = shown;
     shown = new Map(texts.map((text) => [text, old.get(text) ?? control(JSON.parse(text), page)]));
     for (const [text, one] of old) if (!shown.has(text)) one.element.remove();
     [...shown.values()].forEach(({ element }, index) => {
       const there = bar.children[index] ?? null;
-      if (there !== element) bar.insertBefore(element, there); // what stays in its place keeps the focus
+      if (there !== element) bar.insertBefore(element, there); // an element that is not moved keeps the focus
     });
     show();
   }
 
-  // Knobs that nobody declared may come later, when a probe has found them. They make no second row by themselves.
+  // Undeclared knobs may arrive later, once a probe has found them. They never start a second row on their own.
   function show() {
     const open = more.getAttribute("aria-expanded") === "true";
     const all = [...shown.values()];
@@ -60,7 +60,7 @@ function playButton(page) {
   return button;
 }
 
-// A knob of the structure, and where it stands in the state.
+// A knob of the structure, and its position in the current state.
 class Knob {
   #page;
   #gesture = 0;
@@ -77,7 +77,7 @@ class Knob {
     return at < 0 ? this.file : at;
   }
 
-  // The file's own value is no change.
+  // The value from the file does not count as a change.
   set at(at) {
     this.#page.change(`${this.key} ${this.#gesture}`, ({ set }) => {
       if (at === this.file) delete set[this.key];
@@ -85,7 +85,7 @@ class Knob {
     });
   }
 
-  // A new step of undo.
+  // Start a new undo step.
   begin() {
     this.#gesture++;
   }

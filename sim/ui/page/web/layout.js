@@ -6,8 +6,8 @@ import {bandsOf, most} from "./bands.js";
 import {callPaths} from "./calls.js";
 import {arrangeTogether} from "./together.js";
 
-// `measure(text, size)` is the width of a text. The plan has frames (of regions and zones), machines, cells, heads (the
-// names of columns), sources and calls.
+// `measure(text, size)` returns the width of a text. The plan has frames (regions and zones), machines, cells, heads
+// (column headings), sources and calls.
 export function arrange(structure, width, height, em, measure) {
   const plan = {structure, width, height, em, measure, frames: [], machines: [], cells: [], heads: [], sources: []};
   const used = new Set(structure.cells.map((cell) => cell.row));
@@ -20,7 +20,7 @@ export function arrange(structure, width, height, em, measure) {
   return plan;
 }
 
-// True where a strip across the page is enough: one source, few services, one or two machines each, one zone.
+// Return whether a horizontal strip is enough: one source, few services, one or two machines each, one zone.
 export function isFlat({rows, columns, cells, sources}) {
   const machines = columns.map((_, column) => cells.filter((cell) => cell.column === column).length);
   const apart = new Set(cells.map((cell) => cell.row)).size === cells.length;
@@ -49,7 +49,7 @@ function placeSources(plan) {
   });
 }
 
-// At the right of several sources, or of one that calls several services, there is room for the lines of calls.
+// Reserve a lane for call lines to the right of several sources, or of one source that calls several services.
 function freeLane({structure, em}) {
   const first = structure.sources[0]?.name;
   const called = new Set(structure.calls.filter((call) => call.from === first).map((call) => call.to));

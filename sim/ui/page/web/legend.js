@@ -1,7 +1,7 @@
 // Titles and legends of both charts, with the values of one time window. Fixed positions keep entries from jumping.
 import { number, seconds, svg } from "./draw.js";
 
-const NARROW_REM = 29; // on a phone the names move together, and the numbers make room for the title
+const NARROW_REM = 29; // below this width, as on a phone, names move closer and numbers give way to the title
 const NARROW = { good: 13, late: 8.5, failed: 5, half: 12, slow: 7.8 };
 
 export function legend(group, frame, { now: series, objectives }, window) {
@@ -28,7 +28,7 @@ export function legend(group, frame, { now: series, objectives }, window) {
   ]);
 }
 
-// Entries: [class of the colour, distance from the right edge in rem, name, number]. On paper the numbers are left out.
+// Entries: [colour class, distance from the right edge in rem, name, number]. Numbers are omitted in print.
 function row(group, { right, rem }, y, title, entries) {
   const isNarrow = right < NARROW_REM * rem;
   svg("text", { class: "title", x: 0, y }, group, isNarrow ? title.replace(" per second", "/s") : title);

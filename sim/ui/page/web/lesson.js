@@ -2,7 +2,7 @@
 import { recall, remember } from "./kept.js";
 import { make } from "./make.js";
 
-// Resolves when the curtain is open: at once where there is no question, or where it was answered or skipped before.
+// Resolve when results may be shown: immediately if there is no question, or if it was answered or skipped before.
 export async function lesson(page) {
   const { texts, path, title } = page.opening;
   if (!texts.question || location.hash === "#answer") return;
@@ -45,7 +45,7 @@ function ask(title, texts) {
   });
 }
 
-// The prediction beside what happened.
+// Show the user's prediction beside the actual result.
 function reminder(expected, lookAt) {
   const answer = make("p", { id: "look-at", hidden: true }, lookAt ?? "");
   const button = make("button", { "aria-expanded": false, "aria-controls": "look-at" }, "What to look at");

@@ -11,7 +11,7 @@ export const isLink = (address) => address.includes(MARK);
 
 export const fragmentOf = (address) => MARK + address.split(MARK)[1].replaceAll(/\s/g, "");
 
-// A scenario that is too large stays behind: then the link opens only where that scenario is open.
+// A scenario that is too large is omitted; the link then works only where that scenario is already open.
 export async function writeLink(page) {
   const { state, opening, clock, last, structure } = page;
   const label = ({ key, positions }) => [key, positions.find(({ value }) => value === state.set[key])?.label];
@@ -25,7 +25,7 @@ export async function writeLink(page) {
   return { address: location.href.split("#")[0] + fragment, isWhole };
 }
 
-// Null without a link; with `error` for one that cannot be read.
+// Return null if the URL has no link, or an object with `error` if the link is invalid.
 export async function readLink(address) {
   if (!isLink(address)) return null;
   try {
@@ -39,7 +39,7 @@ export async function readLink(address) {
   }
 }
 
-// Null as soon as it is too large: a short link may unpack to gigabytes.
+// Return null as soon as the output is too large: a short link may decompress to gigabytes.
 async function unpacked(letters) {
   if (letters.length > 2 * LARGEST) return null;
   const packed = Uint8Array.from(atob(letters.replaceAll("-", "+").replaceAll("_", "/")), (one) => one.charCodeAt(0));

@@ -1,10 +1,10 @@
 // The data source that queries the `dsim play` server. Its functions are the interface of every data source; `onUpdate`
 // receives the answer incrementally.
 
-const TAB = crypto.randomUUID(); // two tabs of one server do not end each other's questions
-let file = null; // the scenario of a link: it goes with each question, so the server has to remember nothing
+const TAB = crypto.randomUUID(); // keeps two tabs on one server from canceling each other's queries
+let file = null; // a link's scenario; sent with each query, so that the server keeps no state for it
 
-// Whoever waits for a server that has ended gets an error with `gone`.
+// If the server has stopped, reject with an error that has `gone` set.
 async function reach(promise) {
   try {
     return await promise;
@@ -23,7 +23,7 @@ async function answer(name, question) {
   return read(await reach(response.text()));
 }
 
-// A server that was started anew does not know this page, and says so in plain text.
+// A restarted server does not recognize this page, and responds in plain text.
 function read(text) {
   try {
     return JSON.parse(text);
@@ -32,7 +32,7 @@ function read(text) {
   }
 }
 
-// One JSON value a line, each as soon as it is there.
+// Yield one JSON value per line, as soon as it arrives.
 async function* lines(response) {
   const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
   let rest = "";
@@ -46,7 +46,7 @@ async function* lines(response) {
   if (rest.trim()) yield read(rest);
 }
 
-// The updates to a question, until they are all there or the signal ends them.
+// Yield the updates for a query until it completes or the signal aborts it.
 async function* answers(question, signal) {
   try {
     for await (const update of lines(await post("ask", question, signal))) {
@@ -72,14 +72,14 @@ export function live() {
     save: (state, name) => answer("save", { state, name }),
     saveFaults: (state) => answer("save-faults", { state }),
 
-    // From now on all is about the scenario of a link, unless the answer has an `error`.
+    // Switch to the scenario of a link, unless the response has an `error`.
     async visit(carried) {
       const found = await openLink(carried);
       if (!found.error) file = carried;
       return found;
     },
 
-    // The latest question wins: it ends the one before.
+    // The latest query wins: it cancels the previous one.
     async ask(question, onUpdate) {
       asked.abort();
       const { signal } = (asked = new AbortController());
@@ -87,7 +87,7 @@ export function live() {
       for await (const update of all) await onUpdate(update);
     },
 
-    // The first complete point of a state that shows a certain run.
+    // Return the first complete result for a state, showing a given run.
     async look(question) {
       looked.abort();
       const mine = (looked = new AbortController());
@@ -100,7 +100,8 @@ export function live() {
       return null;
     },
 
-    // Tells "file" when it was saved, "knobs" when there are more of them, "gone" and "back" of the server.
+    // Report "file" when the file is saved, "knobs" when knobs are added, "gone" and "back" when the server stops or
+    // returns.
     watch(tell) {
       const changes = new EventSource("changes");
       for (const [event, news] of Object.entries({ file: "file", knobs: "knobs", error: "gone", open: "back" }))

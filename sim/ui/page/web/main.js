@@ -27,13 +27,13 @@ export async function start(source) {
   const wasKept = source.watch && (await keepChanges(page, link));
   if (link && !wasKept) await follow(link, page);
   source.watch?.((news) => page.hear(news));
-  if (!isLink(address)) await lesson(page); // who follows a link was sent to see an answer
+  if (!isLink(address)) await lesson(page); // a shared link goes straight to the result
   await answered;
   if (link) page.seek(link.at_s);
   else page.clock.begin();
 }
 
-// The panel around one request's way: title, close button, and the place that journey.js fills.
+// Create the request trace panel: title, close button, and the container that journey.js fills.
 function panel(root, page) {
   const close = make("button", { onclick: () => page.closeJourney(), "aria-label": "Close the trace" }, "×");
   const place = make("div");
@@ -42,7 +42,7 @@ function panel(root, page) {
   journey(place, page);
 }
 
-const MOVES = { ArrowLeft: -1, ArrowRight: 1, PageUp: -5, PageDown: 5 }; // in windows of the curves
+const MOVES = { ArrowLeft: -1, ArrowRight: 1, PageUp: -5, PageDown: 5 }; // in time windows
 
 function listenToKeys(page) {
   addEventListener("keydown", (event) => {

@@ -11,12 +11,12 @@ export function make(tag, settings = {}, ...children) {
   return element;
 }
 
-// Sets the text only where it differs: screen readers and selections stay calm.
+// Set the text only if it differs, so that screen readers and text selections are not disturbed.
 export function say(element, text) {
   if (element.textContent !== text) element.textContent = text;
 }
 
-// Gives an element new children, but keeps those that are alike: the focus stays, and no click gets lost.
+// Replace an element's children but keep the unchanged ones, so that the focus stays and no click is lost.
 export function renew(parent, children) {
   children.forEach((child, index) => {
     const old = parent.children[index];

@@ -42,7 +42,7 @@ export function marker(root, picture, page) {
   });
   return { follow: place };
 
-  // The charts were drawn anew.
+  // Update the markers after the charts were redrawn.
   function place(newFrame, newSeen) {
     [frame, seen, written] = [newFrame, newSeen, null];
     const { left, right, top, bottom } = frame;
@@ -85,7 +85,7 @@ export function marker(root, picture, page) {
   }
 }
 
-// A line with its time at the foot.
+// Create a vertical line with a time label at the bottom.
 function flag(picture, name) {
   const group = svg("g", { class: `flag ${name}`, "aria-hidden": "true", display: "none" }, picture);
   svg("path", {}, group);
@@ -94,7 +94,7 @@ function flag(picture, name) {
   return group;
 }
 
-// Moves a flag to a time, or hides it. Returns from where to where its card covers the axis.
+// Move a flag to a time, or hide it. Return the range of the axis that its label covers.
 function move(group, frame, time_s, shown) {
   group.setAttribute("display", time_s === null ? "none" : "inline");
   if (time_s === null) return null;
@@ -114,7 +114,7 @@ function move(group, frame, time_s, shown) {
   return [centre - half, centre + half];
 }
 
-// The latency curve near the pointer, if there is one: a click on it shows such a request.
+// Return the latency curve near the pointer, if any; clicking it shows a request with that latency.
 function nearest(frame, series, time_s, y) {
   const window = series ? windowAt(series, time_s) : -1;
   if (window < 0 || y < frame.none - frame.rem) return null;
@@ -140,8 +140,8 @@ function drawRing(ring, frame, curve) {
   svg("text", place, ring, curve.slow ? "click: a slow request" : "click: a typical request");
 }
 
-// What happened in a window, beside the line of its time: faults whose names have no place above, and what the control
-// plane did.
+// List a window's events beside its time marker: faults whose names did not fit above the chart, and actions of the
+// control plane.
 function tell(text, frame, { now, events, shaded }, window) {
   const { x, left, right, bottom, rem, names } = frame;
   const from_s = window < 0 ? Infinity : now.starts_s[window],

@@ -3,10 +3,10 @@
 
 import {colour} from "./draw.js";
 
-const CROSSING_S = 0.9; // on the screen
-const LINGER = 0.3; // a failed one stays at its end for this part of its way
-const MOST = 900; // if more are under way, evenly chosen ones are drawn
-const WIDEST = 4096; // pixels of the canvas
+const CROSSING_S = 0.9; // wall-clock time for a dot to cross its route
+const LINGER = 0.3; // a failed message stays at its end for this fraction of the crossing time
+const MOST = 900; // with more messages in flight, an even sample is drawn
+const WIDEST = 4096; // maximum canvas width in pixels
 const GOOD = 0;
 const LATE = 1;
 const FAILED = 2;
@@ -20,8 +20,8 @@ export function createMessages(canvas) {
     empty = true;
   return {lay, draw};
 
-  // `data` is `point.messages`, or null: then there are no dots. `wayOf(from, to)` gives the way of a route: `curves`
-  // in a row, and `room` if it is too short for more dots than that.
+  // `data` is `point.messages`, or null for no dots. `wayOf(from, to)` returns the path of a route: consecutive `curves`,
+  // and `room`, the maximum number of dots, if the path is short.
   function lay(plan, data, wayOf) {
     const sharp = Math.min(devicePixelRatio, 2) * (plan.zoom ?? 1);
     const scale = Math.min(sharp, WIDEST / Math.max(plan.width, plan.height));
@@ -40,11 +40,11 @@ export function createMessages(canvas) {
     if (!messages) return;
     const {at_s, route, fate} = messages;
     const crossing_s = CROSSING_S * speed;
-    const first = firstAfter(at_s, time_s - crossing_s * (2 + LINGER)); // also those that have taken a place
+    const first = firstAfter(at_s, time_s - crossing_s * (2 + LINGER)); // include those that occupied a slot
     const end = firstAfter(at_s, time_s);
     const every = ways.some((way) => way?.room) ? 1 : Math.ceil((end - first) / (2 * MOST));
     const paths = [new Path2D(), new Path2D(), new Path2D()];
-    const taken = new Map(); // by way, the last of its places that has a dot
+    const taken = new Map(); // path → its last slot that has a dot
     for (let index = Math.ceil(first / every) * every; index < end; index += every) {
       const way = ways[route[index]];
       const place = way?.room ? Math.floor((at_s[index] / crossing_s) * way.room) : index;
@@ -59,7 +59,7 @@ export function createMessages(canvas) {
     if (!empty) paint(paths);
   }
 
-  // In time: a disc; late: a diamond; failed: a cross.
+  // Draw the outcome: a disc if on time, a diamond if late, a cross if failed.
   function mark(path, fate, line, way) {
     const rest = 1 - way;
     const a = rest * rest * rest;
@@ -99,7 +99,7 @@ export function createMessages(canvas) {
   }
 }
 
-// The ways in a plan of layout.js.
+// Return the paths between the cells of a plan from layout.js.
 export function waysBetweenCells(plan) {
   const names = plan.structure.sources.map((source) => source.name);
   return (from, to) => {
@@ -108,7 +108,7 @@ export function waysBetweenCells(plan) {
   };
 }
 
-// From the edge of one place to the edge of another, as the eight numbers of a Bézier curve.
+// Return the eight numbers of a Bézier curve from the edge of one shape to the edge of another.
 function curve(from, to) {
   if (!from || !to) return null;
   const [x, y, half] = middle(from);
@@ -125,7 +125,7 @@ const middle = (place) =>
     ? [place.x, place.y, place.radius]
     : [place.x + place.width / 2, place.y + place.height / 2, place.width / 2];
 
-// The first position in a rising list whose value is above `value`.
+// Return the first index in an ascending list whose value is above `value`.
 function firstAfter(list, value) {
   let low = 0,
     high = list.length;

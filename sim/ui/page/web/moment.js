@@ -3,10 +3,10 @@
 import {number} from "./draw.js";
 import {say} from "./make.js";
 
-export const FULL_BAR = 50; // so many waiting requests make a full bar
+export const FULL_BAR = 50; // number of queued requests that fills the bar
 export const SATURATED = 0.9;
 
-// Fills the cells with the values of the window of a time.
+// Fill the cells with the metrics of one time window.
 export function showWindow(picture, plan, point, index) {
   const {present, waiting, busy} = point.cells;
   picture.cells.forEach((cell, at) =>
@@ -36,14 +36,14 @@ function countThatFits(present, cell, plan) {
   return texts.find((text) => plan.measure(text, cell.size) <= cell.room) ?? "";
 }
 
-// Crosses out what is down at a time. `marks` has a word for what was done by hand, by the name of a machine or a call.
+// Cross out whatever is down at a given time. `marks` has a label for each injected fault, by machine or call name.
 export function showState(picture, point, time_s, marks) {
   const now = ([, from_s, to_s]) => time_s >= from_s && time_s < to_s;
   const rows = new Set(point.down.filter(now).map(([row]) => row));
   const cells = new Map(point.down_cells.filter(now).map(([cell, , , why]) => [cell, why]));
   const hurt = new Set((point.hurt ?? []).filter(now).map(([row]) => row));
   const state = JSON.stringify([[...rows], [...cells], [...hurt], [...marks]]);
-  if (state === picture.state) return; // as in most frames
+  if (state === picture.state) return; // unchanged, as in most frames
   picture.state = state;
   for (const machine of picture.machines) {
     const mark = marks.get(machine.row.name);
@@ -54,7 +54,7 @@ export function showState(picture, point, time_s, marks) {
     if (label && !label.end) say(machine.text, mark ? `${label.text} ${mark.label}` : label.text);
   }
   picture.cells.forEach((cell, at) => {
-    cell.element.classList.toggle("off", cells.get(at) === "off"); // no fault: nobody has started it
+    cell.element.classList.toggle("off", cells.get(at) === "off"); // not started, rather than failed
     cell.element.classList.toggle("down", rows.has(cell.row) || cells.get(at) === "down");
   });
   for (const {element, call} of picture.calls) element.classList.toggle("hurt", marks.has(call.names[0]));

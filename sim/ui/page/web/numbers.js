@@ -49,7 +49,7 @@ function item({ label, value, key }, onclick) {
   return make("li", {}, make("button", { onclick }, make("span", {}, `${label} `, make("b", {}, value)), make("small", {}, key)));
 }
 
-// The new slider replaces those of the same key, and of keys above or below it: both could not be set.
+// The new slider replaces those for the same key and for its parent or child keys, which would conflict with it.
 function withSlider(state, key, place) {
   const isApart = ([other]) => !`${key}.`.startsWith(`${other}.`) && !`${other}.`.startsWith(`${key}.`);
   const others = (entries = {}) => Object.fromEntries(Object.entries(entries).filter(isApart));

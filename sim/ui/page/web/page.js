@@ -12,12 +12,12 @@ export class Page {
   opening = null;
   structure = null;
   state = null;
-  point = null; // what is shown now: complete, or growing
-  last = null; // the last complete point
-  before = null; // the point before the last change: the ghost
-  view = null; // the run that somebody chose
+  point = null; // the result shown now, complete or partial
+  last = null; // the last complete result
+  before = null; // the result before the last change, drawn as a ghost curve
+  view = null; // the run that the user selected
   journeyed = null;
-  insisting = false; // runs are added until the comparison is sure
+  insisting = false; // whether runs are added until the comparison is conclusive
   notices = new Map(); // topic → sentence
   calm = matchMedia("(prefers-reduced-motion: reduce)").matches;
 
@@ -27,11 +27,11 @@ export class Page {
   #gesture = null;
   #from = null; // the state before the last change
   #lastState = null; // the state of `last`
-  #adopted = null; // what the state is, now that it was saved
-  #runs = 0; // as many as were made to be sure
+  #adopted = null; // the state that remains after saving
+  #runs = 0; // number of runs made to reach a conclusive comparison
   #wasGone = false;
   #asking;
-  #asked = null; // the latest request whose way was asked for
+  #asked = null; // the request whose trace was fetched last
 
   constructor(source) {
     this.source = source;
@@ -51,7 +51,7 @@ export class Page {
     for (const f of this.#listeners[event] ?? []) f();
   }
 
-  // Opens the file, and again when it was saved. With a mistake in it, the page goes on with what it had.
+  // Load the file, initially and after each save. If it has an error, the page keeps the previous version.
   async open() {
     const opening = await this.reach(this.source.open());
     if (!opening) return;
@@ -69,18 +69,18 @@ export class Page {
     this.#asking.ask();
   }
 
-  // The state was saved, or a part of it: the page goes on with the file, and with what is left of the state.
+  // After all or part of the state was saved, continue with the new file and the unsaved rest of the state.
   adopt(left) {
     this.#adopted = { ...this.state, ...left };
     this.open();
   }
 
-  // What is asked of the source.
+  // The query to send to the data source.
   get question() {
     return { state: this.state, before: this.#from, view: this.view, runs: this.#runs, until_sure: this.insisting };
   }
 
-  // Adds runs until the comparison is sure, or stops that. The runs that were looked at stay.
+  // Start or stop adding runs until the comparison is conclusive. Completed runs are kept.
   insist(on) {
     [this.insisting, this.#runs] = [on, this.last.runs];
     this.notice("");
@@ -88,7 +88,7 @@ export class Page {
     this.#asking.ask();
   }
 
-  // The source has said all that it has to say to the latest question.
+  // Handle the completion of the latest query.
   answered({ until_sure }) {
     if (!until_sure || !this.insisting) return;
     [this.insisting, this.#runs] = [false, this.last.runs];
@@ -97,7 +97,7 @@ export class Page {
     this.tell("insisting");
   }
 
-  // `what` names the gesture. The same gesture again, such as a slider that moves on, belongs to the same step of undo.
+  // `what` names the gesture. Repeats of one gesture, such as dragging a slider, belong to the same undo step.
   change(what, edit) {
     const next = structuredClone(this.state);
     edit(next);
@@ -109,7 +109,7 @@ export class Page {
     this.#show(next, goesOn ? this.#from : this.state);
   }
 
-  // A slider was let go.
+  // Handle the release of a slider.
   settle() {
     this.#asking.hurry();
   }
@@ -122,7 +122,7 @@ export class Page {
     this.#step(this.#future, this.#past);
   }
 
-  // The last complete answer is that of the state, not of one before it.
+  // Whether the last complete result belongs to the current state rather than an earlier one.
   get isAnswered() {
     return this.state === this.#lastState;
   }
@@ -158,7 +158,7 @@ export class Page {
     this.#asking.ask();
   }
 
-  // Takes the structure of the state that is shown next. The system is only drawn anew where it differs.
+  // Set the structure of the next state to show. The system is redrawn only if the structure differs.
   build(structure) {
     if (!structure || structure.error) return;
     const differs = !this.structure || !same(systemOf(structure), systemOf(this.structure));
@@ -167,7 +167,7 @@ export class Page {
     this.tell("knobs");
   }
 
-  // Takes an update of the answer to a question, with the structure that belongs to it.
+  // Apply an update to a query's result, together with its structure.
   take(update, state, structure) {
     this.notice(update.error, "answer");
     this.notice(update.busy, "busy");
@@ -179,7 +179,7 @@ export class Page {
     this.#matchGhost();
   }
 
-  // The ghost shows the same run as the curves: the same requests.
+  // Make the ghost curve show the same run as the current curves, and thus the same requests.
   async #matchGhost() {
     const { before, point } = this;
     if (!before || !this.#from || point !== this.last || before.view === point.view) return;
@@ -201,7 +201,7 @@ export class Page {
     const { state, last } = this;
     const asked = (this.#asked = {});
     const journey = await this.reach(this.source.journey({ state, view: last.view, at_s, slow }));
-    if (!journey || asked !== this.#asked || state !== this.state) return; // something newer was asked for
+    if (!journey || asked !== this.#asked || state !== this.state) return; // superseded by a newer query
     if (journey.error) return this.notice(journey.error);
     this.journeyed = { ...journey, at_s, slow };
     this.tell("journey");
@@ -212,7 +212,7 @@ export class Page {
     this.tell("journey");
   }
 
-  // A sentence for people; without one, that of the topic goes away.
+  // Show a notice to the user; without a sentence, clear the topic's notice.
   notice(sentence, topic = "said") {
     if ((this.notices.get(topic) ?? "") === (sentence || "")) return;
     if (sentence) this.notices.set(topic, sentence);
@@ -220,7 +220,7 @@ export class Page {
     this.tell("notice");
   }
 
-  // Waits for the source. Null if the server has ended, which the page then says.
+  // Await the data source. If the server has stopped, show a notice and return null.
   async reach(promise) {
     try {
       const answer = await promise;
@@ -233,9 +233,9 @@ export class Page {
     }
   }
 
-  // News from the source.
+  // Handle an event from the data source.
   async hear(news) {
-    const isBack = news === "back" && this.#wasGone; // started anew, perhaps with another file
+    const isBack = news === "back" && this.#wasGone; // restarted, perhaps with another file
     if (news === "gone" || isBack) this.#wasGone = !isBack;
     if (news === "file" || isBack) this.open();
     else if (news !== "knobs") this.gone(news === "gone");

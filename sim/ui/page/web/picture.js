@@ -2,7 +2,7 @@
 
 import {svg} from "./draw.js";
 
-// Two drawings: machines, zones and calls lie behind the moving dots, names and numbers before them.
+// Two layers: machines, zones and calls are behind the moving dots; names and numbers are in front.
 export function createPicture(back, front, plan, touchable) {
   for (const layer of [back, front]) {
     layer.replaceChildren();
@@ -34,7 +34,7 @@ export function write(parent, text, x, y, size, more = {}) {
 export const MIDDLE = {"text-anchor": "middle"};
 const END = {"text-anchor": "end"};
 
-// What can be touched is a button; hands.js listens to it.
+// Interactive parts are buttons; hands.js handles their events.
 export function group(parent, name, label, touchable) {
   const role = touchable ? {role: "button", tabindex: -1, "aria-haspopup": "dialog", "aria-label": label} : {};
   return svg("g", {class: name, ...role}, parent);
@@ -48,7 +48,7 @@ export function drawArrowhead(parent, size, id = "arrow") {
 
 // --- Zones, regions, calls ---
 
-// The name of a zone stands at the left, that of its region at the right of the same line.
+// The zone name is at the left, and the region name at the right of the same line.
 function drawFrame(back, frame, {em, measure}, touchable) {
   const isZone = frame.kind === "zone";
   const name = `${frame.kind} ${frame.name}`;
@@ -66,7 +66,7 @@ function drawFrame(back, frame, {em, measure}, touchable) {
 function drawCall(back, call, touchable) {
   const element = group(back, "call", `call from ${call.from} to ${call.to}`, touchable && call.breakable);
   svg("path", {class: "line", d: call.path, "marker-end": "url(#arrow)"}, element);
-  svg("path", {class: "reach", d: call.path}, element); // wider, so that it can be hit
+  svg("path", {class: "reach", d: call.path}, element); // wider, as a click target
   svg("title", {}, element, call.names.join(", "));
   return {element, call};
 }
@@ -81,7 +81,7 @@ function drawHead(front, {column, x, y, size, note, slanted, inside, stem}, {em,
   else if (note) write(front, note, x, y + 1.05 * em, 0.85 * em, {class: "note", ...MIDDLE});
 }
 
-// Several machines in one row have no name of their own by which one could break them.
+// A row of several machines has no name that a fault could target.
 function drawMachine(back, front, place, {em, structure}, touchable) {
   const row = structure.rows[place.row];
   const name = place.height < em ? "machine tiny" : "machine";
@@ -93,7 +93,7 @@ function drawMachine(back, front, place, {em, structure}, touchable) {
   return {element, place, row, text};
 }
 
-// Queues are round, stores have an edge like a drum, registries have sharp corners.
+// Queues are round, stores are cylinders, registries have square corners.
 function drawCell(front, place, cell, {em, structure}) {
   const {x, y, width, height} = place;
   const {kind, name} = structure.columns[cell.column];
@@ -113,7 +113,7 @@ function drawCell(front, place, cell, {em, structure}) {
   return {element, title, label, tiny, busy, waits, bar, place, row: cell.row, ...drawCount(element, place, em)};
 }
 
-// The number of requests: in the middle, or at the right of the machine's name.
+// Draw the request count, centered or to the right of the machine name.
 function drawCount(parent, {x, y, width, height, beside = 0}, em) {
   const size = Math.min(em, height * 0.95, Math.max(width / 2.4, 0.85 * em));
   if (size < 0.84 * em) return {text: null};

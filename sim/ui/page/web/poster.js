@@ -5,9 +5,9 @@ import { standalone } from "./standalone.js";
 const WIDTH = 1280;
 const MARGIN = 32;
 const INNER = WIDTH - 2 * MARGIN;
-const SIDE_BY_SIDE_UP_TO = 4; // width by height of both drawings together
-const LABELS = 130; // the width of the figures' names
-const SHARPNESS = 2; // pixels of a PNG for one of the picture
+const SIDE_BY_SIDE_UP_TO = 4; // maximum aspect ratio of both drawings together
+const LABELS = 130; // width of the metric labels
+const SHARPNESS = 2; // PNG pixels per SVG pixel
 
 export function poster(page) {
   const { opening, last } = page;
@@ -37,7 +37,7 @@ function origin({ opening, state, last, clock: { time_s } }) {
   return `Simulated by dsim: ${opening.scenario}${variant}${changes}. ${runs}; the figures show run ${last.view + 1}, the system at ${clock(time_s)}.`;
 }
 
-// Filled from the top down.
+// A page that is filled from the top down.
 class Sheet {
   #looks = getComputedStyle(document.body);
   #ruler = document.createElement("canvas").getContext("2d");
@@ -75,7 +75,7 @@ class Sheet {
     this.write(value, { size: 16, x: MARGIN + LABELS });
   }
 
-  // Side by side at one height; one below the other where that would make them small.
+  // Draw side by side at equal height, or stacked if that would make the drawings too small.
   draw(drawings) {
     const shape = (row) => row.reduce((sum, { width, height }) => sum + width / height, 0);
     for (const row of shape(drawings) <= SIDE_BY_SIDE_UP_TO ? [drawings] : drawings.map((one) => [one])) {
@@ -98,7 +98,7 @@ class Sheet {
   }
 }
 
-// XML cannot hold control characters, which a text of the file may have.
+// XML cannot hold control characters, which text from the scenario file may contain.
 const xml = (picture) => new XMLSerializer().serializeToString(picture).replaceAll(/[\0-\x08\v\f\x0e-\x1f]/g, "").toWellFormed();
 
 export function asSvg(picture) {

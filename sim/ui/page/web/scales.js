@@ -20,7 +20,7 @@ export function scales(redraw) {
   const wait = () => (timer = setTimeout(settle, QUIET_MS));
 
   return {
-    // New curves have come; `whole` when the run is complete.
+    // Handle new curves; `whole` is true when the run is complete.
     moved(whole) {
       quiet = false;
       clearTimeout(timer);
@@ -41,7 +41,7 @@ export function scales(redraw) {
   };
 }
 
-// The ends of the axes that hold all curves: requests a second from 0, and decades of time.
+// Return axis limits that contain all curves: requests per second from 0, and latency in powers of ten.
 function need({ now, before, objectives }) {
   const curves = [now, before].filter(Boolean);
   const most = Math.max(0, ...curves.flatMap((series) => series.ended));

@@ -6,15 +6,15 @@ import {arrangeFlow} from "./flow.js";
 import {folded, groupsAround, sourceKey} from "./folded.js";
 import {make} from "./make.js";
 
-const DOT_ROOM = 20; // along an arrow
+const DOT_ROOM = 20; // spacing of dots along an arrow
 
 export function servicesView(page, canvas, redraw) {
   const root = svg("svg", {role: "group", "aria-label": "Call graph"});
   const sheet = make("div", {className: "sheet"}, root, canvas);
-  let groups = ""; // those that the next two speak of
-  let last = null; // the last point, which has the groups that are open at first
-  let chosen = new Map(); // by hand: group → whether it is open
-  let toggled = null; // the first service of a group, while that opens or closes
+  let groups = ""; // the groups that `last` and `chosen` refer to
+  let last = null; // the last result, which lists the initially expanded groups
+  let chosen = new Map(); // the user's choices: group → whether it is expanded
+  let toggled = null; // the first service of a group that is expanding or collapsing
   let [drawnFor, scrolledFor] = ["", ""];
   return {layers: [sheet], draw, isStale: (point) => keyOf(point) !== drawnFor};
 
@@ -48,7 +48,7 @@ export function servicesView(page, canvas, redraw) {
     toggled = null;
   }
 
-  // A picture that is larger than its room is scrolled to a box: once for each `reason`, and when a group opens.
+  // Scroll a diagram that overflows its container to a box: once per `reason`, and when a group expands.
   function place(plan, box, reason) {
     sheet.style.width = `${Math.floor(plan.width * plan.zoom)}px`;
     sheet.style.height = `${Math.floor(plan.height * plan.zoom)}px`;
@@ -65,7 +65,7 @@ function keyOf(point) {
   return JSON.stringify([point?.unfolded, chain, culprits, is_trouble]);
 }
 
-// The groups that are open at first: fewer in a small room, but always those on the way to the culprit.
+// Choose the initially expanded groups: fewer if space is tight, but always those on the path to the culprit.
 function fitting(structure, point, room) {
   const opened = new Set((point ?? structure).unfolded);
   const {chain = [], culprits = []} = point?.cause ?? {};
@@ -77,7 +77,7 @@ function fitting(structure, point, room) {
   return opened;
 }
 
-// What hands.js takes. The focus stays with the items that have the same `first` when a group opens or closes.
+// Return the items for hands.js. When a group expands or collapses, the focus stays on the item with the same `first`.
 function itemsOf({boxes, arrows}, structure, toggle) {
   const items = [];
   for (const {box, element, closer} of boxes) {

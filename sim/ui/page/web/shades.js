@@ -1,13 +1,13 @@
 // Shades the intervals of faults, releases and the warm-up in the charts, and labels them in a strip above.
 import { svg } from "./draw.js";
 
-const ROWS = 3; // of names
+const ROWS = 3; // rows of labels
 const OFTEN = 4; // a fault that happens more often is named once
-const LETTER = 0.53; // of the type size: about the width of a letter
+const LETTER = 0.53; // approximate character width, as a fraction of the font size
 
-// The rows of the strip: each name stands where its time begins, in the first row that is free there. Where all are
-// taken, it stands a little later, but within its time. Names without a place are told under the pointer, and so are
-// those that come again and again.
+// Arrange the labels in the strip: each goes at its start time, in the first free row. If all rows are taken, it moves a
+// little later, but stays within its interval. Labels that do not fit appear on hover, as do those of faults that recur
+// often.
 export function arrange(shaded, x, right, size) {
   const ends = [],
     placed = [];
@@ -31,7 +31,7 @@ export function arrange(shaded, x, right, size) {
   return { placed, rows: ends.length };
 }
 
-// Behind the curves: the time of each fault and release. A short one stays visible.
+// Shade the interval of each fault and release behind the curves. Short intervals stay visible.
 export function shade(parent, shaded, { x, top, bottom }) {
   for (const { kind, from_s, to_s } of shaded) {
     if (kind === "warmup") continue;
@@ -43,8 +43,8 @@ export function shade(parent, shaded, { x, top, bottom }) {
   }
 }
 
-// Above the curves: the length of each, the veil over the warm-up, and the names. What the control plane did is a small
-// mark each, at the foot.
+// Draw in front of the curves: the duration of each interval, the warm-up overlay, and the labels. Each control plane
+// action gets a small mark at the bottom.
 export function mark(parent, { shaded, events }, { x, top, bottom, strip, row, type, names }) {
   for (const { kind, from_s, to_s } of shaded) {
     const from = x(from_s),

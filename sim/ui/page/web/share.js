@@ -18,7 +18,7 @@ export function shareButton(page) {
   const button = make("button", { title: "Copy link, save image", disabled: true }, "Share");
   page.on("point", () => (button.disabled = !page.last));
   button.onclick = async () => {
-    page.play(false); // link and picture show the same moment
+    page.play(false); // so that the link and the image show the same time
     const { address, isWhole } = await writeLink(page);
     link.value = address;
     say(about, isWhole && !page.opening.needs_files ? OPENS : STAYS);
@@ -47,7 +47,7 @@ async function savePicture(page, kind, write, said) {
   say(said, `Image saved to your downloads: ${download}`);
 }
 
-// Only the end of a link counts: its beginning is the address of somebody else's page.
+// Only the end of a link is used: its beginning is the URL of someone else's page.
 function openForm(said) {
   const given = make("input", { type: "text", id: "given-link", required: true, autocomplete: "off" });
   const label = make("label", { htmlFor: "given-link" }, "Or open a link that somebody sent you:");

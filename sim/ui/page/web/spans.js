@@ -1,9 +1,9 @@
 // Converts the spans of a request trace to rows in call tree order, collapsing many similar calls into one row.
 
-const ALIKE = 6; // so many calls of the same kind are all shown
-const SLOWEST = 3; // of more, these are
+const ALIKE = 6; // up to this many calls of the same kind are all shown
+const SLOWEST = 3; // beyond that, only this many of the slowest are shown
 
-// [{ span, depth }] and, where calls were gathered, [{ more: 97, what, fastest_s, slowest_s, depth }].
+// Return [{ span, depth }] and, for collapsed calls, [{ more: 97, what, fastest_s, slowest_s, depth }].
 export function linesOf(spans, parent = -1, depth = 0) {
   const children = spans.map((span, index) => ({ ...span, index })).filter((span) => span.parent === parent);
   const kinds = new Map();
@@ -23,8 +23,8 @@ function gathered(spans, alike, depth) {
   return [...each(spans, slowestFirst.slice(0, SLOWEST), depth), more];
 }
 
-// What a call did, piece by piece: { kind, from_s, to_s }. Kinds: way (on the network), wait (in line), work, calls
-// (its own calls are under way), lost (the caller waited, and nothing came).
+// Split a call into segments { kind, from_s, to_s }. Kinds: way (network), wait (queueing), work, calls (waiting for its
+// own calls), lost (the caller waited for a response that never came).
 export function piecesOf(spans, span, end_s) {
   const { sent_s, arrived_s, begun_s, ended_s, back_s } = span;
   const last = Math.min(back_s ?? end_s, end_s);
@@ -41,7 +41,7 @@ export function piecesOf(spans, span, end_s) {
   return pieces.filter((piece) => piece.to_s > piece.from_s);
 }
 
-// When calls of a span were under way, joined where they overlap.
+// Return the intervals in which a span had calls in flight, merged where they overlap.
 function callsWithin(spans, index, from_s, to_s) {
   const joined = [];
   const calls = spans.filter((span) => span.parent === index).sort((a, b) => a.sent_s - b.sent_s);

@@ -44,7 +44,7 @@ function copied(original, above, parent) {
   return copy;
 }
 
-// Drawing programs know less of CSS than browsers do: no `color(srgb …)`, and no quotes in `url(#…)`.
+// Graphics editors support less CSS than browsers: no `color(srgb …)`, and no quotes in `url(#…)`.
 function plain(value) {
   const mixed = value.match(/^color\(srgb (\S+) (\S+) ([^\s)]+)(?: \/ (\S+))?\)$/);
   if (!mixed) return value.replace(/^url\(".*(#.*)"\)/, "url($1)");

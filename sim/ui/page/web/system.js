@@ -8,8 +8,8 @@ import {make} from "./make.js";
 import {createMessages} from "./messages.js";
 import {servicesView} from "./services.js";
 
-// A view has `layers`, the elements of the stage; `draw(room, point)`, which gives a drawing; and `isStale(point)`.
-// A drawing has its `plan`, `items` that a hand can touch, `wayOf` for the dots, `showWindow` and `showState`.
+// A view has `layers`, the elements of the stage; `draw(room, point)`, which returns a drawing; and `isStale(point)`. A
+// drawing has its `plan`, interactive `items`, `wayOf` for the dots, `showWindow` and `showState`.
 export function system(root, page) {
   const canvas = make("canvas", {"aria-hidden": "true"});
   const stage = make("div", {className: "stage"});
@@ -19,17 +19,17 @@ export function system(root, page) {
   const say = createFoot(root, page, choose);
   let view = "services";
   let drawing = null;
-  let shown = null; // the last complete point
-  let window = -1; // the one whose values are in the picture
+  let shown = null; // the last complete result
+  let window = -1; // the time window whose metrics are shown
   hands(root, stage, page, () => drawing?.items ?? []);
   page.on("structure", () => {
     root.dataset.shape = shapeOf(page.structure);
-    shown = null; // values of another system
+    shown = null; // the metrics belong to another system
     layOut();
   });
   page.on("point", () => {
     root.classList.toggle("growing", Boolean(page.point.growing));
-    if (page.point.growing) return; // the picture keeps the last complete run
+    if (page.point.growing) return; // the diagram keeps the last complete run
     shown = page.point;
     views[view].isStale(shown) ? layOut() : refresh();
   });
@@ -61,7 +61,7 @@ export function system(root, page) {
     refresh();
   }
 
-  // New values: everything is drawn anew at the time on the clock.
+  // Redraw everything with new metrics, at the current playback time.
   function refresh() {
     if (!drawing) return;
     window = -1;
@@ -81,7 +81,7 @@ export function system(root, page) {
     dots.draw(time_s, page.clock.speed);
   }
 
-  // What was done by hand and lasts at this time: seen at once, before it is simulated.
+  // Return the injected faults active at this time; they are shown immediately, before they are simulated.
   function marksAt(time_s) {
     const marks = new Map();
     if (!page.state.acts.length) return marks;
@@ -96,7 +96,7 @@ export function system(root, page) {
   }
 }
 
-// The longer the ways through a system, the more of the page's width it gets.
+// Systems with longer call chains get more of the page's width.
 function shapeOf(structure) {
   if (isFlat(structure)) return "flat";
   const called = new Set(structure.calls.map((call) => call.to));
@@ -110,7 +110,7 @@ function isViewKey({key, target, ctrlKey, metaKey, altKey}) {
 }
 
 const ruler = document.createElement("canvas").getContext("2d");
-const widths = new Map(); // the same few texts are measured again and again
+const widths = new Map(); // cache: the same few texts are measured repeatedly
 
 function measureText(text, size) {
   const key = `${size} ${text}`;

@@ -24,7 +24,7 @@ export function arrangeTogether(plan, bands) {
   plan.cells = structure.cells.map((cell) => cellIn(plan, lanes.get(cell.row), columns[cell.column], names.place));
 }
 
-// Names stand under the cells if lanes are high, else at their right end, else nowhere (a screen reader has them).
+// Names go below the cells if lanes are tall, else at their right end, else only to screen readers.
 function namesOfLanes(plan, bands) {
   const {em, structure} = plan;
   const height = (plan.height - 5 * em) / sum(bands, (band) => band.lines + (bands.length > 1 ? 0.8 : 0));

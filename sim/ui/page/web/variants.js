@@ -1,7 +1,7 @@
 // The variant selector: one button per variant of the scenario, or a menu if there are many.
 import { make } from "./make.js";
 
-const BUTTONS_UP_TO = 72; // letters of the title and all names together: what fits into a line
+const BUTTONS_UP_TO = 72; // characters in the title and all names that fit on one line
 
 const plain = (name) => name.replaceAll("_", " ");
 
