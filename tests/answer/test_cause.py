@@ -59,7 +59,7 @@ def test_a_retry_storm_is_reported_with_its_numbers_and_trigger(tmp_path) -> Non
 def test_threads_that_only_wait_for_a_saturated_service_are_not_blamed(monkeypatch) -> None:
     settings = {"recommend": "cpu: 15ms", "web": "concurrency: {threads: {workers: 20}}"}
     assert why(**settings).startswith("recommend has 1 core, needs 15 ms of CPU per request and can serve 67 requests")
-    monkeypatch.setattr(blame._CriticalPathWalker, "_queued", lambda self, row, found: found)
+    monkeypatch.setattr(blame._CriticalPathWalker, "_server_queue_wait", lambda self, row, found: found)
     assert why(**settings).startswith("web has")
 
 

@@ -24,7 +24,7 @@ def test_a_call_is_written_and_read(text: str) -> None:
 
 
 def test_other_names_are_no_calls() -> None:
-    with pytest.raises(ValueError, match="no call"):
+    with pytest.raises(ValueError, match="not a valid call name"):
         CallName.read("cart.read")
 
 

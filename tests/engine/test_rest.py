@@ -104,29 +104,29 @@ def time_from_now(patch: pytest.MonkeyPatch) -> None:
 
 def forget_late_messages(patch: pytest.MonkeyPatch) -> None:
     """A message that was lost in a partition is sent again long after it, to somebody who rests."""
-    next_odd = ControlNetwork.next_failed_tick
+    next_failed_tick = ControlNetwork.next_failed_tick
 
     def forgetful(self: Any, *arguments: Any) -> float:
         late, self.late = self.late, set()
         try:
-            return next_odd(self, *arguments)
+            return next_failed_tick(self, *arguments)
         finally:
             self.late = late
 
-    patch.setattr(ControlNetwork, "next_odd", forgetful)
+    patch.setattr(ControlNetwork, "next_failed_tick", forgetful)
 
 
 def ask_late_messages(patch: pytest.MonkeyPatch) -> None:
     """A question that changes something: a stream that is asked whether its message is wanted may give up."""
-    next_odd = ControlNetwork.next_failed_tick
+    next_failed_tick = ControlNetwork.next_failed_tick
 
     def curious(self: Any, *arguments: Any) -> float:
         for parcel in self.late:
             if parcel.is_wanted is not None:
                 parcel.is_wanted(parcel.since_s)
-        return next_odd(self, *arguments)
+        return next_failed_tick(self, *arguments)
 
-    patch.setattr(ControlNetwork, "next_odd", curious)
+    patch.setattr(ControlNetwork, "next_failed_tick", curious)
 
 
 def forget_looks_in_a_pause(patch: pytest.MonkeyPatch) -> None:

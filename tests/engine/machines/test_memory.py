@@ -123,5 +123,5 @@ def test_external_memory_pressure_fills_a_node() -> None:
 def test_memory_without_a_limit_cannot_be_filled() -> None:
     model = story(service("x", cpu(1.0)), source("u", "x.e", [0.0]))
     for kind, name in (("node", "n"), ("instance", "x-0")):
-        with pytest.raises(DsimError, match=f"{kind} '{name}' has no limit of memory"):
+        with pytest.raises(DsimError, match=f"{kind} '{name}' has no memory limit"):
             with_acts(model, (1.0, "fill_memory", (kind, name, MB)))

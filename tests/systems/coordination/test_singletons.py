@@ -108,7 +108,7 @@ def test_a_killed_leader_is_replaced_when_its_lease_expires() -> None:
     assert LEASE_S * 2 / 3 - 0.5 - TRIP_S < next_s - 20.0 < LEASE_S + EXPIRY_S + TRIP_S
     [handoff] = reigns.handoffs
     assert (handoff.key, handoff.holder, handoff.next_holder, handoff.how) == ("scheduler", FIRST, leader, "death")
-    assert handoff.latency_s == pytest.approx(next_s - 20.0)
+    assert handoff.takes_s == pytest.approx(next_s - 20.0)
     served = [holder for at_s, holder in reigns.of("accepted", "ledger") if at_s > next_s]
     assert served and set(served) == {leader}, "the first is back and stands by"
     reigns.check_one_at_a_time()
