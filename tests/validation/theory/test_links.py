@@ -85,7 +85,8 @@ OTHER_LOADS = [pytest.param(*case, marks=pytest.mark.slow) for case in ((0.5, 6.
 @pytest.mark.slow
 @pytest.mark.parametrize("load, wait_us", [(0.8, 24.0), *OTHER_LOADS])
 def test_frames_wait_for_a_link_as_in_m_d_1(load: float, wait_us: float) -> None:
-    waits = [wait_in_queue(load, duration=2.0, seed=seed) for seed in range(6)]
+    """The mean wait of a run is skewed at high load, so a few runs underestimate its standard error."""
+    waits = [wait_in_queue(load, duration=2.0, seed=seed) for seed in range(48)]
     error = np.std(waits, ddof=1) / math.sqrt(len(waits))
     assert np.mean(waits) * 1e6 == pytest.approx(wait_us, rel=max(0.01, 4 * error / np.mean(waits)))
 
