@@ -229,8 +229,8 @@ def always(spans: Sequence[control_plane.Span], end_s: float) -> list[control_pl
 
 
 MUTANTS: list[tuple[str, Callable[..., object], Callable[[], None]]] = [
-    ("_convergence", first_removal, test_a_view_that_lists_the_dead_again_has_not_converged),
-    ("outside", always, test_a_dead_client_knows_nothing),
+    ("_convergence_times", first_removal, test_a_view_that_lists_the_dead_again_has_not_converged),
+    ("complement_spans", always, test_a_dead_client_knows_nothing),
 ]
 
 

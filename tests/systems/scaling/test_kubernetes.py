@@ -218,9 +218,9 @@ def test_the_autoscaler_follows_its_source(check: Callable[[], None]) -> None:
     "function, right, wrong",
     [
         ("_ratio", "floor(", "float("),
-        ("_count", "<= ratio <= band[1]", "<= ratio <= 1.0"),
-        ("_count", "ceil(", "round("),
-        ("_count", " or (ratio > 1.0) != grows", ""),
+        ("_desired_count", "<= ratio <= band[1]", "<= ratio <= 1.0"),
+        ("_desired_count", "ceil(", "round("),
+        ("_desired_count", " or (ratio > 1.0) != grows", ""),
         ("count_by_cpu", "0.0 if grows else max(1.0, target)", "0.0"),
         ("count_by_cpu", "unready if grows else 0", "unready"),
         ("count_by_cpu", "unready if grows else 0", "0"),
@@ -241,6 +241,6 @@ def test_the_autoscaler_follows_its_source(check: Callable[[], None]) -> None:
     ],
 )
 def test_autoscaler_mutants_are_caught(function: str, right: str, wrong: str) -> None:
-    module = "behavior" if function.startswith(("Pace", "ScalingPolicy")) else "kubernetes"
+    module = "behavior" if function.startswith("Scaling") else "kubernetes"
     with planted(Mutant(f"sim.systems.scaling.{module}", function, right, wrong)), pytest.raises(AssertionError):
         check_all()
