@@ -13,7 +13,7 @@ from sim.engine import simulate
 from sim.engine.observed import blame
 from sim.engine.observed.traces import Tracing
 from sim.experiment.store import save
-from tests.answer.planted import KINDS, cause_in, is_named, plant, system, tried
+from tests.answer.injected_causes import KINDS, cause_in, is_named, plant, system, tried
 
 SHOP = """
 run: {{duration: 30s, warmup: 5s, replications: 2}}

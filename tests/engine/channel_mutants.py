@@ -10,7 +10,7 @@ import sys
 from collections.abc import Callable
 
 from tests.engine import test_channels as stories
-from tests.engine.planting import plant_all
+from tests.engine.mutation import plant_all
 from tests.validation.reference.kernel_mutants import Mutant
 
 PIPES = "sim.kernel.messaging.go_channels"

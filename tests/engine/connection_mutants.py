@@ -9,7 +9,7 @@ import sys
 from collections.abc import Callable
 
 from tests.engine import test_connections as stories
-from tests.engine.planting import plant_all
+from tests.engine.mutation import plant_all
 from tests.validation.real import test_connections as measured
 from tests.validation.reference.kernel_mutants import Mutant
 

@@ -10,7 +10,7 @@ import sys
 from collections.abc import Callable
 
 from tests.engine import test_queues as stories
-from tests.engine.planting import plant_all
+from tests.engine.mutation import plant_all
 from tests.validation.reference.kernel_mutants import Mutant
 
 QUEUES, LOG, DELIVERIES = (

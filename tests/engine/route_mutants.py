@@ -9,7 +9,7 @@ import sys
 from collections.abc import Callable
 
 from tests.engine import test_routes as stories
-from tests.engine.planting import plant_all
+from tests.engine.mutation import plant_all
 from tests.validation.reference.kernel_mutants import Mutant
 
 CALLS, CONNECTIONS = "sim.kernel.rpc.calls", "sim.kernel.transport.connections"

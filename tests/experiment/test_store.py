@@ -25,7 +25,7 @@ from sim.scenario import load, load_text
 from sim.scenario.resolved import plain
 from sim.ui.report import document
 from tests.experiment import fakes, journals
-from tests.experiment.test_knowledge import KILL
+from tests.experiment.test_discovery import KILL
 
 SCENARIO = """\
 scenario: stored

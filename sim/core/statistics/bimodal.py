@@ -6,7 +6,7 @@ rule looks for a gap in the sorted values that is wide against the spread within
     gap / pooled standard deviation within the groups > the critical value for so many replications
 
 Critical values are the 99 % quantiles of the largest such ratio in normal samples (found by simulation, a million each;
-`tests/core/statistics/test_fates.py` repeats it), but never less than 5: larger samples have a gap somewhere in their
+`tests/core/statistics/test_bimodal.py` repeats it), but never less than 5: larger samples have a gap somewhere in their
 tails. So a normal sample is split in at most 1 % of all cases. The caller sets the smallest gap that matters.
 """
 

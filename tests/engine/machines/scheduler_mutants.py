@@ -6,7 +6,7 @@ from __future__ import annotations
 import sys
 
 from tests.engine.machines import test_scheduler as stories
-from tests.engine.planting import plant_all
+from tests.engine.mutation import plant_all
 from tests.validation.reference.kernel_mutants import Mutant
 
 PROCESSORS = "sim.kernel.resources.processors"

@@ -7,7 +7,7 @@ from collections.abc import Callable
 import pytest
 
 from sim.kernel.state.codes import CANCELLED, OK
-from tests.engine.planting import what_tells
+from tests.engine.mutation import what_tells
 from tests.model.limits import test_buckets as buckets
 from tests.model.limits import test_envoy as envoy
 from tests.model.limits import test_netflix as netflix

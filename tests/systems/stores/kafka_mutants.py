@@ -9,7 +9,7 @@ from __future__ import annotations
 import sys
 from collections.abc import Callable
 
-from tests.engine.planting import plant_all
+from tests.engine.mutation import plant_all
 from tests.systems.stores import test_kafka as stories
 from tests.systems.stores import test_kafka_source as sourced
 from tests.validation.reference.kernel_mutants import Mutant

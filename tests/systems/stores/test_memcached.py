@@ -17,7 +17,7 @@ from sim.core.errors import DsimError
 from sim.engine import Simulation
 from sim.engine.observed.run import Run
 from sim.scenario import load_text
-from tests.engine.planting import plant_all
+from tests.engine.mutation import plant_all
 from tests.validation.reference.kernel_mutants import Mutant
 
 SHOP = """

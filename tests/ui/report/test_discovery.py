@@ -21,7 +21,7 @@ from sim.ui.report.elections import elections, leaderships, variants_with_electi
 from sim.ui.report.views import STALE, listed_share, variants_with_views, views
 from tests.experiment.journals import results
 from tests.experiment.test_coordination import LOCK
-from tests.experiment.test_knowledge import KILL
+from tests.experiment.test_discovery import KILL
 
 STATIC = "0 views view a api: api-1 api-2; 2 truth down api-1"
 LED = """

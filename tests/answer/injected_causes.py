@@ -1,4 +1,4 @@
-"""Generate healthy systems with one injected culprit each: `python -m tests.answer.planted 100`."""
+"""Generate healthy systems with one injected culprit each: `python -m tests.answer.injected_causes 100`."""
 
 from __future__ import annotations
 
