@@ -30,13 +30,16 @@ ifeq ($(words $(MAKECMDGOALS)),1)
 MAKEFLAGS += --jobs=3
 endif
 
-.PHONY: demo digests test notebooks browser lowest kernel verify results pictures docs reference bench lint clean
+.PHONY: demo digests test fast-tests notebooks browser lowest kernel verify results pictures docs reference bench lint clean
 
 demo: $(VENV)/.installed-run
 	rm -rf runs/demo
 	$(BIN)/dsim compare quickstart --out runs/demo
 
-test: lint kernel
+# The linters run beside the tests: mypy alone would leave a core idle.
+test: lint fast-tests
+
+fast-tests: kernel $(VENV)/.installed-dev
 	$(PYTEST) -m "not slow" --ignore tests/ui/notebooks --ignore tests/ui/browser
 
 notebooks: kernel $(VENV)/.installed-dev

@@ -22,7 +22,7 @@ def judged(claim: str, status: Status, value: Estimate, **given: object) -> Clai
 
 
 @pytest.mark.parametrize(
-    "of, sentence",
+    "judged_claim, sentence",
     [
         (judged("availability >= 99.5%", "holds", Estimate(0.99931)), "availability 99.931 % ≥ 99.5 %"),
         (judged("p99 < 400ms", "fails", Estimate(0.4123)), "p99 412 ms, must be below 400 ms"),

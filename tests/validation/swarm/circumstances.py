@@ -6,6 +6,7 @@ Usage: `python -m tests.validation.swarm.circumstances`
 from __future__ import annotations
 
 import os
+import re
 import resource
 import shlex
 import subprocess
@@ -88,7 +89,7 @@ def wrong(done: subprocess.CompletedProcess[str]) -> str:
     for text in ("Traceback", "Exception ignored", "bug in dsim", "Warning"):
         if text in done.stderr:
             return f"says {text}: {done.stderr[-1500:]}"
-    if done.returncode == 2 and done.stderr and "mistake" not in done.stderr:
+    if done.returncode == 2 and done.stderr and not re.search(r"\d errors?;", done.stderr):
         return f"does not say what is wrong: {done.stderr[-600:]}"
     return ""
 
