@@ -6,7 +6,7 @@
 #   make notebooks  run the notebooks
 #   make browser    test the page in Chromium; the accessibility check needs npm
 #   make lowest     run the quickstart with the lowest allowed version of each dependency
-#   make verify     the slow tests; verify-theory, -reference, -swarm, -examples, -engine and -tools are its parts
+#   make verify     the slow tests; CONTRIBUTING.md lists its parts, such as verify-theory
 #   make digests    renew the stored digests of seeded results
 #   make docs       build the manual as a searchable site in build/site; fails on broken links
 #   make reference  regenerate the parts of docs/ that come from the code
@@ -67,7 +67,8 @@ VERIFY_reference := tests/validation/reference
 VERIFY_swarm := tests/validation/swarm
 VERIFY_examples := $(addprefix tests/validation/,gallery ordinary)
 VERIFY_engine := $(addprefix tests/,core kernel model engine systems)
-PARTS := theory reference swarm examples engine
+VERIFY_importers := tests/importers
+PARTS := theory reference swarm examples engine importers
 # The last part takes all that the others leave, so that no test is missed.
 VERIFY_tools := $(addprefix --ignore=,$(foreach part,$(PARTS),$(VERIFY_$(part))))
 VERIFY := $(addprefix verify-,$(PARTS) tools)
