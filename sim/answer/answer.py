@@ -230,7 +230,7 @@ def brief_answer(results: Results, variant: str) -> Answer:
         no_recovery,
         None if no_recovery else growing,
         (
-            *_alerts(results, variant, no_recovery, growing, bimodal),
+            *_alert_sentences(results, variant, no_recovery, growing, bimodal),
             *(hazard.sentence for hazard in hazards if hazard.occurred),
         ),
         (),
@@ -285,7 +285,7 @@ def runs_sentence(results: Results) -> str:
     return f"{runs} run{'s' if runs != 1 else ''}{length}"
 
 
-def _alerts(
+def _alert_sentences(
     results: Results,
     variant: str,
     no_recovery: NoRecovery | None,

@@ -93,9 +93,9 @@ class Failures:
         if self.late > MIN_SHARE * self.failed:
             share = write(self.late / self.offered, "share", 2)
             parts.append(f"{share} more were late" if self.failed else f"{share} of the requests")
-        return "; ".join([*parts, *self._during()]) if parts else ""
+        return "; ".join([*parts, *self._failures_by_fault()]) if parts else ""
 
-    def _during(self) -> list[str]:
+    def _failures_by_fault(self) -> list[str]:
         reported = [(cause, part) for cause, part in self.during.items() if part >= MIN_REPORTED_SHARE][:2]
         if not reported or sum(self.during.values()) < MOSTLY:
             return []

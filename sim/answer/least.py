@@ -53,7 +53,7 @@ class TriedValue:
     @property
     def worst(self) -> ClaimJudgement:
         """Return the claim that fails, else one that is undecided, else the first."""
-        return min(self.judged, key=lambda one: (_holds(one), one.status == "holds"))
+        return min(self.judged, key=lambda one: (_claim_holds(one), one.status == "holds"))
 
 
 @dataclass(frozen=True, slots=True)
@@ -106,7 +106,7 @@ class Least:
         rejected = [] if little is None else _rejection_sentences(little)
         if self.enough is None:
             assert little is not None
-            verdict = "is not proven to be enough" if _holds(little.worst) else "is not enough"
+            verdict = "is not proven to be enough" if _claim_holds(little.worst) else "is not enough"
             return [f"{self.key}: even {little.value} {verdict} for {self.claim}", short, *rejected]
         confirmed = [self.enough.confirmation.sentence] if self.enough.confirmation else []
         if little is None:
@@ -198,33 +198,33 @@ class _Search:
 
     def first(self, start: int, stop: int) -> int:
         """Return the first position in [start, stop) at which the claim holds in a few runs, or `stop`."""
-        return _bisect(self._passes, start, stop)
+        return _bisect(self._passes_at, start, stop)
 
     def confirmed(self, start: int) -> int:
         """Return the first position from `start` on that fresh runs confirm, or the number of values."""
         last, rejected, step = len(self.values) - 1, start - 1, 1
         while rejected < last:
             index = min(rejected + step, last)
-            if self._confirms(index):
-                return _bisect(self._confirms, rejected + 1, index + 1)
+            if self._is_confirmed(index):
+                return _bisect(self._is_confirmed, rejected + 1, index + 1)
             rejected, step = index, step if index == start else 2 * step
         return last + 1
 
-    def _passes(self, index: int) -> bool:
+    def _passes_at(self, index: int) -> bool:
         results, tried = self._run(index, is_fresh=False)
         if tried.holds:
             self.fresh_runs = runs_to_confirm(results.runs, self.plan["replications"])
         self.tried[index] = tried
         return tried.holds
 
-    def _confirms(self, index: int) -> bool:
+    def _is_confirmed(self, index: int) -> bool:
         """An undecided claim is confirmed only if it holds in every single run, as when nothing ever fails."""
         if index not in self.tried or self.tried[index].confirmation is None:
             results, tried = self._run(index, is_fresh=True)
             undecided = [one.claim for one in tried.judged if one.status == "undecided"]
             singles = (replace(results, runs=[run]) for run in results.runs)
             holds = tried.holds and all(
-                _holds(judge(one, claim, self.variant)) for one in singles for claim in undecided
+                _claim_holds(judge(one, claim, self.variant)) for one in singles for claim in undecided
             )
             self.tried[index] = replace(tried, holds=holds, confirmation=confirmation_of(results, self.variant))
         return self.tried[index].holds
@@ -243,7 +243,7 @@ class _Search:
         results = run_scenario(replace(self.scenario, variants=(name,), models={name: model}), **plan)
         judged = tuple(judge(results, one, name) for one in self.claims)
         why = "" if self.corner else _limiting_factor(results, name, has_unknowns=bool(changed.unknowns_in(name)))
-        return results, TriedValue(self.values[index], all(map(_holds, judged)), judged, why)
+        return results, TriedValue(self.values[index], all(map(_claim_holds, judged)), judged, why)
 
 
 def _bisect(holds: Callable[[int], bool], start: int, stop: int) -> int:
@@ -292,7 +292,7 @@ def _parse_single_variant_claims(text: str) -> Sequence[Claim]:
     return claims
 
 
-def _holds(judged: ClaimJudgement) -> bool:
+def _claim_holds(judged: ClaimJudgement) -> bool:
     """Return whether a claim holds; if it is undecided, go by the point estimate."""
     if judged.status != "undecided":
         return judged.status == "holds"

@@ -88,10 +88,10 @@ def queues(results: Results, variant: str) -> tuple[QueueSummary, ...]:
 
 def backlog_by_window(run: Run, outline: Outline, name: str) -> np.ndarray:
     """Return the messages that waited in each window, at the broker or inside a consumer; shape (windows,)."""
-    return np.asarray(dict(run.windows.some("queue", [name]))[name]["queue"] + _prefetched(run, outline, name))
+    return np.asarray(dict(run.windows.some("queue", [name]))[name]["queue"] + _prefetched_messages(run, outline, name))
 
 
-def _prefetched(run: Run, outline: Outline, name: str) -> np.ndarray:
+def _prefetched_messages(run: Run, outline: Outline, name: str) -> np.ndarray:
     """Return the delivered messages that waited for a worker. Other requests may wait there too, so the number of
     unacknowledged messages is an upper bound."""
     columns = dict(run.windows.some("queue", [name]))[name]
@@ -121,7 +121,7 @@ def _summarize_queue(runs: Sequence[Run], outline: Outline, name: str) -> QueueS
         mean("out_of_order"),
         mean("late"),
         mean("rebalances"),
-        float(_prefetched(runs[worst], outline, name)[np.argmax(backlogs[worst])]) if longest else 0.0,
+        float(_prefetched_messages(runs[worst], outline, name)[np.argmax(backlogs[worst])]) if longest else 0.0,
     )
 
 

@@ -30,7 +30,7 @@ def most_important(sentences: Iterable[str]) -> tuple[str, ...]:
     return tuple(sentence for sentence in RULES if sentence in given)[:MOST_LINES]
 
 
-def _episodes(outline: Outline, runs: Sequence[Run]) -> Iterator[tuple[FaultOutline, float]]:
+def _fault_durations(outline: Outline, runs: Sequence[Run]) -> Iterator[tuple[FaultOutline, float]]:
     """Yield each fault that occurred, with its duration in seconds: infinite if it lasted to the end of the run."""
     faults = {fault.name: fault for fault in outline.faults}
     for run in runs:
@@ -42,7 +42,7 @@ def _episodes(outline: Outline, runs: Sequence[Run]) -> Iterator[tuple[FaultOutl
 def _loses_instances(outline: Outline, runs: Sequence[Run]) -> bool:
     lost = {
         name
-        for fault, duration_s in _episodes(outline, runs)
+        for fault, duration_s in _fault_durations(outline, runs)
         if fault.kind == "outage" or (fault.kind == "crash" and duration_s >= LONG_OUTAGE_S)
         for kind, name in fault.takes_down
         if kind == "node"
@@ -66,7 +66,7 @@ def _log_broker_is_busy(outline: Outline, runs: Sequence[Run]) -> bool:
 
 
 def _slows_node_with_disk(outline: Outline, runs: Sequence[Run]) -> bool:
-    slowed = {fault.target for fault, _ in _episodes(outline, runs) if fault.kind == "slow"}
+    slowed = {fault.target for fault, _ in _fault_durations(outline, runs) if fault.kind == "slow"}
     return any(
         gauge.kind == "disk" and gauge.utilization > 0.0 and ("node", gauge.name) in slowed for gauge in runs[0].gauges
     )

@@ -48,9 +48,9 @@ class TrafficSummary:
         so.
         """
         if not self._is_infinite:
-            return _percentiles(self.estimates, "latency_{}_s")
+            return _format_percentiles(self.estimates, "latency_{}_s")
         if not math.isnan(self.estimates["latency_p50_ok_s"].value):
-            return f"{_percentiles(self.estimates, 'latency_{}_ok_s')} of successful requests"
+            return f"{_format_percentiles(self.estimates, 'latency_{}_ok_s')} of successful requests"
         if self.estimates["answered_share"].value == 0.0:
             return "no request succeeded"
         return "too few requests succeeded in some runs to estimate a percentile"
@@ -98,13 +98,13 @@ def all_work_sentence(done: Mapping[str, Estimate]) -> str:
     """Return which share of the requests had all their work done, and how long that took."""
     share = f"{measured(done['done_share'], 'share')} of the requests"
     if not has_infinite_percentile([done], "done_{}_s"):
-        return f"{share}, {_percentiles(done, 'done_{}_s')} after their arrival"
+        return f"{share}, {_format_percentiles(done, 'done_{}_s')} after their arrival"
     if math.isnan(done["done_p50_ok_s"].value):
         return share
-    return f"{share}; of those, {_percentiles(done, 'done_{}_ok_s')} after their arrival"
+    return f"{share}; of those, {_format_percentiles(done, 'done_{}_ok_s')} after their arrival"
 
 
-def _percentiles(estimates: Mapping[str, Estimate], key: str) -> str:
+def _format_percentiles(estimates: Mapping[str, Estimate], key: str) -> str:
     return ", ".join(f"{p} {measured(estimates[key.format(p)], 'time')}" for p in PERCENTILES)
 
 

@@ -97,7 +97,7 @@ def _degraded_since(run: Run, sources: Sequence[str]) -> tuple[float, float] | N
     if any(end_s > windows[0].start_s[parts[-1][0]] for _, _, end_s in run.faults):
         return None
     good, ended, offered = (_sum_column(windows, column) for column in ("good", "over", "offered"))
-    shares = [_availability(good, ended, offered, part) for part in parts]
+    shares = [_availability_in_windows(good, ended, offered, part) for part in parts]
     loads = [offered[part].sum() for part in parts]
     if not shares[-1] < shares[0] - STUCK_GAP or loads[-1] > SAME_LOAD * loads[0]:
         return None
@@ -190,7 +190,7 @@ def _sum_column(windows: Sequence[Windows], column: str) -> np.ndarray:
     return np.asarray(np.sum([getattr(series, column) for series in windows], axis=0))
 
 
-def _availability(good: np.ndarray, ended: np.ndarray, offered: np.ndarray, part: np.ndarray) -> float:
+def _availability_in_windows(good: np.ndarray, ended: np.ndarray, offered: np.ndarray, part: np.ndarray) -> float:
     """Return the share of good requests in the given windows; 0 if requests arrived and none finished."""
     if ended[part].sum() > 0.0:
         return float(good[part].sum() / ended[part].sum())

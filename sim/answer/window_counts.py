@@ -85,10 +85,10 @@ class PeriodMetrics:
 
     def use(self, service: str) -> ServiceUsage:
         if service not in self._uses:
-            self._uses[service] = self._use(self.service(service))
+            self._uses[service] = self._service_usage(self.service(service))
         return self._uses[service]
 
-    def _use(self, service: ServiceOutline) -> ServiceUsage:
+    def _service_usage(self, service: ServiceOutline) -> ServiceUsage:
         names = service.all_instances
         at_work = sum(int(np.count_nonzero(columns["in_system"] > 0.0)) for columns in self._columns("instance", names))
         running = max(at_work / self._windows, 1.0)

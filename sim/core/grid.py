@@ -55,7 +55,7 @@ class Grid:
     def widths(self) -> list[int]:
         """Return the width of each column in a terminal, excluding borders."""
         heads = [max(map(len, header.split("\n"))) for header in self.headers]
-        return [max(head, *map(len, cells)) for head, cells in zip(heads, self._cells(), strict=True)]
+        return [max(head, *map(len, cells)) for head, cells in zip(heads, self._cells_by_column(), strict=True)]
 
     def with_wrapped_headers(self, width: int) -> Grid:
         """Return the table with wrapped headers if it is wider than `width`."""
@@ -63,18 +63,18 @@ class Grid:
             return self
         headers = [
             "\n".join(wrap(header, max(map(len, [*header.split(), *cells])), break_on_hyphens=False))
-            for header, cells in zip(self.headers, self._cells(), strict=True)
+            for header, cells in zip(self.headers, self._cells_by_column(), strict=True)
         ]
         return replace(self, headers=headers)
 
     def folding(self, width: int) -> set[int]:
         """Return the columns that may wrap: multi-word labels if that makes the table fit, and otherwise all."""
-        words = {c: longest_word(cells) for c, cells in enumerate(self._cells()) if c < self.names}
+        words = {c: longest_word(cells) for c, cells in enumerate(self._cells_by_column()) if c < self.names}
         names = {c: size for c, size in words.items() if size < self.widths()[c]}
         least = sum(names.get(c, size) + PADDING for c, size in enumerate(self.widths()))
         return set(names) if least <= width else set(range(len(self.headers)))
 
-    def _cells(self) -> list[list[str]]:
+    def _cells_by_column(self) -> list[list[str]]:
         return [[row[column] for row in self.rows] for column in range(len(self.headers))]
 
     def columns(self, chosen: Sequence[int]) -> Grid:

@@ -58,7 +58,7 @@ def write(value: float, kind: Kind = "count", digits: int = DIGITS) -> str:
     unit, scale = unit_of(kind, value)
     apart = _significant_part(kind, value)
     digits = min(digits, CLOSE_DIGITS) if apart != abs(value) else digits
-    return _with_unit(_fixed(value / scale, _decimals(apart / scale, digits)), unit)
+    return _with_unit(_format_fixed(value / scale, _decimal_places(apart / scale, digits)), unit)
 
 
 def declared_time(seconds: float) -> str:
@@ -116,8 +116,8 @@ def measured(estimate: Measured, kind: Kind = "count", *, spread: bool = True, l
             else f"< {write(max(estimate.high, LEAST_SHARE), 'share', 1)}"
         )
     unit, scale = unit_of(kind, value)
-    least = _decimals(value / scale, least_digits) if least_digits > 1 and kind != "share" else 0
-    text = _fixed(value / scale, max(least, _known_decimals(estimate, kind)))
+    least = _decimal_places(value / scale, least_digits) if least_digits > 1 and kind != "share" else 0
+    text = _format_fixed(value / scale, max(least, _known_decimals(estimate, kind)))
     if spread and not fits_plus_minus(estimate, kind):
         return f"{_with_unit(text, unit)} ({interval_ends(estimate, kind)})"
     width = format_half_width(estimate, kind)
@@ -150,15 +150,15 @@ def format_half_width(estimate: Measured, kind: Kind) -> str:
     """Return the half-width of an interval as it is printed after ±; empty if it rounds to 0 or there is none."""
     if not 0.0 < estimate.half_width < math.inf:
         return ""
-    width = _fixed(estimate.half_width / unit_of(kind, estimate.value).scale, _known_decimals(estimate, kind))
+    width = _format_fixed(estimate.half_width / unit_of(kind, estimate.value).scale, _known_decimals(estimate, kind))
     return width if float(width.replace(",", "")) > 0.0 else ""
 
 
 def _known_decimals(estimate: Measured, kind: Kind) -> int:
     scale = unit_of(kind, estimate.value).scale
     half_width, size = estimate.half_width / scale, _significant_part(kind, estimate.value) / scale
-    least = _decimals(size, 1) if estimate.value > 0.0 else 0  # 99.6 % must not read 100 %, nor 0.3 % read 0 %
-    return max(least, min(-math.floor(math.log10(half_width)), _decimals(size, MOST_DIGITS)))
+    least = _decimal_places(size, 1) if estimate.value > 0.0 else 0  # 99.6 % must not read 100 %, nor 0.3 % read 0 %
+    return max(least, min(-math.floor(math.log10(half_width)), _decimal_places(size, MOST_DIGITS)))
 
 
 def in_percent(share: Measured) -> str:
@@ -173,13 +173,13 @@ def format_range(low: float, high: float, kind: Kind, *, signed: bool = False) -
     their sign.
     """
     unit, scale = unit_of(kind, max(abs(low), abs(high)))
-    decimals = _decimals(max(high - low, 0.1 * max(abs(low), abs(high))) / scale, 1 if low * high > 0.0 else 2)
+    decimals = _decimal_places(max(high - low, 0.1 * max(abs(low), abs(high))) / scale, 1 if low * high > 0.0 else 2)
     if signed or low < 0.0 < high:
         if kind == "share":  # an end at the edge of the possible range must not be rounded beyond it
-            decimals = max(decimals, min(_decimals(min(abs(low), abs(high)) / scale, 1), decimals + 1))
-        text = f"{_fixed(low / scale, decimals)} to {_fixed(high / scale, decimals)}"
+            decimals = max(decimals, min(_decimal_places(min(abs(low), abs(high)) / scale, 1), decimals + 1))
+        text = f"{_format_fixed(low / scale, decimals)} to {_format_fixed(high / scale, decimals)}"
     else:
-        ends = [_fixed(end / scale, decimals) for end in sorted((abs(low), abs(high)))]
+        ends = [_format_fixed(end / scale, decimals) for end in sorted((abs(low), abs(high)))]
         text = "–".join(dict.fromkeys(ends))
     return _with_unit(text, "" if kind == "share" else unit)
 
@@ -198,17 +198,17 @@ def _significant_part(kind: Kind, value: float) -> float:
     return 1.0 - value if kind == "share" and 0.99 < value < 1.0 else abs(value)
 
 
-def _decimals(size: float, digits: int) -> int:
+def _decimal_places(size: float, digits: int) -> int:
     return max(0, digits - 1 - math.floor(math.log10(size))) if size > 0.0 else 0
 
 
-def _fixed(value: float, decimals: int) -> str:
+def _format_fixed(value: float, decimals: int) -> str:
     return f"{value:,.{decimals}f}".replace("-", MINUS)
 
 
 def _format_lower_bound(low: float) -> str:
     """Format the lower bound of a share as a percentage, rounded down so that it remains a lower bound."""
-    decimals = _decimals(100.0 * (1.0 - low), 1)
+    decimals = _decimal_places(100.0 * (1.0 - low), 1)
     text = f"{math.floor(100.0 * low * 10**decimals) / 10**decimals:.{decimals}f}"
     return text.rstrip("0").rstrip(".") if decimals else text
 

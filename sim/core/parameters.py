@@ -159,11 +159,13 @@ class Parameter:
         invalid."""
         match self.kind:
             case "list[quantity]" | "list[ratio]":
-                return tuple(self._number(f"{where}[{i}]", item) for i, item in enumerate(_check_list(where, value)))
+                return tuple(
+                    self._check_number(f"{where}[{i}]", item) for i, item in enumerate(_check_list(where, value))
+                )
             case "list[record]":
                 return tuple(self._record(f"{where}[{i}]", item) for i, item in enumerate(_check_list(where, value)))
             case "integer":
-                return self._integer(where, value)
+                return self._check_integer(where, value)
             case "distribution":
                 return _check_type(where, value, Parameterized, "a distribution")
             case "buckets":
@@ -175,19 +177,19 @@ class Parameter:
             case "file":
                 return Path(_check_type(where, value, str | Path, "the path of a file"))
             case _:
-                return self._number(where, value)
+                return self._check_number(where, value)
 
-    def _number(self, where: str, value: Any) -> float:
+    def _check_number(self, where: str, value: Any) -> float:
         if isinstance(value, bool | np.bool_) or not isinstance(value, Real) or not math.isfinite(value):
             raise DsimError(f"{where}: got {_format_value(value)}; must be {self.allowed()}")
-        return float(self._within(where, value))
+        return float(self._check_bounds(where, value))
 
-    def _integer(self, where: str, value: Any) -> int:
+    def _check_integer(self, where: str, value: Any) -> int:
         if isinstance(value, bool | np.bool_) or not hasattr(value, "__index__"):
             raise DsimError(f"{where}: got {_format_value(value)}; must be {self.allowed()}")
-        return int(self._within(where, operator.index(value)))
+        return int(self._check_bounds(where, operator.index(value)))
 
-    def _within(self, where: str, value: Any) -> Any:
+    def _check_bounds(self, where: str, value: Any) -> Any:
         if not self.admits(value):
             raise DsimError(f"{where}: got {value}; must be {self.allowed()}")
         return value

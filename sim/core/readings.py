@@ -188,7 +188,11 @@ def size_units(unit: str) -> Readings:
 def bit_rate_units(unit: str) -> Readings:
     """Return the possible units in bits per second for a data rate unit. `mb/s` may mean bits or bytes."""
     return tuple(
-        f"{prefix}bps" if not is_bytes else f"8{prefix}bps" if "i" not in prefix else f"{_bits(prefix)}bps"
+        f"{prefix}bps"
+        if not is_bytes
+        else f"8{prefix}bps"
+        if "i" not in prefix
+        else f"{_bits_per_binary_unit(prefix)}bps"
         for prefix, is_bytes in _data_rates(unit)
     )
 
@@ -218,7 +222,7 @@ def _data_rates(unit: str) -> Iterator[tuple[str, bool]]:
         yield prefix, True
 
 
-def _bits(prefix: str) -> Decimal:
+def _bits_per_binary_unit(prefix: str) -> Decimal:
     return Decimal(8) * Decimal(1024) ** ("KMGT".index(prefix[0].upper()) + 1)
 
 

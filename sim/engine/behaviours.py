@@ -229,10 +229,10 @@ class Behaviours:
         """The handlers' persistent state, by instance and number of crashes."""
         self.holdings = LockTokens(env.tables)
         self.instances = list(env.tables.instance_row)
-        self.handlers = list(self._declared())
+        self.handlers = list(self._declared_handlers())
         env.on_signals = self.read_signals
 
-    def _declared(self) -> Iterator[tuple[Handler, str, dict[str, int]]]:
+    def _declared_handlers(self) -> Iterator[tuple[Handler, str, dict[str, int]]]:
         """Yield each handler with its name and the calls that it may make."""
         for handler, entries in self.env.tables.behaviours:
             if isinstance(handler, str):
@@ -280,7 +280,7 @@ class Behaviours:
         number = tables.steps["a"].item(tables.tasks["pc"].item(task))
         handler, name, calls = self.handlers[number]
         try:
-            yield from _checked(handler(Request(self, task, generation, calls)))
+            yield from _run_checked(handler(Request(self, task, generation, calls)))
             succeeded = 1
         except _Failed:
             succeeded = 0
@@ -297,7 +297,7 @@ class Behaviours:
         self.env.control(loop.FINISH, task, generation, pc=succeeded)
 
 
-def _checked(generator: Any) -> Generator[simpy.Event, Any, None]:
+def _run_checked(generator: Any) -> Generator[simpy.Event, Any, None]:
     """Run a user's handler, checking that it is a generator and that it yields events."""
     if not isinstance(generator, Generator):
         raise DsimError(

@@ -26,7 +26,7 @@ class BootWork:
     def run(self, name: str, work_s: float, threads: int, is_current: Callable[[], bool]) -> Process:
         """Use `work_s` core-seconds on the node of an instance. Return early once `is_current` is false."""
         env, tables = self._env, self._env.tables
-        instance, row = tables.state["instance"][tables.instance_row[name]], self._row(name)
+        instance, row = tables.state["instance"][tables.instance_row[name]], self._boot_row(name)
         worker, cores = tables.state["instance"][row], min(float(threads), float(instance["own_cores"]))
         worker["weight"], target_s = instance["weight"], None
         while is_current():
@@ -44,7 +44,7 @@ class BootWork:
         if name in self._rows:
             self._env.control(loop.SET_CORES, self._rows[name], amount=0.0)
 
-    def _row(self, name: str) -> int:
+    def _boot_row(self, name: str) -> int:
         if name not in self._rows:
             tables = self._env.tables
             tables.state["now"] = self._env.now

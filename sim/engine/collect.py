@@ -29,19 +29,21 @@ def scopes(tables: Lowered, observer: Observer, *, is_brief: bool = False) -> li
     return [
         scope
         for grouping in observer.stat_groupings
-        for scope in _scopes(
+        for scope in _build_scopes(
             tables, grouping, observer, None if is_brief and grouping.kind in INTERNAL_KINDS else histograms
         )
     ]
 
 
-def _scopes(tables: Lowered, grouping: Grouping, observer: Observer, histograms: Histograms | None) -> list[Scope]:
+def _build_scopes(
+    tables: Lowered, grouping: Grouping, observer: Observer, histograms: Histograms | None
+) -> list[Scope]:
     served = len(tables.endpoint_rows)
     stats = tables.state["stat"][: served + len(tables.edges)]
-    flow = _flow(grouping, observer.at_warmup, observer.at_end)
+    flow = _measured_rates(grouping, observer.at_warmup, observer.at_end)
     is_client = grouping.kind in CLIENT_KINDS
     counters = {name: grouping.add_up(stats[name]).tolist() for name in ("offered", "good", "outcome")}
-    latencies = _latencies(stats, grouping, histograms)
+    latencies = _latency_stats(stats, grouping, histograms)
     edges, edge_grouping = tables.state["edge"][: len(tables.edges)], replace(grouping, group=grouping.group[served:])
     own = (
         {name: edge_grouping.add_up(edges[name].astype(np.int64)).tolist() for name in EDGE_COUNTERS}
@@ -54,12 +56,12 @@ def _scopes(tables: Lowered, grouping: Grouping, observer: Observer, histograms:
         Scope(
             grouping.kind,
             name,
-            _counts(counters, index, COHORT, is_client),
-            _counts(counters, index, ALL, is_client),
+            _build_counts(counters, index, COHORT, is_client),
+            _build_counts(counters, index, ALL, is_client),
             latencies[index],
             float(flow["ok"][index]),
             float(flow["good"][index]),
-            _deliveries(tables, name)
+            _delivery_counts(tables, name)
             if grouping.kind == "queue"
             else _attempts(own["started"][index], own["attempt"][index])
             if is_client
@@ -71,7 +73,7 @@ def _scopes(tables: Lowered, grouping: Grouping, observer: Observer, histograms:
     ]
 
 
-def _flow(grouping: Grouping, before: Totals, after: Totals) -> dict[str, np.ndarray]:
+def _measured_rates(grouping: Grouping, before: Totals, after: Totals) -> dict[str, np.ndarray]:
     """Return throughput and goodput per second over the measured interval."""
     elapsed = after.time_s - before.time_s
     scale = 1.0 / elapsed if elapsed > 0.0 else np.nan
@@ -80,7 +82,7 @@ def _flow(grouping: Grouping, before: Totals, after: Totals) -> dict[str, np.nda
     return {"ok": grouping.add_up(ok) * scale, "good": grouping.add_up(good) * scale}
 
 
-def _counts(counters: dict[str, Any], index: int, population: int, is_client: bool) -> Counts:
+def _build_counts(counters: dict[str, Any], index: int, population: int, is_client: bool) -> Counts:
     offered = counters["offered"][index][population]
     by_code = [outcome_counts[population] for outcome_counts in counters["outcome"][index]]
     outcomes = {OUTCOMES[code]: by_code[code] for code in (CLIENT_CODES if is_client else SERVER_CODES)}
@@ -88,7 +90,7 @@ def _counts(counters: dict[str, Any], index: int, population: int, is_client: bo
     return Counts(offered, outcomes, offered - sum(by_code), counters["good"][index][population])
 
 
-def _latencies(stats: Any, grouping: Grouping, histograms: Histograms | None) -> list[LatencyStats]:
+def _latency_stats(stats: Any, grouping: Grouping, histograms: Histograms | None) -> list[LatencyStats]:
     """Return the latency of each scope: its histogram, and the pooled moments of its rows (Chan, Golub & LeVeque
     1983)."""
     n = stats["outcome"][:, OK, COHORT]
@@ -119,7 +121,7 @@ def _attempts(started: int, by_code: list[int]) -> dict[str, int]:
     return {"started": started, **ended, "unfinished": started - sum(ended.values())}
 
 
-def _deliveries(tables: Lowered, queue: str) -> dict[str, int]:
+def _delivery_counts(tables: Lowered, queue: str) -> dict[str, int]:
     number = list(tables.queue_row).index(queue)
     row, (rules, own) = tables.state["queue"][number], tables.broker(Backlog.read(queue).queue.service)
     return {name: int(row[name]) for name in ("deliveries", "redeliveries", "doubled")} | rules.counts(own, number)

@@ -313,21 +313,21 @@ class Stream:
         network, number = sender.cluster.messages, self._put
         self._put += 1
         record = network.record(sender.address, receiver.address, message)
-        arrive = partial(self._arrive, number, message, record)
+        arrive = partial(self._on_arrival, number, message, record)
         network.carry(sender._at, receiver._at, size_bytes, arrive, self._is_wanted)
 
     def reset(self) -> None:
         """Send a TCP reset from the receiver's machine."""
-        self.sender.cluster.messages.carry(self.receiver._at, self.sender._at, RESET_BYTES, self._break)
+        self.sender.cluster.messages.carry(self.receiver._at, self.sender._at, RESET_BYTES, self._mark_broken)
 
-    def _break(self) -> None:
+    def _mark_broken(self) -> None:
         self.is_broken = True
 
     def _is_wanted(self, since_s: float) -> bool:
         self.is_broken = self.is_broken or self.sender.now - since_s > self.sender.broken_after_s
         return self.lives
 
-    def _arrive(self, number: int, message: Any, record: MessageRecord | None) -> None:
+    def _on_arrival(self, number: int, message: Any, record: MessageRecord | None) -> None:
         receiver = self.receiver
         if not receiver.is_up or receiver._at.incarnation != self._lives[1]:
             self.reset()

@@ -71,11 +71,11 @@ class FaultInjector:
         names = [service.name for service in self._tables.model.services]
         return self._tables.state.service[names.index(_require_known(names, name, "service"))]
 
-    def _node(self, name: str) -> int:
-        return _row(self._tables.node_row, name, "node")
+    def _node_row(self, name: str) -> int:
+        return _row_by_name(self._tables.node_row, name, "node")
 
     def _instance(self, name: str) -> int:
-        return _row(self._tables.instance_row, name, "instance")
+        return _row_by_name(self._tables.instance_row, name, "instance")
 
     def crash(self, kind: TargetKind, name: str) -> Undo:
         crash, restore = (
@@ -159,12 +159,12 @@ class FaultInjector:
 
     def crash_node(self, name: str) -> None:
         """Crash a node silently, with everything on it. Crashes nest: it is up again after as many restores."""
-        self.env.control(loop.CRASH_NODE, self._node(name))
+        self.env.control(loop.CRASH_NODE, self._node_row(name))
         self.starts.crashed_node(name)
 
     def restore_node(self, name: str) -> None:
         self.starts.restoring_node(name)
-        self.env.control(loop.RESTORE_NODE, self._node(name))
+        self.env.control(loop.RESTORE_NODE, self._node_row(name))
 
     def crash_instance(self, name: str) -> None:
         """Crash a process. Its pending calls are reset, and new ones are refused until it is restored."""
@@ -177,10 +177,10 @@ class FaultInjector:
 
     def pause_node(self, name: str) -> None:
         """Pause a node: its processes stop, and incoming messages wait. Pauses nest, as crashes do."""
-        self.env.control(loop.PAUSE_NODE, self._node(name))
+        self.env.control(loop.PAUSE_NODE, self._node_row(name))
 
     def resume_node(self, name: str) -> None:
-        self.env.control(loop.RESUME_NODE, self._node(name))
+        self.env.control(loop.RESUME_NODE, self._node_row(name))
 
     def pause_instance(self, name: str) -> None:
         """Pause a process: it computes nothing, and incoming messages wait until it resumes."""
@@ -191,7 +191,7 @@ class FaultInjector:
 
     def slow_node(self, name: str, factor: float) -> Undo:
         """Run a node's cores at `factor` times their speed. Overlapping factors multiply."""
-        return self._slow(self._node(name), factor)
+        return self._slow_node_row(self._node_row(name), factor)
 
     def slow_instance(self, name: str, factor: float) -> Undo:
         """Run a process at `factor` times its speed, including its `io` steps. Waits in progress end as planned.
@@ -203,11 +203,11 @@ class FaultInjector:
 
     def slow_disk(self, name: str, factor: float) -> Undo:
         """Run a node's disk at `factor` times its speed. Overlapping factors multiply."""
-        self._node(name)
-        disk = _row(self._tables.disk_row, name, "disk of node")
-        return self._slow(int(self._tables.state["instance"][disk]["node"]), factor)
+        self._node_row(name)
+        disk = _row_by_name(self._tables.disk_row, name, "disk of node")
+        return self._slow_node_row(int(self._tables.state["instance"][disk]["node"]), factor)
 
-    def _slow(self, row: int, factor: float) -> Undo:
+    def _slow_node_row(self, row: int, factor: float) -> Undo:
         if row not in self._slowed:
             speed, control = float(self._tables.state["node"][row]["speed"]), self.env.control
             self._slowed[row] = ActiveEffects(
@@ -217,7 +217,7 @@ class FaultInjector:
 
     def stress_node(self, name: str, cores: float) -> Undo:
         """Add a noisy neighbour that competes for `cores` of a node's cores, as another instance would."""
-        node, state = self._node(name), self._tables.state
+        node, state = self._node_row(name), self._tables.state
         if name not in self._neighbours:
             state["now"] = self.env.now
             row, control = devices.add_neighbour(state, node), self.env.control
@@ -226,16 +226,16 @@ class FaultInjector:
 
     def fill_memory(self, kind: Literal["node", "instance"], name: str, size_bytes: float) -> Undo:
         """Occupy extra memory on a node or in an instance. An instance releases it when it dies."""
-        row = self._node(name) if kind == "node" else self._instance(name)
+        row = self._node_row(name) if kind == "node" else self._instance(name)
         return self._fillings.fill(kind, name, row, size_bytes)
 
     def clock(self, node: str) -> NodeClock:
         """The clocks that processes on a node read."""
-        self._node(node)
+        self._node_row(node)
         return self._clocks[node]
 
 
-def _row(rows: dict[str, int], name: str, kind: str) -> int:
+def _row_by_name(rows: dict[str, int], name: str, kind: str) -> int:
     return rows[_require_known(rows, name, kind)]
 
 

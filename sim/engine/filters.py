@@ -58,7 +58,7 @@ class Localities:
     def __init__(self, model: Model) -> None:
         nodes = {node.name: node for node in model.nodes}
         self._zones = zones_of(model.nodes)
-        self._cpu = self._shares(model.nodes, [node.cores for node in model.nodes])
+        self._cpu = self._zone_shares(model.nodes, [node.cores for node in model.nodes])
         places = {node.name: (node.zone, node.region) for node in model.nodes}
         site_places = {site: places[node.name] for node in model.nodes for site in (node.zone, node.site)}
         instances = {service.name: service.all_instances for service in model.services}
@@ -66,14 +66,14 @@ class Localities:
         self._places: dict[str, ZoneAndRegion] = {i.name: places[i.node] for group in instances.values() for i in group}
         self._callers: dict[str, np.ndarray] = {}
         for service in model.services:
-            shares = self._shares([nodes[i.node] for i in service.instances], [1] * len(service.instances))
+            shares = self._zone_shares([nodes[i.node] for i in service.instances], [1] * len(service.instances))
             self._callers |= {i.name: shares for i in service.all_instances}
         for group, _ in model.client_groups:
             self._places[group.name] = (
                 (None, group.region) if group.region else site_places.get(group.site or "", (None, None))
             )
 
-    def _shares(self, nodes: Sequence[Node], weights: Sequence[float]) -> np.ndarray:
+    def _zone_shares(self, nodes: Sequence[Node], weights: Sequence[float]) -> np.ndarray:
         """Return each zone's weighted share of some nodes; all 0 if there are too many zones."""
         found = np.zeros(ZONES)
         if len(self._zones) <= ZONES:

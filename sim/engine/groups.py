@@ -131,7 +131,7 @@ class ReplicationGroups:
 
     def follows(self, instance: str, leader: str | None, term: int) -> None:
         """Move a member to a term, as a follower of `leader` or without a leader."""
-        self._notify_member(FOLLOW, instance, term, 0 if leader is None else self._replica(leader) + 1)
+        self._notify_member(FOLLOW, instance, term, 0 if leader is None else self._replica_row(leader) + 1)
 
     def hands_over(self, instance: str, does: bool) -> None:
         """Stop (True) or resume (False) a leader's writes, so that a follower can catch up for a leadership
@@ -140,20 +140,20 @@ class ReplicationGroups:
 
     def requires(self, instance: str, needed: int, standbys: Collection[str]) -> None:
         """Require `needed` of the standbys to confirm each commit of a primary (`synchronous_standby_names`)."""
-        first = int(self._tables.state.group[self._group[self._replica(instance)]]["first"])
-        names = sum(1 << (self._replica(standby) - first) for standby in standbys)
+        first = int(self._tables.state.group[self._group[self._replica_row(instance)]]["first"])
+        names = sum(1 << (self._replica_row(standby) - first) for standby in standbys)
         self._notify_member(REQUIRE, instance, needed, names)
 
     # Writes and reads
 
     def join(self, instance: str, member: LogListener) -> CommandLog:
         """Subscribe `member` to the changes of an instance's log, and return the group's committed commands."""
-        self._members[self._replica(instance)] = member
-        return self._commands[self._group[self._replica(instance)]]
+        self._members[self._replica_row(instance)] = member
+        return self._commands[self._group[self._replica_row(instance)]]
 
     def found(self, leader: str, commands: Sequence[Any]) -> None:
         """Initialize a group in its steady state: all members have these commands and follow `leader` in term 1."""
-        S, replica = self._tables.state, self._replica(leader)
+        S, replica = self._tables.state, self._replica_row(leader)
         epoch, row = int(S.epochs), self._group[replica]
         group, last = S.group[row], len(commands) + 1
         S.epochs = epoch + 1
@@ -210,16 +210,16 @@ class ReplicationGroups:
 
     def last_entry(self, instance: str) -> tuple[int, int]:
         """(term, index) of the last entry of a member's log, in memory."""
-        return self._entry(instance, "last")
+        return self._term_and_index(instance, "last")
 
     def committed(self, instance: str) -> tuple[int, int]:
         """Return (term, index) of the last entry that a member knows to be committed."""
-        return self._entry(instance, "commit")
+        return self._term_and_index(instance, "commit")
 
     def parts(self, instance: str) -> list[LogSegment]:
         """Return the segments of a member's log, newest first."""
         found = []
-        epoch, last, _ = self._tables.replicas["last"].item(self._replica(instance))
+        epoch, last, _ = self._tables.replicas["last"].item(self._replica_row(instance))
         while epoch != NONE:
             term, (origin, before, _) = self._tables.epochs.item(epoch)
             found.append(LogSegment(epoch, term, before + 1, last))
@@ -228,23 +228,25 @@ class ReplicationGroups:
 
     def match_of(self, leader: str, follower: str) -> int:
         """The last entry that a leader knows a follower to have on its disk."""
-        replica = self._replica(leader)
+        replica = self._replica_row(leader)
         S = self._tables.state
-        peer = int(S.replica[replica]["peers"]) + self._replica(follower) - int(S.group[self._group[replica]]["first"])
+        peer = (
+            int(S.replica[replica]["peers"]) + self._replica_row(follower) - int(S.group[self._group[replica]]["first"])
+        )
         return int(S.peer[peer]["match"]["index"])
 
     def term(self, instance: str) -> int:
         """Return the latest term that a member has seen."""
-        return int(self._tables.state.replica[self._replica(instance)]["term"])
+        return int(self._tables.state.replica[self._replica_row(instance)]["term"])
 
     def position(self, instance: str) -> tuple[int, float]:
         """Return the length of an instance's log in memory, in entries and bytes."""
-        _, index, offset = self._tables.replicas["last"].item(self._replica(instance))
+        _, index, offset = self._tables.replicas["last"].item(self._replica_row(instance))
         return index, offset
 
     def confirmed(self, primary: str) -> dict[str, int]:
         """The standbys that a primary sends its log to, and up to which entry they have confirmed it."""
-        S, replica = self._tables.state, self._replica(primary)
+        S, replica = self._tables.state, self._replica_row(primary)
         group, peers = S.group[self._group[replica]], int(S.replica[replica]["peers"])
         found = {}
         for ordinal in range(int(group["count"])):
@@ -259,14 +261,14 @@ class ReplicationGroups:
         rows = [known.name for known in self._tables.model.services].index(service)
         return int(self._tables.state.group[int(self._tables.state.service[rows].group)].lost)
 
-    def _entry(self, instance: str, which: str) -> tuple[int, int]:
-        epoch, index, _ = self._tables.replicas[which].item(self._replica(instance))
+    def _term_and_index(self, instance: str, which: str) -> tuple[int, int]:
+        epoch, index, _ = self._tables.replicas[which].item(self._replica_row(instance))
         return (0 if epoch == NONE else self._tables.epochs["term"].item(epoch)), index
 
     def _notify_member(self, action: int, instance: str, value: int, key: int = 0, size_bytes: float = 0.0) -> None:
-        self.env.control(loop.TELL_MEMBER, self._replica(instance), key, value, action, size_bytes)
+        self.env.control(loop.TELL_MEMBER, self._replica_row(instance), key, value, action, size_bytes)
 
-    def _replica(self, instance: str) -> int:
+    def _replica_row(self, instance: str) -> int:
         row = self._rows.get(instance)
         if row is not None:
             return row

@@ -44,14 +44,14 @@ class Histograms:
 
     def add_up(self, rows: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
         """Occupied bins of the sum of several rows, and their counts."""
-        parts = [self._occupied(row) for row in rows.tolist()]
+        parts = [self._occupied_bins(row) for row in rows.tolist()]
         if len(parts) <= 1:
             return parts[0] if parts else NO_BINS
         total = np.bincount(*(np.concatenate(column) for column in zip(*parts, strict=True)))
         at = np.flatnonzero(total != 0.0)
         return at.astype(np.int32), total[at].astype(np.int64)
 
-    def _occupied(self, row: int) -> tuple[np.ndarray, np.ndarray]:
+    def _occupied_bins(self, row: int) -> tuple[np.ndarray, np.ndarray]:
         if row not in self._found:
             at = (self._bins[row] != 0).nonzero()[0]  # five times as fast on booleans as on numbers
             self._found[row] = at.astype(np.int32), self._bins[row][at].astype(np.int64)

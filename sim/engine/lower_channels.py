@@ -47,15 +47,15 @@ class ChannelLowering(LoweringState):
     def _client_channels(self, client: str, row: int) -> int:
         for service, balance, transport, by_connection in self.balances.get(client, ()):
             _check("channel", row + 1)
-            pools, policy = self._pools(service, transport, by_connection), self._policy(balance)
-            template, client_words, _, words, *_ = self._template(service, balance)
+            pools, policy = self._add_pools(service, transport, by_connection), self._policy(balance)
+            template, client_words, _, words, *_ = self._balancer_template(service, balance)
             to, known = self.state["channel"][row], self.service_row[service]
             fill_row(to, transport=transport, pools=pools, policy=policy, service=known, listing=known, listed=known)
             fill_row(to, template=template, client_words=client_words, words=words)
             row += 1
         return row
 
-    def _pools(self, service: str, transport: int, is_shared: bool) -> int:
+    def _add_pools(self, service: str, transport: int, is_shared: bool) -> int:
         """Add a client's connection pools, one per server. Return the first, or -1 if the transport has no
         connections."""
         if self.state.transport[transport].kind != TCP:
@@ -78,7 +78,7 @@ class ChannelLowering(LoweringState):
                 self.state.policy[self.policy_row[balance.policy]][hook] = address
         return self.policy_row[balance.policy]
 
-    def _template(self, service: str, balance: Balance) -> RecordTemplate:
+    def _balancer_template(self, service: str, balance: Balance) -> RecordTemplate:
         """A balancer's initial records."""
         key = (service, balance.policy, repr(sorted(balance.params.items())))
         if key not in self.templates:

@@ -24,24 +24,24 @@ class SourceLowering(LoweringState):
         _check("source", len(groups))
         users = 0
         for row, source in enumerate(self.model.sources):
-            users += self._source(row, source, users)
+            users += self._lower_source(row, source, users)
         for row, (group, number) in enumerate(groups):
             self._lower_client_group(row, group, number)
         _check("branch", len(self.program.branches))
         for row, (pc, cumulative) in enumerate(self.program.branches):
             self.state.branch[row] = (pc, cumulative)
 
-    def _source(self, row: int, source: Source, first_user: int) -> int:
+    def _lower_source(self, row: int, source: Source, first_user: int) -> int:
         """Fill one source's row; returns its number of closed users."""
         to = self.state.source[row]
         to.key = stream_key(self.model.run.seed, self.replication, f"source:{source.name}")
         to.scripted = self._lower_trace_targets(source)
-        to.key_start, to.key_count = self._keys(source)
+        to.key_start, to.key_count = self._store_keys(source)
         to.key_stay, to.key_step, to.key_space = (0, 0, 0) if source.keys is None else source.keys.moves()
         to.sizes = NONE
         if isinstance(source.arrivals, Trace) and source.arrivals.sizes_bytes is not None:
             to.sizes = self.distributions.append(source.arrivals.sizes_bytes)
-        to.priority_start, to.priority_count = self._priorities(source)
+        to.priority_start, to.priority_count = self._store_priorities(source)
         bits = bits_of_labels(label for each in self.model.sources for label in each.labels)
         to.labels = sum(bits[label] for label in source.labels)
         to.first_user = first_user
@@ -72,7 +72,7 @@ class SourceLowering(LoweringState):
             edge = Edge(caller, target.service, target.endpoint, source.policy, "", NONE, slo_s, True)
             self.program.set_branch(int(to.targets) + place, self._edge(edge, f"source:{source.name}"))
 
-    def _keys(self, source: Source) -> tuple[int, int]:
+    def _store_keys(self, source: Source) -> tuple[int, int]:
         """Store the distribution of a source's request keys; return its start and length. See `key_of`."""
         if source.keys is not None:
             ranges = source.keys.ranges()
@@ -83,7 +83,7 @@ class SourceLowering(LoweringState):
             return self.distributions.append(source.arrivals.keys.view(np.float64)), -1
         return 0, 0
 
-    def _priorities(self, source: Source) -> tuple[int, int]:
+    def _store_priorities(self, source: Source) -> tuple[int, int]:
         """Store a source's priorities with their cumulative shares; return their start and number."""
         if source.priorities == ((0, 1.0),):
             return 0, 0

@@ -37,7 +37,7 @@ class LoweringState:
         self.limit_cells: dict[str, int] = {}
         self.entries: dict[tuple[str, str], int] = {}
         self.new_entries: dict[tuple[str, str], int] = {}
-        self.zone = {name: row for row, name in enumerate(self._zones())}
+        self.zone = {name: row for row, name in enumerate(self._site_names())}
         self.node_row = {node.name: row for row, node in enumerate(model.nodes)}
         self.service_row = {service.name: row for row, service in enumerate(model.services)}
         self.instances = [pair for service in model.services for pair in service.versioned_instances]
@@ -65,7 +65,7 @@ class LoweringState:
         self.pools = 0
         self.other_groups = len(model.sources)
 
-    def _zones(self) -> list[str]:
+    def _site_names(self) -> list[str]:
         named = [node.site for node in self.model.nodes] + [site for s in self.model.sources for site in s.sites]
         named += [zone for pair in self.model.network.links for zone in pair]
         return sorted(set(named))
@@ -112,7 +112,7 @@ class LoweringState:
         edge.client = client
         view = self.views.get((edge.service, edge.endpoint), edge.service)
         looks_up = not edge.probe and client not in self.brokers
-        edge.channel = self._channel(client, edge.service, edge.policy, edge.probe, view if looks_up else "")
+        edge.channel = self._channel_ordinal(client, edge.service, edge.policy, edge.probe, view if looks_up else "")
         self.edges.append(edge)
         row = len(self.edges) - 1
         if edge.policy.mirror is not None:
@@ -123,7 +123,7 @@ class LoweringState:
         """Return the edge for the mirrored copies of an edge's calls."""
         return self._edge(Edge(edge.caller, mirror.service, mirror.endpoint, mirror.policy, "", NONE), edge.client)
 
-    def _channel(self, client: str, service: str, policy: CallPolicy, probe: str, view: str) -> int:
+    def _channel_ordinal(self, client: str, service: str, policy: CallPolicy, probe: str, view: str) -> int:
         """The ordinal of a client's balancer and connections towards a service; probes have their own."""
         known = self.channel_of.setdefault(client, {})
         balance, transport = effective_balancer(policy), self._transport(policy.transport)

@@ -54,7 +54,7 @@ class TopologyLowering(LoweringState):
         add_groups(S, model, self.replication)
         self.disk_row = devices.add_disks(S, model.nodes, self.distributions)
         self.queue_row = add_queue_gauges(S, model)
-        self._latencies()
+        self._lower_latencies()
 
     def _instance(self, row: int, service: Service, node: str, cores: float, stats: int) -> None:
         host, model = self.node_row[node], service.concurrency
@@ -72,7 +72,7 @@ class TopologyLowering(LoweringState):
             model=EVENT_LOOP if isinstance(model, EventLoop) else THREADS if isinstance(model, Threads) else GOROUTINES,
             workers=model.workers if isinstance(model, Threads) else 0,
             stats=stats,
-            limit=self._limits(service),
+            limit=self._lower_limits(service),
             ranked=max(
                 (1 + limit.params.get("preempt", 0) for limit in service.limits if LIMITS[limit.name].rank), default=0
             ),
@@ -83,7 +83,7 @@ class TopologyLowering(LoweringState):
             own_speed=1.0,
             pace=1.0,
             slowest=service.slowdown[-1][0] if service.slowdown else 0,
-            slowdown=self._slowdown(service),
+            slowdown=self._store_slowdown(service),
             speed=self.model.nodes[host].speed,
             drift=self.drifts.index(drift),
             stretch=1.0 / (1.0 + drift),
@@ -93,14 +93,14 @@ class TopologyLowering(LoweringState):
         self.state["node"][host]["first_instance"] = row
         self.state["position"][row] = NONE
 
-    def _slowdown(self, service: Service) -> int:
+    def _store_slowdown(self, service: Service) -> int:
         """Store a service's slowdown factor for each number of concurrent requests, and return its start."""
         if not service.slowdown:
             return 0
         requests, times = zip((0, 1.0), *service.slowdown, strict=True)
         return self.distributions.append(np.interp(np.arange(requests[-1] + 1), requests, times))
 
-    def _limits(self, service: Service) -> int:
+    def _lower_limits(self, service: Service) -> int:
         """The ordinal of the cell for the records of a service's first limit; those of the others follow."""
         if not service.limits:
             return NONE
@@ -118,7 +118,7 @@ class TopologyLowering(LoweringState):
             self.limit_cells[service.name] = cells[0]
         return self.limit_cells[service.name]
 
-    def _latencies(self) -> None:
+    def _lower_latencies(self) -> None:
         S, zones = self.state, len(self.zone)
         _check("latency", zones * zones)
         S.zones = zones

@@ -119,7 +119,9 @@ class LinkTables:
             to.loss = to.kept_loss = link.loss
             to.slowness = 1.0
             if link.bandwidth_bps is not None:
-                to.station = self.stations[sender, receiver] = self._station(link.bandwidth_bps / 8.0, link.sharing)
+                to.station = self.stations[sender, receiver] = self._add_transmitter(
+                    link.bandwidth_bps / 8.0, link.sharing
+                )
         add_listeners(S, self.model)
         S.sites = len(self.sites)
         self.cuts = np.zeros((S.sites + 1, S.sites + 1), np.int32)
@@ -127,7 +129,7 @@ class LinkTables:
         for hosts without a site."""
         self.compute_routes()
 
-    def _station(self, bytes_per_s: float, sharing: str) -> int:
+    def _add_transmitter(self, bytes_per_s: float, sharing: str) -> int:
         node = add_node(self.state, 1.0)
         self.state.node[node].speed = bytes_per_s
         return add_device(self.state, node, EVENT_LOOP if sharing == "first_come" else GOROUTINES, 1.0)

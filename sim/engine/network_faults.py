@@ -43,7 +43,7 @@ class NetworkFaults:
         self, senders: frozenset[str], receivers: frozenset[str], loss: float, latency: Distribution | None
     ) -> Undo:
         """Drop or delay messages from some locations (nodes, or `source:NAME`) to others."""
-        self._begin()
+        self._begin_fault()
         S = self._tables.state
         free = np.flatnonzero(S.impairment["used"] == 0)
         if not len(free):
@@ -68,7 +68,7 @@ class NetworkFaults:
 
     def change_link(self, change: LinkChange) -> Undo:
         """Take one direction of a link down, or change its latency, bandwidth or loss."""
-        links = self._begin()
+        links = self._begin_fault()
         if change.link not in links.rows:
             raise DsimError(f"there is no link from {change.link[0]} to {change.link[1]}")
         links.changes.append(change)
@@ -100,7 +100,7 @@ class NetworkFaults:
         if self._tables.model.network.routed and (bool(link.down) != was_down or link.slowness != slowness):
             links.compute_routes()
 
-    def _begin(self) -> LinkTables:
+    def _begin_fault(self) -> LinkTables:
         """Count a new fault, and enable the transport model if this is the first."""
         self._count(1)
         return self._tables.wires or self._tables.enable_links()

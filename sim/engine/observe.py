@@ -128,7 +128,7 @@ class Observer:
             [np.ones(len(cores)) if grouping.kind == "queue" else cores for grouping, cores in self.place_groupings]
         )
         gauges = {"in_system": means[..., 0], "queue": means[..., 1], "utilization": means[..., 2] / cores}
-        blocks += _blocks([grouping for grouping, _ in self.place_groupings], gauges)
+        blocks += _split_into_blocks([grouping for grouping, _ in self.place_groupings], gauges)
         for block in blocks:
             if block.kind == "queue":
                 block.columns["oldest_s"] = block.columns.pop("utilization")
@@ -153,7 +153,7 @@ class Observer:
         columns = {name: counts[..., number] for number, name in enumerate(COUNTS)}
         with np.errstate(invalid="ignore", divide="ignore"):
             mean_s = np.where(columns["ok"] > 0, known["latency_s"][:windows, :scopes] / columns["ok"], np.nan)
-        blocks = _blocks(groupings, columns | {"latency_mean_s": mean_s})
+        blocks = _split_into_blocks(groupings, columns | {"latency_mean_s": mean_s})
         latencies_s = np.concatenate([bin_middles(), [np.inf, np.nan]])
         for number, share in enumerate(QUANTILES):
             blocks[0].columns[f"p{share * 100:g}_s"] = latencies_s[known["quantiles"][:windows, :, number]]
@@ -172,7 +172,7 @@ def _scopes_of_rows(groupings: Sequence[Grouping]) -> np.ndarray:
     return scopes
 
 
-def _blocks(groupings: Sequence[Grouping], columns: dict[str, np.ndarray]) -> list[SeriesBlock]:
+def _split_into_blocks(groupings: Sequence[Grouping], columns: dict[str, np.ndarray]) -> list[SeriesBlock]:
     """Split columns of shape (windows, scopes of all groupings) into one block per grouping."""
     ends = np.cumsum([0, *(len(grouping.names) for grouping in groupings)])
     return [

@@ -44,7 +44,7 @@ class Grouping:
         return [order[start:end] for start, end in pairwise(ends)]
 
 
-def _grouping(kind: ScopeKind, labels: Iterable[str | None], known: Iterable[str] = ()) -> Grouping:
+def _group_by_label(kind: ScopeKind, labels: Iterable[str | None], known: Iterable[str] = ()) -> Grouping:
     """Group rows by label; `known` names scopes that may have no rows."""
     numbers = {name: number for number, name in enumerate(known)}
     group = [-1 if label is None else numbers.setdefault(label, len(numbers)) for label in labels]
@@ -58,15 +58,17 @@ def stat_groupings(tables: Lowered) -> list[Grouping]:
     no_server: list[Any] = [None] * len(served)
     no_edge: list[Any] = [None] * len(edges)
     return [
-        _grouping("source", [*no_server, *(e.caller.client if e.is_root else None for e in edges)]),
-        _grouping("request", [*no_server, *(e.name if e.is_root else None for e in edges)]),
-        _grouping("call", [*no_server, *(None if e.is_root or e.counts else e.name for e in edges)]),
-        _grouping("endpoint", [*(endpoint for _, endpoint in served), *no_edge]),
-        _grouping("service", [*(Endpoint.read(endpoint).service for _, endpoint in served), *no_edge]),
-        _grouping("instance", [*(instance for instance, _ in served), *no_edge]),
-        _grouping("node", [*(node_of[instance] for instance, _ in served), *no_edge], [n.name for n in model.nodes]),
-        _grouping("done", [*no_server, *(e.name if e.counts == "done" else None for e in edges)]),
-        _grouping("queue", [*no_server, *(e.name if e.counts == "queue" else None for e in edges)]),
+        _group_by_label("source", [*no_server, *(e.caller.client if e.is_root else None for e in edges)]),
+        _group_by_label("request", [*no_server, *(e.name if e.is_root else None for e in edges)]),
+        _group_by_label("call", [*no_server, *(None if e.is_root or e.counts else e.name for e in edges)]),
+        _group_by_label("endpoint", [*(endpoint for _, endpoint in served), *no_edge]),
+        _group_by_label("service", [*(Endpoint.read(endpoint).service for _, endpoint in served), *no_edge]),
+        _group_by_label("instance", [*(instance for instance, _ in served), *no_edge]),
+        _group_by_label(
+            "node", [*(node_of[instance] for instance, _ in served), *no_edge], [n.name for n in model.nodes]
+        ),
+        _group_by_label("done", [*no_server, *(e.name if e.counts == "done" else None for e in edges)]),
+        _group_by_label("queue", [*no_server, *(e.name if e.counts == "queue" else None for e in edges)]),
     ]
 
 
@@ -91,16 +93,20 @@ def gauge_groupings(tables: Lowered) -> list[tuple[Grouping, np.ndarray]]:
     instances = [instance for service in model.services for instance in service.all_instances]
     others = [None] * sum(len(names) for kind, names in found.items() if kind != "instance")
     cores = {node.name: node.cores for node in model.nodes}
-    usable = [min(float(row["own_cores"]), cores[i.node]) for row, i in zip(_rows(tables), instances, strict=False)]
+    usable = [
+        min(float(row["own_cores"]), cores[i.node]) for row, i in zip(_instance_rows(tables), instances, strict=False)
+    ]
     workers = [pool.count for service in model.services for _ in service.all_instances for pool in service.workers]
     prefetch = prefetch_of(model.services, with_spare=True)
 
     def group(kind: ScopeKind) -> Grouping:
-        return _grouping(kind, [name if other == kind else None for other, names in found.items() for name in names])
+        return _group_by_label(
+            kind, [name if other == kind else None for other, names in found.items() for name in names]
+        )
 
     return [
         (group("instance"), np.array(usable)),
-        (_grouping("node", [*(i.node for i in instances), *others], cores), np.array(list(cores.values()))),
+        (_group_by_label("node", [*(i.node for i in instances), *others], cores), np.array(list(cores.values()))),
         (group("disk"), np.ones(len(found["disk"]))),
         (group("queue"), np.array([prefetch.get(name, 1) for name in found["queue"]])),
         (group("workers"), np.array(workers)),
@@ -108,5 +114,5 @@ def gauge_groupings(tables: Lowered) -> list[tuple[Grouping, np.ndarray]]:
     ]
 
 
-def _rows(tables: Lowered) -> Any:
+def _instance_rows(tables: Lowered) -> Any:
     return tables.state["instance"][: int(tables.state["instances"])]

@@ -56,7 +56,7 @@ class Spans:
             for source, name in enumerate(self.sources.names):
                 at_end = self._until[end_s]
                 left = int(at_end.offered[source] - at_end.outcome[source].sum())
-                found.append(_scope(span_name(name, (start_s, end_s)), within, source, end_s - start_s, left))
+                found.append(_span_scope(span_name(name, (start_s, end_s)), within, source, end_s - start_s, left))
         return found
 
     def _snapshot(self, time_s: float) -> None:
@@ -71,7 +71,7 @@ class Spans:
         self._until[time_s] = _SourceCounters(offered, good, outcome, latency_s, bins)
 
 
-def _scope(name: str, within: _SourceCounters, source: int, length_s: float, left: int) -> Scope:
+def _span_scope(name: str, within: _SourceCounters, source: int, length_s: float, left: int) -> Scope:
     """Build the scope of one source in a span. Its cohort is the requests that ended in the span; `total` adds the
     `left` requests still in flight at its end. Latency has only the mean and the histogram."""
     outcomes = dict(zip(OUTCOMES, within.outcome[source].tolist(), strict=True))

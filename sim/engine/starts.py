@@ -67,15 +67,15 @@ class Starts:
         if self._tables.state["node"][self._tables.node_row[name]]["down"] == 1:
             for instance in self._on_node.get(name, ()):
                 if self._tables.state["instance"][self._tables.instance_row[instance]]["down"] == 0:
-                    self._begin(instance)
+                    self._begin_start(instance)
 
     def restoring(self, name: str) -> None:
         """Start an instance whose last crash is about to end."""
         instance = self._tables.state["instance"][self._tables.instance_row[name]]
         if name in self._rules and instance["down"] == 1 and self._tables.state["node"][instance["node"]]["down"] == 0:
-            self._begin(name)
+            self._begin_start(name)
 
-    def _begin(self, name: str) -> None:
+    def _begin_start(self, name: str) -> None:
         number = self._begun.get(name, 0)
         self._begun[name] = number + 1
         self._current[name], self._began_s[name] = number, self.env.now

@@ -64,7 +64,7 @@ class PeriodicTimer(Timer):
             return
         if self.due is not None:
             host.skipping_timers[self] = None
-        self._plan(0)
+        self._plan_next_tick(0)
 
     def time_s(self, tick: float) -> float:
         """Return the simulated time of a tick."""
@@ -90,7 +90,7 @@ class PeriodicTimer(Timer):
         if self.due is None or self.is_cancelled or self._host.paused:
             return
         if self.clock_s(self._next) > due_s:
-            self._plan(self.next_tick())
+            self._plan_next_tick(self.next_tick())
 
     def skip_nothing(self) -> None:
         """Schedule the next tick before the host pauses, so that it fires when the host resumes."""
@@ -113,9 +113,9 @@ class PeriodicTimer(Timer):
         tick += 1
         while self.time_s(tick) <= self._env.now:
             tick += 1
-        self._plan(tick)
+        self._plan_next_tick(tick)
 
-    def _plan(self, tick: int) -> None:
+    def _plan_next_tick(self, tick: int) -> None:
         if not self.is_cancelled:
             self._continue_at(tick if self.due is None or self._host.paused else self._tick_at(self.due(), tick))
 

@@ -53,7 +53,7 @@ def omitted_requests(tables: Lowered, end_s: float) -> dict[str, float]:
         mine = (calls["user"] != NONE) & (S["user"]["source"][calls["user"]] == number) & (calls["started"] <= end_s)
         waited_s = end_s - np.maximum(calls["started"][mine], start_s)
         sent = sum(
-            int(S["stat"][int(S["edge"][row]["stat"])]["offered"][COHORT]) for row in _roots(tables, source.name)
+            int(S["stat"][int(S["edge"][row]["stat"])]["offered"][COHORT]) for row in _root_edges(tables, source.name)
         )
         served_s = users * (end_s - start_s) - float(waited_s.sum())
         if users and sent and served_s > 0.0 and len(waited_s):
@@ -61,7 +61,7 @@ def omitted_requests(tables: Lowered, end_s: float) -> dict[str, float]:
     return found
 
 
-def _roots(tables: Lowered, source: str) -> Iterator[int]:
+def _root_edges(tables: Lowered, source: str) -> Iterator[int]:
     """Return the edges that carry a source's requests."""
     return (row for row, edge in enumerate(tables.edges) if edge.is_root and edge.client == f"source:{source}")
 

@@ -47,15 +47,15 @@ class Views:
 
     def known(self, client: str, service: str) -> tuple[str, ...]:
         """The instances of a service that a client knows, in its order."""
-        self._channels(client, service)
+        self._channel_rows(client, service)
         return self._known.get((client, service), self._names[service_of(service)])
 
     def publish(self, client: str, service: str, members: Sequence[str]) -> bool:
         """Set a client's view of a service. Return False if it is unchanged."""
-        channels, view = self._channels(client, service), tuple(members)
+        channels, view = self._channel_rows(client, service), tuple(members)
         if view == self.known(client, service):
             return False
-        row = self._row(service, view)
+        row = self._view_row(service, view)
         self._known[client, service] = view
         for channel in channels:
             self._tables.state["channel"][channel]["listing"] = row
@@ -64,22 +64,22 @@ class Views:
 
     def cut_sessions(self, client: str, service: str, member: str) -> None:
         """Close a client's connections to an instance."""
-        for channel in self._channels(client, service):
+        for channel in self._channel_rows(client, service):
             self.env.control(loop.CUT_SESSIONS, channel, pc=self._tables.instance_row[member])
 
     def show_all(self, client: str, service: str, members: Sequence[str]) -> None:
         """Set the full list of instances that a client knows, including unhealthy ones."""
-        row = self._row(service, tuple(members))
-        for channel in self._channels(client, service):
+        row = self._view_row(service, tuple(members))
+        for channel in self._channel_rows(client, service):
             self._tables.state["channel"][channel]["listed"] = row
 
-    def _channels(self, client: str, service: str) -> list[int]:
+    def _channel_rows(self, client: str, service: str) -> list[int]:
         try:
             return self._tables.clients[client][service]
         except KeyError:
             raise DsimError(f"{client} does not call {service}, so it has no view of it") from None
 
-    def _row(self, service: str, view: tuple[str, ...]) -> int:
+    def _view_row(self, service: str, view: tuple[str, ...]) -> int:
         service = service_of(service)
         ordinals = self._ordinals[service]
         if unknown := [name for name in view if name not in ordinals]:

@@ -80,7 +80,7 @@ def availability_reports(results: Replications, down_below: float = DOWN_BELOW) 
 
 def availability_table(found: Sequence[AvailabilityReport]) -> pd.DataFrame:
     """Return one row per report. Each estimate has a column for its value, and `_low` and `_high` columns."""
-    return frame(map(_row, found)).set_index(["variant", "kind", "name"])
+    return frame(map(_table_row, found)).set_index(["variant", "kind", "name"])
 
 
 def downtime_table(results: Replications, down_below: float = DOWN_BELOW) -> pd.DataFrame:
@@ -146,10 +146,10 @@ def _variant_reports(results: Replications, variant: str, down_below: float) -> 
     model = results.models[variant]
     histories = [by_subject for _, by_subject in _uptime_by_run(results, variant, down_below)]
     subjects = [("source", source.name) for source in model.sources] + [("service", s.name) for s in model.services]
-    objectives = _objectives(model)
+    objectives = _availability_objectives(model)
     for subject in subjects:
         if all(subject in by_subject for by_subject in histories):
-            yield _report(
+            yield _build_report(
                 results, variant, subject, objectives.get(subject), [by_subject[subject] for by_subject in histories]
             )
 
@@ -159,7 +159,7 @@ def _uptime_by_run(
 ) -> Iterator[tuple[Run, dict[ScopeId, UptimeHistory]]]:
     """Yield each run with the uptime of each class and service. An objective below `down_below` replaces it."""
     model = results.models[variant]
-    objectives = _objectives(model)
+    objectives = _availability_objectives(model)
     lag_s = failure_lag_s(model)
     for run in results.of(variant):
         found = {}
@@ -170,7 +170,7 @@ def _uptime_by_run(
         yield run, found
 
 
-def _objectives(model: Outline) -> dict[ScopeId, float | None]:
+def _availability_objectives(model: Outline) -> dict[ScopeId, float | None]:
     return {("source", source.name): source.slo_availability for source in model.sources}
 
 
@@ -179,7 +179,7 @@ def failure_lag_s(model: Outline) -> float:
     return model.patience_s + model.run.window_s
 
 
-def _report(
+def _build_report(
     results: Replications,
     variant: str,
     subject: ScopeId,
@@ -209,7 +209,7 @@ def _report(
         withheld(SCHEDULED) if scheduled else mtbf([history.up_s for history in histories], downtimes),
     ]
     good, used, worst, up_share, mttr_s, mtbf_s = (with_caveats(estimate, caveat, stopped) for estimate in estimates)
-    notes = tuple(_notes(runs, subject, histories))
+    notes = tuple(_report_notes(runs, subject, histories))
     return AvailabilityReport(
         variant, *subject, objective, good, used, worst, over_s, up_share, mttr_s, mtbf_s, len(episodes), len(runs),
         dict(causes), notes,
@@ -264,7 +264,7 @@ SMALL_WINDOW = 20
 """With fewer requests per window than this, one or two failures already count as downtime."""
 
 
-def _notes(runs: Sequence[Run], subject: ScopeId, histories: Sequence[UptimeHistory]) -> Iterator[str]:
+def _report_notes(runs: Sequence[Run], subject: ScopeId, histories: Sequence[UptimeHistory]) -> Iterator[str]:
     lasting = sum(episode.lasts for history in histories for episode in history.episodes)
     if lasting:
         many = "one downtime was" if lasting == 1 else f"{lasting} downtimes were"
@@ -282,7 +282,7 @@ def _notes(runs: Sequence[Run], subject: ScopeId, histories: Sequence[UptimeHist
             yield f"{hanging:,} requests never finished: they count as failed at the time they were sent"
 
 
-def _row(account: AvailabilityReport) -> dict[str, Any]:
+def _table_row(account: AvailabilityReport) -> dict[str, Any]:
     names = ("availability", "nines", "budget_used", "worst_burn_rate", "up_share", "mttr_s", "mtbf_s")
     row = row_of(account, "variant", "kind", "name", "objective", *names, "burn_window_s", "downtimes")
     row["objective"] = math.nan if account.objective is None else account.objective

@@ -161,7 +161,13 @@ class _CapacitySearch:
     def find(self, replications: int) -> Capacity:
         users = None if self.is_open else self.declared_users
         self.search = LoadSearch(
-            self._try, self.most, replications, users, not self.is_open, ceiling=self.ceiling, is_coarse=self.is_coarse
+            self._try_load,
+            self.most,
+            replications,
+            users,
+            not self.is_open,
+            ceiling=self.ceiling,
+            is_coarse=self.is_coarse,
         )
         is_limit = True
         try:
@@ -180,16 +186,16 @@ class _CapacitySearch:
             self.declared_per_s,
             self.declared_users,
             self.goals,
-            self._binding() if is_limit else self.goals[0],
+            self._first_failing_goal() if is_limit else self.goals[0],
             curve,
             self.search.replications,
             self.explained,
             tuple(service.name for service in self.model.services if service.most > len(service.instances)),
             is_limit=is_limit,
         )
-        return self._confirmed(found, replications) if is_limit and not self.is_coarse else found
+        return self._confirm_capacity(found, replications) if is_limit and not self.is_coarse else found
 
-    def _confirmed(self, found: Capacity, replications: int) -> Capacity:
+    def _confirm_capacity(self, found: Capacity, replications: int) -> Capacity:
         """Rerun the load that was found on fresh seeds, and lower it until the claim is not refuted.
 
         At the limit itself the claim is undecided, so only a clear failure or a collapse counts against a load.
@@ -226,7 +232,7 @@ class _CapacitySearch:
         """Round a load down to a whole number of users if all traffic is closed."""
         return load if self.is_open else math.floor(load * self.declared_users + 1e-9) / self.declared_users
 
-    def _try(self, load: float, replications: int) -> LoadTrial:
+    def _try_load(self, load: float, replications: int) -> LoadTrial:
         """Run one load of the search, on the same draws as every other."""
         results = self._run(load, replications, self.seed)
         trial, self.points[load] = self._measure(load, results)
@@ -268,7 +274,7 @@ class _CapacitySearch:
             results.fates(),
         )
 
-    def _binding(self) -> Goal | KeepsUp:
+    def _first_failing_goal(self) -> Goal | KeepsUp:
         """Return the condition that fails at the lowest load."""
         known = self.search.known()
         loads, arrays = np.array([t.load for t in known]), np.stack([t.excess.sum(axis=2) for t in known], axis=2)

@@ -107,12 +107,12 @@ class Capacity:
     @property
     def rate_per_s(self) -> Estimate:
         """Return the capacity in requests per second, summed over all open traffic classes."""
-        return _scaled(self.load, self.declared_per_s)
+        return _scale_estimate(self.load, self.declared_per_s)
 
     @property
     def users(self) -> Estimate:
         """Return the capacity in users, summed over all closed traffic classes."""
-        return _scaled(self.load, self.declared_users)
+        return _scale_estimate(self.load, self.declared_users)
 
     @property
     def at(self) -> LoadPoint:
@@ -168,7 +168,7 @@ class Capacities(NotebookDisplay):
         )
 
 
-def _scaled(estimate: Estimate, factor: float) -> Estimate:
+def _scale_estimate(estimate: Estimate, factor: float) -> Estimate:
     return Estimate(estimate.value * factor, estimate.low * factor, estimate.high * factor, estimate.reason)
 
 

@@ -122,14 +122,14 @@ def compare(
     """
     if not isinstance(margin, int | float) or not 0.0 <= margin < 1.0:
         raise DsimError(f"margin: got {margin!r}; must be a share from 0 to below 1; give e.g. 0.05 for 5 %")
-    baseline = _baseline(results, baseline)
+    baseline = _choose_baseline(results, baseline)
     replications = len(results.of(baseline))
-    found = differences(list(_pairs(results, baseline)), replications, margin, confidence)
-    notes, extra = tuple(_notes(results, baseline)), results.extra_measures()
+    found = differences(list(_variant_pairs(results, baseline)), replications, margin, confidence)
+    notes, extra = tuple(_comparison_notes(results, baseline)), results.extra_measures()
     measured = {variant: results.measured(variant) for variant in results.variants}
     extras = {measure.name: {variant: own[measure.name] for variant, own in measured.items()} for measure in extra}
     changes = tuple(change for measure in extra for change in _extra_measure_changes(measure, measured, baseline))
-    outlooks = _outlooks(results)
+    outlooks = _variant_outlooks(results)
     offered = {variant: measured[variant]["offered_per_s"].value for variant in outlooks}
     bimodal = results.fates()
     changes += tuple(_bimodal_changes(bimodal, found, baseline, replications, confidence))
@@ -141,7 +141,7 @@ def compare(
     )
 
 
-def _outlooks(results: Replications) -> dict[str, Outlook]:
+def _variant_outlooks(results: Replications) -> dict[str, Outlook]:
     if results.scenario is not None and not results.scenario.unknowns and results.scenario.recorded is None:
         return {}
     outlooks = {variant: found for variant in results.variants if (found := results.outlook(variant))}
@@ -180,7 +180,7 @@ def _bimodal_changes(
             yield meaning, entry.variant, text
 
 
-def _baseline(results: Replications, baseline: str | None) -> str:
+def _choose_baseline(results: Replications, baseline: str | None) -> str:
     if len(results.variants) < 2:
         raise DsimError(
             f"comparison: got the results of variant {results.variants[0]} alone; must be at least two; "
@@ -192,15 +192,15 @@ def _baseline(results: Replications, baseline: str | None) -> str:
     return baseline
 
 
-def _pairs(results: Replications, baseline: str) -> Iterator[VariantPair]:
+def _variant_pairs(results: Replications, baseline: str) -> Iterator[VariantPair]:
     """Yield a pair for each variant other than the baseline and each traffic class that both have."""
     for variant in results.variants:
         for source in results.sources:
             if variant != baseline and {variant, baseline} <= set(results.variants_with(source)):
-                yield _pair(results, variant, baseline, source)
+                yield _variant_pair(results, variant, baseline, source)
 
 
-def _pair(results: Replications, variant: str, baseline: str, source: str) -> VariantPair:
+def _variant_pair(results: Replications, variant: str, baseline: str, source: str) -> VariantPair:
     numbers = [sorted(run.replication for run in results.of(name)) for name in (baseline, variant)]
     if numbers[0] != numbers[1]:
         raise DsimError(
@@ -210,7 +210,7 @@ def _pair(results: Replications, variant: str, baseline: str, source: str) -> Va
     return class_pair((results, baseline), (results, variant), source)
 
 
-def _notes(results: Replications, baseline: str) -> Iterator[str]:
+def _comparison_notes(results: Replications, baseline: str) -> Iterator[str]:
     for source in results.sources:
         having = results.variants_with(source)
         lacking = [variant for variant in results.variants if variant not in having]

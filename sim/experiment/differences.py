@@ -109,7 +109,7 @@ def differences(
     p_values = [pair.contrasts[metric].p_value() if pair.is_primary(metric) else math.nan for pair, metric in tests]
     per_test = simultaneous_confidence(sum(not math.isnan(p) for p in p_values), confidence)
     return tuple(
-        _difference(pair, metric, adjusted_p, (confidence, per_test), margin, replications)
+        _judge_difference(pair, metric, adjusted_p, (confidence, per_test), margin, replications)
         for (pair, metric), adjusted_p in zip(tests, holm(p_values), strict=True)
     )
 
@@ -209,7 +209,7 @@ def _missing_reason(estimates: Mapping[str, Estimate]) -> str:
     return "; ".join(f"in {v}, {e.reason}" for v, e in estimates.items() if math.isnan(e.value))
 
 
-def _difference(
+def _judge_difference(
     pair: VariantPair, metric: str, adjusted_p: float, levels: tuple[float, float], margin: float, replications: int
 ) -> Difference:
     """Return the verdict on one metric. `levels` holds the joint confidence level and that of each primary interval."""

@@ -43,14 +43,14 @@ def engine_digest() -> str:
     """Return a digest of dsim's sources, its numerical dependencies, the Python version and the machine
     architecture."""
     digest = hashlib.sha256(json.dumps([versions(), platform.machine()]).encode())
-    for path in sorted(_sources()):
+    for path in sorted(_source_files()):
         digest.update(path.removeprefix(str(PACKAGE)).encode())
         with open(path, "rb") as file:
             digest.update(file.read())
     return digest.hexdigest()
 
 
-def _sources() -> Iterator[str]:
+def _source_files() -> Iterator[str]:
     for folder, folders, files in os.walk(PACKAGE):
         if folder == str(PACKAGE):
             folders[:] = [name for name in folders if name not in READERS]

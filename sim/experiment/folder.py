@@ -77,7 +77,7 @@ def new_folder(target: Path) -> Iterator[Path]:
         unlock_folder(partial)
         partial.chmod(0o755)
         path.parent.mkdir(parents=True, exist_ok=True)
-        _move(partial, path)
+        _move_into_place(partial, path)
     except BaseException:
         unlock_folder(partial)
         shutil.rmtree(partial, ignore_errors=True)
@@ -95,7 +95,7 @@ def check_free(target: Path) -> None:
         raise DsimError(f"{target}: cannot write results there: {os.strerror(errno.EACCES)}; choose another folder")
 
 
-def _move(partial: Path, target: Path) -> None:
+def _move_into_place(partial: Path, target: Path) -> None:
     """Rename the finished folder. If the target has been taken meanwhile, keep it under a similar name and raise."""
     if partial.parent == target:  # a mount point cannot be replaced
         for entry in partial.iterdir():

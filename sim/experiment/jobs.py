@@ -51,7 +51,7 @@ def run_groups(
         folder: the folder for recorded requests.
         first: the first replication to run; earlier ones have been run already.
     """
-    jobs = [(number, job) for number, models in enumerate(groups) for job in _jobs(models, folder, first)]
+    jobs = [(number, job) for number, models in enumerate(groups) for job in _replication_jobs(models, folder, first)]
     runs: list[dict[int, Run]] = [{} for _ in groups]
     sizes = [sum(model.run.replications - first for model in models) for models in groups]
 
@@ -65,7 +65,7 @@ def run_groups(
     return _run_or_read([job for _, job in jobs], take, workers, watch)
 
 
-def _jobs(models: Sequence[Model], folder: Path | None, first: int) -> list[ReplicationJob]:
+def _replication_jobs(models: Sequence[Model], folder: Path | None, first: int) -> list[ReplicationJob]:
     jobs = []
     for model in models:
         for replication in range(first, model.run.replications):

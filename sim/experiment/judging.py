@@ -85,7 +85,7 @@ def judge(results: Replications, claim: Claim, variant: str, *, confidence: floa
             return replace(judged, status="fails", reason=f"and so it is in {claim.of}")
         above, reason = _above_base(claim, samples, base, confidence)
         judged = replace(judged, base=_estimate(measure, other, confidence), reason=reason)
-    status = _status(claim.op, above)
+    status = _claim_status(claim.op, above)
     if status != "undecided":
         return replace(judged, status=status, reason="")
     return replace(judged, value=_extended_to_limit(value, claim.limit)) if claim.of is None else judged
@@ -99,7 +99,7 @@ def _run_problems(runs: Sequence[Run]) -> dict[str, list[str]]:
     }
 
 
-def _status(op: Op, above: Interval) -> Status:
+def _claim_status(op: Op, above: Interval) -> Status:
     """Return a claim's status from `above`, the interval of the metric minus the limit (nan if there is none)."""
     low, high = above
     holds, fails = {

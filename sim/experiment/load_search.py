@@ -103,7 +103,7 @@ class LoadSearch:
         """Return the highest load at which the claim holds, as a factor on the scenario's load. Raises: NoLoadError,
         EveryLoadError."""
         while True:
-            while (load := self._next()) is not None:
+            while (load := self._next_load()) is not None:
                 self.trials[load] = self.run(load, self.replications)
             if self.replications < self.wanted:
                 self.replications = self.wanted
@@ -132,20 +132,20 @@ class LoadSearch:
         fails = next((number for number, trial in enumerate(known) if trial.height >= 0.0), len(known))
         return (known[fails - 1] if fails else None), (known[fails] if fails < len(known) else None)
 
-    def _next(self) -> float | None:
+    def _next_load(self) -> float | None:
         """Return the next load to simulate, or None if the bracket is narrow enough."""
         below, above = self.neighbours()
         if below is None and above is None:
             return self._round_to_users(min(self._start, self.ceiling))
         if above is None:
             assert below is not None
-            return self._higher(below)
+            return self._higher_load(below)
         if below is None:
             return self._lower(above)
         self._start = below.load
-        return self._between(below, above)
+        return self._load_in_bracket(below, above)
 
-    def _higher(self, below: LoadTrial) -> float:
+    def _higher_load(self, below: LoadTrial) -> float:
         if tried := [load for load in self.trials if load > below.load]:
             return min(tried)
         most = self.most if self._is_known else 1.0
@@ -184,7 +184,7 @@ class LoadSearch:
             raise NoLoadError
         return max(self._round_to_users(above.load / 4.0), least)
 
-    def _between(self, below: LoadTrial, above: LoadTrial) -> float | None:
+    def _load_in_bracket(self, below: LoadTrial, above: LoadTrial) -> float | None:
         """Return the next load inside the bracket, or None if the bracket is narrow enough.
 
         It aims just past the interpolated crossing, towards the farther end. Every third step bisects, which helps if

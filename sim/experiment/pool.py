@@ -73,19 +73,19 @@ def run_jobs(
 
     try:
         if isinstance(workers, Executor):
-            _gather(_submit(workers, work, jobs, None), take, board, look)
+            _gather_results(_submit(workers, work, jobs, None), take, board, look)
         elif min(workers, len(jobs)) <= 1:
             _run_sequentially(work, jobs, take, board, look)
         elif side == "threads":
             with ThreadPoolExecutor(min(workers, len(jobs))) as threads:
-                _gather(_submit(threads, work, jobs, board), take, board, look)
+                _gather_results(_submit(threads, work, jobs, board), take, board, look)
         else:
             with ScratchFolder() as folder:
                 path = Path(folder) / "board"
                 board.tofile(path)
                 board = np.memmap(path, float, "r+")
                 with _reusable_processes(min(workers, len(jobs))) as processes:
-                    _gather(_submit(processes, work, jobs, path), take, board, look, are_killed=True)
+                    _gather_results(_submit(processes, work, jobs, path), take, board, look, are_killed=True)
     except BrokenExecutor:
         raise DsimError(
             "a worker process was killed, perhaps for lack of memory; use fewer --workers or a shorter run"
@@ -147,7 +147,7 @@ def _run_job(
     return work(job, report), reached
 
 
-def _gather(
+def _gather_results(
     waiting: Waiting, take: Take[Result], board: ProgressBoard, look: Callable[[int], None], *, are_killed: bool = False
 ) -> None:
     """Pass each result to `take` as it arrives, without keeping it, and report progress periodically.

@@ -50,7 +50,7 @@ class RunStore:
 
     def find(self, key: str) -> Run | None:
         """Return the stored run, or None if it is missing or damaged."""
-        path = self._path(key)
+        path = self._run_path(key)
         try:
             data = path.read_bytes()
             os.utime(path)
@@ -68,7 +68,7 @@ class RunStore:
         if self._broken:
             return
         try:
-            self._write(self._path(key), pack_run(run))
+            self._write(self._run_path(key), pack_run(run))
         except OSError as error:
             self._broken = True
             warnings.warn(
@@ -77,7 +77,7 @@ class RunStore:
                 stacklevel=2,
             )
 
-    def _path(self, key: str) -> Path:
+    def _run_path(self, key: str) -> Path:
         return self._folder / key[0] / key[1:]
 
     def _write(self, path: Path, content: bytes) -> None:

@@ -62,7 +62,7 @@ def run_scenario(
     records = any(model.run.record != "none" for model in models)
     runners = check_workers(workers, executor, records=records)
     start = time.perf_counter()
-    with _folder(records, directory) as (folder, scratch):
+    with _output_folder(records, directory) as (folder, scratch):
         ended: list[Experiment] = []
         stored = run_experiments([models], lambda _, experiment: ended.append(experiment), runners, progress, folder)
         results = results_of(scenario, ended[0], time.perf_counter() - start)
@@ -76,7 +76,7 @@ def run_scenario(
 
 
 @contextmanager
-def _folder(
+def _output_folder(
     records: bool, directory: str | Path | None
 ) -> Iterator[tuple[Path | None, TemporaryDirectory[str] | None]]:
     """Yield the output folder: one that will become `directory`, a temporary one for recorded requests, or None."""

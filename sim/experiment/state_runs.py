@@ -87,7 +87,7 @@ def weigh(states: States, *, replications: int | None = None) -> WeightedStates:
     return WeightedStates(
         tuple(runs),
         {name: _weighted_availability(states, runs, [run.availability[name] for run in runs]) for name in names},
-        tuple(_notes(states, chosen)),
+        tuple(_state_notes(states, chosen)),
     )
 
 
@@ -124,7 +124,7 @@ def _weighted_availability(states: States, runs: Sequence[StateRun], shares: Seq
     return Estimate(value, max(value - half_width - missing, 0.0), min(value + half_width + missing, 1.0))
 
 
-def _notes(states: States, chosen: Sequence[FailureState]) -> list[str]:
+def _state_notes(states: States, chosen: Sequence[FailureState]) -> list[str]:
     found = list(states.notes)
     left_out = 1.0 - sum(state.probability.value for state in chosen)
     if len(chosen) < len(states.states) and left_out > 1.0 - COVERED:

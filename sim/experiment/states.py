@@ -103,7 +103,7 @@ class States(NotebookDisplay):
         if service not in self.instances:
             return Estimate(1.0, 1.0, 1.0, "no fault at random takes any of its instances down")
         seconds = [float(counts.up[service][:k].sum()) for counts in self.seen]
-        below = self._share(seconds, sum(int(counts.falls[service][k]) for counts in self.seen))
+        below = self._estimate_time_share(seconds, sum(int(counts.falls[service][k]) for counts in self.seen))
         return Estimate(1.0 - below.value, 1.0 - below.high, 1.0 - below.low, below.reason)
 
     def share_of(self, replication: int, state: FailureState) -> float:
@@ -123,15 +123,15 @@ class States(NotebookDisplay):
         visits = [counts.visits.get(key, 0) for counts in self.seen]
         up, faults = next(counts.example[key] for counts in self.seen if key in counts.example)
         duration_s = ratio_estimate(seconds, visits, "never seen")
-        return FailureState(up, self._share(seconds, sum(visits)), duration_s, sum(visits), faults, key)
+        return FailureState(up, self._estimate_time_share(seconds, sum(visits)), duration_s, sum(visits), faults, key)
 
-    def _share(self, seconds: Sequence[float], visits: int) -> Estimate:
+    def _estimate_time_share(self, seconds: Sequence[float], visits: int) -> Estimate:
         """Estimate a fraction of time. With fewer than 10 visits, the interval is at least that of their Poisson count.
 
         Without any visit it is an upper bound, which assumes that a visit lasts as long as the longest mean repair.
         """
         if visits == 0 and sum(seconds) == 0.0:
-            repair_s = max(_renewal(fault).mttr.mean() for fault in _random_faults(self.model))
+            repair_s = max(_renewal_schedule(fault).mttr.mean() for fault in _random_faults(self.model))
             high = exact_rate(0, self.total_s)[1] * repair_s
             return Estimate(0.0, 0.0, min(high, 1.0), f"never seen in {self.total_s / YEAR_S:.3g} years: a bound")
         share = mean_estimate([second / self.duration_s for second in seconds])
@@ -183,7 +183,9 @@ def failure_states(
             "write e.g. dies: {crash: app-2, mtbf: exponential(30d), mttr: exponential(10min)}"
         )
     seed = model.run.seed if seed is None else seed
-    per_s = sum(1.0 / (_renewal(fault).mtbf.mean() + _renewal(fault).mttr.mean()) for fault in counted)
+    per_s = sum(
+        1.0 / (_renewal_schedule(fault).mtbf.mean() + _renewal_schedule(fault).mttr.mean()) for fault in counted
+    )
     duration_s = EPISODES / (replications * per_s) if years is None else years * YEAR_S
     if duration_s * replications * per_s > MOST_EPISODES:
         most = MOST_EPISODES / (replications * per_s * YEAR_S)
@@ -195,7 +197,7 @@ def failure_states(
         if struck & {instance.name for instance in service.instances}
     }
     seen = tuple(_simulate_replication(model, seed, number, duration_s, instances) for number in range(replications))
-    return States(model, duration_s, replications, seed, instances, tuple(_notes(model)), seen)
+    return States(model, duration_s, replications, seed, instances, tuple(_ignored_fault_notes(model)), seen)
 
 
 def _random_faults(model: Model) -> list[Fault]:
@@ -203,7 +205,7 @@ def _random_faults(model: Model) -> list[Fault]:
     return [fault for fault in model.faults if isinstance(fault.when, Renewal) and _instances_down(model, fault)]
 
 
-def _notes(model: Model) -> list[str]:
+def _ignored_fault_notes(model: Model) -> list[str]:
     """Return a note for each fault that the states ignore."""
     counted = {fault.cause for fault in _random_faults(model)}
     scheduled = {fault.cause for fault in model.faults if not isinstance(fault.when, Renewal)} - counted
@@ -215,7 +217,7 @@ def _notes(model: Model) -> list[str]:
     return [f"Fault “{cause}” is not in the states: it {text}." for causes, text in texts for cause in sorted(causes)]
 
 
-def _renewal(fault: Fault) -> Renewal:
+def _renewal_schedule(fault: Fault) -> Renewal:
     assert isinstance(fault.when, Renewal)
     return fault.when
 
@@ -234,7 +236,7 @@ def _instances_down(model: Model, fault: Fault) -> frozenset[str]:
 def _episode_spans(fault: Fault, seed: int, replication: int, duration_s: float) -> Spans:
     """Return the fault's episodes that start before `duration_s`, truncated there."""
     blocks = []
-    for block in random_episodes(fault, _renewal(fault), seed, replication, at_once=4096):
+    for block in random_episodes(fault, _renewal_schedule(fault), seed, replication, at_once=4096):
         blocks.append(block)
         if block[-1, 0] >= duration_s:
             break
@@ -254,7 +256,7 @@ def _simulate_replication(
     times, whose, deltas = [], [], []
     for index, service in enumerate(entry for entry in model.services if entry.name in instances):
         for one in service.instances:
-            down = _union(downs.get(one.name, []))
+            down = _union_of_spans(downs.get(one.name, []))
             times.append(down.ravel())
             whose.append(np.full(down.size, index))
             deltas.append(np.tile([-1, 1], len(down)))
@@ -270,7 +272,7 @@ def _simulate_replication(
     return _count_states(np.concatenate([[0.0], at_s[last]]), up, spans_of, duration_s)
 
 
-def _union(spans: Sequence[Spans]) -> Spans:
+def _union_of_spans(spans: Sequence[Spans]) -> Spans:
     """Return the union of several sets of intervals."""
     if len(spans) < 2:
         return spans[0] if spans else np.empty((0, 2))

@@ -155,7 +155,7 @@ def run_sweep(
         point = points[indices[number]]
         results = results_of(scenario, experiment, 0.0)
         sources = results.models[point.variant].sources
-        objectives.update({source.name: found for source in sources if (found := _objective(source)) is not None})
+        objectives.update({source.name: found for source in sources if (found := _class_objective(source)) is not None})
         estimates = {source.name: results.with_extras(point.variant, source.name, extras) for source in sources}
         relevant.update(measure.name for measure in results.extra_measures())
         stopped = results.unstable().get(point.variant, "")
@@ -204,7 +204,7 @@ def _resolve_points(
     return points, groups
 
 
-def _objective(source: SourceOutline) -> Objective | None:
+def _class_objective(source: SourceOutline) -> Objective | None:
     """Return a class's objective. Without an availability objective, the p99 must be within the declared latency."""
     if source.slo_availability is not None:
         return Objective("availability", source.slo_availability, at_least=True)

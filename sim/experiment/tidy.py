@@ -37,8 +37,8 @@ ObjectKey = tuple[str, str]
 def tables_of(runs: Sequence[Run]) -> dict[str, pd.DataFrame]:
     """Return the tidy tables of the runs, by name."""
     return {
-        "metrics": _metrics(runs),
-        "histograms": _histograms(runs),
+        "metrics": _metrics_table(runs),
+        "histograms": _histogram_table(runs),
         "timeseries": concat_runs(runs, lambda run: run.series),
         "control": _with_categories(concat_runs(runs, lambda run: run.control)),
     }
@@ -51,8 +51,8 @@ def run_fields(
 
     Raises: KeyError, ValueError if the tables are incomplete.
     """
-    numbers = _numbers(tables["metrics"])
-    bins = _bins(tables["histograms"])
+    numbers = _metric_values(tables["metrics"])
+    bins = _histogram_bins(tables["histograms"])
     series = dict(iter(tables["timeseries"].groupby(["variant", "replication"], sort=False)))
     lines = dict(iter(tables["control"].groupby(["variant", "replication"], sort=False, observed=True)))
     found = {}
@@ -60,22 +60,22 @@ def run_fields(
         subjects = numbers[key]
         found[key] = {
             "scopes": [
-                _scope(subject, values, bins.get((key, subject), NO_BINS))
+                _read_scope(subject, values, bins.get((key, subject), NO_BINS))
                 for subject, values in subjects.items()
                 if "offered" in values
             ],
-            "gauges": [_gauge(subject, values) for subject, values in subjects.items() if "utilization" in values],
+            "gauges": [_read_gauge(subject, values) for subject, values in subjects.items() if "utilization" in values],
             "windows": series_of(series[key].drop(columns=["variant", "replication"])),
-            "journal": _journal(lines[key]) if key in lines else [],
+            "journal": _read_journal(lines[key]) if key in lines else [],
         }
     return found
 
 
-def _journal(lines: pd.DataFrame) -> list[JournalEntry]:
+def _read_journal(lines: pd.DataFrame) -> list[JournalEntry]:
     return [JournalEntry(*row) for row in lines[list(JournalEntry._fields)].itertuples(index=False, name=None)]
 
 
-def _metrics(runs: Sequence[Run]) -> pd.DataFrame:
+def _metrics_table(runs: Sequence[Run]) -> pd.DataFrame:
     rows = [
         (run.variant, run.replication, subject.kind, subject.name, metric, float(value))
         for run in runs
@@ -91,7 +91,7 @@ def _numbers_of(subject: Scope | Gauge) -> dict[str, float]:
     return {name: getattr(subject, name) for name in (*AVERAGES, *([THROTTLED] if subject.throttled_share else []))}
 
 
-def _histograms(runs: Sequence[Run]) -> pd.DataFrame:
+def _histogram_table(runs: Sequence[Run]) -> pd.DataFrame:
     scopes = [(run, scope) for run in runs for scope in run.scopes]
     subjects = [(run.variant, run.replication, scope.kind, scope.name) for run, scope in scopes]
     lengths = [len(scope.latency.bins) for _, scope in scopes]
@@ -111,23 +111,23 @@ def _with_categories(table: pd.DataFrame) -> pd.DataFrame:
 NO_BINS = (np.empty(0, np.int32), np.empty(0, np.int64))
 
 
-def _numbers(metrics: pd.DataFrame) -> dict[Replication, dict[ObjectKey, dict[str, float]]]:
+def _metric_values(metrics: pd.DataFrame) -> dict[Replication, dict[ObjectKey, dict[str, float]]]:
     found: dict[Replication, dict[ObjectKey, dict[str, float]]] = {}
     for variant, replication, kind, name, metric, value in zip(*(metrics[c].tolist() for c in METRICS), strict=True):
         found.setdefault((variant, replication), {}).setdefault((kind, name), {})[metric] = value
     return found
 
 
-def _bins(histograms: pd.DataFrame) -> dict[tuple[Replication, ObjectKey], tuple[np.ndarray, np.ndarray]]:
+def _histogram_bins(histograms: pd.DataFrame) -> dict[tuple[Replication, ObjectKey], tuple[np.ndarray, np.ndarray]]:
     keys = list(HISTOGRAMS[:4])
     bins, counts = (histograms[column].to_numpy() for column in HISTOGRAMS[4:])
     groups: Mapping[Any, Any] = histograms.groupby(keys, sort=False, observed=True).indices
     return {((v, r), (kind, name)): (bins[rows], counts[rows]) for (v, r, kind, name), rows in groups.items()}
 
 
-def _scope(subject: ObjectKey, values: Mapping[str, float], bins: tuple[np.ndarray, np.ndarray]) -> Scope:
+def _read_scope(subject: ObjectKey, values: Mapping[str, float], bins: tuple[np.ndarray, np.ndarray]) -> Scope:
     kind: Any = subject[0]
-    cohort, total = _counts(values, ""), _counts(values, "total_")
+    cohort, total = _read_counts(values, ""), _read_counts(values, "total_")
     mean_s, variance_s2, min_s, max_s = (values[f"latency_{moment}"] for moment in LATENCIES)
     latency = LatencyStats(cohort.outcomes.get("ok", 0), mean_s, variance_s2, min_s, max_s, *bins)
     throughput, goodput = (values[rate] for rate in RATES)
@@ -140,7 +140,7 @@ def _scope(subject: ObjectKey, values: Mapping[str, float], bins: tuple[np.ndarr
     return Scope(kind, subject[1], cohort, total, latency, throughput, goodput, *counted)
 
 
-def _counts(values: Mapping[str, float], prefix: str) -> Counts:
+def _read_counts(values: Mapping[str, float], prefix: str) -> Counts:
     offered, good, unfinished = (int(values[prefix + name]) for name in COUNTS)
     return Counts(offered, _counts_with_prefix(values, prefix + "outcome_"), unfinished, good)
 
@@ -149,6 +149,6 @@ def _counts_with_prefix(values: Mapping[str, float], prefix: str) -> dict[str, i
     return {name.removeprefix(prefix): int(value) for name, value in values.items() if name.startswith(prefix)}
 
 
-def _gauge(subject: ObjectKey, values: Mapping[str, float]) -> Gauge:
+def _read_gauge(subject: ObjectKey, values: Mapping[str, float]) -> Gauge:
     kind: Any = subject[0]
     return Gauge(kind, subject[1], **{name: values[name] for name in (*AVERAGES, THROTTLED) if name in values})

@@ -99,7 +99,7 @@ def _truncation_points(suffix: str, runs: Sequence[Run]) -> list[_TruncationPoin
     table["batch"] = (table["window_start_s"] / step_s).round().astype(int) // BATCH
     table = table[table["batch"] < batches]
     found = []
-    for series, means in ((IN_SYSTEM, _in_system(table)), (LATENCY, _latency(table))):
+    for series, means in ((IN_SYSTEM, _in_system(table)), (LATENCY, _batch_latencies(table))):
         if len(means):
             found.append(
                 _TruncationPoint(_as_written(mser_cut(means) * batch_s), batches * batch_s, f"{series}{suffix}")
@@ -118,7 +118,7 @@ def _in_system(table: pd.DataFrame) -> np.ndarray:
     return instances.groupby("batch")["in_system"].sum().to_numpy(dtype=float)
 
 
-def _latency(table: pd.DataFrame) -> np.ndarray:
+def _batch_latencies(table: pd.DataFrame) -> np.ndarray:
     """Return the mean latency of successful requests per batch; an empty batch takes the next one's value."""
     sources = table[table["kind"] == "source"]
     total_s = (sources["latency_mean_s"].fillna(0.0) * sources["ok"]).groupby(sources["batch"]).sum()

@@ -99,7 +99,7 @@ class CommandLine:
 def infer_server(line: CommandLine) -> ServerRuntime:
     """Infer the language, processes and threads of a server. Defaults count as guesses, because a configuration file
     may override them."""
-    language = _language(line)
+    language = _infer_language(line)
     if language == "nodejs":
         instances = line.option("-i", "--instances") if line.runs("pm2|pm2-runtime") else None
         return ServerRuntime(language, instances, None, is_event_loop=True)
@@ -135,7 +135,7 @@ def configured_workers(line: CommandLine) -> tuple[Fact | None, Fact | None]:
     return processes or line.number("GUNICORN_WORKERS"), threads
 
 
-def _language(line: CommandLine) -> str:
+def _infer_language(line: CommandLine) -> str:
     """Infer the language from the command, else the image, else a variable. Return "" if none identifies it."""
     by_image = next((language for language, images in _IMAGES.items() if re.fullmatch(images, line.product)), "")
     by_command = next((language for language, programs in _PROGRAMS.items() if line.runs(programs)), "")

@@ -69,13 +69,13 @@ class EndpointDirectory:
         if not endpoint:
             if len(endpoints) != 1 and MAIN not in endpoints:
                 choices = listed([f"{service}.{name}" for name in endpoints], "or")
-                self._fail(f"got {service}, which has several endpoints; must be {choices}", service)
+                self._raise_problem(f"got {service}, which has several endpoints; must be {choices}", service)
             return service, next(iter(endpoints)) if len(endpoints) == 1 else MAIN
         if endpoint not in endpoints:
             names = [f"{service}.{name}" for name in endpoints]
             near = suggestion(endpoint, endpoints).replace("did you mean ", f"did you mean {service}.")
             text = f"got the unknown endpoint {reference}; must be {listed(names, 'or')}{near}"
-            self._fail(text, service, "endpoints", endpoint)
+            self._raise_problem(text, service, "endpoints", endpoint)
         return service, endpoint
 
     def queue(self, reference: str) -> tuple[str, str]:
@@ -93,9 +93,9 @@ class EndpointDirectory:
         """Raise MistakesError if there is no such service."""
         if service not in self._endpoints:
             names = {*self._endpoints, *self.findings.names_removed("services")}
-            self._fail(unknown("service", service, names), service)
+            self._raise_problem(unknown("service", service, names), service)
 
-    def _fail(self, text: str, *place: str) -> None:
+    def _raise_problem(self, text: str, *place: str) -> None:
         judged = self.findings.can_judge(("services", *place), ("stores", place[0]))
         raise MistakesError([InputProblem((), text)] if judged else [])
 
@@ -175,7 +175,7 @@ class CallPolicyResolver:
         except MistakesError as error:
             self.findings.add_error(_last_layer_with(str(error.found[0].location[0]), layers), error)
             return CallPolicy(Balance(DEFAULT_BALANCE))
-        policy = replace(policy, mirror=self._mirror(policy, layers))
+        policy = replace(policy, mirror=self._resolve_mirror(policy, layers))
         self._check_cache(policy, layers)
         for service in services:
             policy = self._adapted_to(policy, service, layers, wide, lost)
@@ -257,7 +257,7 @@ class CallPolicyResolver:
             self.findings.add(layer, location, text, ("services", service, "endpoints"))
         return policy
 
-    def _mirror(self, policy: CallPolicy, layers: Sequence[CallPolicyForm]) -> Mirror | None:
+    def _resolve_mirror(self, policy: CallPolicy, layers: Sequence[CallPolicyForm]) -> Mirror | None:
         """Return the mirror target of a policy. Mirrored calls keep the timeout and transport, but have no retries or
         filters."""
         layer = next((layer for layer in reversed(layers) if "mirror" in layer.model_fields_set), None)

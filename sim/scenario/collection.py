@@ -27,7 +27,7 @@ def load_expecting(
     """
     found: dict[str, Scenario] = {}
     errors: list[str] = []
-    for file in _files(paths):
+    for file in _scenario_files(paths):
         try:
             scenario = load(file, overrides, plugins=plugins)
         except ScenarioErrors as error:
@@ -41,7 +41,7 @@ def load_expecting(
     return found
 
 
-def _files(paths: Iterable[Path]) -> Iterator[Path]:
+def _scenario_files(paths: Iterable[Path]) -> Iterator[Path]:
     for path in paths:
         if not path.is_dir():
             yield path

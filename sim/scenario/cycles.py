@@ -19,16 +19,16 @@ Programs = Mapping[EndpointName, Sequence[Any]]
 
 def certain_cycles(programs: Programs) -> list[tuple[EndpointName, ...]]:
     """Return each cycle of certain calls once, as its endpoints in call order, starting with the first in the file."""
-    failing = _failing(programs)
+    failing = _endpoints_that_can_fail(programs)
     calls = {name: sequence_certain_calls(steps, failing).calls for name, steps in programs.items()}
     try:
         TopologicalSorter(calls).prepare()
     except CycleError:
-        return _cycles(calls)
+        return _find_cycles(calls)
     return []
 
 
-def _cycles(calls: Mapping[EndpointName, Sequence[EndpointName]]) -> list[tuple[EndpointName, ...]]:
+def _find_cycles(calls: Mapping[EndpointName, Sequence[EndpointName]]) -> list[tuple[EndpointName, ...]]:
     import networkx as nx
 
     graph = nx.DiGraph(calls)
@@ -41,7 +41,7 @@ def _cycles(calls: Mapping[EndpointName, Sequence[EndpointName]]) -> list[tuple[
     return list(found.values())
 
 
-def _failing(programs: Programs) -> frozenset[EndpointName]:
+def _endpoints_that_can_fail(programs: Programs) -> frozenset[EndpointName]:
     """Return the endpoints that can fail by design, as a least fixed point."""
     failing: frozenset[EndpointName] = frozenset()
     while True:

@@ -27,10 +27,10 @@ def notes(scenario: Scenario, variants: Sequence[str] = ()) -> tuple[Note, ...]:
     policies = [
         Note(text, "", variants=() if len(names) == everywhere else (*names,)) for text, names in having.items()
     ]
-    return (*_caveats(scenario, chosen), *lines, *policies)
+    return (*_collect_caveats(scenario, chosen), *lines, *policies)
 
 
-def _caveats(scenario: Scenario, variants: Sequence[str]) -> Iterator[Caveat]:
+def _collect_caveats(scenario: Scenario, variants: Sequence[str]) -> Iterator[Caveat]:
     affected: dict[str, list[str]] = {}
     for variant in variants:
         for text in dict.fromkeys(_idle_warm_ups(scenario.models[variant])):

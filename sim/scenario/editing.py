@@ -29,9 +29,9 @@ def with_value(text: str, path: Sequence[str], value: Any) -> str:
     node = whole = root_span(text)
     keys: list[str] = []
     for depth, part in enumerate(path):
-        key = _spelling(node, keys, part)
+        key = _key_as_written(node, keys, part)
         if key is None:
-            entries = _changed(None, path[depth:], value)
+            entries = _with_value_at_path(None, path[depth:], value)
             if value is None:
                 return text
             if depth == 0 and len(path) > 1 and not whole.is_flow:
@@ -40,9 +40,9 @@ def with_value(text: str, path: Sequence[str], value: Any) -> str:
         parent, node, rest = node, node.entries[key], path[depth + 1 :]
         keys.append(key)
         if rest and not node.entries:
-            return _replaced(text, node, _changed(_data(text, keys), rest, value))
+            return _replace_value_text(text, node, _with_value_at_path(_data_at_path(text, keys), rest, value))
     if value is not None:
-        return _replaced(text, node, value)
+        return _replace_value_text(text, node, value)
     if len(parent.entries) == 1:
         return with_value(text, keys[:-1], None)
     if parent.is_flow:
@@ -67,7 +67,7 @@ def _with_section(text: str, name: str, entries: Mapping[str, Any], whole: TextS
     return text[: line_end.start()] + section + text[line_end.start() :]
 
 
-def _spelling(node: TextSpan, keys: Sequence[str], part: str) -> str | None:
+def _key_as_written(node: TextSpan, keys: Sequence[str], part: str) -> str | None:
     """Return the key as the file spells it, which may be an alias such as `replicas`."""
     if part in node.entries:
         return part
@@ -75,25 +75,27 @@ def _spelling(node: TextSpan, keys: Sequence[str], part: str) -> str | None:
     return next((key for key in node.entries if key_path(".".join([*keys, key])) == wanted), None)
 
 
-def _data(text: str, keys: Sequence[str]) -> Any:
+def _data_at_path(text: str, keys: Sequence[str]) -> Any:
     value: Any = read_tree(text, "")[0]
     for key in keys:
         value = value[key]
     return value
 
 
-def _changed(data: Any, path: Sequence[str], value: Any) -> Any:
+def _with_value_at_path(data: Any, path: Sequence[str], value: Any) -> Any:
     """Return a copy of plain data with a value at a path."""
     if not path:
         return value
     if isinstance(data, list) and path[0].isdigit():
-        return [_changed(item, path[1:], value) if n == int(path[0]) else item for n, item in enumerate(data)]
+        return [
+            _with_value_at_path(item, path[1:], value) if n == int(path[0]) else item for n, item in enumerate(data)
+        ]
     entries = dict(data) if isinstance(data, Mapping) else {}
-    entries[path[0]] = _changed(entries.get(path[0]), path[1:], value)
+    entries[path[0]] = _with_value_at_path(entries.get(path[0]), path[1:], value)
     return {key: item for key, item in entries.items() if key != path[0] or item is not None}
 
 
-def _replaced(text: str, node: TextSpan, value: Any) -> str:
+def _replace_value_text(text: str, node: TextSpan, value: Any) -> str:
     gap = re.compile(r"\s*:[ \t]*").match(text, node.key_end)
     is_on_line = gap is not None and gap.end() < node.end and text[gap.end()] not in "\r\n#"
     lead = gap[0] if gap and is_on_line else ": "
@@ -119,7 +121,7 @@ def relocated(scenario: Scenario, folder: Path) -> str:
             return name
         return Path(os.path.relpath(os.path.realpath(home / name), folder.resolve())).as_posix()
 
-    for start, end, value in reversed(list(_scalars(text))):
+    for start, end, value in reversed(list(_scalar_spans(text))):
         new = moved(value)
         if new == value and "(" in value:  # the short form, such as trace(arrivals.csv)
             head, _, arguments = value.partition("(")
@@ -129,7 +131,7 @@ def relocated(scenario: Scenario, folder: Path) -> str:
     return text
 
 
-def _scalars(text: str) -> Iterator[tuple[int, int, str]]:
+def _scalar_spans(text: str) -> Iterator[tuple[int, int, str]]:
     for event in syntax.events(text):
         if isinstance(event, ScalarEvent) and event.style not in ("|", ">") and event.value:
             assert event.start_mark and event.end_mark

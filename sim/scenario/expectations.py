@@ -99,7 +99,7 @@ def read_expectations(
         return (), [(tree.marks["expect"], text)]
     for item, mark in zip(given, given.marks, strict=True):
         try:
-            expectation = _expectation(item, variants, explored)
+            expectation = _parse_expectation(item, variants, explored)
             found += [expectation] if expectation else []
         except MistakesError as error:
             problems += [(locate(item, m.location) if isinstance(item, Map) else mark, m.text) for m in error.found]
@@ -136,7 +136,7 @@ def _parse_claim(text: str) -> Claim:
     return Claim(text, metric, cast(Op, op), number, reference, source)
 
 
-def _expectation(item: Any, variants: Mapping[str, ClaimContext], explored: bool) -> Expectation | None:
+def _parse_expectation(item: Any, variants: Mapping[str, ClaimContext], explored: bool) -> Expectation | None:
     form = read_as(ExpectForm, item)
     if form.variant is not None and form.variant not in variants:
         with inside("variant"):

@@ -23,9 +23,9 @@ def read_scenario(path: str | Path) -> str:
         if str(path) == STANDARD_INPUT:
             return decode(sys.stdin.buffer.read(MAX_FILE_BYTES), "-")
         if file.is_dir():
-            raise ScenarioErrors([f"{path}: is a directory; give one scenario file{_examples(file)}"])
+            raise ScenarioErrors([f"{path}: is a directory; give one scenario file{_example_file_hint(file)}"])
         if not file.exists():
-            raise ScenarioErrors([f"{path}: there is no such file{_advice(file)}"])
+            raise ScenarioErrors([f"{path}: there is no such file{_missing_file_hint(file)}"])
         if not file.is_file():
             raise ScenarioErrors([f"{path}: is not a regular file; give a scenario file in YAML"])
         with file.open("rb") as stream:
@@ -69,7 +69,7 @@ def decode(data: bytes, name: str) -> str:
     return text
 
 
-def _examples(folder: Path) -> str:
+def _example_file_hint(folder: Path) -> str:
     if (folder / "manifest.json").is_file():
         return f"; this one has results, which dsim compare {folder} shows"
     found = sorted(entry.name for entry in folder.iterdir() if entry.suffix in SUFFIXES)
@@ -84,7 +84,7 @@ def similar_scenario_file(file: Path) -> str:
     return paths[close[0]] if close else ""
 
 
-def _advice(file: Path) -> str:
+def _missing_file_hint(file: Path) -> str:
     if not file.parent.is_dir():
         return f", nor a directory {file.parent}"
     close = similar_scenario_file(file)

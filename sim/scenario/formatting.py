@@ -37,12 +37,12 @@ def formatted(text: str, file: Path) -> tuple[str, list[str]]:
     file."""
 
     def meaning(text: str) -> Any:
-        return _meaning(load_text(text, str(file), folder=file.parent))
+        return _comparable_content(load_text(text, str(file), folder=file.parent))
 
     with record_spellings() as noted:
         meant = meaning(text)
     noted |= {old[-1]: {new: None} for old, new in RENAMES.items()}
-    tidy = _tidy(text, str(file))
+    tidy = _format_text(text, str(file))
 
     def is_same(changes: list[Respelling]) -> bool:
         with suppress(DsimError):
@@ -62,7 +62,7 @@ def formatted(text: str, file: Path) -> tuple[str, list[str]]:
     return result.replace("\n", "\r\n") if "\r\n" in text else result, messages
 
 
-def _meaning(scenario: Scenario) -> Any:
+def _comparable_content(scenario: Scenario) -> Any:
     claims = [
         (expectation.variant, [replace(claim, text="") for claim in expectation.claims])
         for expectation in scenario.expectations
@@ -70,7 +70,7 @@ def _meaning(scenario: Scenario) -> Any:
     return scenario.name, scenario.texts, scenario.models, claims, len(scenario.play)
 
 
-def _tidy(text: str, name: str) -> str:
+def _format_text(text: str, name: str) -> str:
     tidy = clean_pasted_text(text.replace("\r\n", "\n"), name)
     try:
         list(events(tidy))

@@ -65,7 +65,7 @@ class _Includer:
     def tree(self, text: str, chain: tuple[_IncludedFile, ...]) -> Map:
         """Return one file's tree merged over its includes. The file is the last entry of `chain`."""
         here = chain[-1]
-        own, problems = read_tree(text, here.shown, self._folder(here) if len(chain) > 1 else None)
+        own, problems = read_tree(text, here.shown, self._folder_of(here) if len(chain) > 1 else None)
         self.problems += problems
         canonicalize_keys(own, scenario_node())
         self.renamed += apply_renames(own, here.shown)
@@ -74,14 +74,14 @@ class _Includer:
         if KEY not in own:
             return own
         seen: set[str] = set()
-        parts = [self._included(name, mark, chain, seen) for name, mark in self._names(own)]
+        parts = [self._read_included_file(name, mark, chain, seen) for name, mark in self._names(own)]
         first, *others = [part for part in parts if part is not None] or [Map(own.mark)]
         for part in (*others, copy_tree(without(own, KEY))):
             merge_document(first, part, self.problems)
         first.mark = own.mark
         return first
 
-    def _folder(self, file: _IncludedFile) -> Path:
+    def _folder_of(self, file: _IncludedFile) -> Path:
         return self.folder / file.relative.parent
 
     def _names(self, own: Map) -> Iterator[tuple[str, Mark]]:
@@ -93,27 +93,31 @@ class _Includer:
         for name, mark in items:
             if not isinstance(name, str) or not name.strip() or not name.isprintable():
                 text = f"got {show(name)}; must be the path of a scenario file, or a list of them"
-                self._refuse(mark, f"{text}; write e.g. include: parts/network.yaml")
+                self._add_error(mark, f"{text}; write e.g. include: parts/network.yaml")
             elif self.is_foreign:
-                self._refuse(mark, f"got {show(name)}; a scenario from an untrusted source must not include files")
+                self._add_error(mark, f"got {show(name)}; a scenario from an untrusted source must not include files")
             elif os.path.isabs(name):
-                self._refuse(mark, f"got {show(name)}; must be a path relative to this file")
+                self._add_error(mark, f"got {show(name)}; must be a path relative to this file")
             else:
                 yield str(name), mark
 
-    def _included(self, name: str, mark: Mark, chain: tuple[_IncludedFile, ...], seen: set[str]) -> Map | None:
+    def _read_included_file(
+        self, name: str, mark: Mark, chain: tuple[_IncludedFile, ...], seen: set[str]
+    ) -> Map | None:
         relative = chain[-1].relative.parent / name
         file = _IncludedFile(str(self.folder / relative), relative, os.path.realpath(self.folder / relative))
         cycle = [above.shown for above in chain if above.real == file.real]
         if cycle:
             cycle_text = " → ".join([*(above.shown for above in chain), *cycle])
-            self._refuse(mark, f"{cycle_text} is a cycle; includes must not be recursive; remove one of these includes")
+            self._add_error(
+                mark, f"{cycle_text} is a cycle; includes must not be recursive; remove one of these includes"
+            )
         elif file.real in seen:
-            self._refuse(mark, f"got {show(name)} a second time; remove one of the two")
+            self._add_error(mark, f"got {show(name)} a second time; remove one of the two")
         elif len(chain) > MAX_INCLUDE_DEPTH:
-            self._refuse(mark, f"files included more than {MAX_INCLUDE_DEPTH} deep; must be flatter")
+            self._add_error(mark, f"files included more than {MAX_INCLUDE_DEPTH} deep; must be flatter")
         elif self.reads >= MAX_FILES:
-            self._refuse(mark, f"got more than {MAX_FILES} included files; must be fewer")
+            self._add_error(mark, f"got more than {MAX_FILES} included files; must be fewer")
         else:
             self.reads += 1
             seen.add(file.real)
@@ -125,7 +129,7 @@ class _Includer:
             text = read_scenario(file.shown)
         except ScenarioErrors as error:
             for message in error.messages:
-                self._refuse(mark, message)
+                self._add_error(mark, message)
             return None
         try:
             return self.tree(text, (*chain, file))
@@ -133,7 +137,7 @@ class _Includer:
             self.messages += error.messages
             return None
 
-    def _refuse(self, mark: Mark, text: str) -> None:
+    def _add_error(self, mark: Mark, text: str) -> None:
         self.messages.append(mark.text(self.scenario) + text)
 
     def _count(self, tree: Map, text: str, here: _IncludedFile) -> None:

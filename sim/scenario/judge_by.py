@@ -13,7 +13,7 @@ from sim.model.forms.schemas import any_of
 MAX_LABEL_LENGTH = 40
 
 
-def _measures() -> dict[str, str]:
+def _measures_by_claim() -> dict[str, str]:
     """Return the names of the measures, keyed by their names in claims."""
     return {claim: measure.name for claim, measure in CLAIMED.items() if measure.table != "claims"} | {
         "done": "done_share"
@@ -23,14 +23,14 @@ def _measures() -> dict[str, str]:
 def _read_judge_by(value: Any) -> tuple[str, str]:
     """Return the name of the measure, and the file's own label for it."""
     claim, words = next(iter(value.items())) if isinstance(value, Mapping) and len(value) == 1 else (value, "")
-    if not isinstance(claim, str) or claim not in _measures():
-        hint = suggestion(claim, list(_measures())) if isinstance(claim, str) else ""
+    if not isinstance(claim, str) or claim not in _measures_by_claim():
+        hint = suggestion(claim, list(_measures_by_claim())) if isinstance(claim, str) else ""
         raise MistakeError(
             f"got {show(value)}; must be one metric of claims, such as p50, or {{p50: time of a job}}{hint}"
         )
     if not isinstance(words, str) or len(words) > MAX_LABEL_LENGTH or not words.isprintable():
         raise MistakeError(f"got {show(words)}; must be a label for {claim}, at most {MAX_LABEL_LENGTH} characters")
-    return _measures()[claim], words
+    return _measures_by_claim()[claim], words
 
 
 _NAME = {"type": "string", "pattern": r"^[a-z]\w*$"}

@@ -94,10 +94,10 @@ def _may_coexist(option: Schema, given: Collection[str], key: str) -> bool:
     if _schema_at(option, key) is None or len(given) >= option.get("maxProperties", len(given) + 1):
         return False
     rules = [option, *option.get("allOf", ()), *(option["x-form"].rules if "x-form" in option else ())]
-    return not any(_excludes(rule, set(given), key) for rule in rules)
+    return not any(_schema_excludes_key(rule, set(given), key) for rule in rules)
 
 
-def _excludes(rule: Schema, given: Set[str], key: str) -> bool:
+def _schema_excludes_key(rule: Schema, given: Set[str], key: str) -> bool:
     """Return whether a schema rule forbids a key beside the given ones.
 
     In a `oneOf`, an alternative that is given in full excludes the keys of the others.
@@ -105,18 +105,18 @@ def _excludes(rule: Schema, given: Set[str], key: str) -> bool:
     if set(never := rule.get("not", {})) == {"required"} and {key} < set(never["required"]) <= given | {key}:
         return True
     if set(condition := rule.get("if", {})) == {"required"} and set(condition["required"]) <= given:
-        return _forbids(rule.get("then", {}), key)
+        return _option_forbids_key(rule.get("then", {}), key)
     options = rule.get("oneOf", ())
     chosen = [option for option in options if "required" in option and set(option["required"]) <= given]
     others = {name for option in options for name in _required_keys(option)}
-    return any(_forbids(option, key) or key in others - _required_keys(option) for option in chosen)
+    return any(_option_forbids_key(option, key) or key in others - _required_keys(option) for option in chosen)
 
 
 def _required_keys(option: Schema) -> set[str]:
     return {*option.get("required", ()), *(name for one in option.get("anyOf", ()) for name in one.get("required", ()))}
 
 
-def _forbids(option: Schema, key: str) -> bool:
+def _option_forbids_key(option: Schema, key: str) -> bool:
     return option.get("properties", {}).get(key) is False
 
 

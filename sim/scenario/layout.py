@@ -40,7 +40,7 @@ def _end(event: Any) -> int:
 
 def _span_of(event: Any, events: Iterator[Any], text: str) -> TextSpan:
     if isinstance(event, MappingStartEvent):
-        return _mapping(event, events, text)
+        return _mapping_span(event, events, text)
     if isinstance(event, SequenceStartEvent):
         end = _end(event)
         while not isinstance(item := next(events), SequenceEndEvent):
@@ -51,7 +51,7 @@ def _span_of(event: Any, events: Iterator[Any], text: str) -> TextSpan:
     return TextSpan(_end(event))
 
 
-def _mapping(event: Any, events: Iterator[Any], text: str) -> TextSpan:
+def _mapping_span(event: Any, events: Iterator[Any], text: str) -> TextSpan:
     end, column = _end(event), event.start_mark.column
     entries: dict[str, TextSpan] = {}
     while not isinstance(key := next(events), MappingEndEvent):

@@ -204,11 +204,11 @@ class Scenario:
         if not values:
             return AssignedVariant(self.forms[variant], model)
         assert self.file is not None
-        judgement = self._judge(self.documents[variant].tree, values, variant)
+        judgement = self._validate_tree(self.documents[variant].tree, values, variant)
         if judgement.form and judgement.model and not judgement.findings:
             return AssignedVariant(judgement.form, with_spans(judgement.model, self.expectations))
         culprits = unknowns_with_errors(judgement.findings, values)
-        in_file = self._judge(without(self.file.document.tree, *FILE_ONLY), values, variant).findings
+        in_file = self._validate_tree(without(self.file.document.tree, *FILE_ONLY), values, variant).findings
         if not culprits or set(in_file) & set(judgement.findings):
             name, advice = self.file.name, "(with the values under unknowns:; --set unknowns=null ignores them)"
             errors = [finding.mark.text(name) + finding.text for finding in judgement.findings]
@@ -216,7 +216,7 @@ class Scenario:
         rest = self.assigned(variant, {entry: corner for entry, corner in values.items() if entry not in culprits})
         return rest._replace(skipped=(*culprits, *rest.skipped))
 
-    def _judge(self, tree: Map, values: Assignment, variant: str) -> ValidationResult:
+    def _validate_tree(self, tree: Map, values: Assignment, variant: str) -> ValidationResult:
         assert self.file is not None
         with restrict_files(frozenset()) if self.file.is_foreign else nullcontext():
             return judge_with(tree, values, variant, self.file.folder, self.forms[variant])

@@ -46,12 +46,12 @@ class ZoneSites(Sites):
             self.findings.weigh(self.form, ("nodes", name, "at"), False, text)
         turns = ((i // len(pool.zones), zone) for i, zone in enumerate(node_zones(pool)))
         racks = [f"{zone}-rack-{turn % pool.racks + 1}" if pool.racks else None for turn, zone in turns]
-        return [self._position(zone, rack) for zone, rack in zip(node_zones(pool), racks, strict=True)]
+        return [self._node_position(zone, rack) for zone, rack in zip(node_zones(pool), racks, strict=True)]
 
     def host_position(self, zone: str) -> NodePosition:
-        return self._position(zone, None)
+        return self._node_position(zone, None)
 
-    def _position(self, zone: str, rack: str | None) -> NodePosition:
+    def _node_position(self, zone: str, rack: str | None) -> NodePosition:
         site = rack or zone
         if self.zone_of.setdefault(site, zone) != zone:
             text = f"there is a zone {site} and a rack {site}; must be different names; rename the zone"

@@ -132,7 +132,7 @@ def merge(
     for key, value in patch.items():
         mark = patch.marks[key]
         if value is None and not keep_null:
-            _delete(target, key, mark, problems)
+            _delete_key(target, key, mark, problems)
         elif _is_merged(node.below(key), target.get(key), value):
             merge(target[key], value, node.below(key), problems, rename=rename, keep_null=keep_null)
             if rename:
@@ -233,7 +233,7 @@ def read_overrides(changes: Iterable[str]) -> list[tuple[str, Any, Mark]]:
     return result
 
 
-def _delete(target: Map, key: str, mark: Mark, problems: PatchProblems) -> None:
+def _delete_key(target: Map, key: str, mark: Mark, problems: PatchProblems) -> None:
     if key in target:
         target.drop(key)
     elif hint := suggestion(key, target):
@@ -245,7 +245,7 @@ def _delete(target: Map, key: str, mark: Mark, problems: PatchProblems) -> None:
 def _refuse_deletions(value: Map, problems: PatchProblems) -> None:
     for key, item in list(value.items()):
         if item is None:
-            _delete(Map(value.mark), key, value.marks[key], problems)
+            _delete_key(Map(value.mark), key, value.marks[key], problems)
             value.drop(key)
         elif isinstance(item, Map):
             _refuse_deletions(item, problems)
@@ -300,7 +300,7 @@ def _step_into(here: Map | Seq, part: str | int, path: Path, mark: Mark, problem
 def _set(here: Map | Seq, part: str | int, value: Any, mark: Mark, problems: PatchProblems) -> None:
     if isinstance(here, Map):
         if value is None:
-            _delete(here, str(part), mark, problems)
+            _delete_key(here, str(part), mark, problems)
         else:
             here.put(str(part), value, mark)
     elif isinstance(part, int) and part < len(here) and value is not None:

@@ -67,7 +67,7 @@ class Placement:
             self.start_slots.additional_slots(form, [i.node for i in self.instances[name]]),
             len(self.instances[name]) + 1,
         )
-        self.instances[name] += tuple(self._instance(f"{name}-{i}", form, host) for i, host in more)
+        self.instances[name] += tuple(self._build_instance(f"{name}-{i}", form, host) for i, host in more)
         return len(self.instances[name]) - form.bounds[1]
 
     def add_version(self, name: str, form: ServiceForm, roles: Mapping[str, int]) -> tuple[Instance, ...]:
@@ -79,8 +79,12 @@ class Placement:
 
     def _instances(self, name: str, form: ServiceForm, count: int) -> tuple[Instance, ...]:
         """Create and place the instances of a service. The spare ones come last."""
-        hosts = self._hosts(name, form, count) if form.nodes is None else self.spread(count, self._eligible_nodes(form))
-        return tuple(self._instance(f"{name}-{i}", form, host) for i, host in enumerate(hosts, 1))
+        hosts = (
+            self._choose_hosts(name, form, count)
+            if form.nodes is None
+            else self.spread(count, self._eligible_nodes(form))
+        )
+        return tuple(self._build_instance(f"{name}-{i}", form, host) for i, host in enumerate(hosts, 1))
 
     def add_servers(
         self, name: str, count: int, pools: Sequence[str] | None, key: str, *, flushing: bool
@@ -134,7 +138,7 @@ class Placement:
             chosen.append(nodes[order])
         return chosen
 
-    def _hosts(self, name: str, form: ServiceForm, count: int) -> list[Node]:
+    def _choose_hosts(self, name: str, form: ServiceForm, count: int) -> list[Node]:
         try:
             return self._own_hosts(name, [form.zone or DEFAULT_ZONE] * count, _host_cores(form))
         except MistakeError as error:
@@ -174,7 +178,7 @@ class Placement:
             return f"got {pool}, which is a single node; must be a whole group: {listed(self.pools, 'or')}"
         return unknown("nodes", pool, {*self.pools, *self.findings.names_removed("nodes")})
 
-    def _instance(self, name: str, form: ServiceForm, host: Node) -> Instance:
+    def _build_instance(self, name: str, form: ServiceForm, host: Node) -> Instance:
         most, cgroup, is_loop = core_limit(form.cores), cgroup_of(form.cores), isinstance(form.concurrency, EventLoop)
         cores = min(1.0, host.cores) if is_loop else host.cores
         if most is not None:

@@ -64,7 +64,7 @@ def read_play(tree: Map) -> tuple[tuple[Knob, ...], list[Problem]]:
     problems: list[Problem] = []
     for name, value in given.items():
         try:
-            knob = _knob(name, value, given.marks[name])
+            knob = _parse_knob(name, value, given.marks[name])
             if knob.range.key in knobs:
                 raise MistakeError(f"got {knob.range.key} a second time; remove one of the two")
             knobs[knob.range.key] = knob
@@ -73,7 +73,7 @@ def read_play(tree: Map) -> tuple[tuple[Knob, ...], list[Problem]]:
     return tuple(knobs.values()), problems
 
 
-def _knob(name: str, value: Any, mark: Mark) -> Knob:
+def _parse_knob(name: str, value: Any, mark: Mark) -> Knob:
     """Parse a knob from `key: range` or `label: {key: range}`."""
     label, key = "", name
     if isinstance(value, Map) and list(value) != ["log"]:

@@ -96,7 +96,7 @@ def read_range(key: str, given: Any, *, fine: bool = False) -> KeyRange:
         return _range_from_list(key, given)
     text = str(given).strip()
     if text.startswith("["):
-        return _range_from_list(key, _items(text))
+        return _range_from_list(key, _list_items_as_written(text))
     logarithmic = _LOG.fullmatch(text)
     span = _SPAN.fullmatch(logarithmic[1] if logarithmic else text)
     if span is None:
@@ -114,7 +114,7 @@ def read_range(key: str, given: Any, *, fine: bool = False) -> KeyRange:
     else:
         count = int(span[3]) if span[3] else _default_count(low, high, whole and not logarithmic)
         _check_count(count, low, high, whole)
-        points = _points(low, high, count, bool(logarithmic), whole)
+        points = _range_points(low, high, count, bool(logarithmic), whole)
     numbers = dict.fromkeys(points)
     values = tuple(f"{number:f}{unit}" for number in numbers)
     return KeyRange(key, values, tuple(map(float, numbers)), unit, bool(logarithmic))
@@ -139,7 +139,7 @@ def _default_count(low: Decimal, high: Decimal, whole: bool) -> int:
     return next(round_steps, DEFAULT_STEPS) + 1
 
 
-def _points(
+def _range_points(
     low: Decimal, high: Decimal, count: int, logarithmic: bool, whole: bool, digits: int = DIGITS
 ) -> Iterator[Decimal]:
     yield low
@@ -157,7 +157,7 @@ def _slider_points(low: Decimal, high: Decimal, logarithmic: bool, whole: bool) 
     """Yield both ends and round points between them: multiples of 1, 2 or 5 × 10ⁿ, or two digits on a log scale."""
     if logarithmic:
         count = 1 + max(MIN_SLIDER_STEPS, round(SLIDER_STEPS_PER_DECADE * log10(high / low)))
-        yield from _points(low, high, count, logarithmic, whole, digits=2)
+        yield from _range_points(low, high, count, logarithmic, whole, digits=2)
         return
     power = Decimal(10) ** floor(log10((high - low) / MIN_SLIDER_STEPS))
     step = max(factor * power for factor in (1, 2, 5) if factor * power * MIN_SLIDER_STEPS <= high - low)
@@ -209,7 +209,7 @@ def amount_in_unit(text: str, unit: str) -> float | None:
     return None
 
 
-def _items(text: str) -> list[str]:
+def _list_items_as_written(text: str) -> list[str]:
     """Return the items of a YAML list as they were written."""
     node = node_of(text)
     if not isinstance(node, SequenceNode):

@@ -138,10 +138,10 @@ class _TreeBuilder:
             if isinstance(event, DocumentStartEvent):
                 documents += 1
                 if documents > 1:
-                    raise self._error(
+                    raise self._syntax_error(
                         event, "a second document begins; a file must contain one scenario; remove the ---"
                     )
-                value = self._node(next(self.events), path)
+                value = self._read_node(next(self.events), path)
         return value, self.problems
 
     def _events(self, text: str) -> Iterator[Any]:
@@ -154,29 +154,33 @@ class _TreeBuilder:
             text = f"not valid YAML: an escape or a directive is wrong ({type(error).__name__})"
             raise ScenarioErrors([f"{self.name}:1: {text}"]) from None
 
-    def _node(self, event: Any, path: Path) -> Any:
+    def _read_node(self, event: Any, path: Path) -> Any:
         self._count(event, 1)
         if isinstance(event, AliasEvent):
-            return self._alias(event, path)
+            return self._read_alias(event, path)
         if event.anchor:
             self.open_anchors.add(event.anchor)
         if isinstance(event, ScalarEvent):
-            value = self._scalar(event, path)
+            value = self._read_scalar(event, path)
         else:
             self._check_tag(event, path)
             self.depth += 1
-            value = self._mapping(event, path) if isinstance(event, MappingStartEvent) else self._sequence(event, path)
+            value = (
+                self._read_mapping(event, path)
+                if isinstance(event, MappingStartEvent)
+                else self._read_sequence(event, path)
+            )
             self.depth -= 1
         if event.anchor:
             self.open_anchors.discard(event.anchor)
             self.anchors[event.anchor] = value
         return value
 
-    def _scalar(self, event: ScalarEvent, path: Path) -> Any:
+    def _read_scalar(self, event: ScalarEvent, path: Path) -> Any:
         self._check_tag(event, path)
         if unreadable := _UNREADABLE.search(event.value):
             code = f"U+{ord(unreadable.group()):04X}"
-            raise self._error(event, f"has an escape of {code}, which is not a valid text character; remove it")
+            raise self._syntax_error(event, f"has an escape of {code}, which is not a valid text character; remove it")
         value = self._plain_scalar(event, path) if not event.style else event.value
         if isinstance(value, str) and self.included_from is not None:
             return IncludedText(value, self.included_from)
@@ -189,82 +193,88 @@ class _TreeBuilder:
             return inner
         lost = fix_inline_comment(event.value) if self.may_lose_comments and path[:1] not in FREE_TEXTS else None
         if lost:
-            self._problem(event, path, f"got {show(event.value)}; a comment begins with a space and #; write {lost}")
+            self._add_problem(
+                event, path, f"got {show(event.value)}; a comment begins with a space and #; write {lost}"
+            )
             return resolve_scalar(lost.partition("  #")[0])
         return resolve_scalar(event.value)
 
-    def _mapping(self, event: Any, path: Path) -> Map:
-        result = Map(self._mark(event, path))
+    def _read_mapping(self, event: Any, path: Path) -> Map:
+        result = Map(self._mark_at(event, path))
         merged: list[Map] = []
         while not isinstance(start := next(self.events), MappingEndEvent):
             if not isinstance(start, ScalarEvent):
-                self._node(start, path)
-                self._problem(start, path, "got a list, a mapping or an alias as a key; must be a name")
-                self._node(next(self.events), path)
+                self._read_node(start, path)
+                self._add_problem(start, path, "got a list, a mapping or an alias as a key; must be a name")
+                self._read_node(next(self.events), path)
                 continue
-            self._scalar(start, path)
+            self._read_scalar(start, path)
             key = start.value
             if not start.style and key[:1] in TYPOGRAPHIC_QUOTES:
                 key = unquoted(key) or key
-            value = self._node(next(self.events), (*path, key))
+            value = self._read_node(next(self.events), (*path, key))
             if key == "<<" and not start.style:
-                merged += self._merged(start, value, path)
+                merged += self._merge_key_mappings(start, value, path)
             elif value is None and result and (number := decimal_comma_message(*list(result.items())[-1], key)):
-                self._problem(start, path, f"{number}; inside {{ }}, a comma begins the next key")
+                self._add_problem(start, path, f"{number}; inside {{ }}, a comma begins the next key")
                 last = next(reversed(result))
                 result[last] = resolve_scalar(number.partition(f"; write {last}: ")[2].split()[0])
             elif key in result:
                 line = result.marks[key].line
-                self._problem(start, (*path, key), f"the key was given before, in line {line}; remove one of the two")
+                self._add_problem(
+                    start, (*path, key), f"the key was given before, in line {line}; remove one of the two"
+                )
             else:
-                result.put(key, value, self._mark(start, (*path, key)))
+                result.put(key, value, self._mark_at(start, (*path, key)))
         return _apply_merge_keys(result, merged) if merged else result
 
-    def _merged(self, event: Any, value: Any, path: Path) -> list[Map]:
+    def _merge_key_mappings(self, event: Any, value: Any, path: Path) -> list[Map]:
         """Return the mappings of a merge key, with their marks moved to the path where they are merged."""
         given = value if isinstance(value, Seq) else [value]
         if not all(isinstance(mapping, Map) for mapping in given):
-            self._problem(event, path, f"got {show(value)} after <<; must be a mapping, or a list of them: <<: *base")
+            self._add_problem(
+                event, path, f"got {show(value)} after <<; must be a mapping, or a list of them: <<: *base"
+            )
             return []
         return [copy_tree(mapping, path) for mapping in given]
 
-    def _sequence(self, event: Any, path: Path) -> Seq:
-        result = Seq(self._mark(event, path))
+    def _read_sequence(self, event: Any, path: Path) -> Seq:
+        result = Seq(self._mark_at(event, path))
         while not isinstance(start := next(self.events), SequenceEndEvent):
             place = (*path, len(result))
-            result.put(len(result), self._node(start, place), self._mark(start, place))
+            result.put(len(result), self._read_node(start, place), self._mark_at(start, place))
         return result
 
-    def _alias(self, event: Any, path: Path) -> Any:
+    def _read_alias(self, event: Any, path: Path) -> Any:
         if event.anchor in self.open_anchors:
-            raise self._error(
+            raise self._syntax_error(
                 event, f"the alias {show('*' + event.anchor)} is inside its own anchor; write the value out"
             )
         if event.anchor not in self.anchors:
             known = f"must be {listed(sorted(self.anchors), 'or')}" if self.anchors else "no anchor was set before it"
-            raise self._error(event, f"got the unknown alias {show('*' + event.anchor)}; {known}")
+            raise self._syntax_error(event, f"got the unknown alias {show('*' + event.anchor)}; {known}")
         value = self.anchors[event.anchor]
         self._count(event, size(value), depth(value))
         return copy_tree(value, path)
 
     def _check_tag(self, event: Any, path: Path) -> None:
         if event.tag and event.tag != "!":
-            self._problem(event, path, f"got the tag {show(event.tag)}; tags are not allowed; remove it")
+            self._add_problem(event, path, f"got the tag {show(event.tag)}; tags are not allowed; remove it")
 
     def _count(self, event: Any, values: int, depth: int = 0) -> None:
         self.values += values
         if self.values > MAX_VALUES:
-            raise self._error(event, f"more than {MAX_VALUES:,} values, aliases expanded; must be fewer")
+            raise self._syntax_error(event, f"more than {MAX_VALUES:,} values, aliases expanded; must be fewer")
         if self.depth + depth > MAX_DEPTH:
-            raise self._error(event, f"nested more than {MAX_DEPTH} deep; must be flatter")
+            raise self._syntax_error(event, f"nested more than {MAX_DEPTH} deep; must be flatter")
 
-    def _mark(self, event: Any, path: Path) -> Mark:
+    def _mark_at(self, event: Any, path: Path) -> Mark:
         return Mark(path, event.start_mark.line + 1, self.origin, "" if self.included_from is None else self.name)
 
-    def _problem(self, event: Any, path: Path, text: str) -> None:
-        self.problems.append((self._mark(event, path), text))
+    def _add_problem(self, event: Any, path: Path, text: str) -> None:
+        self.problems.append((self._mark_at(event, path), text))
 
-    def _error(self, event: Any, text: str) -> ScenarioErrors:
+    def _syntax_error(self, event: Any, text: str) -> ScenarioErrors:
         where = self.name if self.origin else f"{self.name}:{event.start_mark.line + 1}"
         return ScenarioErrors([f"{where}: {text}"])
 

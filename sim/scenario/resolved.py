@@ -35,7 +35,7 @@ _Dumper.add_implicit_resolver("tag:yaml.org,2002:float", re.compile(r"[-+.0-9_]+
 
 def plain(model: Model) -> dict[str, Any]:
     """Return a model as plain data."""
-    result = _plain(model)
+    result = _to_plain_data(model)
     assert isinstance(result, dict)
     return result
 
@@ -45,16 +45,16 @@ def as_yaml(model: Model, width: int, *, unicode: bool = True) -> str:
     return yaml.dump(plain(model), Dumper=_Dumper, width=width, allow_unicode=unicode, sort_keys=False)
 
 
-def _plain(value: Any) -> Any:
+def _to_plain_data(value: Any) -> Any:
     if type(value) in PLAIN:
         return value
     match value:
         case str():
             return str(value)
         case tuple() | list():
-            return [_plain(item) for item in value]
+            return [_to_plain_data(item) for item in value]
         case dict():
-            return {str(key): _plain(item) for key, item in value.items()}
+            return {str(key): _to_plain_data(item) for key, item in value.items()}
         case np.generic():
             return value.item()
         case np.ndarray():
@@ -62,14 +62,14 @@ def _plain(value: Any) -> Any:
         case Parameterized():
             return _plain_parameterized(value)
         case Network():  # pairs of sites do not fit a plain key: a list of links
-            links = [{"from": sender, "to": to, **_plain(link)} for (sender, to), link in value.links.items()]
-            return {"links": links, "same_node": _plain(value.same_node), "routed": value.routed}
+            links = [{"from": sender, "to": to, **_to_plain_data(link)} for (sender, to), link in value.links.items()]
+            return {"links": links, "same_node": _to_plain_data(value.same_node), "routed": value.routed}
     if not is_dataclass(value) or isinstance(value, type):
         assert value is None or isinstance(value, bool | int | float), f"no plain form of {type(value).__name__}"
         return value
-    written = {name: _plain(getattr(value, name)) for name in _field_names(type(value))}
+    written = {name: _to_plain_data(getattr(value, name)) for name in _field_names(type(value))}
     if isinstance(value, Fault):
-        written |= {"condition": value.condition, "takes_down": _plain(value.takes_down)}
+        written |= {"condition": value.condition, "takes_down": _to_plain_data(value.takes_down)}
     return {_kind_name(type(value)): written} if isinstance(value, KINDS) else written
 
 
@@ -84,7 +84,7 @@ def _plain_parameterized(value: Parameterized) -> dict[str, Any]:
         if isinstance(item, np.ndarray) and from_file:
             written[f"{field.name}_count"] = len(item)
         else:
-            written[name] = _plain(item)
+            written[name] = _to_plain_data(item)
     return {value.name: written}
 
 

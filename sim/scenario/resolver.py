@@ -78,7 +78,7 @@ def resolve(form: ScenarioForm, variant: str, findings: Findings) -> Model | Non
         for s in services
     ]
     services = versions.with_new_versions(
-        services, placement, lambda name, new, parts: _endpoints(name, scope_of(name, new), parts, sessions)
+        services, placement, lambda name, new, parts: _resolve_endpoints(name, scope_of(name, new), parts, sessions)
     )
     _check_names(form, findings)
     _check_labels(form, findings)
@@ -86,7 +86,9 @@ def resolve(form: ScenarioForm, variant: str, findings: Findings) -> Model | Non
     _check_nesting(form, services, findings)
     _check_cycles(form, services, findings)
     load = form.run.load
-    sources = tuple(_source(name, f, load, callees, policies, sites, findings) for name, f in form.traffic.items())
+    sources = tuple(
+        _resolve_source(name, f, load, callees, policies, sites, findings) for name, f in form.traffic.items()
+    )
     added = resolve_registries(form, placement, services, sources, findings)
     add_kubelets(form, placement, services, added, findings)
     everything = (*services, *connect_consumers(form, services, added.services, findings))
@@ -119,7 +121,7 @@ def resolve(form: ScenarioForm, variant: str, findings: Findings) -> Model | Non
         sources=sources,
         faults=faults,
         chaos=chaos,
-        components=(*added.components, *elected, *checks, *_autoscaling(form, placement), *versions.rollouts),
+        components=(*added.components, *elected, *checks, *_resolve_autoscalers(form, placement), *versions.rollouts),
         directories=tuple(added.directories),
         probes=(*added.probes, *(probe for health in checks for probe in health.probes)),
         checks=applicable_invariants(form, services),
@@ -133,7 +135,7 @@ def _service(name: str, scope: CallerScope, placement: Placement, sessions: Sequ
         name,
         bounded(form.concurrency, form.limit),
         instances[: form.running],
-        _endpoints(name, scope, parts, sessions),
+        _resolve_endpoints(name, scope, parts, sessions),
         form.start,
         form.memory,
         form.drain or 0.0,
@@ -158,7 +160,7 @@ def _service(name: str, scope: CallerScope, placement: Placement, sessions: Sequ
     )
 
 
-def _endpoints(
+def _resolve_endpoints(
     name: str, scope: CallerScope, parts: Mapping[str, EndpointParts], sessions: Sequence[str]
 ) -> tuple[Endpoint, ...]:
     """Resolve the endpoints of a service. Each checks leadership first if the service elects a leader.
@@ -177,7 +179,7 @@ def _endpoints(
     )
 
 
-def _autoscaling(form: ScenarioForm, placement: Placement) -> Iterator[Component]:
+def _resolve_autoscalers(form: ScenarioForm, placement: Placement) -> Iterator[Component]:
     yield from placement.start_slots.scaling()
     for name, service in form.services.items():
         if service.autoscale is not None and service.is_elastic:
@@ -236,7 +238,7 @@ def _check_cycles(form: ScenarioForm, services: Iterable[Service], findings: Fin
         )
 
 
-def _source(
+def _resolve_source(
     name: str,
     form: TrafficForm,
     load: float,
@@ -245,7 +247,7 @@ def _source(
     sites: Sites,
     findings: Findings,
 ) -> Source:
-    targets = _targets(form, callees, findings)
+    targets = _resolve_targets(form, callees, findings)
     _check_trace(form, targets, findings)
     site: str | None = None
     regions: tuple[tuple[str, float], ...] = ()
@@ -294,7 +296,7 @@ def _check_trace(form: TrafficForm, targets: Iterable[Target], findings: Finding
             findings.add(form, ("to",), f"{text}; add it to the mix", ("services",))
 
 
-def _targets(form: TrafficForm, callees: EndpointDirectory, findings: Findings) -> tuple[Target, ...]:
+def _resolve_targets(form: TrafficForm, callees: EndpointDirectory, findings: Findings) -> tuple[Target, ...]:
     """Return the targets of a source, with shares that sum to 1."""
     try:
         share = dict(zip(form.to, shares(list(form.to.values())), strict=True))

@@ -21,12 +21,12 @@ def scaled_steps(step: Step, service: ServiceForm) -> tuple[Step, ...]:
     if service.cpu_share is not None:
         share = service.cpu_share
     if share == 1.0:
-        return (Cpu(_scaled(duration, scale), step.draw),)
+        return (Cpu(_scale_duration(duration, scale), step.draw),)
     if share == 0.0:
-        return (Io(_scaled(duration, scale), step.draw),)
-    work, wait = _scaled(duration, scale * share), _scaled(duration, scale * (1.0 - share))
+        return (Io(_scale_duration(duration, scale), step.draw),)
+    work, wait = _scale_duration(duration, scale * share), _scale_duration(duration, scale * (1.0 - share))
     return Cpu(work, step.draw), IoRemainder(wait, step.draw)
 
 
-def _scaled(duration: Distribution, factor: float) -> Distribution:
+def _scale_duration(duration: Distribution, factor: float) -> Distribution:
     return duration if factor == 1.0 else Scaled(duration, factor)

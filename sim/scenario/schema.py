@@ -42,7 +42,7 @@ def schema() -> dict[str, Any]:
     A file with includes is a patch on them: no key is required, and null deletes. A file with variants also need not be
     complete by itself.
     """
-    parts = {name: _tidy(part) for name, part in _all_parts().items()}
+    parts = {name: _clean_schema(part) for name, part in _all_parts().items()}
     scenario = parts["ScenarioForm"]
     keys = scenario["properties"]
     keys |= {old: {**keys[new], "deprecated": True} for (old,), new in RENAMES.items()}
@@ -101,15 +101,15 @@ def _fault_schema(kinds: list[Any]) -> dict[str, Any]:
     return {"type": "object", "properties": properties, "additionalProperties": False, "oneOf": alternatives}
 
 
-def _tidy(part: Any) -> Any:
+def _clean_schema(part: Any) -> Any:
     """Clean up a generated schema: insert references, forbid null values, and forbid keys that match no pattern."""
     if isinstance(part, list):
-        return [_tidy(item) for item in part if item != {"type": "null"}]
+        return [_clean_schema(item) for item in part if item != {"type": "null"}]
     if not isinstance(part, dict):
         return part
-    result = {key: _tidy(value) for key, value in part.items() if key not in (*_NOISE, "properties")}
+    result = {key: _clean_schema(value) for key, value in part.items() if key not in (*_NOISE, "properties")}
     if "properties" in part:
-        result["properties"] = {name: _tidy(value) for name, value in part["properties"].items()}
+        result["properties"] = {name: _clean_schema(value) for name, value in part["properties"].items()}
     if "patternProperties" in result:
         result["additionalProperties"] = False
     if len(result.get("anyOf", ())) == 1:

@@ -217,11 +217,11 @@ class GraphForm(LinkKeys):
                 )
                 raise MistakeError(f"{text} as 1ms, or write {{file: …, latency: 1ms}} for those without")
             for a, b, attributes in edges_of(graph):
-                link = self._edge(f"{a} – {b}", attributes, graph.edges[a, b])
+                link = self._link_for_edge(f"{a} – {b}", attributes, graph.edges[a, b])
                 links |= dict.fromkeys([(a, b)] if graph.is_directed() else [(a, b), (b, a)], link)
         return vertices, links
 
-    def _edge(self, name: str, known: Mapping[str, Any], attributes: Iterable[str]) -> Link:
+    def _link_for_edge(self, name: str, known: Mapping[str, Any], attributes: Iterable[str]) -> Link:
         """Return the link for an edge of a graph file. Raises: MistakeError."""
         for key in attributes:
             if key not in EDGE_KEYS and (meant := suggestion(key, EDGE_KEYS)):

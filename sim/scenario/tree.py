@@ -104,13 +104,13 @@ def copy_tree(value: Any, path: Path | None = None) -> Any:
     """Return a deep copy of a tree. With `path`, its marks are moved to that path."""
     if not isinstance(value, _TREES):
         return value
-    copy: Any = type(value)(_moved(value.mark, path))
+    copy: Any = type(value)(_mark_with_path(value.mark, path))
     marks: Any = value.marks
     for key, item in value.entries():
         if path is None:
             copy.put(key, copy_tree(item) if isinstance(item, _TREES) else item, marks[key])
         else:
-            copy.put(key, copy_tree(item, (*path, key)), _moved(marks[key], (*path, key)))
+            copy.put(key, copy_tree(item, (*path, key)), _mark_with_path(marks[key], (*path, key)))
     return copy
 
 
@@ -187,5 +187,5 @@ def path_text(path: Path) -> str:
     return text
 
 
-def _moved(mark: Mark, path: Path | None) -> Mark:
+def _mark_with_path(mark: Mark, path: Path | None) -> Mark:
     return mark if path is None else replace(mark, path=path)

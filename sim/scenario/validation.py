@@ -191,7 +191,7 @@ def _validate_remainder(
     rest = copy_tree(document)
     removed: list[Location] = []
     for _ in range(MAX_REPAIR_ROUNDS):
-        changes = _repairs(rest, errors)
+        changes = _repair_edits(rest, errors)
         edit_tree(rest, changes)
         removed += changes
         try:
@@ -205,7 +205,7 @@ def _validate_remainder(
     return ()
 
 
-def _repairs(tree: Map, errors: Iterable[InputProblem]) -> dict[Location, Any]:
+def _repair_edits(tree: Map, errors: Iterable[InputProblem]) -> dict[Location, Any]:
     """Return the edits that make a tree readable: an example for a wrong value, or its removal. Only outermost paths
     count."""
     changes: dict[Location, Any] = {}

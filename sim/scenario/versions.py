@@ -37,10 +37,10 @@ class RolloutResolver:
         """The rollout and the new version's form, by service."""
         self.rollouts: list[Rollout] = []
         for name, rollout in form.rollouts.items():
-            if (version := self._version(name, rollout)) is not None:
+            if (version := self._changed_service_form(name, rollout)) is not None:
                 self._new[rollout.service] = rollout, version
                 self.rollouts.append(Rollout(name, rollout.service, rollout.at, rollout.by))
-                callees.sets[rollout.service] += self._roles(rollout).values()
+                callees.sets[rollout.service] += self._instances_by_role(rollout).values()
 
     def with_new_versions(self, services: Sequence[Service], placement: Placement, endpoints: Resolve) -> list[Service]:
         """Return the services, each with its new version if it has a rollout."""
@@ -50,12 +50,12 @@ class RolloutResolver:
             for service in services
         ]
 
-    def _roles(self, rollout: RolloutForm) -> dict[str, int]:
+    def _instances_by_role(self, rollout: RolloutForm) -> dict[str, int]:
         """Return the number of instances of the new version by role: `canary` and `new`."""
         old = self._form.services[rollout.service]
         return {"canary": old.running if STRATEGIES[rollout.by.name].has_canaries else 0, "new": old.bounds[1]}
 
-    def _version(self, label: str, rollout: RolloutForm) -> ServiceForm | None:
+    def _changed_service_form(self, label: str, rollout: RolloutForm) -> ServiceForm | None:
         """Return the form of the service with the rollout's change applied, or None if that is invalid or too late."""
         findings, name, end_s = self._findings, rollout.service, self._form.run.duration
         if rollout.at >= end_s:
@@ -108,7 +108,7 @@ class RolloutResolver:
         for key in ("start", "drain", "stop", "startup_probe"):
             if key in self._form.services[old.name].given:
                 self._findings.weigh(self._form, ("services", old.name, key), True, "")
-        roles = self._roles(rollout)
+        roles = self._instances_by_role(rollout)
         instances = placement.add_version(old.name, form, roles)
         settings = (
             bounded(form.concurrency, old.limits),

@@ -47,12 +47,12 @@ class GraphSites(Sites):
             self.findings.weigh(self.form, ("nodes", name, "racks"), False, text)
         known = [vertex for vertex in pool.at or () if self._check_vertex(name, pool, vertex)]
         sites = islice(cycle(known) if known else self.hosts, pool.most)
-        return [self._position(name, pool, zone, site) for zone, site in zip(node_zones(pool), sites, strict=True)]
+        return [self._node_position(name, pool, zone, site) for zone, site in zip(node_zones(pool), sites, strict=True)]
 
     def host_position(self, zone: str) -> NodePosition:
-        return self._position(None, None, zone, next(self.hosts))
+        return self._node_position(None, None, zone, next(self.hosts))
 
-    def _position(self, name: str | None, pool: PoolForm | None, zone: str, site: str) -> NodePosition:
+    def _node_position(self, name: str | None, pool: PoolForm | None, zone: str, site: str) -> NodePosition:
         vertex = self.topology.vertices.get(site)
         if vertex is None:
             return NodePosition(zone, site)

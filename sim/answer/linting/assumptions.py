@@ -59,7 +59,7 @@ def assumptions_of(system: LintedSystem, suspicion: LintSuspicion | None = None)
     subjects = [name for name in (suspicion.subject.split(" → ") if suspicion else ()) if name in system.services]
     subjects = subjects or list(system.services)
     behind = {name for subject in subjects[-1:] if suspicion for name in system.downstream(subject)}
-    callers, sources = _upstream(system, subjects)
+    callers, sources = _upstream_services(system, subjects)
     services = [name for name in system.form.services if name in callers or name in behind]
     handlers = [name for name in services if any(_is_assumed(system, f"services.{name}", key) for key in HANDLER_KEYS)]
     traffic = [name for name in sources if _is_assumed(system, f"traffic.{name}", "arrivals")]
@@ -71,7 +71,7 @@ def assumptions_of(system: LintedSystem, suspicion: LintSuspicion | None = None)
     return Assumptions(tuple(handlers), tuple(traffic), unknowns)
 
 
-def _upstream(system: LintedSystem, services: Iterable[str]) -> tuple[set[str], list[str]]:
+def _upstream_services(system: LintedSystem, services: Iterable[str]) -> tuple[set[str], list[str]]:
     """Return these services with all their direct and indirect callers, and the traffic classes that reach them."""
     found, sources = set(services), set()
     waiting = list(found)

@@ -52,17 +52,17 @@ class TrialMetric:
         return self.harm(self.compute(one), self.compute(other)) >= least and all(harm > 0.0 for harm in pairs)
 
 
-def _mean(values: Iterable[float]) -> float:
+def _mean_ignoring_nan(values: Iterable[float]) -> float:
     known = [value for value in values if not math.isnan(value)]
     return sum(known) / len(known) if known else math.nan
 
 
-def _availability(runs: Sequence[Run]) -> float:
-    return _mean(good_share([run]) for run in runs)
+def _mean_availability(runs: Sequence[Run]) -> float:
+    return _mean_ignoring_nan(good_share([run]) for run in runs)
 
 
-def _amplification(runs: Sequence[Run]) -> float:
-    return _mean(map(amplification, runs))
+def _mean_amplification(runs: Sequence[Run]) -> float:
+    return _mean_ignoring_nan(map(amplification, runs))
 
 
 def _p99_s(runs: Sequence[Run]) -> float:
@@ -71,8 +71,8 @@ def _p99_s(runs: Sequence[Run]) -> float:
     return latency.quantile_s(0.99) if latency.count else math.nan
 
 
-AVAILABILITY = TrialMetric("availability", "share", _availability, 0.001)
-RARE_FAILURES = TrialMetric("availability", "share", _availability, 0.00003)
+AVAILABILITY = TrialMetric("availability", "share", _mean_availability, 0.001)
+RARE_FAILURES = TrialMetric("availability", "share", _mean_availability, 0.00003)
 """Availability with a much lower threshold, for cases in which no request should fail."""
 P99 = TrialMetric("p99", "time", _p99_s, 1.5)
-AMPLIFICATION = TrialMetric("amplification", "count", _amplification, 1.5)
+AMPLIFICATION = TrialMetric("amplification", "count", _mean_amplification, 1.5)

@@ -102,16 +102,16 @@ def lint_scenario(
         prover.judge(suspicion, partial(progress, f"{number} of {len(suspected)}: {suspicion.title}"))
         for number, suspicion in enumerate(suspected, 1)
     ]
-    findings = sorted((result for result in judged if isinstance(result, LintFinding)), key=_rank)
+    findings = sorted((result for result in judged if isinstance(result, LintFinding)), key=_finding_sort_key)
     dropped = tuple(result for result in judged if isinstance(result, DroppedSuspicion))
-    return Lint(system, tuple(findings), dropped, budget, prover.availability(), _options(seed))
+    return Lint(system, tuple(findings), dropped, budget, prover.availability(), _command_options(seed))
 
 
-def _rank(finding: LintFinding) -> tuple[bool, int, bool, float]:
+def _finding_sort_key(finding: LintFinding) -> tuple[bool, int, bool, float]:
     return finding.suspicion.rule == OBVIOUS_RULE, finding.trial.when, finding.suspicion.is_symptom, -finding.harm
 
 
-def _options(seed: int | None) -> tuple[str, ...]:
+def _command_options(seed: int | None) -> tuple[str, ...]:
     plugins = [part for plugin in loaded_plugins() for part in (PLUGIN_OPTION, str(plugin.path))]
     return (*plugins, *(() if seed is None else ("--seed", str(seed))))
 

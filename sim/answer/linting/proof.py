@@ -84,7 +84,7 @@ class _TrialRuns:
     stuck: int
 
     def result(self, trial: LintTrial) -> TrialResult:
-        sources = {name: good_share(self.runs, name) for name in _sources(self.runs[0])}
+        sources = {name: good_share(self.runs, name) for name in _source_names(self.runs[0])}
         return TrialResult(trial.figure.compute(self.runs), self.stuck, len(self.runs), sources)
 
 
@@ -103,7 +103,7 @@ class TrialRunner:
         self._tick, dropped = tick, []
         for trial in suspicion.trials:
             try:
-                found = self._try(suspicion, trial)
+                found = self._try_suspicion(suspicion, trial)
             except _OverBudgetError:
                 found = DroppedSuspicion(
                     suspicion, "not_tried", OUT_OF_WORK if math.isinf(self.budget.seconds) else OUT_OF_TIME
@@ -124,7 +124,7 @@ class TrialRunner:
         except _OverBudgetError:
             return math.nan
 
-    def _try(self, suspicion: LintSuspicion, trial: LintTrial) -> LintFinding | DroppedSuspicion:
+    def _try_suspicion(self, suspicion: LintSuspicion, trial: LintTrial) -> LintFinding | DroppedSuspicion:
         figure, tried = trial.figure, self._run(trial.runs, trial.changes)
         before = self._run(BASELINE_RUNS, baseline_changes(self.system)) if trial.text else None
         assumed = assumptions_of(self.system, suspicion)
@@ -208,12 +208,12 @@ def _has_collapsed(trial_runs: _TrialRuns) -> bool:
 
 def _ends_badly(run: Run) -> bool:
     """Return whether most requests fail at the end of a run, or its users hang and send nothing more."""
-    windows = [windows_of(run, "source", name) for name in _sources(run)]
+    windows = [windows_of(run, "source", name) for name in _source_names(run)]
     last = windows[0].start_s >= run.duration_s - LAST_PART * run.measured_s
     good, offered = (sum(getattr(series, column)[last].sum() for series in windows) for column in ("good", "offered"))
-    is_waiting = any(run.scope("source", name).not_ok for name in _sources(run))
+    is_waiting = any(run.scope("source", name).not_ok for name in _source_names(run))
     return bool(last.any() and is_waiting and good <= LOST * offered)
 
 
-def _sources(run: Run) -> list[str]:
+def _source_names(run: Run) -> list[str]:
     return [scope.name for scope in run.scopes if scope.kind == "source"]

@@ -156,10 +156,10 @@ class LintedSystem:
 
     def line(self, key: str) -> str:
         """Return the location of a key, or of its nearest ancestor: `shop.yaml:12`."""
-        mark = locate(self.tree, [int(part) if part.isdigit() else part for part in self._parts(key)])
+        mark = locate(self.tree, [int(part) if part.isdigit() else part for part in self._split_key(key)])
         return mark.origin or f"{mark.file or self.file}:{mark.line}"
 
-    def _parts(self, key: str) -> list[str]:
+    def _split_key(self, key: str) -> list[str]:
         """Split a dotted key into parts, keeping endpoint names such as `api.get` whole."""
         parts = key.split(".")
         if len(parts) > 4 and parts[2] == "calls" and self.written(".".join(parts[:5])) is not None:

@@ -33,10 +33,10 @@ def baseline_changes(system: LintedSystem, length_s: float = LENGTH_S) -> dict[s
         rate_per_s = system.loads.rates_per_s[source.name] / system.form.run.load
         if not isinstance(source.arrivals, STEADY) and rate_per_s > 0.0:
             changes[f"traffic.{source.name}.arrivals"] = f"poisson({plain_number(rate_per_s)}/s)"
-    return changes | scaled_up(system, 1.0) | _unrecorded(system)
+    return changes | scaled_up(system, 1.0) | _recording_off_override(system)
 
 
-def _unrecorded(system: LintedSystem) -> dict[str, str]:
+def _recording_off_override(system: LintedSystem) -> dict[str, str]:
     return {} if system.model.run.record == "none" else {"run.record": "none"}
 
 
@@ -61,7 +61,7 @@ def has_events(system: LintedSystem) -> bool:
 
 def as_written(system: LintedSystem, figure: TrialMetric = AVAILABILITY, *, lasting: bool = False) -> LintTrial:
     """Return the trial that runs the scenario unmodified."""
-    return LintTrial("", _unrecorded(system), Urgency.NOW, figure, lasting=lasting)
+    return LintTrial("", _recording_off_override(system), Urgency.NOW, figure, lasting=lasting)
 
 
 def own_events_trial(system: LintedSystem, *, lasting: bool = False) -> tuple[LintTrial, ...]:

@@ -29,7 +29,7 @@ class FailureCounts:
 
     def times(self, factor: float) -> FailureCounts:
         """Return the counts scaled by `factor`, with the same shares."""
-        return FailureCounts(_scaled(self.bad, factor), _scaled(self.trials, factor), self.factor)
+        return FailureCounts(_scale_counts(self.bad, factor), _scale_counts(self.trials, factor), self.factor)
 
     def interval(self, confidence: float) -> tuple[float, float]:
         """Return the interval of the difference in success share, other − factor · base, assuming independent trials.
@@ -41,7 +41,7 @@ class FailureCounts:
         return offset + self.factor * base[0] - other[1], offset + self.factor * base[1] - other[0]
 
 
-def _scaled(counts: tuple[int, int], factor: float) -> tuple[int, int]:
+def _scale_counts(counts: tuple[int, int], factor: float) -> tuple[int, int]:
     return round(counts[0] * factor), round(counts[1] * factor)
 
 
@@ -70,11 +70,11 @@ class Contrast:
     reason: str = ""
 
     def interval(self, confidence: float = CONFIDENCE) -> Estimate:
-        return self._interval(self.error, self.degrees, confidence)
+        return self._confidence_interval(self.error, self.degrees, confidence)
 
     def unpaired(self, confidence: float = CONFIDENCE) -> Estimate:
         """Return the interval that the same number of independent runs would have given (Welch 1947)."""
-        return self._interval(self.unpaired_error, self.unpaired_degrees, confidence)
+        return self._confidence_interval(self.unpaired_error, self.unpaired_degrees, confidence)
 
     def p_value(self) -> float:
         """Return the two-sided p-value for no difference, or nan if there is no interval.
@@ -96,7 +96,7 @@ class Contrast:
 
         return float(2.0 * special.stdtr(self.degrees, -beyond / self.error))
 
-    def _interval(self, error: float, degrees: float, confidence: float) -> Estimate:
+    def _confidence_interval(self, error: float, degrees: float, confidence: float) -> Estimate:
         ends = []
         if not math.isnan(error):
             reach = self.resolution + (student_factor(degrees, confidence) * error if error else 0.0)

@@ -37,7 +37,7 @@ def mean_contrast(base: Sequence[float], other: Sequence[float]) -> Contrast:
     value = float(difference.mean())
     if n == 1:
         return Contrast(value, reason=ONE_REPLICATION)
-    return _contrast(value, difference.std(ddof=1) / math.sqrt(n), pair.std(axis=1, ddof=1) / math.sqrt(n), pair)
+    return _build_contrast(value, difference.std(ddof=1) / math.sqrt(n), pair.std(axis=1, ddof=1) / math.sqrt(n), pair)
 
 
 def share_contrast(
@@ -51,7 +51,7 @@ def share_contrast(
     Each variant is (successes, trials), with one count per replication. With fewer than 10 failures (or successes) in
     total, the interval is at least as wide as the exact binomial one. With none, it is that bound, never ±0.
     """
-    contrast = mean_contrast([factor * share for share in _shares(*base)], _shares(*other))
+    contrast = mean_contrast([factor * share for share in _success_shares(*base)], _success_shares(*other))
     trials = (sum(base[1]), sum(other[1]))
     counts = FailureCounts((trials[0] - sum(base[0]), trials[1] - sum(other[0])), trials, factor)
     if math.isnan(contrast.value) or not counts.rare:
@@ -90,7 +90,7 @@ def quantile_contrast(
         return Contrast(value, reason=bare.reason)
     deleted = np.array([factor * leave_one_out_quantiles(*base, q), leave_one_out_quantiles(*other, q)])
     errors = np.array([jackknife_error(row) for row in deleted])
-    contrast = _contrast(value, jackknife_error(deleted[1] - deleted[0]), errors, deleted)
+    contrast = _build_contrast(value, jackknife_error(deleted[1] - deleted[0]), errors, deleted)
     return replace(contrast, resolution=RESOLUTION * (factor * pooled[0].value + pooled[1].value), reason="")
 
 
@@ -134,7 +134,7 @@ def _p_of_mean(values: np.ndarray) -> float:
     return float(2.0 * special.stdtr(len(values) - 1, -abs(float(values.mean())) / error))
 
 
-def _contrast(value: float, error: float, errors: np.ndarray, pair: np.ndarray) -> Contrast:
+def _build_contrast(value: float, error: float, errors: np.ndarray, pair: np.ndarray) -> Contrast:
     """Build a Contrast from the standard errors of the difference and of both variants. `pair` is (2, replications)."""
     n = pair.shape[1]
     exact = error <= ROUNDING * float(np.abs(pair).max())
@@ -164,5 +164,5 @@ def correlation(x: np.ndarray, y: np.ndarray) -> float:
     return float(np.clip(np.sum(centred[0] * centred[1]) / (sizes[0] * sizes[1]), -1.0, 1.0))
 
 
-def _shares(good: Sequence[int], trials: Sequence[int]) -> list[float]:
+def _success_shares(good: Sequence[int], trials: Sequence[int]) -> list[float]:
     return [g / n if n else NAN for g, n in zip(good, trials, strict=True)]

@@ -53,7 +53,7 @@ def pooled_quantile(
     short = _too_few_requests_reason(sizes, q)
     if short:
         return withheld(short)
-    counts, failed = _pooled(histograms), sum(failures)
+    counts, failed = _pooled_histogram(histograms), sum(failures)
     value = quantile(counts, q, failed)
     if not np.isfinite(value):
         return Estimate(value, reason=AMONG_FAILURES)
@@ -105,7 +105,7 @@ def share_interval(hits: np.ndarray, trials: np.ndarray, confidence: float) -> t
 
 def leave_one_out_quantiles(histograms: Sequence[np.ndarray], failures: Sequence[int], q: float) -> np.ndarray:
     """Return the interpolated pooled quantile with each replication left out in turn, shape (replications,)."""
-    counts, failed = _pooled(histograms), sum(failures)
+    counts, failed = _pooled_histogram(histograms), sum(failures)
     left_out = zip(histograms, failures, strict=True)
     return np.array([interpolated_quantile(counts - h, q, failed - f) for h, f in left_out])
 
@@ -139,7 +139,7 @@ def count_below(histogram: np.ndarray, latency_s: float) -> float:
     return float(histogram[:index].sum() + histogram[index] * share)
 
 
-def _pooled(histograms: Sequence[np.ndarray]) -> np.ndarray:
+def _pooled_histogram(histograms: Sequence[np.ndarray]) -> np.ndarray:
     pooled = np.zeros(BINS, np.int64)
     for histogram in histograms:
         pooled += histogram

@@ -35,14 +35,14 @@ class InstanceHours(Measure):
 
     def verdict(self, base: Samples, own: Samples) -> str:
         before, now = base.estimate().value, own.estimate().value
-        change = self._change(before, now)
+        change = self._format_change(before, now)
         return change and f"{write(now)} instance-hours instead of {write(before)} ({change})"
 
     def aside(self, base: Samples, own: Samples) -> str:
-        change = self._change(base.estimate().value, own.estimate().value)
+        change = self._format_change(base.estimate().value, own.estimate().value)
         return change and f"{change} instance-hours"
 
-    def _change(self, before: float, now: float) -> str:
+    def _format_change(self, before: float, now: float) -> str:
         """Return a change such as `33 % fewer`, or an empty string if it is within the margin."""
         if abs(now - before) <= self.margin(before):
             return ""

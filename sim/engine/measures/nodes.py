@@ -20,8 +20,8 @@ class DrainTime(Measure):
     shared = "all traffic shares the nodes"
 
     def of_run(self, run: Run, seen: MeasureInput) -> float:
-        ended_s = {line.subject: line.time_s for line in _logged(run, journal.DRAIN_ENDED)}
-        begun = _logged(run, journal.DRAIN_BEGUN)
+        ended_s = {line.subject: line.time_s for line in _events_before_end(run, journal.DRAIN_ENDED)}
+        begun = _events_before_end(run, journal.DRAIN_BEGUN)
         return max((ended_s.get(line.subject, math.inf) - line.time_s for line in begun), default=math.nan)
 
     def samples(self, seen: MeasureInput) -> Samples:
@@ -30,12 +30,13 @@ class DrainTime(Measure):
         return Averages([math.nan] * len(values) if math.inf in values else values)
 
     def matters(self, seen: MeasureInput, *, claimed: bool) -> bool:
-        return claimed or any(_logged(run, journal.DRAIN_BEGUN) for run in seen.runs)
+        return claimed or any(_events_before_end(run, journal.DRAIN_BEGUN) for run in seen.runs)
 
     def sentence(self, estimate: Estimate, seen: MeasureInput) -> str:
         runs = seen.runs
         evicted, forced = (
-            sum(len(_logged(run, event)) for run in runs) / len(runs) for event in (journal.EVICTION, journal.FORCED)
+            sum(len(_events_before_end(run, event)) for run in runs) / len(runs)
+            for event in (journal.EVICTION, journal.FORCED)
         )
         against = f", {round(forced, 1):g} against a budget" if forced else ""
         return f"complete after {self.text(estimate, spread=False)}; evictions: {round(evicted, 1):g}{against}"
@@ -50,23 +51,23 @@ class PendingTime(Measure):
     shared = "all traffic shares the nodes"
 
     def of_run(self, run: Run, seen: MeasureInput) -> float:
-        ended, waiting = _waits(run)
+        ended, waiting = _pending_waits(run)
         return max([*ended, *(run.end_s - since[0] for since in waiting.values())], default=0.0)
 
     def matters(self, seen: MeasureInput, *, claimed: bool) -> bool:
-        return claimed or any(_logged(run, journal.PENDING) for run in seen.runs)
+        return claimed or any(_events_before_end(run, journal.PENDING) for run in seen.runs)
 
     def sentence(self, estimate: Estimate, seen: MeasureInput) -> str:
         if not estimate.value:
             return "no instance waited for a node"
-        added = sum(len(_logged(run, journal.NODE_ADDED)) for run in seen.runs) / len(seen.runs)
+        added = sum(len(_events_before_end(run, journal.NODE_ADDED)) for run in seen.runs) / len(seen.runs)
         parts = [f"instances waited up to {self.text(estimate, spread=False)} for a node with room"]
         parts += [f"nodes added: {round(added, 1):g}"] if added else []
-        left = next((waiting for run in seen.runs if (waiting := _waits(run)[1])), {})
+        left = next((waiting for run in seen.runs if (waiting := _pending_waits(run)[1])), {})
         return "; ".join([*parts, *(f"{len(since)} of {name} had none at the end" for name, since in left.items())])
 
 
-def _logged(run: Run, event: str) -> list[journal.JournalEntry]:
+def _events_before_end(run: Run, event: str) -> list[journal.JournalEntry]:
     return [line for line in run.logged(event) if line.time_s <= run.end_s]
 
 
@@ -81,12 +82,12 @@ def blocked_drain(run: Run) -> str:
     worst = max(blocked.values(), key=lambda line: line.detail.endswith(journal.FOR_EVER), default=None)
     if worst is not None and worst.detail.endswith(journal.FOR_EVER):
         return f"The drain cannot evict {worst.subject}: {worst.detail}"
-    if len(_logged(run, journal.DRAIN_ENDED)) == len(_logged(run, journal.DRAIN_BEGUN)):
+    if len(_events_before_end(run, journal.DRAIN_ENDED)) == len(_events_before_end(run, journal.DRAIN_BEGUN)):
         return ""
     return "The drain was not complete when the run ended" + (f": {worst.detail}" if worst else "")
 
 
-def _waits(run: Run) -> tuple[list[float], dict[str, deque[float]]]:
+def _pending_waits(run: Run) -> tuple[list[float], dict[str, deque[float]]]:
     """Return the durations of the completed waits in seconds, and by service the start times of those still pending."""
     ended: list[float] = []
     since: dict[str, deque[float]] = {}

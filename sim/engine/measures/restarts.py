@@ -31,14 +31,16 @@ class Restarts(InstanceEventCount):
     place = 61
 
     def of_run(self, run: Run, seen: MeasureInput) -> float:
-        return float(len(_restarts(run, seen)))
+        return float(len(_restart_reasons(run, seen)))
 
     def matters(self, seen: MeasureInput, *, claimed: bool) -> bool:
         return claimed or any(run.logged(RESTARTED) for run in seen.runs)
 
     def sentence(self, estimate: Estimate, seen: MeasureInput) -> str:
         service_of = {name: service.name for service in seen.services for name in service.all_instances}
-        found = Counter((service_of.get(name, name), why) for run in seen.runs for name, why in _restarts(run, seen))
+        found = Counter(
+            (service_of.get(name, name), why) for run in seen.runs for name, why in _restart_reasons(run, seen)
+        )
         reasons = listed([f"{service} {why}" for (service, why), _ in found.most_common(3)]) if found else ""
         return f"{_count(estimate.value)} in a run, because {reasons}" if found else "none"
 
@@ -49,13 +51,13 @@ class Kills(InstanceEventCount):
     heading, place = "Killed", 62
 
     def of_run(self, run: Run, seen: MeasureInput) -> float:
-        return float(len(_logged(run, seen, KILLED)))
+        return float(len(_events_in_span(run, seen, KILLED)))
 
     def matters(self, seen: MeasureInput, *, claimed: bool) -> bool:
         return claimed or any(run.logged(KILLED) for run in seen.runs)
 
     def sentence(self, estimate: Estimate, seen: MeasureInput) -> str:
-        requests = sum(line.number for run in seen.runs for line in _logged(run, seen, KILLED)) / len(seen.runs)
+        requests = sum(line.number for run in seen.runs for line in _events_in_span(run, seen, KILLED)) / len(seen.runs)
         text = f"{_count(estimate.value)} in a run, by SIGKILL at the end of the grace period"
         return (
             (f"{text}; {_count(requests)} requests were still in flight" if requests else text)
@@ -68,14 +70,14 @@ def _count(mean: float) -> str:
     return f"{mean:,.0f}" if mean >= 10.0 else f"{mean:.2g}"
 
 
-def _logged(run: Run, seen: MeasureInput, event: str) -> list[JournalEntry]:
+def _events_in_span(run: Run, seen: MeasureInput, event: str) -> list[JournalEntry]:
     from_s, until_s = seen.span or (0.0, math.inf)
     return [line for line in run.logged(event) if from_s <= line.time_s < until_s]
 
 
-def _restarts(run: Run, seen: MeasureInput) -> list[tuple[str, str]]:
+def _restart_reasons(run: Run, seen: MeasureInput) -> list[tuple[str, str]]:
     """Return the instance and the reason of each restart."""
     from_s, until_s = seen.span or (0.0, math.inf)
     full = [name for name, at_s, _ in run.faults if name.endswith(OUT_OF_MEMORY) and from_s <= at_s < until_s]
-    probed = [(line.subject, f"failed its {line.detail} probe") for line in _logged(run, seen, RESTARTED)]
+    probed = [(line.subject, f"failed its {line.detail} probe") for line in _events_in_span(run, seen, RESTARTED)]
     return [*probed, *((name.removesuffix(OUT_OF_MEMORY), "ran out of memory") for name in full)]

@@ -139,12 +139,12 @@ class _CriticalPathWalker:
         self._begun: dict[str, np.ndarray] = {}
 
     def request(self, number: int) -> _Attribution:
-        return self._call(int(self.roots[number]), self.end_s, (self.sources[number],))
+        return self._attribute_call(int(self.roots[number]), self.end_s, (self.sources[number],))
 
     def _service(self, row: int) -> str:
         return Endpoint.read(self.spans["endpoint"][row]).service
 
-    def _call(self, call: int, until_s: float, path: tuple[str, ...]) -> _Attribution:
+    def _attribute_call(self, call: int, until_s: float, path: tuple[str, ...]) -> _Attribution:
         """Attribute a call's time up to `until_s`. `path` ends with its caller."""
         rows, end_s = self.attempts[call], min(self.over_s[call], until_s)
         outcomes, left = self.spans["outcome"], [row for row in rows if self.spans["instance"][row]]
@@ -154,7 +154,7 @@ class _CriticalPathWalker:
             and not self.is_ok[call]
             and outcomes[rows[-1]] not in ("timeout", "cancelled", "")
         ):
-            return self._attempt((left or rows)[-1], end_s, path)
+            return self._attribute_attempt((left or rows)[-1], end_s, path)
         left = [row for row in left if self.sent_s[row] < end_s]
         ends_s = [*self.sent_s[left[1:]], end_s]  # a failed attempt is charged with the back-off after it
         lengths_s = [
@@ -163,12 +163,12 @@ class _CriticalPathWalker:
         ]
         in_line_s = (self.sent_s[left[0]] if left else end_s) - self.called_s[call]
         if lengths_s and max(lengths_s) >= in_line_s:
-            return self._attempt(left[int(np.argmax(lengths_s))], end_s, path)
+            return self._attribute_attempt(left[int(np.argmax(lengths_s))], end_s, path)
         if outcomes[rows[0]] in ("unavailable", "shed"):
-            return self._attempt(rows[0], end_s, path)
+            return self._attribute_attempt(rows[0], end_s, path)
         return self._client_queue_wait(rows[0], _Attribution("line", path, "", in_line_s))
 
-    def _attempt(self, row: int, until_s: float, path: tuple[str, ...]) -> _Attribution:
+    def _attribute_attempt(self, row: int, until_s: float, path: tuple[str, ...]) -> _Attribution:
         end_s = min(self.back_s[row], until_s)
         outcome = self.spans["outcome"][row] if self.back_s[row] <= until_s else ""
         here = _Attribution("", path, self.spans["instance"][row], end_s - self.sent_s[row], outcome == "timeout")
@@ -181,7 +181,11 @@ class _CriticalPathWalker:
         if outcome == "error":
             failed = [call for call in self._calls(row) if not self.is_ok[call]]
             last = [call for call in failed if abs(self.over_s[call] - self.ended_s[row]) <= TOGETHER_S]
-            return self._call(last[0], end_s, path) if last and len(path) < DEEPEST else replace(here, how="fails")
+            return (
+                self._attribute_call(last[0], end_s, path)
+                if last and len(path) < DEEPEST
+                else replace(here, how="fails")
+            )
         if self.arrived_s[row] > end_s:
             return self._client_queue_wait(
                 row, replace(here, how="silent" if math.isinf(self.arrived_s[row]) else "way")
@@ -197,7 +201,7 @@ class _CriticalPathWalker:
         parts = {"work": stay_s - waited_s - all_calls_s, "queue": waited_s, "way": here.spent_s - stay_s}
         how = max(parts, key=parts.__getitem__)
         if call_s > parts[how] and len(here.path) < DEEPEST:
-            below = self._call(call, left_s, here.path)
+            below = self._attribute_call(call, left_s, here.path)
             return replace(below, timed_out=below.timed_out or here.timed_out)
         found = replace(here, how=how, spent_s=parts[how])
         if how != "way":
@@ -224,7 +228,7 @@ class _CriticalPathWalker:
         service = max(sums_s, key=sums_s.__getitem__)
         return max(lengths[service])[1], sums_s[service], sum(sums_s.values())
 
-    def _holder(self, row: int) -> int | None:
+    def _blocking_attempt(self, row: int) -> int | None:
         """Return the traced attempt that had been in service longest when this one arrived, or else the last to begin;
         None if there is none."""
         endpoint = self.spans["endpoint"][row]
@@ -239,21 +243,21 @@ class _CriticalPathWalker:
     def _server_queue_wait(self, row: int, found: _Attribution) -> _Attribution:
         """Attribute a queue wait. If the workers were mostly blocked on a failing or too slow service, blame that
         service."""
-        holder = self._holder(row) if found.path[-1] in self.pooled and len(found.path) < DEEPEST else None
+        holder = self._blocking_attempt(row) if found.path[-1] in self.pooled and len(found.path) < DEEPEST else None
         if holder is None:
             return found
         end_s = min(self.ended_s[holder], self.end_s)
         call, call_s, all_calls_s = self._waited_for(holder, end_s)
         if all_calls_s <= MOSTLY * (end_s - self.begun_s[holder]):
             return found
-        below = self._call(call, end_s, found.path)
+        below = self._attribute_call(call, end_s, found.path)
         is_usual = below.how in ("work", "way") and not below.timed_out and call_s < self.late_s[found.path[0]]
         return replace(found, held_by=below.path[-1]) if is_usual else below
 
     def _client_queue_wait(self, row: int, found: _Attribution) -> _Attribution:
         """Attribute a wait for a connection, which looks like network time, to the service that held the
         connections."""
-        holder = self._holder(row) if len(found.path) < DEEPEST else None
+        holder = self._blocking_attempt(row) if len(found.path) < DEEPEST else None
         if holder is None or holder == row or self.ended_s[holder] < self.sent_s[row] - found.spent_s:
             return found
         end_s = min(self.ended_s[holder], self.end_s)

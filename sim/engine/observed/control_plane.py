@@ -76,7 +76,7 @@ def read_journal(run: Run, instances: Mapping[str, Sequence[str]]) -> Journal:
     """
     end_s = run.end_s
     lines = [line for line in run.journal if line.time_s <= end_s]
-    views = _views(lines, _clients(run, instances), instances, end_s)
+    views = _view_histories(lines, _client_service_pairs(run, instances), instances, end_s)
     seen = {view.service for view in views}
     return Journal(
         lines,
@@ -122,7 +122,7 @@ def length_s(spans: Iterable[Span]) -> float:
     return sum(end_s - start_s for start_s, end_s in spans)
 
 
-def _clients(run: Run, instances: Mapping[str, Sequence[str]]) -> list[tuple[str, str]]:
+def _client_service_pairs(run: Run, instances: Mapping[str, Sequence[str]]) -> list[tuple[str, str]]:
     """Clients and the services that they call, from the names of what was measured."""
     found: dict[tuple[str, str], None] = {}
     for scope in run.scopes:
@@ -163,7 +163,7 @@ def state_spans(
             yield instance, state, (began.time_s, end_s), began.detail
 
 
-def _views(
+def _view_histories(
     lines: Iterable[JournalEntry],
     clients: Iterable[tuple[str, str]],
     instances: Mapping[str, Sequence[str]],

@@ -179,15 +179,15 @@ def outline(model: Mapping[str, Any]) -> Outline:
     otherwise."""
     calls = list(calls_of(model))  # looking for them takes longer than all the rest
     reached, client_calls = reachable_instances(model, calls), clients_calls(model, calls)
-    steered = _steered(client_calls)
+    steered = _load_balanced_services(client_calls)
     speeds = {node["name"]: node.get("speed", 1.0) for node in model["nodes"]}
     services = (_service(service, reached.get(service["name"], math.inf), speeds) for service in model["services"])
     return Outline(
         model["scenario"],
         RunPlan(**model["run"] | {"spans": tuple(map(tuple, model["run"]["spans"]))}),
-        tuple(map(_source, model["sources"])),
+        tuple(map(_source_outline, model["sources"])),
         tuple(replace(service, is_steered=True) if service.name in steered else service for service in services),
-        _places(model["nodes"]),
+        _placed_names(model["nodes"]),
         tuple(_fault(kind, fields) for fault in model["faults"] for kind, fields in fault.items()),
         patience_s(model),
         any(
@@ -209,7 +209,7 @@ def _optional_calls(steps: Iterable[tuple[str, Mapping[str, Any]]]) -> frozenset
     return frozenset({pair for pair, _ in calls} - {pair for pair, is_optional in calls if not is_optional})
 
 
-def _steered(calls: ClientCalls) -> set[str]:
+def _load_balanced_services(calls: ClientCalls) -> set[str]:
     """Return the services for which every caller compares the load of several instances at each request."""
     steers: dict[str, bool] = {}
     for _, _, _, call in calls:
@@ -221,7 +221,7 @@ def _steered(calls: ClientCalls) -> set[str]:
     return {service for service, is_steered in steers.items() if is_steered}
 
 
-def _source(fields: Mapping[str, Any]) -> SourceOutline:
+def _source_outline(fields: Mapping[str, Any]) -> SourceOutline:
     ((kind, arrivals),) = fields["arrivals"].items()
     rounds = None
     if kind == "every":
@@ -238,7 +238,7 @@ def _source(fields: Mapping[str, Any]) -> SourceOutline:
     )
 
 
-def _consumes(fields: Mapping[str, Any]) -> dict[str, int]:
+def _prefetch_by_backlog(fields: Mapping[str, Any]) -> dict[str, int]:
     found = {}
     for entry in fields.get("consumes", ()):
         how, queue = entry.get("how", entry), Endpoint(entry["broker"], entry["queue"])
@@ -257,10 +257,10 @@ def _slowdown_ratio(points: Sequence[Sequence[float]]) -> float:
 
 def _service(fields: Mapping[str, Any], reached: float, speeds: Mapping[str, float]) -> ServiceOutline:
     workers = next(iter(fields["concurrency"].values())).get("workers")
-    new = _places(fields["version"]["spare"]) if fields["version"] else ()
+    new = _placed_names(fields["version"]["spare"]) if fields["version"] else ()
     standby = fields.get("standby")
     is_elastic = len(fields["spare"]) > len(new) + (standby or 0) or bool(fields["stoppable"] and not new)
-    places = _places(fields["instances"]), _places(fields["spare"])
+    places = _placed_names(fields["instances"]), _placed_names(fields["spare"])
     channel_workers = tuple((kind["name"], kind["count"]) for kind in fields["workers"])
     rates = [
         LIMITS[limit["name"]].rate_per_s(limit["params"])
@@ -283,7 +283,7 @@ def _service(fields: Mapping[str, Any], reached: float, speeds: Mapping[str, flo
         reached,
         standby,
         carries,
-        _consumes(fields),
+        _prefetch_by_backlog(fields),
         _slowdown_ratio(fields.get("slowdown", ())),
         rate_limit_burst=min((limit["params"]["burst"] for limit in buckets), default=None),
         cpu_s=cpu_demands(fields, speeds),
@@ -296,7 +296,7 @@ def _has_disk_step(fields: Any) -> bool:
     return isinstance(fields, list | tuple) and any(map(_has_disk_step, fields))
 
 
-def _places(found: Iterable[Mapping[str, Any]]) -> tuple[PlacedName, ...]:
+def _placed_names(found: Iterable[Mapping[str, Any]]) -> tuple[PlacedName, ...]:
     return tuple(PlacedName(place["name"], place.get("node", "")) for place in found)
 
 

@@ -85,7 +85,7 @@ def during(run: Run, peak: Peak) -> Run:
         for _, columns in run.windows.some(scope.kind, [scope.name]):
             if "offered" in columns:
                 offered, ok = (float(columns[name][windows].sum()) / peak.length_s for name in ("offered", "ok"))
-                return replace(scope, throughput_per_s=ok, cohort=_scaled(scope.cohort, offered * run.measured_s))
+                return replace(scope, throughput_per_s=ok, cohort=_scale_counts(scope.cohort, offered * run.measured_s))
         return scope
 
     def gauge_during(gauge: Gauge) -> Gauge:
@@ -101,7 +101,7 @@ def during(run: Run, peak: Peak) -> Run:
     return replace(run, scopes=list(map(scope_during, run.scopes)), gauges=list(map(gauge_during, run.gauges)))
 
 
-def _scaled(counts: Counts, offered: float) -> Counts:
+def _scale_counts(counts: Counts, offered: float) -> Counts:
     factor = offered / max(counts.offered, 1)
     outcomes = {outcome: round(count * factor) for outcome, count in counts.outcomes.items()}
     return Counts(round(offered), outcomes, round(counts.unfinished * factor), round(counts.good * factor))

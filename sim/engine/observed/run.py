@@ -271,23 +271,23 @@ def combine_scopes(scopes: Sequence[Scope]) -> Scope:
     return Scope(
         scopes[0].kind,
         "all traffic",
-        _counts([scope.cohort for scope in scopes]),
-        _counts([scope.total for scope in scopes]),
-        _latency([scope.latency for scope in scopes if scope.latency.count]),
+        _sum_counts([scope.cohort for scope in scopes]),
+        _sum_counts([scope.total for scope in scopes]),
+        _pool_latencies([scope.latency for scope in scopes if scope.latency.count]),
         sum(scope.throughput_per_s for scope in scopes),
         sum(scope.goodput_per_s for scope in scopes),
-        _sums(scope.attempts for scope in scopes),
-        _sums(scope.cached for scope in scopes),
+        _sum_counters(scope.attempts for scope in scopes),
+        _sum_counters(scope.cached for scope in scopes),
         sum(scope.unasked for scope in scopes),
     )
 
 
-def _counts(parts: Sequence[Counts]) -> Counts:
+def _sum_counts(parts: Sequence[Counts]) -> Counts:
     offered, unfinished, good = (sum(getattr(p, name) for p in parts) for name in ("offered", "unfinished", "good"))
-    return Counts(offered, _sums(part.outcomes for part in parts), unfinished, good)
+    return Counts(offered, _sum_counters(part.outcomes for part in parts), unfinished, good)
 
 
-def _latency(parts: Sequence[LatencyStats]) -> LatencyStats:
+def _pool_latencies(parts: Sequence[LatencyStats]) -> LatencyStats:
     """The moments of all requests together (Chan, Golub & LeVeque 1983), and the occupied bins of all histograms."""
     if not parts:
         return LatencyStats(0, np.nan, np.nan, np.nan, np.nan, np.empty(0, np.int32), np.empty(0, np.int64))
@@ -303,7 +303,7 @@ def _latency(parts: Sequence[LatencyStats]) -> LatencyStats:
     return LatencyStats(total, mean, variance, least, most, bins, in_bins.astype(np.int64))
 
 
-def _sums(parts: Iterable[dict[str, int]]) -> dict[str, int]:
+def _sum_counters(parts: Iterable[dict[str, int]]) -> dict[str, int]:
     total: Counter[str] = Counter()
     for part in parts:
         total.update(part)

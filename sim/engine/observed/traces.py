@@ -114,9 +114,9 @@ class Traced:
         tries = (spans["parent"] == NONE) & (spans["attempt"] > 0)
         latency_s = (calls.over_s - calls.begun["time"])[roots]
         return {
-            "source": _named(self.sources, calls.begun["where"][roots]),
+            "source": _names_of_rows(self.sources, calls.begun["where"][roots]),
             "index": calls.begun["index"][roots],
-            "endpoint": _named(self.endpoints, calls.begun["what"][roots]),
+            "endpoint": _names_of_rows(self.endpoints, calls.begun["what"][roots]),
             "intended_s": calls.begun["time"][roots],
             "latency_s": latency_s,
             "outcome": OUTCOME[calls.outcome[roots]],
@@ -139,8 +139,8 @@ class Traced:
         parent = calls.made_by[call]
         caller = np.where(
             parent == NONE,
-            _named(self.sources, calls.begun["where"][call]),
-            _named(self.instances, np.append(where, NONE)[parent]),
+            _names_of_rows(self.sources, calls.begun["where"][call]),
+            _names_of_rows(self.instances, np.append(where, NONE)[parent]),
         )
         never = np.full(more, np.nan)
         columns = {
@@ -148,8 +148,8 @@ class Traced:
             "parent": place[parent],
             "call": call,
             "caller": caller,
-            "endpoint": _named(self.endpoints, calls.begun["what"][call]),
-            "instance": _named(self.instances, np.concatenate([where, np.full(more, NONE)])),
+            "endpoint": _names_of_rows(self.endpoints, calls.begun["what"][call]),
+            "instance": _names_of_rows(self.instances, np.concatenate([where, np.full(more, NONE)])),
             "attempt": np.concatenate([sent["what"], unsent["what"], np.zeros(len(silent), np.int32)]),
             "sent_s": sent_s,
             "arrived_s": np.concatenate([tasks.arrived_s, never]),
@@ -189,7 +189,7 @@ class _TraceRecords:
         return self._all.take(np.flatnonzero((self._kinds == kind) | (self._kinds == other)))
 
 
-def _named(names: list[str], rows: np.ndarray) -> np.ndarray:
+def _names_of_rows(names: list[str], rows: np.ndarray) -> np.ndarray:
     """Return the names of rows; an empty string for -1."""
     named: np.ndarray = np.array([*names, ""], dtype=object)[rows]
     return named
@@ -208,10 +208,10 @@ class _TracedCalls:
         self.over_s[over["mark"] - 1] = over["time"]
         self.outcome[over["mark"] - 1] = over["what"]
         self.attempts[over["mark"] - 1] = over["where"]
-        self.request = self._requests(records.of(traces.SENT)["mark"] - 1)
+        self.request = self._root_requests(records.of(traces.SENT)["mark"] - 1)
         """The number of the request that caused it."""
 
-    def _requests(self, call_of: np.ndarray) -> np.ndarray:
+    def _root_requests(self, call_of: np.ndarray) -> np.ndarray:
         """Follow all calls up to those that sources made, two generations at a time."""
         top = np.where(self.made_by == NONE, np.arange(len(self.begun)), np.append(call_of, NONE)[self.made_by])
         while not np.array_equal(above := top[top], top):
@@ -229,7 +229,7 @@ class _TracedAttempts:
         self.ended_s, self.at_server = self._first_record(traces.ENDED)
         self.back_s, self.outcome = self._first_record(traces.BACK)
         stalled_s, _ = self._first_record(traces.STALLED)
-        self.begun_s, self.waited_s = self._waits(np.where(np.isnan(self.ended_s), end_s, self.ended_s))
+        self.begun_s, self.waited_s = self._waiting_times(np.where(np.isnan(self.ended_s), end_s, self.ended_s))
         self.waited_s += np.nan_to_num(self.arrived_s - stalled_s)
         self.arrived_s = np.fmin(stalled_s, self.arrived_s)
         never = (self.at_server == CANCELLED) & (self.begun_s == self.ended_s)
@@ -245,7 +245,7 @@ class _TracedAttempts:
         time_s[task], value[task] = records["time"], records["what"]
         return time_s, value
 
-    def _waits(self, until_s: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
+    def _waiting_times(self, until_s: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
         """When each attempt's work began, and how long it waited in all. Its branches may wait at the same time."""
         records = self.notes.of(traces.WAITS, traces.GOES_ON)
         begun_s, waited_s = self.arrived_s.copy(), np.zeros(self.count)

@@ -79,24 +79,26 @@ class Windows:
 def windows_of(run: Run, kind: str, name: str) -> Windows:
     """Return the windows of one scope; empty if the time series does not have it."""
     found = (columns for _, columns in run.windows.some(kind, [name]))
-    return _windows(run, next(found, None))
+    return _build_windows(run, next(found, None))
 
 
 def windows_by_scope(run: Run) -> dict[ScopeId, Windows]:
     """Return the windows of every source, every endpoint of a mix (`request`), and every service as its callers see it,
     with all calls to it combined and their retries included."""
     found = {
-        (kind, name): _windows(run, columns) for kind in ("source", "request") for name, columns in run.windows.of(kind)
+        (kind, name): _build_windows(run, columns)
+        for kind in ("source", "request")
+        for name, columns in run.windows.of(kind)
     }
     calls: dict[str, dict[str, np.ndarray]] = {}
     for name, columns in (call for kind in CALLS for call in run.windows.of(kind)):
         service = calls.setdefault(CallName.read(name).to.service, dict.fromkeys(COLUMNS, np.zeros(len(run.windows))))
         for column in COLUMNS:
             service[column] = service[column] + columns.get(column, 0.0)
-    return found | {("service", name): _windows(run, calls[name]) for name in sorted(calls)}
+    return found | {("service", name): _build_windows(run, calls[name]) for name in sorted(calls)}
 
 
-def _windows(run: Run, columns: Mapping[str, np.ndarray] | None) -> Windows:
+def _build_windows(run: Run, columns: Mapping[str, np.ndarray] | None) -> Windows:
     if columns is None or not len(run.windows):
         none = np.empty(0)
         return Windows(none, none, none, none, none, none, none, none, np.empty(0, bool), 0.0)

@@ -65,15 +65,17 @@ class ResourceGroup:
                     found = self.hot(
                         self.prefix(len(first)) + name_text, [name] * len(self.runs), most, list(uses), alone_s
                     )
-                    return self._steered(replace(found, members=tuple(first)), means)
+                    return self._add_peer_capacity(replace(found, members=tuple(first)), means)
         label = self.prefix(len(uses)) + self.template.what
         found = replace(self.template, what=label, busy=mean, full_s=together_s, members=tuple(uses))
-        return self._throttled(found, [list(uses)] * len(self.runs))
+        return self._correct_saturated_rate(found, [list(uses)] * len(self.runs))
 
     def hot(self, label: str, leaders: Sequence[str], busy: float, names: Sequence[str], full_s: float) -> Station:
         """Return the station of the busiest member; `leaders` names it in each run."""
         hot = [[leader] for leader in leaders]
-        shares = [self._share(run, leader, names) for run, leader in zip(self.runs, leaders, strict=True)]
+        shares = [
+            self._member_request_share(run, leader, names) for run, leader in zip(self.runs, leaders, strict=True)
+        ]
         share, skew = typical_or_worst(shares, self.noise(names)), ""
         if share > LEAST_SKEW / len(names):
             name_text = leaders[shares.index(max(shares))]
@@ -82,9 +84,9 @@ class ResourceGroup:
             skew = f"{name_text} gets {write(share, 'share', 2)} of the requests{when}, where {even} would be even"
         members = tuple(dict.fromkeys(leaders))
         found = replace(self.template, what=label, busy=busy, full_s=full_s, members=members, skew=skew)
-        return self._throttled(found, hot)
+        return self._correct_saturated_rate(found, hot)
 
-    def _share(self, run: Run, member: str, names: Sequence[str]) -> float:
+    def _member_request_share(self, run: Run, member: str, names: Sequence[str]) -> float:
         scopes = {name: run.scope_of.get((self.scope_kind, name)) for name in names}
         offered = {name: scope.cohort.offered for name, scope in scopes.items() if scope}
         return offered.get(member, 0) / max(sum(offered.values()), 1)
@@ -108,7 +110,7 @@ class ResourceGroup:
         each = self._count([names] * len(self.runs))[1] * self.runs[0].measured_s / len(names)
         return (math.sqrt(2.0 * math.log(len(names))) + 1.0) * math.sqrt(2.0 / each) if each > 0.0 else math.inf
 
-    def _throttled(self, station: Station, members: Sequence[Sequence[str]]) -> Station:
+    def _correct_saturated_rate(self, station: Station, members: Sequence[Sequence[str]]) -> Station:
         """Correct the request rate of a saturated station.
 
         Requests that bypass it add to throughput but not to its load, and unfinished requests add to its load but not
@@ -133,7 +135,7 @@ class ResourceGroup:
         wanted = sum(scope.cohort.offered for scope in scopes if scope) / sum(run.measured_s for run in self.runs)
         return replace(station, finished_per_s=min(station.finished_per_s, wanted * finished / offered))
 
-    def _steered(self, station: Station, means: Mapping[str, float]) -> Station:
+    def _add_peer_capacity(self, station: Station, means: Mapping[str, float]) -> Station:
         """Give the busiest member the capacity of its peers too, if callers move on to those as it saturates."""
         if not self.is_steered or station.busy >= FULL or min(means.values()) <= 0.0:
             return station

@@ -35,7 +35,7 @@ def stations(results: Results, variant: str) -> list[Station]:
     ]
     if not found:
         return []
-    if peak := _peak(runs, outline):
+    if peak := _arrival_peak(runs, outline):
         if _has_other_mix(runs, outline, peak):
             found = _at_peak(found, measure_stations([during(run, peak) for run in runs], outline), runs, peak)
         found = [replace(station, peak=as_declared(outline, peak)) for station in found]
@@ -58,7 +58,7 @@ def _root_cause(ranked: Sequence[Station], run: Run) -> int:
     return 0
 
 
-def _peak(runs: Sequence[Run], outline: Outline) -> Peak | None:
+def _arrival_peak(runs: Sequence[Run], outline: Outline) -> Peak | None:
     if not any(source.varies for source in outline.sources):
         return None
     names = [source.name for source in outline.sources]

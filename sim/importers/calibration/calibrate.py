@@ -94,7 +94,7 @@ def calibrate(
         saturation=saturation_range(calibrated),
         saturation_before=saturation_before,
         is_near_saturation=evidence.is_near_saturation,
-        warnings=(*_warnings(evaluator, best, results), *warnings),
+        warnings=(*_calibration_warnings(evaluator, best, results), *warnings),
         notes=tuple(dict.fromkeys(notes)),
     )
 
@@ -118,7 +118,7 @@ def _best_solution(evaluator: Evaluator, candidates: CandidateParameters) -> Sol
         pairs = zip(evaluator.evidence.observations, figures, strict=True)
         if parameters and not any(_describe_mismatch(evaluator, entry, simulated, 0.6) for entry, simulated in pairs):
             break
-        if added := more(_bottleneck(evaluator, best.point)):
+        if added := more(_bottleneck_names(evaluator, best.point)):
             is_first, parameters = not parameters, combined(parameters, added)
             solution = search(evaluator, parameters, reserve)
             if is_first or solution.cost < best.cost - MIN_COST_IMPROVEMENT:
@@ -126,14 +126,14 @@ def _best_solution(evaluator: Evaluator, candidates: CandidateParameters) -> Sol
     return best
 
 
-def _bottleneck(evaluator: Evaluator, point: Point) -> tuple[str, ...]:
+def _bottleneck_names(evaluator: Evaluator, point: Point) -> tuple[str, ...]:
     bounds = evaluator.bounds(point)
     return bounds.bottleneck if bounds else ()
 
 
 def _with_wide_scales(candidates: CandidateParameters, best: Point) -> Point:
     """Let a declared scale that was fitted to one of its ends go beyond it, so that the new range has both sides."""
-    wide = {scale.key: scale for scale in candidates.scales(_bottleneck(candidates.evaluator, best))}
+    wide = {scale.key: scale for scale in candidates.scales(_bottleneck_names(candidates.evaluator, best))}
     point = {}
     for parameter, position in best.items():
         is_at_end = position != parameter.start and min(position, parameter.last - position) < parameter.stride
@@ -148,7 +148,7 @@ def _capacity_scales(evaluator: Evaluator, candidates: CandidateParameters, best
     """Return the scale parameters to which the capacity is most sensitive. They can give the capacity a range."""
     in_use = {parameter.key: parameter for parameter in best}
     capacity_per_s, effects = evaluator.capacity_per_s(best), {}
-    for scale in candidates.scales(_bottleneck(evaluator, best)) if math.isfinite(capacity_per_s) else ():
+    for scale in candidates.scales(_bottleneck_names(evaluator, best)) if math.isfinite(capacity_per_s) else ():
         parameter = in_use.get(scale.key, scale)
         slower = max(best.get(parameter, parameter.start) - parameter.stride, 0)
         effects[parameter] = 1.0 - evaluator.capacity_per_s({**best, parameter: slower}) / capacity_per_s
@@ -176,7 +176,7 @@ def _describe_mismatch(
     return ""
 
 
-def _warnings(evaluator: Evaluator, best: Point, results: Sequence[StageResult]) -> Iterator[str]:
+def _calibration_warnings(evaluator: Evaluator, best: Point, results: Sequence[StageResult]) -> Iterator[str]:
     evidence, misses = evaluator.evidence, [result for result in results if result.miss]
     for result in misses[:MAX_REPORTED_MISSES]:
         yield f"The scenario still misses the stage at {result.stage.load} ({result.stage.source}): {result.miss}."

@@ -53,7 +53,7 @@ class CandidateParameters:
         value = value_of(self.tree[section], rest) if rest and section in self.tree else self.tree.get(section)
         return None if value is None else to_inline_yaml(value)
 
-    def _default(self, unknown: Unknown) -> float | None:
+    def _default_value(self, unknown: Unknown) -> float | None:
         """Return the number that applies to a key of a service where the file does not set it."""
         path = key_path(unknown.key)
         service = next((s for s in self.evaluator.model.services if ("services", s.name) == path[:-1]), None)
@@ -74,7 +74,8 @@ class CandidateParameters:
 
         ranked = sorted(self.unknowns.values(), key=time_s, reverse=True)
         found = [
-            parameters.from_unknown(entry, self._value_in_file(entry.key), self._default(entry)) for entry in ranked
+            parameters.from_unknown(entry, self._value_in_file(entry.key), self._default_value(entry))
+            for entry in ranked
         ]
         return [parameter for parameter in found if parameter.last > 0]
 

@@ -95,7 +95,7 @@ class Evaluator:
 
     def resolve(self, point: Point) -> Model | None:
         """Return the model with these values, or None if the scenario cannot have them."""
-        changes = _changes(point)
+        changes = _changed_values(point)
         if changes not in self._models:
             try:
                 self._models[changes] = self.scenario.resolve(self.variant, dict(sorted(changes)))
@@ -105,7 +105,7 @@ class Evaluator:
 
     def bounds(self, point: Point) -> AnalyticEstimate | None:
         """Return the analytic figures of a point, or None if it is not valid."""
-        changes = _changes(point)
+        changes = _changed_values(point)
         if changes not in self._bounds:
             self.progress("calibrating", min(1.0 - self.budget_left, 1.0))
             model = self.resolve(point)
@@ -139,7 +139,7 @@ class Evaluator:
 
     def figures(self, point: Point) -> list[StageStatistics] | None:
         """Simulate all stages, or return None if the point is not valid."""
-        changes, model, bounds = _changes(point), self.resolve(point), self.bounds(point)
+        changes, model, bounds = _changed_values(point), self.resolve(point), self.bounds(point)
         if model is None or bounds is None:
             return None
         if changes not in self._figures:
@@ -158,6 +158,6 @@ class Evaluator:
         return None if figures is None else self.evidence.residuals(figures, self.background_errors)
 
 
-def _changes(point: Point) -> frozenset[tuple[str, str]]:
+def _changed_values(point: Point) -> frozenset[tuple[str, str]]:
     values = ((parameter.key, parameter.values[position]) for parameter, position in point.items())
     return frozenset((key, value) for key, value in values if value is not None)

@@ -86,7 +86,7 @@ class LoadTestEvidence:
         self.carried_per_s = max(filter(None, served), default=0.0)
         """The highest throughput of any stage."""
         self.observations = [
-            self._observe(stage, served_per_s, latency_s)
+            self._observe_stage(stage, served_per_s, latency_s)
             for stage, served_per_s, latency_s in zip(stages, served, latencies_s, strict=True)
         ]
         saturated = [entry.served_per_s for entry in self.observations if entry.is_saturated and entry.served_per_s]
@@ -101,7 +101,7 @@ class LoadTestEvidence:
             entry.is_overloaded or entry.slowdown >= SATURATED_SLOWDOWN for entry in self.observations
         )
 
-    def _observe(self, stage: Stage, served_per_s: float | None, latency_s: float | None) -> StageObservation:
+    def _observe_stage(self, stage: Stage, served_per_s: float | None, latency_s: float | None) -> StageObservation:
         slowdown = latency_s / self.lowest_latency_s if latency_s and self.lowest_latency_s else 1.0
         is_overloaded = False
         if stage.rate_per_s and served_per_s is not None:
@@ -150,7 +150,7 @@ class LoadTestEvidence:
         for entry, figures in zip(self.observations, simulated, strict=True):
             if (ratio := self.throughput_ratio(entry, figures, simulated_background)) is not None:
                 throughputs.append(math.log(ratio) / self._throughput_error(entry))
-            for statistic, (measured_s, factor) in _latencies(entry.stage).items():
+            for statistic, (measured_s, factor) in _compared_latencies(entry.stage).items():
                 simulated_s = figures.latency_s(statistic)
                 differences.append(math.log(max(simulated_s, 1e-6) / measured_s) if simulated_s is not None else 3.0)
                 errors.append(factor * self.latency_error(entry))
@@ -164,7 +164,7 @@ def _users_mostly_wait(stage: Stage) -> bool:
     return stage.think_s <= (typical_latency_s(stage) or 0.0)
 
 
-def _latencies(stage: Stage) -> dict[float, tuple[float, float]]:
+def _compared_latencies(stage: Stage) -> dict[float, tuple[float, float]]:
     """Return the statistics that are compared, each with its value and the factor on its standard deviation."""
     central = {q: value for q, value in ((0.5, stage.quantiles_s.get(0.5)), (MEAN, stage.mean_s)) if value}
     found = {q: (value, math.sqrt(len(central))) for q, value in central.items()}  # they are not independent

@@ -54,20 +54,20 @@ def narrow(evaluator: Evaluator, best: Point, spare: Sequence[CalibrationParamet
 
     def corner(target_per_s: float, direction: int) -> Point:
         target_per_s = max(target_per_s, lowest_per_s)
-        point = _corner(evaluator, best, declared, target_per_s, direction)
+        point = _move_toward_corner(evaluator, best, declared, target_per_s, direction)
         if direction * (math.log(target_per_s) - math.log(evaluator.capacity_per_s(point))) > 0.03:
-            point = _corner(evaluator, point, extra, target_per_s, direction, widens=False)
+            point = _move_toward_corner(evaluator, point, extra, target_per_s, direction, widens=False)
         return point
 
     if evaluator.evidence.is_near_saturation:
         return Corners(corner(low_per_s, -1), corner(high_per_s, 1))
     optimistic = _at_end(best, declared, 1)
     if not evaluator.bounds(optimistic):
-        optimistic = _corner(evaluator, best, declared, math.inf, 1)
+        optimistic = _move_toward_corner(evaluator, best, declared, math.inf, 1)
     if not lowest_per_s and evaluator.capacity_per_s(best) > 1.15 * evaluator.evidence.carried_per_s:
         high_per_s = max(high_per_s, UNTESTED_FACTOR * evaluator.capacity_per_s(best))
     if evaluator.capacity_per_s(optimistic) < high_per_s < math.inf:
-        optimistic = _corner(evaluator, optimistic, extra, high_per_s, 1, widens=False)
+        optimistic = _move_toward_corner(evaluator, optimistic, extra, high_per_s, 1, widens=False)
     return Corners(_lowest_compatible(evaluator, best, low_per_s, lambda target: corner(target, -1)), optimistic)
 
 
@@ -112,7 +112,7 @@ def _lowest_compatible(evaluator: Evaluator, best: Point, low_per_s: float, corn
     return corner(low_per_s)
 
 
-def _corner(
+def _move_toward_corner(
     evaluator: Evaluator,
     best: Point,
     parameters: Sequence[CalibrationParameter],

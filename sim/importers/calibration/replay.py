@@ -45,12 +45,12 @@ class ReplayWorkload:
         jobs = [source for source in model.sources if source.name not in self.shares]
         users = [source for source in model.sources if self.shares.get(source.name)]
         if isinstance(arrivals, Poisson):
-            users = [self._merged([source], arrivals.scaled(self.shares[source.name])) for source in users]
+            users = [self._merge_sources([source], arrivals.scaled(self.shares[source.name])) for source in users]
         else:  # one tester's users, or its evenly spaced requests, cannot be split
-            users = [self._merged(users, arrivals)]
+            users = [self._merge_sources(users, arrivals)]
         return replace(model, sources=(*users, *jobs))
 
-    def _merged(self, sources: list[Source], arrivals: Arrivals) -> Source:
+    def _merge_sources(self, sources: list[Source], arrivals: Arrivals) -> Source:
         weights: dict[tuple[str, str], float] = Counter()  # type: ignore[assignment]
         for source in sources:
             for endpoint, weight in self.mixes[source.name].items():
@@ -65,7 +65,7 @@ class ReplayWorkload:
     ) -> StageStatistics:
         """Simulate about `requests` requests of a stage. The analytic capacity and idle latency set the run's
         length."""
-        stage, arrivals = entry.stage, _arrivals(entry.stage)
+        stage, arrivals = entry.stage, _stage_arrivals(entry.stage)
         real_s, replications = stage.duration_s or DEFAULT_DURATION_S, 1
         is_congested = not isinstance(arrivals, Closed) and (entry.is_overloaded or entry.slowdown > CONGESTED_SLOWDOWN)
         if isinstance(arrivals, Closed):
@@ -83,12 +83,12 @@ class ReplayWorkload:
             measured_s, warmup_s = min(max(measured_s, 5.0 * (stage.timeout_s or 0.0)), real_s), 0.0
         model = _with_load_generator(self.with_arrivals(model, arrivals), stage, self.shares, warmup_s, measured_s)
         runs = [simulate(model, replication) for replication in range(replications)]
-        figures = self._figures(runs, stage)
+        figures = self._stage_statistics(runs, stage)
         if isinstance(arrivals, Closed):
             return _with_dropped(figures, stage)
         return _with_backlog(figures, real_s - measured_s) if is_congested else figures
 
-    def _figures(self, runs: list[Run], stage: Stage) -> StageStatistics:
+    def _stage_statistics(self, runs: list[Run], stage: Stage) -> StageStatistics:
         sources = [
             scope for run in runs for scope in run.scopes if scope.kind == "source" and scope.name in self.shares
         ]
@@ -111,7 +111,7 @@ def _endpoint_scopes(runs: list[Run], stage: Stage) -> list[Scope]:
     return [run.scope("endpoint", name) for run in runs for name in stage.endpoints]
 
 
-def _arrivals(stage: Stage) -> Arrivals:
+def _stage_arrivals(stage: Stage) -> Arrivals:
     """Return the arrivals of a stage. A tester that ran out of workers behaves like that many closed users."""
     users, think_s = stage.users, stage.think_s
     if stage.max_in_flight and (stage.error_share or 0.0) > 0.05 and stage.mean_s and stage.throughput_per_s:

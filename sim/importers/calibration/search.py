@@ -174,7 +174,7 @@ def _minimize(
         values = residuals(point)
         if values is None or (step and not may_continue()):
             break
-        jacobian = np.column_stack([_derivative(residuals, point, values, parameter) for parameter in varied])
+        jacobian = np.column_stack([_finite_difference(residuals, point, values, parameter) for parameter in varied])
         best, best_cost = point, cost
         for trial in _trial_points(point, varied, values, jacobian):
             if (trial_cost := cost_of(residuals, trial)) < best_cost:
@@ -187,7 +187,9 @@ def _minimize(
     return Solution(point, cost, varied, jacobian)
 
 
-def _derivative(residuals: Residuals, point: Point, values: np.ndarray, parameter: CalibrationParameter) -> np.ndarray:
+def _finite_difference(
+    residuals: Residuals, point: Point, values: np.ndarray, parameter: CalibrationParameter
+) -> np.ndarray:
     """Return a finite difference: toward the optimistic end for a continuous value, else toward the pessimistic one."""
     position = point[parameter]
     stride = parameter.stride if parameter.stride > 1 else -max(position // 4, 1)

@@ -144,7 +144,10 @@ class _EndpointComparison:
         if handler.recorded is None:
             return ""
         return next(
-            _differences(_recorded_latencies_s(handler), _recorded_statistics(handler), self.simulated(name)), ""
+            _significant_differences(
+                _recorded_latencies_s(handler), _recorded_statistics(handler), self.simulated(name)
+            ),
+            "",
         )
 
     def explain_difference(self, entry: str) -> str:
@@ -160,7 +163,9 @@ class _EndpointComparison:
         return f"{first}.{where} {self.handlers[path[-1]].suspicion}"
 
 
-def _differences(length_s: np.ndarray, recorded: EndpointStatistics, simulated: EndpointStatistics) -> Iterator[str]:
+def _significant_differences(
+    length_s: np.ndarray, recorded: EndpointStatistics, simulated: EndpointStatistics
+) -> Iterator[str]:
     """Yield the differences that exceed both 20 % and the sampling error. `length_s` holds the recorded latencies."""
     for name, q, recorded_s, simulated_s in (
         ("p50", 0.5, recorded.p50_s, simulated.p50_s),

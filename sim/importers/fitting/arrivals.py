@@ -57,7 +57,7 @@ class TrafficBuilder:
         self.speedup = 1.0
         self.run = self._run()
         is_one = len(self.flows.users) == 1
-        self.sources = {"users" if is_one else entry: self._source(entry) for entry in self.flows.users}
+        self.sources = {"users" if is_one else entry: self._source_fact(entry) for entry in self.flows.users}
 
     def _is_logged(self, entry: str) -> bool:
         return self.flows.basis[entry].times_s is not None and self.flows.basis[entry] is self.flows.served.get(entry)
@@ -93,7 +93,7 @@ class TrafficBuilder:
             return {"duration": time_text(run_duration_s(sum(self.flows.users.values()), self.visits_per_s))}
         return {"duration": "5min" if len(self.flows.rates) < 50 else "1min"}
 
-    def _source(self, entry: str) -> Fact:
+    def _source_fact(self, entry: str) -> Fact:
         routes = [(f"{entry}.{name}", load) for name, load in self.measured.endpoints[entry].values()]
         shares = percentages([rate_or_count(load) if load else 1.0 for _, load in routes])
         names = [name for name, _ in routes]
@@ -107,7 +107,7 @@ class TrafficBuilder:
                 f"{basis.why}: as logged" + (", at --rate" if self.is_given else ""),
             )
         elif entry in self.profiles:
-            arrivals, why = self._steps(entry), f"{why}, over time; {write(per_s, 'rate')} on average"
+            arrivals, why = self._stepped_arrivals(entry), f"{why}, over time; {write(per_s, 'rate')} on average"
         elif basis and (series := significant_variation(basis.rate_series)):
             self.peak = max(self.peak, peak := float(series[1].max() / series[1].mean()))
             self.flows.graph.known.notes.append(peak_note(peak))
@@ -137,7 +137,7 @@ class TrafficBuilder:
         )
         return {"trace": {"file": file, "column": "time_s", "endpoint": "endpoint", "from_zero": False}}
 
-    def _steps(self, entry: str) -> Any:
+    def _stepped_arrivals(self, entry: str) -> Any:
         at, rates = self.profiles[entry]
         self.peak = max(self.peak, float(rates.max() / rates.mean()))
         starts_s, rates = (at[:-1] - self.begin_s) / self.speedup, rates * self.flows.users[entry] / rates.mean()

@@ -74,7 +74,7 @@ def cross_slowdown(one: Intervals, other: Intervals) -> tuple[float, float]:
 
     It is 1 if both only compute and share one core, and 0 if they share nothing.
     """
-    until_s = min(_earliest(part, MAX_PAIRED_INTERVALS).start_s.max(initial=0.0) for part in (one, other))
+    until_s = min(_earliest_intervals(part, MAX_PAIRED_INTERVALS).start_s.max(initial=0.0) for part in (one, other))
     one, other = (part.take(part.start_s <= until_s).pooled() for part in (one, other))
     if min(len(one), len(other)) < MIN_INTERVALS:
         return 0.0, math.inf
@@ -103,7 +103,7 @@ def _are_brief(calls: Intervals) -> bool:
     return bool(np.average(usual_s[:, 0], weights=usual_s[:, 0] * usual_s[:, 1] + 1e-12) < BRIEF_S)
 
 
-def _earliest(intervals: Intervals, most: int = MAX_INTERVALS) -> Intervals:
+def _earliest_intervals(intervals: Intervals, most: int = MAX_INTERVALS) -> Intervals:
     """Return at most `most` intervals, the earliest ones."""
     if len(intervals) <= most:
         return intervals
@@ -150,7 +150,7 @@ class ContentionAnalysis:
         self.intervals = {name: segments.of_service(name) for name in names if self.roles[name] != "pool"}
         self.visits = {name: len(np.unique(segments.visit[segments.rows[name]])) for name in self.intervals}
         self.confounded: set[str] = set()
-        machines = self._machines()
+        machines = self._group_by_machine()
         traced = [machine for machine in machines if any(self.roles[name] != "untraced" for name in machine)]
         recorded = dict(self.intervals)
         for machine in traced:
@@ -161,7 +161,7 @@ class ContentionAnalysis:
         for machine in traced:
             self._add_cpu_outside_self_time(machine, recorded)
 
-    def _machines(self) -> list[tuple[str, ...]]:
+    def _group_by_machine(self) -> list[tuple[str, ...]]:
         """Group the services that share cores."""
         busy_s = {name: float(intervals.length_s.sum()) for name, intervals in self.intervals.items()}
         stores = [name for name in busy_s if name in self.recording.stores and not _are_brief(self.intervals[name])]
@@ -194,7 +194,8 @@ class ContentionAnalysis:
         # Self time can also hide short waits for the other one, such as an untraced ROLLBACK. Then one queue for both
         # explains the times much worse than two.
         together, *apart = (
-            SlowdownEstimator(_earliest(part)).candidates(CORES[-1])[0] for part in (Intervals.join(parts), *parts)
+            SlowdownEstimator(_earliest_intervals(part)).candidates(CORES[-1])[0]
+            for part in (Intervals.join(parts), *parts)
         )
         return together.misfit <= sum(estimate.misfit for estimate in apart) + MISFIT
 
@@ -225,8 +226,8 @@ class ContentionAnalysis:
         if machine[0] in self.confounded:
             self.found[machine[0]] = Contention(0.0, 0.0, False, (), None)
             return
-        evidence = SlowdownEstimator(_earliest(intervals))
-        configured, most = self._cores(machine, is_per_process, is_shared)
+        evidence = SlowdownEstimator(_earliest_intervals(intervals))
+        configured, most = self._machine_cores(machine, is_per_process, is_shared)
         candidates = evidence.candidates(most)
         candidates = [estimate for estimate in candidates if estimate.cores == configured] or candidates
         best, work_s = candidates[0], intervals.length_s
@@ -237,7 +238,7 @@ class ContentionAnalysis:
             visit = self.segments.visit[self.segments.rows[name]]
             self.lost_s += np.bincount(visit, intervals.length_s[rows] - work_s[rows], len(self.lost_s))
             share, error = best.share, (best.bound(1.0) - best.bound(-1.0)) / 2.0
-            exclusive = self._exclusive_share(name, _earliest(intervals.take(rows)), best)
+            exclusive = self._exclusive_share(name, _earliest_intervals(intervals.take(rows)), best)
             if exclusive:
                 share = exclusive[0] + (1.0 - exclusive[0]) * share
                 error = math.hypot(exclusive[1] * (1.0 - best.share), (1.0 - exclusive[0]) * error)
@@ -252,7 +253,7 @@ class ContentionAnalysis:
                 machine if is_shared else (),
             )
 
-    def _cores(self, machine: tuple[str, ...], is_per_process: bool, is_shared: bool) -> tuple[int | None, int]:
+    def _machine_cores(self, machine: tuple[str, ...], is_per_process: bool, is_shared: bool) -> tuple[int | None, int]:
         """Return the cores that a manifest gives the machine, and the most that it can have."""
         name = machine[0]
         server, limit = self.servers.get(name, ServerRuntime()), None if is_shared else self.limits.get(name)
@@ -346,7 +347,7 @@ class ContentionAnalysis:
             return None
         local = Intervals.join([own, *(recorded[name].take(rows) for name, rows in stores.items())]).pooled()
         local = local.take(np.lexsort((local.start_s, local.request)))
-        estimate = SlowdownEstimator(_earliest(local), by_request=True).fit(1)
+        estimate = SlowdownEstimator(_earliest_intervals(local), by_request=True).fit(1)
         if not estimate.is_observed:
             return None
         work_s = float(ConcurrencyTimeline(local).integrate(local, relative_speeds(estimate.share, 1)).sum())

@@ -56,7 +56,10 @@ def loop_counts(sizes: np.ndarray) -> Any:
         parts = [np.full(len(part), round(part.mean())) for part in np.array_split(sizes, min(MAX_RANGES, len(sizes)))]
     else:
         parts = [sizes]
-        while len(parts) < MAX_RANGES and _unevenness(worst := max(parts, key=_unevenness)) > 0.01 * sizes.sum():
+        while (
+            len(parts) < MAX_RANGES
+            and _deviation_from_uniform(worst := max(parts, key=_deviation_from_uniform)) > 0.01 * sizes.sum()
+        ):
             cut, at = (
                 int(np.searchsorted(worst, worst.mean(), "right")),
                 next(n for n, candidate in enumerate(parts) if candidate is worst),
@@ -66,7 +69,7 @@ def loop_counts(sizes: np.ndarray) -> Any:
     for part in parts:
         high = (
             int(part[-1])
-            if _unevenness(part) == 0.0
+            if _deviation_from_uniform(part) == 0.0
             else min(max(round(2.0 * part.mean() - part[0]), part[0]), part[-1])
         )
         name = f"{part[0]}..{high}" if high > part[0] else f"{part[0]}"
@@ -76,7 +79,7 @@ def loop_counts(sizes: np.ndarray) -> Any:
     )
 
 
-def _unevenness(sizes: np.ndarray) -> float:
+def _deviation_from_uniform(sizes: np.ndarray) -> float:
     """Return the total deviation of sorted counts from a uniform range, beyond what chance explains."""
     even = np.floor(sizes[0] + (np.arange(len(sizes)) + 0.5) / len(sizes) * (np.ptp(sizes) + 1))
     return max(float(np.abs(sizes - even).sum() - 0.6 * np.ptp(sizes) * np.sqrt(len(sizes))), 0.0)

@@ -73,7 +73,7 @@ def resample_rates(series: RateSeries, edges_s: np.ndarray) -> np.ndarray:
     return np.asarray(np.diff(np.interp(edges_s, series[0], totals)) / np.diff(edges_s))
 
 
-def _regress(busy: np.ndarray, columns: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
+def _least_squares(busy: np.ndarray, columns: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
     """Return least-squares coefficients and their standard errors."""
     coefficients, _, rank, _ = np.linalg.lstsq(columns, busy, rcond=None)
     if rank < columns.shape[1] or len(busy) < columns.shape[1] + 3:
@@ -89,7 +89,7 @@ def _idle_cores(busy: np.ndarray, per_s: np.ndarray) -> float:
     """
     if per_s.min() > 0.5 * per_s.max():
         return 0.0
-    (idle, slope), (error, _) = _regress(busy, np.c_[np.ones(len(busy)), per_s])
+    (idle, slope), (error, _) = _least_squares(busy, np.c_[np.ones(len(busy)), per_s])
     return float(min(idle, busy.min())) if idle > 2.0 * error and slope > 0.0 else 0.0
 
 
@@ -102,7 +102,7 @@ def _demand_by_route(busy: np.ndarray, rates: Mapping[str, np.ndarray]) -> tuple
     if len(main) < 2:
         return None
     has_idle = _idle_cores(busy, total) > 0.0
-    demands, errors = _regress(busy, np.column_stack([*columns, *([np.ones(len(busy))] if has_idle else [])]))
+    demands, errors = _least_squares(busy, np.column_stack([*columns, *([np.ones(len(busy))] if has_idle else [])]))
     if not (errors[: len(main)] < PRECISE * demands[: len(main)]).all():
         return None
     idle = min(max(float(demands[-1]), 0.0), float(busy.min())) if has_idle else 0.0

@@ -27,9 +27,9 @@ MANY_CORES = 8
 def plan_cpu(known: SystemFacts, workloads: Sequence[ServiceWorkload], result: SystemFacts) -> dict[str, CpuPlan]:
     """Return the plan for each service. Shared machines and their unknowns are added to `result`."""
     plans = {workload.part.name: _cpu_demand(workload) for workload in workloads}
-    for host, members in _machines(known, workloads, plans):
+    for host, members in _group_by_machine(known, workloads, plans):
         group = [(workload, plans[workload.part.name]) for workload in members]
-        cores = _cores(known, host, group)
+        cores = _count_cores(known, host, group)
         _remove_queueing(group, cores, is_shared=host is not None)
         if host is not None:
             _add_machine(result, host, cores, group)
@@ -71,14 +71,14 @@ def _unproven_share(workload: ServiceWorkload, evidence: SlowdownEstimator) -> f
     return estimate.share if estimate.bound(-2.5) > 0.0 else 0.0
 
 
-def _machines(
+def _group_by_machine(
     known: SystemFacts, workloads: Sequence[ServiceWorkload], plans: dict[str, CpuPlan]
 ) -> list[tuple[SharedHost | None, list[ServiceWorkload]]]:
     """Group the services that compute on the same cores. The host is None for a service with cores of its own."""
     has_nodes = any(path[0] == "nodes" for path in known.sections)
     by_host: dict[SharedHost | str, list[ServiceWorkload]] = defaultdict(list)
     for workload in workloads:
-        host = None if has_nodes or not plans[workload.part.name].cpu_s else _host(known, workload)
+        host = None if has_nodes or not plans[workload.part.name].cpu_s else _shared_host(known, workload)
         by_host[host or workload.part.name].append(workload)
     return [
         (host if isinstance(host, SharedHost) and (len(members) > 1 or members[0].replicas > 1) else None, members)
@@ -86,7 +86,7 @@ def _machines(
     ]
 
 
-def _host(known: SystemFacts, workload: ServiceWorkload) -> SharedHost | None:
+def _shared_host(known: SystemFacts, workload: ServiceWorkload) -> SharedHost | None:
     part, contention = workload.part, workload.contention
     if part.host and part.host.cores:
         return part.host
@@ -100,7 +100,9 @@ def _host(known: SystemFacts, workload: ServiceWorkload) -> SharedHost | None:
     return None if part.cpu_limit or contention else host
 
 
-def _cores(known: SystemFacts, host: SharedHost | None, group: list[tuple[ServiceWorkload, CpuPlan]]) -> CoreCount:
+def _count_cores(
+    known: SystemFacts, host: SharedHost | None, group: list[tuple[ServiceWorkload, CpuPlan]]
+) -> CoreCount:
     workload = group[0][0]
     limit, bound = (None, None) if host else (workload.part.cpu_limit, workload.process_bound)
     pinned = host or workload.part.host

@@ -68,7 +68,8 @@ def infer_database_times(graph: CallGraph) -> set[str]:
             is_routed = all(other.routes and other.routes.keys() <= caller.routes.keys() for other in into[caller.name])
             share = min(time_s / served.latency.mean_s, 0.95)
             part.routes = {
-                route: _scaled(load, share) for route, load in (caller.routes if is_routed else {"": served}).items()
+                route: _scale_load(load, share)
+                for route, load in (caller.routes if is_routed else {"": served}).items()
             }
             link.routes = dict.fromkeys(part.routes, 1.0)
             found.add(name)
@@ -97,6 +98,6 @@ def _unexplained_s(graph: CallGraph, link: ServiceLink, latency_s: float, per_s:
     return time_s if time_s > MIN_TIME_S else 0.0
 
 
-def _scaled(load: MeasuredLoad, share: float) -> MeasuredLoad:
+def _scale_load(load: MeasuredLoad, share: float) -> MeasuredLoad:
     latency = load.latency and LatencySample(share * load.latency.sample_s)
     return replace(load, why="a share of its caller's latency", latency=latency, errors=None, own=None, times_s=None)

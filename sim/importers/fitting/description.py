@@ -157,8 +157,8 @@ def describe_traces(
     system, per_s = draft.described, sum(entry.per_s for entry in traffic.entries)
     requests = f"{count_with_noun(len(spans), 'span')} of {count_with_noun(len(recording.entries), 'request')}"
     system.read.append(f"{requests} in {length_text(traffic.length_s)}")
-    system.warnings += [*_warnings(recording, traffic), *disagreement_warnings(known, system)]
-    system.notes += [*_notes(traffic, bool(counted)), *dict.fromkeys(recording.notes)]
+    system.warnings += [*_recording_warnings(recording, traffic), *disagreement_warnings(known, system)]
+    system.notes += [*_traffic_notes(traffic, bool(counted)), *dict.fromkeys(recording.notes)]
     if draft.cpu.unseen_s:
         system.notes.append("Simulated latencies exclude the CPU time and queueing that precede the spans.")
     peak = max(period.per_s for period in periods)
@@ -179,7 +179,7 @@ def _add_recorded_load(system: SystemFacts, per_s: float, peak_per_s: float) -> 
     system.sections[("recorded",)] = Fact(rates, "results report how far they extrapolate from this", Basis.OBSERVED)
 
 
-def _warnings(recording: Recording, traffic: TracedTraffic) -> list[str]:
+def _recording_warnings(recording: Recording, traffic: TracedTraffic) -> list[str]:
     found = []
     if traffic.tail:
         found.append(
@@ -193,7 +193,7 @@ def _warnings(recording: Recording, traffic: TracedTraffic) -> list[str]:
     return found
 
 
-def _notes(traffic: TracedTraffic, is_counted: bool) -> list[str]:
+def _traffic_notes(traffic: TracedTraffic, is_counted: bool) -> list[str]:
     found = []
     if traffic.how:
         kept = write(min(1.0 / traffic.scale, 1.0), "share", 2)

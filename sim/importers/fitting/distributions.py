@@ -60,7 +60,7 @@ def _fit_parametric(sample: np.ndarray, scale_s: float) -> Any:
         return time_text(mean)
     observed = np.quantile(sample, _GRID)
     fitting = [
-        (_misfit(sample, observed, quantiles(_GRID), scale_s), distribution)
+        (_distribution_misfit(sample, observed, quantiles(_GRID), scale_s), distribution)
         for distribution, quantiles in _parametric_candidates(sample, mean, spread)
     ]
     if fitting[0][0] <= 1.0:
@@ -83,7 +83,7 @@ def _parametric_candidates(sample: np.ndarray, mean: float, spread: float) -> It
         yield distribution, lambda p: mean - spread - spread * np.log1p(-p)
 
 
-def _misfit(sample: np.ndarray, observed: np.ndarray, expected: np.ndarray, scale_s: float) -> float:
+def _distribution_misfit(sample: np.ndarray, observed: np.ndarray, expected: np.ndarray, scale_s: float) -> float:
     """Return the misfit of a distribution in the body (Wasserstein distance) or the tail. Up to 1 is acceptable."""
     chance = min(float(sample.std()), float(sample.mean())) / np.sqrt(len(sample))
     body = float(np.abs(expected - observed) @ _WEIGHTS) / (BODY_TOLERANCE * scale_s + chance)
@@ -114,7 +114,7 @@ def _fit_percentiles(sample: np.ndarray, scale_s: float) -> dict[str, str]:
         piece = np.clip(np.searchsorted(z, normal) - 1, 0, len(z) - 2)
         expected = np.exp(logs[piece] + (normal - z[piece]) * (np.diff(logs) / np.diff(z))[piece])
         factor = float(sample.mean()) / curve.mean()
-        return 1.5 * _misfit(sample, observed, factor * expected, scale_s), factor
+        return 1.5 * _distribution_misfit(sample, observed, factor * expected, scale_s), factor
 
     knots: list[float] = [50, 90, 99]
     miss, factor = fitted(knots)

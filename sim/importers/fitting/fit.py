@@ -135,7 +135,7 @@ def fit_traces(
         notes = (*alone.notes, *sources.notes)
         return Fit(alone.text, alone.scenario, "a load test", (), (), (), alone.warnings, notes, calibration=alone)
     options = FitOptions(identifier(name), share, per_s, same or {})
-    description, backtest = _describe(sources, options, progress)
+    description, backtest = _describe_system(sources, options, progress)
     progress("writing the scenario", 0.8)
     folder = _temporary_folder(description.files)
     written, calibration = description.write(f"{name}.yaml", folder), None
@@ -168,7 +168,7 @@ def fit_traces(
     )
 
 
-def _describe(
+def _describe_system(
     sources: Sources, options: FitOptions, progress: Callable[[str, float], None]
 ) -> tuple[SystemDescription, Backtest | None]:
     named = {name for known in sources.known for name in (*known.parts, *known.busy_cores)} | sources.merged

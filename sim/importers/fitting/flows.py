@@ -44,7 +44,7 @@ class RequestFlows:
         self.users = {name: rate * self.scale for name, rate in self.users.items()}
         self.rates = {name: rate * self.scale for name, rate in self.rates.items()}
 
-    def _size(self, load: MeasuredLoad | None) -> float:
+    def _comparable_rate(self, load: MeasuredLoad | None) -> float:
         """Return the rate or count of a load, or 0 if it is not comparable with the others."""
         return rate_or_count(load) if load and (load.per_s is not None) == self.has_rates else 0.0
 
@@ -53,14 +53,14 @@ class RequestFlows:
         wanted: dict[str, tuple[float, MeasuredLoad]] = {}
         for name in reversed(self.graph.order):
             behind = [
-                (self._size(link.load), link.load)
+                (self._comparable_rate(link.load), link.load)
                 for link in self.graph.calls[name]
-                if link.load and self._size(link.load)
+                if link.load and self._comparable_rate(link.load)
             ]
             behind = behind or [
                 wanted[link.callee] for link in self.graph.calls[name] if self._has_unexplained_load(link, wanted)
             ]
-            if size := self._size(self.served.get(name)):
+            if size := self._comparable_rate(self.served.get(name)):
                 wanted[name] = size, self.served[name]
             elif behind:
                 most, load = max(behind, key=lambda link: link[0])
@@ -69,8 +69,8 @@ class RequestFlows:
             outside = self.graph.parts[name].outside
             if name in self.graph.entries and name in wanted:
                 self.users[name], self.basis[name] = wanted[name]
-            elif outside and self._size(outside):
-                self.users[name], self.basis[name] = self._size(outside), outside
+            elif outside and self._comparable_rate(outside):
+                self.users[name], self.basis[name] = self._comparable_rate(outside), outside
         usual = min(DEFAULT_PER_S, 0.01 * sum(self.users.values())) or DEFAULT_PER_S
         self.users = {name: self.users.get(name, usual) for name in (*self.graph.entries, *self.users)}
 
@@ -90,7 +90,7 @@ class RequestFlows:
         sure = self.users.get(name, 0.0) + sum(self.rates[caller] * each for caller, each in counted.items())
         open_, measured = (
             sum(self.rates[caller] * each for caller, each in guessed.items()),
-            self._size(self.served.get(name)),
+            self._comparable_rate(self.served.get(name)),
         )
         factor = min(max(measured - sure, 0.0) / open_, MAX_CALLS) if measured and open_ else 1.0
         self.each |= {(caller, name): each for caller, each in counted.items()}
@@ -108,8 +108,8 @@ class RequestFlows:
         if link.each is not None:
             return link.each
         return (
-            self._size(link.load) / self.rates[link.caller]
-            if self._size(link.load) and self.rates[link.caller]
+            self._comparable_rate(link.load) / self.rates[link.caller]
+            if self._comparable_rate(link.load) and self.rates[link.caller]
             else None
         )
 
@@ -122,4 +122,4 @@ class RequestFlows:
         )
 
     def is_counted(self, link: ServiceLink) -> bool:
-        return link.basis == Basis.OBSERVED or bool(self._size(self.served.get(link.callee)))
+        return link.basis == Basis.OBSERVED or bool(self._comparable_rate(self.served.get(link.callee)))

@@ -46,17 +46,17 @@ class _RecordingBuilder:
         self.roles = roles = classify_spans(spans, service)
         self.keys: dict[EndpointKey, int] = {}
         self.stores: dict[str, str] = {}
-        self.wanted = ~self._probes()
+        self.wanted = ~self._health_check_mask()
         self.handlers = np.flatnonzero(roles.is_handler & self.wanted)
         if not len(self.handlers):
             raise DsimError(self._no_handlers_message())
         self.visit = np.full(len(spans) + 1, NONE)
         """The visit index of each span, with an extra entry for the index NONE."""
         self.visit[self.handlers] = np.arange(len(self.handlers))
-        self.endpoint = self._endpoints()
+        self.endpoint = self._assign_endpoints()
         """The endpoint index of each handler span."""
 
-    def _probes(self) -> np.ndarray:
+    def _health_check_mask(self) -> np.ndarray:
         """Return a mask of the spans that belong to health checks or metric scrapes."""
         is_probe = np.array([label.is_probe or bool(PROBE.search(label.operation)) for label in self.labels])[
             self.spans.label
@@ -81,7 +81,7 @@ class _RecordingBuilder:
     def _endpoint_index(self, key: EndpointKey) -> int:
         return self.keys.setdefault(key, len(self.keys))
 
-    def _endpoints(self) -> np.ndarray:
+    def _assign_endpoints(self) -> np.ndarray:
         spans, rows = self.spans, self.handlers
         sender = np.where(self.roles.kind[rows] == CONSUMER, self.roles.via[rows], NONE)
         found = np.zeros(len(rows), np.int64)
@@ -103,7 +103,7 @@ class _RecordingBuilder:
         visits = {key: np.concatenate(parts) for key, parts in split.items()}
         merged: dict[EndpointKey, EndpointKey] = {}
         for (service, method), operations in paths.items():
-            behaviour = cache(lambda path, s=service, m=method: self._behaviour(visits[s, "serves", m, path]))
+            behaviour = cache(lambda path, s=service, m=method: self._path_behaviour(visits[s, "serves", m, path]))
             for path, route in names.routes(sorted(operations), behaviour).items():
                 merged[service, "serves", method, path] = service, "serves", method, route
         counts: Counter[EndpointKey] = Counter()
@@ -133,7 +133,7 @@ class _RecordingBuilder:
         calls = calls[np.argsort(self.visit[self.roles.owner[calls]], kind="stable")]
         return self.visit[self.roles.owner[calls]], self.spans.label[calls]
 
-    def _behaviour(self, visits: np.ndarray) -> names.PathBehaviour:
+    def _path_behaviour(self, visits: np.ndarray) -> names.PathBehaviour:
         owners, labels = self._calls_by_visit()
         some = visits[:50]
         ends = zip(np.searchsorted(owners, some), np.searchsorted(owners, some, "right"), strict=True)
@@ -146,7 +146,7 @@ class _RecordingBuilder:
     def recording(self) -> Recording:
         spans, roles, rows = self.spans, self.roles, self.handlers
         failed = spans.column("failed")
-        processes, process_of_label = self._processes()
+        processes, process_of_label = self._traced_processes()
         instance = process_of_label[spans.label[rows]]
         nothing = np.zeros(len(rows))
         visits = Visits(
@@ -155,9 +155,9 @@ class _RecordingBuilder:
         calls, callee, served = self._calls()
         owner = self.visit[roles.owner[calls]]
         attempts = Attempts(spans.start_s[calls], spans.end_s[calls], failed[calls], owner, callee, served, 0.0 * calls)
-        messages = self._messages()
+        messages = self._message_attempts()
         clocks.remove_rounding_overlaps(visits, attempts := attempts.joined(messages))
-        entries, headless = self._entries(visits, np.unique(messages.callee))
+        entries, headless = self._entry_visits(visits, np.unique(messages.callee))
         unseen = self._untraced_visits(visits, attempts, calls)
         attempts = attempts.joined(self._calls_without_client_span(visits))
         self._note_names()
@@ -172,7 +172,7 @@ class _RecordingBuilder:
         recording.stores, recording.nameless = self.stores, self._services_without_instance_ids()
         return recording
 
-    def _processes(self) -> tuple[list[TracedProcess], np.ndarray]:
+    def _traced_processes(self) -> tuple[list[TracedProcess], np.ndarray]:
         """Return the processes, and the index of each label's process. No two services share a process."""
         keys = [(label.instance, self.named[label.service]) for label in self.labels]
         found: dict[tuple[str, str], TracedProcess] = {}
@@ -206,17 +206,19 @@ class _RecordingBuilder:
         direct = (roles.via[self.handlers] >= 0) & (roles.kind[self.handlers] != CONSUMER)
         answer[roles.via[self.handlers[direct]]] = np.flatnonzero(direct)
         is_made = (roles.owner >= 0) | (answer >= 0)
-        calls = np.flatnonzero(roles.is_call & self.wanted & is_made & ~self._sends())
+        calls = np.flatnonzero(roles.is_call & self.wanted & is_made & ~self._producer_span_mask())
         served, label = answer[calls], spans.label[calls]
         callee = np.where(served >= 0, self.endpoint[served], NONE)
         targets: dict[tuple[str, ...], Counter[int]] = defaultdict(Counter)
         for (number, endpoint), part in group_rows(label, callee, among=served >= 0):
-            for signature in _signatures(self.labels[number]):
+            for signature in _similarity_keys(self.labels[number]):
                 targets[signature][endpoint] += len(part)
         unknown: dict[EndpointKey, list[np.ndarray]] = defaultdict(list)
         for (number,), part in group_rows(label, among=served < 0):
             call_label = self.labels[number]
-            like = next((targets[key].most_common(1)[0][0] for key in _signatures(call_label) if key in targets), NONE)
+            like = next(
+                (targets[key].most_common(1)[0][0] for key in _similarity_keys(call_label) if key in targets), NONE
+            )
             if like != NONE and like not in self.endpoint[self.visit[roles.owner[calls[part]]]]:
                 callee[part] = like
             else:
@@ -261,7 +263,7 @@ class _RecordingBuilder:
         return {key[0] for key in self.keys if key[1] != "untraced"}
 
     @cache  # noqa: B019
-    def _readers(self) -> dict[str, set[int]]:
+    def _queue_consumers(self) -> dict[str, set[int]]:
         """Return the endpoints that consume each queue."""
         found: dict[str, set[int]] = defaultdict(set)
         via = self.roles.via[self.handlers]
@@ -273,27 +275,29 @@ class _RecordingBuilder:
                 found[key[3]].add(number)
         return dict(found)
 
-    def _sends(self) -> np.ndarray:
+    def _producer_span_mask(self) -> np.ndarray:
         """Return a mask of the spans that send a message to a traced consumer."""
         is_read = [
-            (label.kind == PRODUCER or bool(label.queue)) and _queue_name(label) in self._readers()
+            (label.kind == PRODUCER or bool(label.queue)) and _queue_name(label) in self._queue_consumers()
             for label in self.labels
         ]
         return np.asarray(self.roles.is_call & np.array(is_read)[self.spans.label])
 
-    def _messages(self) -> Attempts:
+    def _message_attempts(self) -> Attempts:
         """Return one attempt per message and consumer. They take no time: sending counts as the sender's self time."""
         spans, roles = self.spans, self.roles
         senders, readers = [np.zeros(0, np.int64)], [np.zeros(0, np.int64)]
-        for (number,), part in group_rows(spans.label, among=self._sends() & self.wanted & (roles.owner >= 0)):
-            for reader, sends in self._deliveries(self.labels[number], part).items():
+        for (number,), part in group_rows(
+            spans.label, among=self._producer_span_mask() & self.wanted & (roles.owner >= 0)
+        ):
+            for reader, sends in self._sends_by_consumer(self.labels[number], part).items():
                 senders.append(sends)
                 readers.append(np.full(len(sends), reader))
         rows = self.handlers
         follows = (
             (roles.kind[rows] == CONSUMER)
             & (roles.owner[rows] >= 0)
-            & ~np.append(self._sends(), False)[roles.via[rows]]
+            & ~np.append(self._producer_span_mask(), False)[roles.via[rows]]
         )
         sent = np.concatenate([*senders, rows[follows]])
         owner = roles.owner[sent]
@@ -301,13 +305,13 @@ class _RecordingBuilder:
         callee, nobody = np.concatenate([*readers, self.endpoint[follows]]), np.full(len(sent), NONE)
         return Attempts(at_s, at_s, nobody > 0, self.visit[owner], callee, nobody, 0.0 * at_s)
 
-    def _deliveries(self, label: SpanLabel, sends: np.ndarray) -> dict[int, np.ndarray]:
+    def _sends_by_consumer(self, label: SpanLabel, sends: np.ndarray) -> dict[int, np.ndarray]:
         """Return the sends that reach each consuming endpoint.
 
         Every consumer of a named queue gets every message. Sends that name no queue may go to different ones, so each
         reaches only the consumers that were seen to handle it, provided that the traces link nearly all of them.
         """
-        readers = sorted(self._readers()[_queue_name(label)])
+        readers = sorted(self._queue_consumers()[_queue_name(label)])
         via = self.roles.via[self.handlers]
         if label.queue or len(readers) < 2 or np.isin(sends, via).mean() < LINKED:
             return dict.fromkeys(readers, sends)
@@ -343,7 +347,7 @@ class _RecordingBuilder:
         is_whole = visits.is_whole[attempts.visit[rows]]
         return Visits(*times, np.where(is_untraced[rows], address, NONE), is_whole, np.zeros(len(rows)))
 
-    def _entries(self, visits: Visits, fed: np.ndarray) -> tuple[np.ndarray, int]:
+    def _entry_visits(self, visits: Visits, fed: np.ndarray) -> tuple[np.ndarray, int]:
         """Return the entry visits and the number of traces without one, and mark the visits whose traces are complete.
 
         `fed` holds the endpoints that receive messages from traced senders.
@@ -416,7 +420,7 @@ def _rough_callee(label: SpanLabel) -> str:
     return label.peer or label.store or (label.operation.split("/")[1:2] or [label.operation])[0]
 
 
-def _signatures(label: SpanLabel) -> list[tuple[str, ...]]:
+def _similarity_keys(label: SpanLabel) -> list[tuple[str, ...]]:
     """Return the keys by which two calls count as similar, the most specific first."""
     where, path = (label.service, label.peer, label.address, label.store), (label.method, label.operation)
     return [

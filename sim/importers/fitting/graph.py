@@ -20,10 +20,10 @@ class CallGraph:
         self.known = known
         self.parts = {name: part for name, part in known.parts.items() if part.role not in ("tool", "load")}
         self.calls: dict[str, list[ServiceLink]] = defaultdict(list)
-        links = self._links()
+        links = self._usable_links()
         called = {link.callee for link in links}
         loaded = {link.callee for link in known.links if known.parts[link.caller].role == "load"}
-        self.consumes = self._consumers(links, called | loaded)
+        self.consumes = self._consumer_brokers(links, called | loaded)
         """The broker of each service that consumes messages."""
         links = [link for link in links if self.consumes.get(link.caller) != link.callee]
         active = [name for name, part in self.parts.items() if part.role not in PASSIVE and name not in self.consumes]
@@ -33,7 +33,7 @@ class CallGraph:
         self.is_wide = False
         self.is_wide = sum(self.visits().values()) > MAX_VISITS * len(self.entries)
 
-    def _links(self) -> list[ServiceLink]:
+    def _usable_links(self) -> list[ServiceLink]:
         """Return the links to use. Inferred links are dropped for a service that has observed ones."""
         links = [link for link in self.known.links if link.caller in self.parts and link.callee in self.parts]
         observed_callers = {link.caller for link in links if link.basis == Basis.OBSERVED}
@@ -48,7 +48,7 @@ class CallGraph:
             ServiceLink(split.name, name, split.origin, Basis.CONFIGURED) for split in splits for name in split.weights
         ]
 
-    def _consumers(self, links: list[ServiceLink], called: set[str]) -> dict[str, str]:
+    def _consumer_brokers(self, links: list[ServiceLink], called: set[str]) -> dict[str, str]:
         """Return the broker of each consumer: a broker's client that has no callers, if other clients can publish."""
         clients: dict[str, list[str]] = defaultdict(list)
         for link in links:

@@ -105,7 +105,11 @@ class HandlerFitter:
         censored, failed = self.censored[rows], visits.failed[rows] & ~self.censored[rows] & bool(len(others))
         is_apart = self._failures_differ(rows, failed, censored)
         usual = rows[~censored & ~(failed & is_apart)]
-        steps = self._main_steps(endpoint, self._unbiased(usual, calls, optional), optional) if len(usual) else []
+        steps = (
+            self._main_steps(endpoint, self._correct_survivorship_bias(usual, calls, optional), optional)
+            if len(usual)
+            else []
+        )
         if failed.any() and not is_apart:
             share = counts.percentages([failed.sum(), len(usual) - failed.sum()])[0]
             steps.append(Commented({"fail": share}, f"{failed.sum():,} of {len(usual):,} failed here"))
@@ -144,7 +148,7 @@ class HandlerFitter:
         fatal = self.recording.visits.failed[self.owner[failed]]
         return {callee for (callee,), part in group_rows(self.callee[failed]) if fatal[part].mean() < 0.5}
 
-    def _unbiased(self, rows: np.ndarray, calls: np.ndarray, optional: set[int]) -> np.ndarray:
+    def _correct_survivorship_bias(self, rows: np.ndarray, calls: np.ndarray, optional: set[int]) -> np.ndarray:
         """Subsample the requests to correct survivorship bias: those with many calls fail more often and are
         underrepresented."""
         callee, mine = self.callee[calls], self._calls_of(rows)

@@ -60,7 +60,7 @@ def concurrency_at_starts(
     return level, lag_s
 
 
-def _ceilings(level: np.ndarray, slack_s: float) -> Iterator[int]:
+def _concurrency_ceilings(level: np.ndarray, slack_s: float) -> Iterator[int]:
     """Yield the concurrency levels that several starts reach and hardly any exceeds, lowest first."""
     counts = np.bincount(level)
     above = len(level) - np.cumsum(counts)
@@ -83,7 +83,7 @@ def limit_from_delayed_starts(
         kind: a group number, equal for rows whose gaps should be similar.
     """
     level = concurrency_at_starts(start_s, end_s, parts, slack_s)[0]
-    for size in _ceilings(level, slack_s):
+    for size in _concurrency_ceilings(level, slack_s):
         full_s, lag_s = _time_at_limit(start_s, end_s, gap_s, parts, size)
         full_s[(full_s <= slack_s) | (level > size)] = 0.0
         if np.count_nonzero(full_s) < MIN_WAITS:
@@ -157,7 +157,7 @@ def limit_from_handovers(start_s: np.ndarray, end_s: np.ndarray, parts: Parts, s
     level, lag_s = concurrency_at_starts(start_s, end_s, parts, slack_s)
     per_s = np.mean([len(rows) / max(np.ptp(start_s[rows]), 1e-9) for rows in parts if len(rows) > 1] or [np.inf])
     lags_s = [lag for lag in LAGS_S if slack_s <= lag <= max(0.3 * float(np.mean(end_s - start_s)), LAGS_S[0])]
-    for size in _ceilings(level, slack_s):
+    for size in _concurrency_ceilings(level, slack_s):
         full_s, below_s = lag_s[level == size], lag_s[(level < size) & (level >= size - 3)]
         for within_s in lags_s:
             waits, below = int(np.sum(full_s <= within_s)), np.mean(below_s <= within_s) if len(below_s) else 0.0

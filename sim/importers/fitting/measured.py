@@ -55,7 +55,7 @@ class MetricsHandlerFitter:
     ) -> None:
         self.flows, self.graph, self.call, self.work = flows, flows.graph, call, work
         self.draws = FixedRandom()
-        self.endpoints = {name: self._endpoints(self.graph.parts[name]) for name in self.graph.order}
+        self.endpoints = {name: self._endpoints_by_route(self.graph.parts[name]) for name in self.graph.order}
         """The endpoint name and the measured load, by service and route."""
         self.is_timed = any(load and load.latency for routes in self.endpoints.values() for _, load in routes.values())
         """Whether any latency was measured. If not, call durations are not needed."""
@@ -68,7 +68,7 @@ class MetricsHandlerFitter:
         for name in reversed(self.graph.order):
             self._fit_service(self.graph.parts[name])
 
-    def _endpoints(self, part: SystemPart) -> dict[str, tuple[str, MeasuredLoad | None]]:
+    def _endpoints_by_route(self, part: SystemPart) -> dict[str, tuple[str, MeasuredLoad | None]]:
         """Return a part's endpoints by route. Routes are kept separate only if the callers of each are known."""
         into = self.flows.into[part.name]
         if not any(part.routes) or not all(link.routes and link.routes.keys() <= part.routes.keys() for link in into):
@@ -215,8 +215,8 @@ class MetricsHandlerFitter:
         if sum(shares) < 1.0 - ROUNDING_TOLERANCE / 4.0 and all(
             call.link.load for call in calls
         ):  # it serves the rest itself
-            return _choice([*shares, 1.0 - sum(shares)], [*branches, []])
-        return _choice(shares, branches)
+            return _choose_step([*shares, 1.0 - sum(shares)], [*branches, []])
+        return _choose_step(shares, branches)
 
 
 def _evidence_comment(load: MeasuredLoad, has_calls: bool) -> str:
@@ -228,7 +228,7 @@ def _evidence_comment(load: MeasuredLoad, has_calls: bool) -> str:
     return f"{load.why}, less its calls" if has_calls else load.why
 
 
-def _choice(shares: list[float], branches: list[list[Any]]) -> list[Any]:
+def _choose_step(shares: list[float], branches: list[list[Any]]) -> list[Any]:
     if len(branches) == 1:
         return branches[0]
     return [
@@ -261,4 +261,4 @@ def _repeated_call_steps(call: MeasuredCall, mode: int) -> list[Any]:
     if round(call.each) and abs(call.each / round(call.each) - 1.0) < ROUNDING_TOLERANCE:
         return repeated(round(call.each))
     fewer, share = int(call.each), call.each % 1.0
-    return _choice([share, 1.0 - share], [repeated(fewer + 1), repeated(fewer)])
+    return _choose_step([share, 1.0 - share], [repeated(fewer + 1), repeated(fewer)])

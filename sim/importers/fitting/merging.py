@@ -41,10 +41,10 @@ class SettingsMerger:
         for name, service in described.parts.items():
             configured = known.parts.get(name, SystemPart(name, ""))
             service.origin, service.remarks = configured.origin, [*configured.remarks, *service.remarks]
-            self._keys(service, configured)
+            self._merge_service_keys(service, configured)
             self._calls(service, configured)
-        self._traffic()
-        self._sections()
+        self._merge_traffic_policy()
+        self._merge_sections()
         self._note_left_out()
 
     def _set(self, keys: Keys, path: Path, fact: Fact, is_confirmed: bool = False) -> None:
@@ -52,12 +52,12 @@ class SettingsMerger:
         keys[str(path[-1])] = replace(fact, why=f"{why}; and seen in traces" if is_confirmed else why)
         self.settings[path] = fact
 
-    def _disagree(self, name: str, seen: str, configured: str, fact: Fact) -> None:
+    def _warn_of_disagreement(self, name: str, seen: str, configured: str, fact: Fact) -> None:
         self.known.warnings.append(
             f"{name}: {seen} seen, {configured} configured ({fact.why}). The scenario uses the observed value."
         )
 
-    def _keys(self, service: SystemPart, configured: SystemPart) -> None:
+    def _merge_service_keys(self, service: SystemPart, configured: SystemPart) -> None:
         keys = configured.keys
         if service.observed and configured.role in ("database", "broker"):
             keys = {key: fact for key, fact in keys.items() if key == "cores"}
@@ -67,11 +67,11 @@ class SettingsMerger:
             if service.observed and key == "instances":
                 is_open = fact.basis > Basis.GUESSED and self._instances(service, configured, fact)
             elif service.observed and key == "concurrency":
-                is_open = self._threads(service, seen, fact)
+                is_open = self._merge_threads(service, seen, fact)
             else:
                 is_open = seen is None or _values_agree(seen.value, _comparable_value(configured, key))
                 if seen and not is_open:
-                    self._disagree(
+                    self._warn_of_disagreement(
                         service.name, f"{key}: {to_inline_yaml(seen.value)}", to_inline_yaml(fact.value), fact
                     )
             if is_open and (key, fact.value) != ("instances", 1):
@@ -99,17 +99,19 @@ class SettingsMerger:
                 service.keys["concurrency"] = Fact(each, why, threads.basis)
             return True
         if seen != fact.value and "autoscale" not in configured.keys:
-            self._disagree(service.name, count_with_noun(seen, "instance"), str(fact.value), fact)
+            self._warn_of_disagreement(service.name, count_with_noun(seen, "instance"), str(fact.value), fact)
         return bool(seen == fact.value)
 
-    def _threads(self, service: SystemPart, seen: Fact | None, fact: Fact) -> bool:
+    def _merge_threads(self, service: SystemPart, seen: Fact | None, fact: Fact) -> bool:
         assert service.observed
-        observed, workers = _workers(seen), _workers(fact)
+        observed, workers = _thread_count(seen), _thread_count(fact)
         most = math.ceil(service.observed.most_at_once / _instances(service))
         if observed is not None and observed != workers:
-            self._disagree(service.name, f"{observed} threads", str(workers or "an event loop"), fact)
+            self._warn_of_disagreement(service.name, f"{observed} threads", str(workers or "an event loop"), fact)
         elif observed is None and workers is not None and most > workers + 1:
-            self._disagree(service.name, f"{most} requests at once", count_with_noun(workers, "thread"), fact)
+            self._warn_of_disagreement(
+                service.name, f"{most} requests at once", count_with_noun(workers, "thread"), fact
+            )
         else:
             return True
         return False
@@ -140,10 +142,10 @@ class SettingsMerger:
         for callee, policy in service.calls.items():
             for key, fact in self._call_settings(service, configured, callee).items():
                 seen = policy[key].value if key in policy else "none"
-                if joint := self._reconciled(service, callee, key, seen, fact):
+                if joint := self._reconcile_setting(service, callee, key, seen, fact):
                     self._set(policy, ("services", service.name, "calls", callee, key), joint, seen != "none")
 
-    def _reconciled(self, caller: SystemPart, callee: str, key: str, seen: Any, fact: Fact) -> Fact | None:
+    def _reconcile_setting(self, caller: SystemPart, callee: str, key: str, seen: Any, fact: Fact) -> Fact | None:
         """Return the setting to use; None if the traces contradict it. They show only the attempts that were needed."""
         observed = caller.observed
         if seen == "none" or observed is None:
@@ -158,10 +160,10 @@ class SettingsMerger:
         else:
             conflict = f"{key}: {to_inline_yaml(seen)}", to_inline_yaml(fact.value)
         if fact.basis >= Basis.CONFIGURED:
-            self._disagree(f"{caller.name} → {callee}", *conflict, fact)
+            self._warn_of_disagreement(f"{caller.name} → {callee}", *conflict, fact)
         return None
 
-    def _traffic(self) -> None:
+    def _merge_traffic_policy(self) -> None:
         """Give user traffic the call policy of the load generator that calls the same service, if there is one."""
         loads = [part for part in self.known.parts.values() if part.role == "load"]
         for name, source in self.described.traffic.items():
@@ -173,7 +175,7 @@ class SettingsMerger:
                     source.value[key] = Commented(fact.value, fact.why, basis=fact.basis)
                     self.settings["traffic", name, key] = fact
 
-    def _sections(self) -> None:
+    def _merge_sections(self) -> None:
         """Merge the other sections. Rollouts go into a variant, so that the baseline runs without them."""
         sections = dict(self.known.sections)
         for number, (name, service) in enumerate(self.described.parts.items()):
@@ -215,7 +217,7 @@ def _instances(service: SystemPart) -> int:
     return int(service.keys["instances"].value) if "instances" in service.keys else 1
 
 
-def _workers(concurrency: Fact | None) -> int | None:
+def _thread_count(concurrency: Fact | None) -> int | None:
     return concurrency.value["threads"]["workers"] if concurrency and isinstance(concurrency.value, dict) else None
 
 

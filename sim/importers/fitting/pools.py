@@ -97,16 +97,18 @@ class _PoolSearch:
 
     def best(self, caller: int, made: np.ndarray) -> Iterator[PoolHolds]:
         """Yield the best pool hypotheses of a service, such that no two share a call."""
-        hypotheses = [holds for calls in self._families(caller, made) for holds in self._hypotheses(calls, made)]
+        hypotheses = [
+            holds for calls in self._candidate_call_groups(caller, made) for holds in self._pool_hypotheses(calls, made)
+        ]
         while hypotheses:
             best = hypotheses[0]
             for holds in hypotheses:
                 best = holds if holds.limit.explains > MIN_IMPROVEMENT * best.limit.explains else best
             yield best
-            inside = self._inside(best)[0]
+            inside = self._attempts_within_holds(best)[0]
             hypotheses = [holds for holds in hypotheses if holds is not best and not np.isin(holds.calls, inside).any()]
 
-    def _families(self, caller: int, made: np.ndarray) -> Iterator[np.ndarray]:
+    def _candidate_call_groups(self, caller: int, made: np.ndarray) -> Iterator[np.ndarray]:
         """Yield the groups of calls that may share a pool: to each service, to similarly named ones (shards), and to
         all."""
         callees = [
@@ -121,7 +123,7 @@ class _PoolSearch:
             if len(calls := made[np.isin(self.callee[made], family)]) >= MIN_STARTS:
                 yield calls
 
-    def _hypotheses(self, calls: np.ndarray, made: np.ndarray) -> Iterator[PoolHolds]:
+    def _pool_hypotheses(self, calls: np.ndarray, made: np.ndarray) -> Iterator[PoolHolds]:
         """Yield the pool hypotheses for these calls that show a limit, the most likely first."""
         visits, attempts = self.recording.visits, self.recording.attempts
         is_first = np.append(True, np.diff(attempts.visit[calls]) != 0)
@@ -169,7 +171,7 @@ class _PoolSearch:
             yield end_s
         yield np.maximum(self.recording.visits.end_s[owner], last_s)
 
-    def _inside(self, holds: PoolHolds) -> tuple[np.ndarray, np.ndarray]:
+    def _attempts_within_holds(self, holds: PoolHolds) -> tuple[np.ndarray, np.ndarray]:
         """Return the attempts that are made while a slot is held, and the hold of each."""
         if holds.is_per_call:
             return holds.calls, np.arange(len(holds.calls))
@@ -214,7 +216,11 @@ class _PoolSearch:
         name = unique_name(
             f"{caller}-{to}"[:55].rstrip("-") + "-pool", {existing.service for existing in recording.endpoints}
         )
-        (inside, hold), owner, start_s = self._inside(holds), attempts.visit[holds.first], attempts.start_s[holds.first]
+        (inside, hold), owner, start_s = (
+            self._attempts_within_holds(holds),
+            attempts.visit[holds.first],
+            attempts.start_s[holds.first],
+        )
         asked = attempts.callee[holds.first] if holds.is_per_call else visits.endpoint[owner]
         endpoint, taken = np.zeros(len(owner), np.int64), list[str]()
         turn = (np.arange(len(owner)) - np.searchsorted(owner, owner)) * (not holds.is_per_call)

@@ -43,19 +43,19 @@ class SpanRoles:
 
 def classify_spans(spans: SpanTable, service: np.ndarray) -> SpanRoles:
     """Return the role of each span. `service` holds each span's service index."""
-    is_circle = _ancestors(spans.parent, np.zeros(len(spans), bool)) >= 0
-    first = _classify(spans, np.where(is_circle, MISSING, spans.parent), service)
+    is_circle = _ancestor_rows(spans.parent, np.zeros(len(spans), bool)) >= 0
+    first = _classify_spans(spans, np.where(is_circle, MISSING, spans.parent), service)
     parent = _adopt_orphans(spans, first)
-    return first if parent is None else _classify(spans, np.where(is_circle, MISSING, parent), service)
+    return first if parent is None else _classify_spans(spans, np.where(is_circle, MISSING, parent), service)
 
 
 def nearest_ancestor(parent: np.ndarray, wanted: np.ndarray) -> np.ndarray:
     """Return each span's nearest ancestor in the mask `wanted`, or NONE or MISSING if the chain ends before one."""
-    found = _ancestors(parent, wanted)
+    found = _ancestor_rows(parent, wanted)
     return np.where((found >= 0) & ~wanted[_safe_index(found)], MISSING, found)
 
 
-def _ancestors(parent: np.ndarray, wanted: np.ndarray) -> np.ndarray:
+def _ancestor_rows(parent: np.ndarray, wanted: np.ndarray) -> np.ndarray:
     """Like `nearest_ancestor`, but return an arbitrary row for spans in a parent cycle."""
     found = parent.copy()
     for _ in range(MAX_DOUBLINGS):
@@ -71,7 +71,7 @@ def _safe_index(rows: np.ndarray) -> np.ndarray:
     return np.asarray(np.maximum(rows, 0))
 
 
-def _classify(spans: SpanTable, parent: np.ndarray, service: np.ndarray) -> SpanRoles:
+def _classify_spans(spans: SpanTable, parent: np.ndarray, service: np.ndarray) -> SpanRoles:
     kind, polls = spans.column("kind"), spans.column("is_polling")
     polls &= np.isin(service, service[(kind == CONSUMER) & ~polls]) | (kind == CLIENT)
     is_idle = (

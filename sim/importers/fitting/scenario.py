@@ -93,11 +93,13 @@ class TraceDraft:
         unpooled = {name for name in self.endpoints if self._server(name).is_event_loop}
         found = list_assumptions(self.roles, waiting, joined, traffic, unpooled)
         self.unseen_pools = {question.path[1] for question in found if len(question.path) == 2}
-        undecided = [name for name in self.endpoints if self._plan(name).share or not self._capacity(name).workers]
-        found += [question for name in undecided for question in cpu_question(name, self._plan(name))]
+        undecided = [
+            name for name in self.endpoints if self._cpu_plan(name).share or not self._observed_capacity(name).workers
+        ]
+        found += [question for name in undecided for question in cpu_question(name, self._cpu_plan(name))]
         self.assumptions = sorted(found, key=lambda question: (question.from_load, question.path))
         self.asked = {question.path: question for question in self.assumptions[:MAX_QUESTIONS]}
-        self._describe()
+        self._describe_system()
         self.assumptions[MAX_QUESTIONS - 1 : MAX_QUESTIONS - 1] = warm_cache_questions(recording, self.described)
 
     def _reachable_steps(self) -> dict[int, list[Any]]:
@@ -118,14 +120,14 @@ class TraceDraft:
                 found[caller, endpoints[callee].service][callee] = self.policies.by_call[caller, callee]
         return found
 
-    def _capacity(self, service: str) -> ObservedCapacity:
+    def _observed_capacity(self, service: str) -> ObservedCapacity:
         return self.waiting.capacities.get(service) or ObservedCapacity(1, 1, 0.0)
 
     def per_s(self, service: str) -> float:
         visits = sum(len(self.handlers.visits_of.get(number, ())) for number in self.endpoints[service])
         return visits * self.traffic.scale / self.traffic.length_s
 
-    def _plan(self, service: str) -> CpuPlan:
+    def _cpu_plan(self, service: str) -> CpuPlan:
         return self.cpu.plans.get(service) or CpuPlan()
 
     def _server(self, service: str) -> ServerRuntime:
@@ -137,7 +139,7 @@ class TraceDraft:
 
     def _limit_text(self, service: str) -> tuple[str, bool]:
         """Return the service's limit in words, and whether it has one."""
-        capacity, plan = self._capacity(service), self._plan(service)
+        capacity, plan = self._observed_capacity(service), self._cpu_plan(service)
         places = WORKER_NOUNS.get(self.roles[service], "threads").removesuffix("s")
         sizes = [count_with_noun(capacity.workers, places)] if capacity.workers else []
         if plan.is_known:
@@ -150,7 +152,7 @@ class TraceDraft:
         is_hidden = self.traffic.is_sampled or self.traffic.tail
         return "not visible in sampled traces" if is_hidden else f"none seen up to {capacity.most} at once", False
 
-    def _describe(self) -> None:
+    def _describe_system(self) -> None:
         sections, per_s = self.described.sections, sum(entry.per_s for entry in self.traffic.entries)
         duration = time_text(run_duration_s(per_s, sum(map(self.per_s, self.endpoints))))
         sections[("run",)] = Fact({"duration": duration}, "", Basis.ASSUMED)
@@ -163,20 +165,20 @@ class TraceDraft:
             broker = usual(BrokerStore).stand_in(queues, sum(map(self.per_s, queues)) > 500.0)
             why = "represents your broker: a queue for each consumer"
             sections["stores", self.broker] = Fact(broker, why, Basis.ASSUMED)
-        self.described.parts = {service: self._part(service) for service in self.endpoints}
+        self.described.parts = {service: self._service_part(service) for service in self.endpoints}
         self._add_traffic()
         sections[("play",)] = Fact(self._play_controls(), "the sliders of dsim play", Basis.ASSUMED, is_block=True)
 
     def _has_producer(self, service: str) -> bool:
         return any(callee == service for _, callee in self.calls)
 
-    def _part(self, service: str) -> SystemPart:
-        capacity, role, endpoints = self._capacity(service), self.roles[service], self.recording.endpoints
+    def _service_part(self, service: str) -> SystemPart:
+        capacity, role, endpoints = self._observed_capacity(service), self.roles[service], self.recording.endpoints
         part = SystemPart(
-            service, "", keys=self._keys(service), calls=self._policies(service), per_s=self.per_s(service)
+            service, "", keys=self._service_keys(service), calls=self._call_policies(service), per_s=self.per_s(service)
         )
-        part.handlers = {endpoints[number].name: self._handler(number) for number in self.endpoints[service]}
-        part.unknowns = dict(self._plan(service).unknowns)
+        part.handlers = {endpoints[number].name: self._fitted_handler(number) for number in self.endpoints[service]}
+        part.unknowns = dict(self._cpu_plan(service).unknowns)
         if service in self.unseen_pools and "concurrency" not in part.keys and self._server(service).language != "go":
             part.unknowns["concurrency"] = unknown_worker_limit(
                 service, peak_concurrency(capacity, self.traffic), is_store=service in self.recording.stores
@@ -202,18 +204,18 @@ class TraceDraft:
             part.remarks.append("writes no spans")
         return part
 
-    def _keys(self, service: str) -> Keys:
-        capacity, role, found = self._capacity(service), self.roles[service], Keys()
+    def _service_keys(self, service: str) -> Keys:
+        capacity, role, found = self._observed_capacity(service), self.roles[service], Keys()
         if capacity.instances > 1:
             seen = {"untraced": "the number of addresses that were called", "pool": "the number of pools"}
             found["instances"] = Fact(
                 capacity.instances, seen.get(role, "the number that ran concurrently"), Basis.OBSERVED
             )
-        found |= self._plan(service).keys
+        found |= self._cpu_plan(service).keys
         if role in ZONES_WITHOUT_NETWORK and self.handlers.round_trip_s and "nodes" not in found:
             why = "no network" if role == "pool" else "no network: its times include the network latency"
             found["zone"] = Fact(ZONES_WITHOUT_NETWORK[role], why, Basis.GUESSED)
-        if concurrency := self._concurrency(service):
+        if concurrency := self._concurrency_fact(service):
             found["concurrency"] = concurrency
         if role == "consumes" and self._has_producer(service):
             fails = self.recording.visits.failed[self.handlers.visits_of[self.endpoints[service][0]]].any()
@@ -222,15 +224,15 @@ class TraceDraft:
             found["consume"] = Fact(queue, "", Basis.OBSERVED)
         return found
 
-    def _concurrency(self, service: str) -> Fact | None:
-        capacity, server = self._capacity(service), self._server(service)
+    def _concurrency_fact(self, service: str) -> Fact | None:
+        capacity, server = self._observed_capacity(service), self._server(service)
         processes = server.processes.value if server.processes else 1
         if capacity.workers:
             why = f"{capacity.waits:,} requests waited while {capacity.workers} were being served"
             why += ", judging by their span durations" if capacity.is_inside else ""
             return Fact({"threads": {"workers": capacity.workers}}, why, Basis.GUESSED)
         if server.is_event_loop:
-            plan = self._plan(service)
+            plan = self._cpu_plan(service)
             is_single = processes == 1 and (plan.cores.count <= 1 or "nodes" in plan.keys)
             return (
                 Fact("event_loop", f"{server.language} serves from an event loop", Basis.GUESSED) if is_single else None
@@ -242,14 +244,14 @@ class TraceDraft:
             return Fact({"threads": {"workers": workers}}, server.threads.why, Basis.ASSUMED)
         return None
 
-    def _handler(self, number: int) -> FittedHandler:
+    def _fitted_handler(self, number: int) -> FittedHandler:
         endpoint, steps = self.recording.endpoints[number], self.steps[number]
         is_self_explanatory = endpoint.role == "pool" or endpoint.shown.replace(" ", "_") == endpoint.name
         comment = ("messages of " if endpoint.role == "consumes" else "") + endpoint.shown[:60]
         callees = tuple(
             str(self.recording.endpoints[called]) for called in sorted(self.handlers.called.get(number, ()))
         )
-        plan = self._plan(endpoint.service)
+        plan = self._cpu_plan(endpoint.service)
         handler = FittedHandler(
             steps,
             plan.basis if plan.is_known else Basis.OBSERVED,
@@ -267,7 +269,7 @@ class TraceDraft:
             handler.suspicion = likely_mismatch_cause(self.handlers, self.traffic, plan, number)
         return handler
 
-    def _policies(self, caller: str) -> dict[str, Keys]:
+    def _call_policies(self, caller: str) -> dict[str, Keys]:
         found: dict[str, Keys] = {}
         for (source, callee), policies in self.calls.items():
             if source != caller or self.roles[callee] == "consumes":
@@ -317,11 +319,11 @@ class TraceDraft:
                     reached.append(callee)
         return False
 
-    def _limits(self) -> list[tuple[float, str, int]]:
+    def _saturation_limits(self) -> list[tuple[float, str, int]]:
         """Return each thread or pool limit as (load multiple at saturation, scenario key, size), the tightest first."""
         found, scale = [], self.traffic.scale
         for name in self.endpoints:
-            if (capacity := self._capacity(name)).workers:
+            if (capacity := self._observed_capacity(name)).workers:
                 found.append(
                     (
                         saturation_factor(capacity, scale),
@@ -336,8 +338,11 @@ class TraceDraft:
         return sorted(found)
 
     def _play_controls(self) -> dict[str, Any]:
-        loads = {name: saturation_factor(self._capacity(name), self.traffic.scale) for name in self.endpoints}
-        first, limits = min(loads, key=lambda name: (loads[name], -self._capacity(name).mean)), self._limits()
+        loads = {name: saturation_factor(self._observed_capacity(name), self.traffic.scale) for name in self.endpoints}
+        first, limits = (
+            min(loads, key=lambda name: (loads[name], -self._observed_capacity(name).mean)),
+            self._saturation_limits(),
+        )
         most = min(loads[first], 10.0, *(load for load, *_ in limits))
         found: dict[str, Any] = {"run.load": f"50%..{100 * min(max(math.ceil(most * 1.2), 2), 10)}%"}
         found |= {key: f"1..{4 * size}" for _, key, size in limits[:2]}
@@ -345,7 +350,7 @@ class TraceDraft:
             isinstance(balance.policy, dict) for (_, callee), balance in self.balances.items() if callee == first
         )
         if self.roles[first] != "pool" and (math.isfinite(loads[first]) or not limits) and not any(weighted):
-            found[f"services.{first}.instances"] = f"1..{max(4, 2 * self._capacity(first).instances)}"
+            found[f"services.{first}.instances"] = f"1..{max(4, 2 * self._observed_capacity(first).instances)}"
         for path in [path for path in self.asked if "calls" in path][:1]:
             policy, key = _combined_policy([*self.calls[str(path[1]), str(path[3])].values()]), ".".join(map(str, path))
             times = [time_text(float(f"{factor * policy.slowest_s:.1g}")) for factor in (0.5, 1.5, 4.0)]

@@ -81,7 +81,7 @@ class ControlFlowMiner:
 
         Self time comes first or, if it depends on a choice, inside each branch of that choice.
         """
-        parts = list(self._sequence(requests))
+        parts = list(self._sequential_blocks(requests))
         self_s = length_s - sum((part.spent_s for part in parts), np.zeros(len(requests)))
         self_s = _clip_keeping_mean(self_s) * (self.speed if speed is None else speed)
         choice = max(parts, key=lambda part: self._variance_between_branches(self_s, part), default=None)
@@ -108,7 +108,7 @@ class ControlFlowMiner:
         is_sure = len(self_s) * between > (SIGNIFICANCE**2 + len(sizes)) * float(self_s.var())
         return between if is_sure and np.sqrt(between) > 0.03 * self.scale_s else 0.0
 
-    def _sequence(self, requests: Sequence[Calls]) -> Iterator[FittedBlock]:
+    def _sequential_blocks(self, requests: Sequence[Calls]) -> Iterator[FittedBlock]:
         """Yield the sequential blocks of a handler: those that all requests have, and choices between them."""
         parts = sequential_groups(requests)
         where = {kind: number for number, kinds in enumerate(parts) for kind in kinds}
@@ -157,12 +157,13 @@ class ControlFlowMiner:
         if 1 < max(most.values()) <= MAX_NUMBERED and min(most.values()) == 1:
             numbered = [_number_repeated_calls(calls) for calls in requests]
             if len(sequential_groups(numbered)) > 1:
-                return self._concatenate(list(self._sequence(numbered)))
+                return self._concatenate(list(self._sequential_blocks(numbered)))
         branches = parallel_groups(requests)
         if len(branches) == 1:
-            return self._loop(_split_iterations(requests, self.depth < MAX_LOOP_DEPTH))
+            return self._fit_loop(_split_iterations(requests, self.depth < MAX_LOOP_DEPTH))
         found = [
-            self._branch([[call for call in calls if call.kind in kinds] for calls in requests]) for kinds in branches
+            self._fit_branch([[call for call in calls if call.kind in kinds] for calls in requests])
+            for kinds in branches
         ]
         steps = [part.steps[0] if len(part.steps) == 1 else part.steps for part in found]
         return FittedBlock([{"parallel": steps}], np.max([part.spent_s for part in found], axis=0))
@@ -172,9 +173,9 @@ class ControlFlowMiner:
             [step for part in parts for step in part.steps], np.sum([part.spent_s for part in parts], axis=0)
         )
 
-    def _branch(self, requests: Sequence[Calls]) -> FittedBlock:
+    def _fit_branch(self, requests: Sequence[Calls]) -> FittedBlock:
         """Fit one parallel branch, including the self time between its calls."""
-        found = self._concatenate(list(self._sequence(requests)))
+        found = self._concatenate(list(self._sequential_blocks(requests)))
         length_s = np.array([_end_s(calls) - calls[0].start_s if calls else 0.0 for calls in requests])
         if len(found.steps) == 1:
             return found
@@ -186,13 +187,13 @@ class ControlFlowMiner:
         step, sizes = self.call(requests[0][0].kind[0]), np.array([len(calls) for calls in requests])
         if np.mean(sizes > 1) < 0.002:
             return FittedBlock([step], np.array([calls[0].spent_s for calls in requests]))
-        lanes = [_lanes(calls) for calls in requests]
+        lanes = [_pack_into_lanes(calls) for calls in requests]
         widths = np.array([len(request_lanes) for request_lanes in lanes])
         if np.mean(widths[sizes > 1] > 1) < ORDER_TOLERANCE:
-            return self._loop([[[call] for call in calls] for calls in requests])
+            return self._fit_loop([[[call] for call in calls] for calls in requests])
         width = int(np.quantile(widths, 0.99, method="lower"))
         if np.mean(sizes > width) > 2.0 * ORDER_TOLERANCE and width <= MAX_TIMES:
-            found = self._loop([[[call] for call in lane] for request_lanes in lanes for lane in request_lanes])
+            found = self._fit_loop([[[call] for call in lane] for request_lanes in lanes for lane in request_lanes])
             spent_s = np.maximum.reduceat(found.spent_s, np.cumsum(widths) - widths)
             branch = found.steps[0] if len(found.steps) == 1 else found.steps
             return FittedBlock(
@@ -203,7 +204,7 @@ class ControlFlowMiner:
         spent_s = np.array([sorted(call.spent_s for call in calls)[min(need, len(calls)) - 1] for calls in requests])
         return FittedBlock([counts.fan_out_step(sizes, step, need)], spent_s)
 
-    def _loop(self, requests: Sequence[Sequence[Calls]]) -> FittedBlock:
+    def _fit_loop(self, requests: Sequence[Sequence[Calls]]) -> FittedBlock:
         """Fit a loop to each request's iterations. An iteration lasts until the next begins, the last one as if another
         followed."""
         gaps_s = [
@@ -288,7 +289,7 @@ def _split_iterations(requests: Sequence[Calls], may_have_several: bool) -> list
     return [[calls[a:b] for a, b in pairwise(at)] for calls, at in zip(requests, cuts, strict=True)]
 
 
-def _lanes(calls: Calls) -> list[Calls]:
+def _pack_into_lanes(calls: Calls) -> list[Calls]:
     """Pack calls into the fewest lanes without overlap. A call joins the free lane that ended last."""
     lanes: list[Calls] = []
     for call in calls:

@@ -72,15 +72,15 @@ class MetricsDraft:
         }
         """The queues of each broker, one per consumer."""
         self.described, self.inferred = SystemFacts(), infer_database_times(self.graph)
-        self.stores = {name: store for name, part in self.parts.items() if (store := self._store(part))}
+        self.stores = {name: store for name, part in self.parts.items() if (store := self._store_entry(part))}
         self.flows = RequestFlows(self.graph, per_s)
-        self.measured = MetricsHandlerFitter(self.flows, self._call, _assumed_step)
+        self.measured = MetricsHandlerFitter(self.flows, self._call_steps, _assumed_step)
         self.arrivals = TrafficBuilder(name, self.measured, per_s is not None)
-        workloads = (self._workload(part) for part in self.parts.values() if part.name not in self.stores)
+        workloads = (self._service_workload(part) for part in self.parts.values() if part.name not in self.stores)
         self.workloads = {workload.part.name: workload for workload in workloads if workload}
         self.plans = plan_cpu(known, list(self.workloads.values()), self.described)
-        self._describe()
-        self.assumptions = list(self._assumptions())
+        self._describe_system()
+        self.assumptions = list(self._list_assumptions())
         unrelated = [name for name in self.graph.entries if name in self.workloads and self.workloads[name].measured]
         if len(unrelated) > 1 and not known.links:
             known.warnings.append(
@@ -91,11 +91,11 @@ class MetricsDraft:
         if unused := [part_name for part_name in self.graph.parts if part_name not in self.parts]:
             known.notes.append(f"No caller is known for {listed(first_few(unused, 6))}; left out.")
 
-    def _store(self, part: SystemPart) -> Fact | None:
+    def _store_entry(self, part: SystemPart) -> Fact | None:
         """Return a part's entry under `stores`, or None. Brokers without consumers and stores that users call are
         services."""
         if part.name in self.queues:
-            kind = self._kind(part) or usual(BrokerStore)
+            kind = self._store_kind(part) or usual(BrokerStore)
             assert issubclass(kind, BrokerStore)
             why = f"{part.origin}: a queue for each consumer"
             why += ", in a built-in broker" if part.store is None else ""
@@ -130,11 +130,11 @@ class MetricsDraft:
             keys = keys | {"nodes": part.name}
         return Fact({kind: keys}, why, Basis.CONFIGURED if part.store else Basis.ASSUMED)
 
-    def _kind(self, part: SystemPart) -> type[Store] | None:
+    def _store_kind(self, part: SystemPart) -> type[Store] | None:
         kind = part.store and STORES[next(iter(part.store.value))]
         return kind if kind and issubclass(kind, Store) else None
 
-    def _workload(self, part: SystemPart) -> ServiceWorkload | None:
+    def _service_workload(self, part: SystemPart) -> ServiceWorkload | None:
         """Return the recorded requests of a part; None if neither their latency nor their CPU time was measured."""
         flows, self_s = self.flows, self.measured.self_time_s.get(part.name)
         per_s = flows.rates[part.name] / (flows.scale if flows.has_rates else 1.0)
@@ -148,7 +148,7 @@ class MetricsDraft:
             part, part.server, per_s, _instance_count(part), self_s, is_store=is_store, peak=peak, measured=measured
         )
 
-    def _describe(self) -> None:
+    def _describe_system(self) -> None:
         run, sections = self.arrivals.run, self.described.sections
         sections[("run",)] = Fact(run, "", Basis.ASSUMED)
         sections |= {("stores", name): store for name, store in self.stores.items()}
@@ -174,7 +174,7 @@ class MetricsDraft:
                 handler.recorded = replace(load, per_s=self.flows.rates[part.name] * rate_or_count(load) / whole)
                 handler.label, handler.suspicion = (
                     f"{part.name}.{name}".removesuffix(".main"),
-                    self._suspicion(part, load),
+                    self._likely_mismatch_cause(part, load),
                 )
         if part.name in self.measured.self_time_s and self._may_have_pool(part):
             latency = self.flows.served[part.name].latency
@@ -207,7 +207,7 @@ class MetricsDraft:
             about, narrow = f"how long a request takes in {part.name}", "its traces, metrics or one load test"
             service.unknowns["cpu_scale"] = UncertainRange(percentage(high), percentage(WORK_RANGE[1]), about, narrow)
 
-    def _suspicion(self, part: SystemPart, load: MeasuredLoad) -> str:
+    def _likely_mismatch_cause(self, part: SystemPart, load: MeasuredLoad) -> str:
         if (plan := self.plans.get(part.name)) and plan.utilization > 0.15:
             return f"The recorded times of {part.name} include queueing, which can only be estimated from metrics."
         if {"cores", "concurrency"} & part.keys.keys():
@@ -230,14 +230,14 @@ class MetricsDraft:
         )
         return float(work_s * self.flows.rates[part.name] * self.arrivals.peak / _instance_count(part))
 
-    def _call(self, link: ServiceLink) -> list[Commented]:
+    def _call_steps(self, link: ServiceLink) -> list[Commented]:
         why = f"guessed: {link.why}" if link.basis < Basis.CONFIGURED else link.why
         if link.callee in self.queues:
             return [Commented({"publish": f"{link.callee}.{queue}"}, why) for queue in self.queues[link.callee]]
-        kind = self._kind(self.parts[link.callee]) if link.callee in self.stores else None
+        kind = self._store_kind(self.parts[link.callee]) if link.callee in self.stores else None
         return [Commented({"call": f"{link.callee}.{kind.usual_call}" if kind else link.callee}, why)]
 
-    def _assumptions(self) -> Iterator[Assumption]:
+    def _list_assumptions(self) -> Iterator[Assumption]:
         first = self.graph.entries[0]
         yield from self._rate_assumptions()
         if untimed := [

@@ -191,7 +191,7 @@ class SlowdownEstimator:
     def _kind_means(self, values: np.ndarray) -> np.ndarray:
         return np.asarray((np.bincount(self.kind, values) / np.bincount(self.kind))[self.kind])
 
-    def _residuals(self, share: float, cores: int) -> np.ndarray:
+    def _log_residuals(self, share: float, cores: int) -> np.ndarray:
         """Return the logarithm of each sample's work relative to its kind. Very short samples count for little."""
         work_s = self.by_level @ relative_speeds(share, cores, self.levels)
         logs = np.log(work_s + 0.3 * self._kind_means(work_s) + 1e-9)
@@ -201,22 +201,24 @@ class SlowdownEstimator:
         """Estimate the CPU share for this number of cores."""
         excess = np.maximum(self.met + 1.0 - cores, 0.0)
         if np.count_nonzero(excess) < MIN_OVERLAPS or not np.ptp(excess):
-            return SlowdownEstimate(cores, 0.0, math.inf, self._misfit(self._residuals(0.0, cores)))
+            return SlowdownEstimate(cores, 0.0, math.inf, self._weighted_misfit(self._log_residuals(0.0, cores)))
         instrument = (excess - self._kind_means(excess)) * self.weight
-        moments = [float(instrument @ self._residuals(0.0, cores))]
-        noise = self._noise(instrument, self._residuals(0.0, cores))
+        moments = [float(instrument @ self._log_residuals(0.0, cores))]
+        noise = self._standard_error(instrument, self._log_residuals(0.0, cores))
         for share in SHARES[1:]:
-            moments.append(min(float(instrument @ self._residuals(share, cores)), moments[-1] - 1e-12))
+            moments.append(min(float(instrument @ self._log_residuals(share, cores)), moments[-1] - 1e-12))
             if moments[-1] < min(moments[0], 0.0) - 2.0 * noise:
                 break
         falling, squares = -np.array(moments), SHARES[: len(moments)] ** 2
         squared = float(np.interp(0.0, falling, squares))
-        residuals = self._residuals(math.sqrt(squared), cores)
-        remaining, centre = self._noise(instrument, residuals), min(max(falling[0], 0.0), falling[-1])
+        residuals = self._log_residuals(math.sqrt(squared), cores)
+        remaining, centre = self._standard_error(instrument, residuals), min(max(falling[0], 0.0), falling[-1])
         low, high = np.clip([centre - 2.0 * remaining, centre + 2.0 * remaining], falling[0], falling[-1])
         slope = float(np.ptp(np.interp([low, high], falling, squares))) / max(high - low, 1e-12)
         error = max(float(slope * remaining), 1e-4) if slope else math.inf
-        return SlowdownEstimate(cores, squared, error, self._misfit(residuals), self._is_observed(cores, residuals))
+        return SlowdownEstimate(
+            cores, squared, error, self._weighted_misfit(residuals), self._is_observed(cores, residuals)
+        )
 
     def _is_observed(self, cores: int, fitted: np.ndarray) -> bool:
         """Return whether other requests explain a significant part of the slowdown; its own parts do not count."""
@@ -224,17 +226,18 @@ class SlowdownEstimator:
         instrument = (excess - self._kind_means(excess)) * self.weight
         is_frequent = np.count_nonzero(excess) >= MIN_OVERLAPS
         return bool(
-            is_frequent and instrument @ self._residuals(0.0, cores) > SIGNIFICANT * self._noise(instrument, fitted)
+            is_frequent
+            and instrument @ self._log_residuals(0.0, cores) > SIGNIFICANT * self._standard_error(instrument, fitted)
         )
 
-    def _noise(self, instrument: np.ndarray, residuals: np.ndarray) -> float:
+    def _standard_error(self, instrument: np.ndarray, residuals: np.ndarray) -> float:
         """Return the standard error of their product's sum: the larger of those of samples and of periods."""
         terms = instrument * residuals
         by_period = np.bincount(self.block, terms - terms.mean())
         least = 0.02 * float(np.sqrt(instrument @ instrument))
         return max(float(np.sqrt(by_period @ by_period)), float(terms.std()) * math.sqrt(len(terms)), least)
 
-    def _misfit(self, residuals: np.ndarray) -> float:
+    def _weighted_misfit(self, residuals: np.ndarray) -> float:
         weighted = residuals * self.weight
         squares = np.bincount(self.met, self.weight**2 * (residuals**2 + 0.05**2))
         return float(np.sum(np.bincount(self.met, weighted) ** 2 / np.maximum(squares, 1e-12)))

@@ -32,7 +32,7 @@ def split_by_shape(parts: Sequence[tuple[SpanLabel, np.ndarray]], length_s: np.n
         return {"": [rows for _, rows in parts]}
     logs = {shape: np.log(length_s[np.concatenate(rows)] + 1e-5) for shape, rows in shapes.items()}
     found: dict[str, list[np.ndarray]] = {}
-    outliers = _outliers(logs)
+    outliers = _outlier_shapes(logs)
     for shape in outliers:
         name = shape[0] or "variant"
         suffixes = (f" {name}" if number == 1 else f" {name} {number}" for number in range(1, MAX_SPLITS + 1))
@@ -40,7 +40,7 @@ def split_by_shape(parts: Sequence[tuple[SpanLabel, np.ndarray]], length_s: np.n
     return {"": [rows for remaining in shapes.values() for rows in remaining], **found}
 
 
-def _outliers(logs: Mapping[tuple[str, int], np.ndarray]) -> list[tuple[str, int]]:
+def _outlier_shapes(logs: Mapping[tuple[str, int], np.ndarray]) -> list[tuple[str, int]]:
     """Return the shapes that differ from the most frequent one, those with the most total time first."""
     usual = logs[max(sorted(logs), key=lambda shape: len(logs[shape]))]
 

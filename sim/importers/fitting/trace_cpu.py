@@ -47,14 +47,14 @@ class TraceCpuModel:
         self.rows = {names[number]: rows for (number,), rows in group_rows(service_of[recording.visits.endpoint])}
         self.roles = {endpoint.service: endpoint.role for endpoint in recording.endpoints}
         self.counted = counted_requests(known, recording, traffic)
-        self.analysis = self._analysis(process)
+        self.analysis = self._analyze_contention(process)
         inner_s = np.bincount(self.segments.visit, self.segments.intervals.length_s, len(recording.visits))
         away_s = self._unexplained_call_time_s(inner_s)
         handlers.self_s = np.maximum(inner_s + away_s + handlers.lag_s[recording.visits.endpoint], 0.0)
         self.work_s = np.maximum(handlers.self_s - self.analysis.lost_s, 0.0)
         """Each visit's self time, without the queueing that has been removed so far."""
         self._remove_cpu_waits_around_calls(away_s)
-        self.workloads = {name: self._workload(name) for name in self.rows if self.roles[name] != "pool"}
+        self.workloads = {name: self._service_workload(name) for name in self.rows if self.roles[name] != "pool"}
         self._shorten_store_calls()
         self.plans = plan_cpu(known, list(self.workloads.values()), result)
         self.unseen_s: dict[int, np.ndarray] = {}
@@ -63,7 +63,7 @@ class TraceCpuModel:
                 self._apply(name, plan)
         handlers.speed = np.divide(self.work_s, handlers.self_s, np.ones(len(inner_s)), where=handlers.self_s > 0.0)
 
-    def _analysis(self, process: np.ndarray) -> ContentionAnalysis:
+    def _analyze_contention(self, process: np.ndarray) -> ContentionAnalysis:
         """Analyse CPU contention, which requires complete traces that identify the replicas."""
         configured = (part for part in self.known.parts.values() if "instances" in part.keys)
         blurred = {part.name for part in configured if part.keys["instances"].value > 1} & self.recording.nameless
@@ -105,7 +105,7 @@ class TraceCpuModel:
         is_mine = np.append(np.array([e.service == name for e in endpoints])[visits.endpoint], False)
         return np.flatnonzero(is_store[visits.endpoint] & is_mine[self.analysis.caller])
 
-    def _workload(self, name: str) -> ServiceWorkload:
+    def _service_workload(self, name: str) -> ServiceWorkload:
         rows, part = self.rows[name], self.known.parts.get(name, SystemPart(name, ""))
         per_s = len(rows) * self.traffic.scale / self.traffic.length_s
         users_per_s = sum(entry.per_s for entry in self.traffic.entries)

@@ -113,7 +113,7 @@ class _LimitSearch:
         limit = _if_waits_are_real(
             limits.limit_from_delayed_starts(*times, gap_s, 1 * is_unknown, parts, self.slack_s), gap_s
         )
-        if pools := self._pools(service, self._connections, limit):
+        if pools := self._detect_pools(service, self._connections, limit):
             for pool in pools:
                 visits.waited_s[self.recording.attempts.served[pool.calls]] = pool.limit.waited_s
                 self._add_pool(service, pool)
@@ -172,7 +172,7 @@ class _LimitSearch:
 
         limit, pools = search(rows, parts), []
         if self.recording.endpoints[visits.endpoint[rows[0]]].role == "untraced":
-            pools = self._pools(service, lambda calls, parts: search(served[calls], parts), limit)
+            pools = self._detect_pools(service, lambda calls, parts: search(served[calls], parts), limit)
         for pool in pools:
             take_out(served[pool.calls], pool.limit)
             self._add_pool(service, pool)
@@ -181,7 +181,7 @@ class _LimitSearch:
             capacity.workers, capacity.waits, capacity.is_inside = limit.size, limit.waits, True
             capacity.lag_s = limit.lag_s if service in self.into else 0.0
 
-    def _pools(
+    def _detect_pools(
         self, service: int, search: Callable[[np.ndarray, Parts], DetectedLimit | None], threads: DetectedLimit | None
     ) -> list[_ConnectionPool]:
         """Return each caller's pool (shared, or per server), or an empty list if the threads explain as much

@@ -58,16 +58,18 @@ class ScenarioWriter:
             parent = tree
             for key in path[:-1]:
                 parent = unwrapped(parent.setdefault(key, {}))
-            parent[path[-1]] = _annotated(fact)
+            parent[path[-1]] = _annotate_fact(fact)
         tree["services"] = Commented({name: self._service(part) for name, part in system.parts.items()}, is_block=True)
-        tree["traffic"] = Commented({name: _annotated(fact) for name, fact in system.traffic.items()}, is_block=True)
+        tree["traffic"] = Commented(
+            {name: _annotate_fact(fact) for name, fact in system.traffic.items()}, is_block=True
+        )
         order = [*FIRST, *(key for key in tree if key not in FIRST + LAST), *LAST]
         self.tree = {key: tree[key] for key in order if key in tree}
 
     def _service(self, part: SystemPart) -> Commented:
-        keys = {key: _annotated(part.keys[key]) for key in sorted(part.keys, key=_rank)}
+        keys = {key: _annotate_fact(part.keys[key]) for key in sorted(part.keys, key=_key_order)}
         calls = {
-            callee: {key: _annotated(fact) for key, fact in policy.items()} for callee, policy in part.calls.items()
+            callee: {key: _annotate_fact(fact) for key, fact in policy.items()} for callee, policy in part.calls.items()
         }
         if calls := {callee: policy for callee, policy in calls.items() if policy}:
             keys["calls"] = Commented(calls, is_block=True)
@@ -100,7 +102,7 @@ class ScenarioWriter:
                 if not blamed:
                     raise
                 for path, message in blamed.items():
-                    self._drop(path, message.split(": ", 2)[-1].partition("; ")[0])
+                    self._drop_value(path, message.split(": ", 2)[-1].partition("; ")[0])
 
     def _unknowns_and_origins(self) -> dict[str, Commented]:
         unknowns = dict(self.system.unknowns)
@@ -110,7 +112,10 @@ class ScenarioWriter:
             _dotted_key(path): Commented(_set_fields(unknown), is_line=True) for path, unknown in unknowns.items()
         }
         sections = (
-            origin for key, value in self.tree.items() if key not in UNLABELLED for origin in _origins(value, (key,))
+            origin
+            for key, value in self.tree.items()
+            if key not in UNLABELLED
+            for origin in _value_origins(value, (key,))
         )
         found = {
             "unknowns": Commented(ranges, "what the data cannot decide; delete a line once you know", is_block=True)
@@ -127,7 +132,7 @@ class ScenarioWriter:
                 yield path
         yield from (path for path in reversed(self.settings) if _dotted_key(path[:-1]) == location)
 
-    def _drop(self, path: Path, reason: str) -> None:
+    def _drop_value(self, path: Path, reason: str) -> None:
         setting = f"{path[-1]} of {path[1]}" if len(path) > 2 else path[-1]
         self.warnings.append(f"Left out: {setting} ({self.settings.pop(path).why}): {reason}.")
         parent = self.tree
@@ -153,11 +158,11 @@ class ScenarioWriter:
         return Service(part.name, instances, part.per_s, limit, calls)
 
 
-def _annotated(fact: Fact) -> Commented:
+def _annotate_fact(fact: Fact) -> Commented:
     return Commented(fact.value, fact.why, fact.is_block, fact.basis)
 
 
-def _rank(key: str) -> int:
+def _key_order(key: str) -> int:
     return {"instances": -1, "consume": 1}.get(key, 0)
 
 
@@ -169,7 +174,7 @@ def _set_fields(unknown: UncertainRange) -> dict[str, Any]:
     return {key: value for key, value in asdict(unknown).items() if value is not None}
 
 
-def _origins(value: Any, path: Path, inherited: str = "") -> Iterator[tuple[str, Any]]:
+def _value_origins(value: Any, path: Path, inherited: str = "") -> Iterator[tuple[str, Any]]:
     """Yield the origin of each value whose basis differs from that of its parent mapping."""
     if isinstance(value, Commented) and value.basis is not None:
         if value.source:
@@ -178,4 +183,4 @@ def _origins(value: Any, path: Path, inherited: str = "") -> Iterator[tuple[str,
             yield _dotted_key(path), value.basis.label
         inherited = value.basis.label
     for key, item in unwrapped(value).items() if isinstance(unwrapped(value), dict) else ():
-        yield from _origins(item, (*path, key), inherited)
+        yield from _value_origins(item, (*path, key), inherited)

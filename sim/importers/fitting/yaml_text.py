@@ -52,34 +52,37 @@ def without_comments(value: Any) -> Any:
 def format_yaml(tree: dict[str, Any], above: list[str]) -> tuple[str, dict[Path, int]]:
     """Return the YAML text, headed by the comment lines `above`, and the line number of each key that has its own
     line."""
-    lines, places = [f"# {_printable(line)}" for line in above], dict[Path, int]()
+    lines, places = [f"# {_make_printable(line)}" for line in above], dict[Path, int]()
     for key, value in tree.items():
         if isinstance(value, Commented) and value.is_block:
             lines.append("")
-        for path, text, comment in _lines(f"{to_inline_yaml(key)}:", value, "", (key,)):
-            lines.append(text + (f"  # {_printable(comment)}" if comment else ""))
+        for path, text, comment in _yaml_lines(f"{to_inline_yaml(key)}:", value, "", (key,)):
+            lines.append(text + (f"  # {_make_printable(comment)}" if comment else ""))
             places.setdefault(path, len(lines))
     return "\n".join(lines) + "\n", places
 
 
-def _printable(comment: str) -> str:
+def _make_printable(comment: str) -> str:
     """Replace unprintable characters, which names from traces may contain, with spaces."""
     return comment if comment.isprintable() else "".join(char if char.isprintable() else " " for char in comment)
 
 
-def _comments(value: Any) -> Iterator[str]:
+def _collect_comments(value: Any) -> Iterator[str]:
     if isinstance(value, Commented):
         if value.comment:
             yield value.comment
-        yield from _comments(value.value)
+        yield from _collect_comments(value.value)
     for item in value.values() if isinstance(value, dict) else value if isinstance(value, list) else ():
-        yield from _comments(item)
+        yield from _collect_comments(item)
 
 
-def _lines(head: str, value: Any, indent: str, path: Path) -> Iterator[tuple[Path, str, str]]:
+def _yaml_lines(head: str, value: Any, indent: str, path: Path) -> Iterator[tuple[Path, str, str]]:
     """Yield the path, text and comment of each line of a value. `head` is a key with its colon, or a list item's
     dash."""
-    commented, comments = value if isinstance(value, Commented) else Commented(value), list(islice(_comments(value), 3))
+    commented, comments = (
+        value if isinstance(value, Commented) else Commented(value),
+        list(islice(_collect_comments(value), 3)),
+    )
     inner = commented.value
     is_open = (commented.is_block or len(comments) > 2) and isinstance(inner, dict | list) and inner
     plain = None if is_open else without_comments(value)
@@ -101,14 +104,14 @@ def _lines(head: str, value: Any, indent: str, path: Path) -> Iterator[tuple[Pat
         lines = [
             nested_line
             for key, item in inner.items()
-            for nested_line in _lines(f"{to_inline_yaml(key)}:", item, indent + "  ", (*path, key))
+            for nested_line in _yaml_lines(f"{to_inline_yaml(key)}:", item, indent + "  ", (*path, key))
         ]
         yield path, f"{indent}- {lines[0][1].lstrip()}", "; ".join(filter(None, (commented.comment, lines[0][2])))
         yield from lines[1:]
     else:
         yield path, indent + head, commented.comment
         for key, item in inner.items() if isinstance(inner, dict) else enumerate(inner):
-            yield from _lines(
+            yield from _yaml_lines(
                 f"{to_inline_yaml(key)}:" if isinstance(inner, dict) else "-", item, indent + "  ", (*path, key)
             )
 

@@ -60,7 +60,7 @@ def read_json(text: str, source: str) -> list[Stage]:
             data, tags = entry["data"], entry["data"].get("tags") or {}
             is_ok = _is_ok(tags.get("expected_response", ""), tags.get("status", ""))
             points[entry["metric"]].append((timestamp_s(data["time"]), float(data["value"]), is_ok))
-    return _stages({metric: np.array(points[metric]).reshape(-1, 3) for metric in _METRICS}, source)
+    return _read_stages({metric: np.array(points[metric]).reshape(-1, 3) for metric in _METRICS}, source)
 
 
 def read_csv(text: str, source: str) -> list[Stage]:
@@ -75,14 +75,14 @@ def read_csv(text: str, source: str) -> list[Stage]:
     is_ok = [_is_ok(*cells) for cells in zip(expected, status, strict=True)]
     rows = np.column_stack([table.times_s("timestamp"), table.numbers("metric_value", is_required=True), is_ok])
     metrics = np.array(table.cells("metric_name"))
-    return _stages({metric: rows[metrics == metric] for metric in _METRICS}, source)
+    return _read_stages({metric: rows[metrics == metric] for metric in _METRICS}, source)
 
 
 def _is_ok(expected: str, status: str) -> bool:
     return expected.lower() == "true" if expected else not status or status[0] in "23"
 
 
-def _stages(samples: Samples, source: str) -> list[Stage]:
+def _read_stages(samples: Samples, source: str) -> list[Stage]:
     durations, vus = samples["http_req_duration"], samples["vus"]
     if not len(durations):
         raise DsimError(NO_REQUESTS)

@@ -40,7 +40,7 @@ def is_text(head: str) -> bool:
 def read_json(text: str, source: str) -> list[Stage]:
     """Return one stage for each summary in JSON."""
     return [
-        _stage({name: metric.get("values", metric) for name, metric in summary["metrics"].items()}, source)
+        _build_stage({name: metric.get("values", metric) for name, metric in summary["metrics"].items()}, source)
         for summary in json_values(text)
     ]
 
@@ -52,11 +52,11 @@ def read_text(text: str, source: str) -> list[Stage]:
         key = _SUCCESSFUL if name.startswith("{") else name
         if key in summaries[-1]:
             summaries.append({})
-        summaries[-1][key] = _statistics(key, values)
-    return [_stage(metrics, source) for metrics in summaries]
+        summaries[-1][key] = _parse_statistics(key, values)
+    return [_build_stage(metrics, source) for metrics in summaries]
 
 
-def _statistics(name: str, text: str) -> dict[str, float]:
+def _parse_statistics(name: str, text: str) -> dict[str, float]:
     pairs = re.findall(r"([\w().]+)=(\S+)", text)
     if name in ("http_req_duration", _SUCCESSFUL, "iteration_duration"):
         return {key: 1000.0 * parse_seconds(value) for key, value in pairs if key != "count"}
@@ -68,7 +68,7 @@ def _statistics(name: str, text: str) -> dict[str, float]:
     return {"count": float(counter[1]), "rate": float(counter[2])} if counter else {}
 
 
-def _stage(metrics: Metrics, source: str) -> Stage:
+def _build_stage(metrics: Metrics, source: str) -> Stage:
     if "http_req_duration" not in metrics or not metrics.get("http_reqs", {}).get("count"):
         raise DsimError(NO_REQUESTS)
     sent, sent_per_s = metrics["http_reqs"]["count"], metrics["http_reqs"]["rate"]

@@ -44,7 +44,7 @@ def _is_statistics_header(keys: Sequence[str]) -> bool:
     return {"name", "request_count", "failure_count", "requests_per_s"} <= set(keys)
 
 
-def _aggregated(table: Table) -> Table:
+def _aggregated_rows(table: Table) -> Table:
     rows = table.where([name.lower() == "aggregated" for name in table.cells("name")])
     if not rows.rows:
         raise DsimError("has no row named Aggregated; give the file as Locust wrote it")
@@ -58,7 +58,7 @@ def _percentiles_s(table: Table, row: int) -> dict[float, float]:
 
 def read_statistics(text: str, source: str) -> list[Stage]:
     """Return the whole test as one open stage."""
-    table = _aggregated(read_table(text, _is_statistics_header))
+    table = _aggregated_rows(read_table(text, _is_statistics_header))
     count, failures, per_s, mean_ms = (
         float(table.numbers(key, is_required=True)[-1])
         for key in ("request_count", "failure_count", "requests_per_s", "average_response_time")
@@ -81,7 +81,7 @@ def read_statistics(text: str, source: str) -> list[Stage]:
 
 def read_history(text: str, source: str) -> list[Stage]:
     """Return one closed stage for each period with a steady number of users."""
-    table = _aggregated(read_table(text, _is_history_header))
+    table = _aggregated_rows(read_table(text, _is_history_header))
     time_s = table.times_s("timestamp")
     order = np.argsort(time_s, kind="stable")
     users, count, failures, mean_ms = (

@@ -42,7 +42,7 @@ def read_csv(text: str, source: str) -> list[Stage]:
     statuses, users = matching_columns(table.names, _STATUS), only_column(table, USERS, "the number of users")
     is_ok = np.ones(len(table.rows), np.bool_)
     for status in statuses:
-        is_ok &= _successes(table, status)
+        is_ok &= _success_mask(table, status)
     latency_s = durations_s(table, latency)
     if (missing := np.isnan(latency_s) & is_ok).any():
         raise table.cell_error(latency, int(missing.argmax()), "must be the latency of this successful request")
@@ -55,7 +55,7 @@ def read_csv(text: str, source: str) -> list[Stage]:
     return [replace(stages[0], notes=(*stages[0].notes, *notes)), *stages[1:]]
 
 
-def _successes(table: Table, key: str) -> np.ndarray:
+def _success_mask(table: Table, key: str) -> np.ndarray:
     cells = [re.sub(r"[.,]0+$", "", cell.lower()) for cell in table.cells(key)]
     is_flag = key in ("ok", "success")
     verdicts = {}

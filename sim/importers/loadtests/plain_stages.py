@@ -30,7 +30,7 @@ _MEAN = 0.0
 """Sentinel that selects the mean where a quantile is expected."""
 
 
-def _statistic(key: str) -> float | None:
+def _column_statistic(key: str) -> float | None:
     """Return the quantile that a column holds, or `_MEAN`, or None if it is not a statistic of latency."""
     name = re.sub(rf"^({_LATENCY_WORDS})_|_({_LATENCY_WORDS})$", "", split_unit(key)[0])
     if name in ("mean", "avg", "average"):
@@ -46,7 +46,7 @@ def _statistic(key: str) -> float | None:
 def is_header_of_stages(keys: Sequence[str]) -> bool:
     """Return whether the columns have a load, and a statistic that was measured under it."""
     rates, users = matching_columns(keys, f"{_RATE}|{_THROUGHPUT}"), matching_columns(keys, f"{USERS}|threads")
-    has_latency = any(_statistic(key) is not None for key in keys)
+    has_latency = any(_column_statistic(key) is not None for key in keys)
     if rates and (matching_columns(keys, _LATENCY_WORDS, has_unit=True) or matching_columns(keys, _ERRORS)):
         return has_latency or not matching_columns(keys, "status|code|status_code")
     return bool((rates or users) and has_latency) or len(rates) + min(len(users), 1) > 1
@@ -77,9 +77,9 @@ class _Columns:
         has_other_load = any(key != "load" for key in matching_columns(table.names, f"{_RATE}|{USERS}"))
         self.rate_key = self._find(rf"(?!load$)({_RATE})" if has_other_load else _RATE, "the offered rate")
         self.users_key = self._find(USERS if self.rate_key else f"{USERS}|threads", "the number of users")
-        self.rate_per_s = self._rates(self.rate_key)
+        self.rate_per_s = self._read_rates(self.rate_key)
         self.users = table.numbers(self.users_key) if self.users_key else self.nothing
-        self.throughput_per_s = self._rates(self._find(_THROUGHPUT, "the throughput"))
+        self.throughput_per_s = self._read_rates(self._find(_THROUGHPUT, "the throughput"))
         if not self.rate_key and not self.users_key:
             self.rate_per_s = self.throughput_per_s
             self.notes.append("there is no column named rate or users, so the throughput is taken as the offered rate.")
@@ -98,7 +98,7 @@ class _Columns:
         self.used += [key] if key else []
         return key
 
-    def _rates(self, key: str | None) -> np.ndarray:
+    def _read_rates(self, key: str | None) -> np.ndarray:
         if key is None:
             return self.nothing
         cells = self.table.cells(key)
@@ -115,7 +115,7 @@ class _Columns:
     def _latencies_s(self) -> dict[float, np.ndarray]:
         keys: dict[float, str] = {}
         for key, name in self.table.names.items():
-            if (statistic := _statistic(key)) is not None and keys.setdefault(statistic, key) != key:
+            if (statistic := _column_statistic(key)) is not None and keys.setdefault(statistic, key) != key:
                 first = self.table.names[keys[statistic]]
                 raise DsimError(f"columns {first} and {name}: are the same statistic; remove one of them")
         if not keys and (vague := matching_columns(self.table.names, _LATENCY_WORDS, has_unit=True)):

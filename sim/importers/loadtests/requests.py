@@ -100,16 +100,16 @@ class _ContinuousRun:
         self.is_coarse = is_coarse
 
     def stages(self) -> Iterator[Stage]:
-        periods = self._periods()
+        periods = self._steady_periods()
         for first, last in periods:
             if last - first < MIN_BINS and len(periods) > 1:
                 continue
             if last - first >= 2 * MIN_BINS:  # the load may change anywhere within the bins at an edge
                 first, last = first + (first > 0), last - (last < len(self.edges_s) - 1)
-            if stage := self._stage(float(self.edges_s[first]), float(self.edges_s[last])):
+            if stage := self._build_stage(float(self.edges_s[first]), float(self.edges_s[last])):
                 yield stage
 
-    def _periods(self) -> list[Period]:
+    def _steady_periods(self) -> list[Period]:
         requests = self.requests
         counts = np.histogram(np.concatenate([requests.start_s, requests.dropped_s]), self.edges_s)[0]
         if requests.users is None:
@@ -124,7 +124,7 @@ class _ContinuousRun:
             found += steps if len(steps) > 1 else [(first, last)]
         return found
 
-    def _stage(self, from_s: float, to_s: float) -> Stage | None:
+    def _build_stage(self, from_s: float, to_s: float) -> Stage | None:
         requests, duration_s = self.requests, to_s - from_s
         rows = slice(*np.searchsorted(requests.start_s, [from_s, to_s]))
         latency_s, is_ok = requests.latency_s[rows], requests.is_ok[rows]

@@ -25,7 +25,7 @@ def periods_of_rate(counts: np.ndarray) -> list[Period]:
     if size < 2 * MIN_BINS:
         return [(0, size)]
     total = np.concatenate([[0.0], np.cumsum(counts)])
-    penalty = _dispersion(counts) * (np.log(size) + 4.0)
+    penalty = _index_of_dispersion(counts) * (np.log(size) + 4.0)
     best, previous = np.full(size + 1, np.inf), np.zeros(size + 1, np.int64)
     best[0] = 0.0
     for end in range(MIN_BINS, size + 1):
@@ -36,16 +36,16 @@ def periods_of_rate(counts: np.ndarray) -> list[Period]:
     edges = [size]
     while edges[-1]:
         edges.append(int(previous[edges[-1]]))
-    return _merged(list(pairwise(reversed(edges))), counts)
+    return _merge_similar_periods(list(pairwise(reversed(edges))), counts)
 
 
 def periods_of_users(users: np.ndarray) -> list[Period]:
     """Return the periods with a steady number of users, given that number in each bin."""
     edges = [0, *(np.flatnonzero(np.diff(users)) + 1).tolist(), len(users)]
-    return _merged(list(pairwise(edges)), users)
+    return _merge_similar_periods(list(pairwise(edges)), users)
 
 
-def _dispersion(counts: np.ndarray) -> float:
+def _index_of_dispersion(counts: np.ndarray) -> float:
     """Estimate the variance of the counts over their mean: 1 for Poisson arrivals, less for paced ones."""
     sums = counts[1:] + counts[:-1]
     ratios = np.diff(counts)[sums > 0] ** 2 / sums[sums > 0]
@@ -55,7 +55,7 @@ def _dispersion(counts: np.ndarray) -> float:
     return max(float(np.sort(ratios)[: max(int(0.9 * len(ratios)), 1)].mean()) / 0.62, 0.2)
 
 
-def _merged(periods: list[Period], loads: np.ndarray) -> list[Period]:
+def _merge_similar_periods(periods: list[Period], loads: np.ndarray) -> list[Period]:
     """Merge neighbours with nearly the same load, and then those that lose least, until few are left."""
     total = np.concatenate([[0.0], np.cumsum(loads)])
     edges = np.array([0, *(end for _, end in periods)])

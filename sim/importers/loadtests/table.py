@@ -92,7 +92,7 @@ class Table:
         rows = [row for row, cell in enumerate(cells) if cell.lower() not in MISSING]
         filled, values = [cells[row] for row in rows], np.full(len(cells), np.nan)
         try:
-            values[rows] = self._values(filled, scale)
+            values[rows] = self._parse_durations(filled, scale)
         except CellError as error:
             allowed = str(error).replace("; or write unit: in the scenario", "")
             raise self.cell_error(key, rows[error.cell], allowed) from None
@@ -101,7 +101,7 @@ class Table:
             raise self.cell_error(key, int(wrong.argmax()), "must be a number of at least 0")
         return values
 
-    def _values(self, cells: list[str], scale: float | None) -> np.ndarray:
+    def _parse_durations(self, cells: list[str], scale: float | None) -> np.ndarray:
         if scale is not None and self.separator != ";":
             try:
                 return np.array(cells, dtype=np.float64) * scale

@@ -60,15 +60,15 @@ def refuse_binary(text: str, source: str) -> list[Stage]:
 def read_json(text: str, source: str) -> list[Stage]:
     """Return the stages of results in JSON."""
     rows = [(timestamp_s(result["timestamp"]), result["code"], result["latency"]) for result in json_values(text)]
-    return _stages(np.array(rows, dtype=np.float64), source)
+    return _read_stages(np.array(rows, dtype=np.float64), source)
 
 
 def read_csv(text: str, source: str) -> list[Stage]:
     """Return the stages of results in CSV."""
-    return _stages(np.array(_CSV_ROW.findall(text), dtype=np.float64) * [1e-9, 1.0, 1.0], source)
+    return _read_stages(np.array(_CSV_ROW.findall(text), dtype=np.float64) * [1e-9, 1.0, 1.0], source)
 
 
-def _stages(rows: np.ndarray, source: str) -> list[Stage]:
+def _read_stages(rows: np.ndarray, source: str) -> list[Stage]:
     start_s, code, latency_ns = rows.reshape(-1, 3).T
     return cut_into_stages(Requests(start_s, latency_ns * 1e-9, (code >= 200) & (code < 400)), source)
 
@@ -83,8 +83,8 @@ def read_json_report(text: str, source: str) -> list[Stage]:
         if earliest is not None and earliest == report.get("earliest"):
             stages.pop()  # -every repeats the report of one attack while it runs
         earliest = report.get("earliest")
-        stages.append(_stage(source, report["requests"], report["rate"], report["success"], total_s, latencies_s))
-    return _numbered(stages)
+        stages.append(_build_stage(source, report["requests"], report["rate"], report["success"], total_s, latencies_s))
+    return _finish_stages(stages)
 
 
 def read_text_report(text: str, source: str) -> list[Stage]:
@@ -99,12 +99,12 @@ def read_text_report(text: str, source: str) -> list[Stage]:
         success = float(lines["Success"]["ratio"].rstrip("%")) / 100.0
         latencies_s = {name: parse_seconds(value) for name, value in lines["Latencies"].items()}
         stages.append(
-            _stage(source, count, rate_per_s, success, parse_seconds(lines["Duration"]["total"]), latencies_s)
+            _build_stage(source, count, rate_per_s, success, parse_seconds(lines["Duration"]["total"]), latencies_s)
         )
-    return _numbered(stages)
+    return _finish_stages(stages)
 
 
-def _stage(
+def _build_stage(
     source: str, count: int, rate_per_s: float, success: float, total_s: float, latencies_s: Mapping[str, float]
 ) -> Stage:
     if count < 2 or rate_per_s <= 0.0 or total_s <= 0.0:
@@ -122,7 +122,7 @@ def _stage(
     )
 
 
-def _numbered(stages: list[Stage]) -> list[Stage]:
+def _finish_stages(stages: list[Stage]) -> list[Stage]:
     if len(stages) > 1:
         stages = [replace(stage, source=f"{stage.source}, run {number}") for number, stage in enumerate(stages, 1)]
     return [with_mixed_latencies(stage) for stage in stages]

@@ -33,11 +33,11 @@ def read_text(text: str, source: str) -> list[Stage]:
         threads, connections = max(int(start[1]), 1), int(start[2])
         name = f"{source}, run {number + 1}" if len(starts) > 1 else source
         # Every thread opens the same number of connections.
-        stages.append(_stage(report, name, max(connections // threads * threads, 1), _RATE_OPTION.search(before)))
+        stages.append(_build_stage(report, name, max(connections // threads * threads, 1), _RATE_OPTION.search(before)))
     return stages
 
 
-def _stage(report: str, source: str, connections: int, rate_option: re.Match[str] | None) -> Stage:
+def _build_stage(report: str, source: str, connections: int, rate_option: re.Match[str] | None) -> Stage:
     total, latency = _TOTAL.search(report), re.search(r"Latency\s+(\d\S*)", report)
     if not total or not int(total[1]) or not latency:
         raise DsimError("has a run without completed requests; was it interrupted, or was the server down?")

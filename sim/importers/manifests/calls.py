@@ -93,7 +93,7 @@ def infer_links(
     `also` holds further possible callees, each with its evidence.
     """
     links: dict[str, ServiceLink] = {}
-    for callee, why in (*_addresses(container, hosts), *(also or {}).items()):
+    for callee, why in (*_mentioned_addresses(container, hosts), *(also or {}).items()):
         if callee != part.name:
             links.setdefault(callee, ServiceLink(part.name, callee, why))
     databases = [name for name in links if hosts.parts[name].role == "database"]
@@ -118,7 +118,7 @@ def _is_not_cache(part: SystemPart) -> bool:
     return part.store is None or not issubclass(STORES[next(iter(part.store.value))], CacheStore)
 
 
-def _addresses(container: Container, hosts: HostResolver) -> Iterator[tuple[str, str]]:
+def _mentioned_addresses(container: Container, hosts: HostResolver) -> Iterator[tuple[str, str]]:
     for text, where in container.files:
         named = _parts_named_in(re.sub(r"(?<!\S)#.*", "", text[:16_000]), hosts, is_address=False)
         yield from ((part, f"{where} a configuration file") for part in named)
@@ -173,7 +173,7 @@ def _call_settings(container: Container) -> Iterator[tuple[str, Keys]]:
         target, why = found["whom"] or "", f"{where} {name}"
         target = "" if re.fullmatch(r"HTTP|GRPC|RPC|CLIENT|UPSTREAM|DEFAULT", target) else target
         if found["timeout"]:
-            if timeout := _timeout(text, found["unit"], why):
+            if timeout := _timeout_fact(text, found["unit"], why):
                 yield target, {"timeout": timeout}
         elif not re.fullmatch(r"[0-9]{1,5}", text):
             continue
@@ -186,7 +186,7 @@ def _call_settings(container: Container) -> Iterator[tuple[str, Keys]]:
             yield target, {"transport": Fact({"tcp": {"max_connections": size, "max_idle": size} | full}, why)}
 
 
-def _timeout(text: str, unit: str | None, why: str) -> Fact | None:
+def _timeout_fact(text: str, unit: str | None, why: str) -> Fact | None:
     if re.fullmatch(r"[0-9]{1,7}(\.[0-9]{1,6})?", text):
         is_ms = unit.startswith("M") if unit else float(text) >= MAX_BARE_SECONDS
         why += "" if unit else f", taken as {'milliseconds' if is_ms else 'seconds'}"

@@ -47,12 +47,12 @@ class _ComposeReader:
         self.unknown: dict[str, None] = {}
         """Variables without a value that are used where a number is needed."""
         self.hosts: dict[str, SharedHost] = {}
-        containers = {name: self._container(service) for name, service in self.services.items()}
+        containers = {name: self._read_container(service) for name, service in self.services.items()}
         self.is_swarm = any(key in service.map("deploy") for service in self.services.values() for key in SWARM_KEYS)
         self.heals = self.is_swarm or any(container.product == "autoheal" for container in containers.values())
         self.once = self._one_off_services()
         for name, service in self.services.items():
-            self.known.parts[name] = self._part(name, service, everything.where(name), containers[name])
+            self.known.parts[name] = self._service_part(name, service, everything.where(name), containers[name])
         self._mount_nginx(files, containers, nginx)
         self.names = self._join_brokers(containers)
         aliases = {host: part.name for part in self.known.parts.values() for host in part.also}
@@ -81,7 +81,7 @@ class _ComposeReader:
         for _, document in files:
             configs = merge_maps(configs, document.map("configs"))
         paths = {
-            name: list(mounted_files(service, configs, self.files.folders, self._text))
+            name: list(mounted_files(service, configs, self.files.folders, self._interpolate_text))
             for name, service in self.services.items()
         }
         proxies = [name for name, container in containers.items() if runs_nginx(self.known.parts[name], container)]
@@ -118,7 +118,7 @@ class _ComposeReader:
                 names[self.known.parts.pop(part.name).name] = first.name
         return names
 
-    def _text(self, text: str) -> str:
+    def _interpolate_text(self, text: str) -> str:
         return interpolate(text, self.values, [])
 
     def _value(self, mapping: ManifestMap, key: str, read: Callable[[str], Value | None], needed: str) -> Value | None:
@@ -138,15 +138,15 @@ class _ComposeReader:
             mapping, key, lambda text: int(text) if re.fullmatch("[0-9]{1,5}", text) else None, "a number"
         )
 
-    def _time(self, mapping: ManifestMap, key: str, default_s: float) -> str:
+    def _read_duration(self, mapping: ManifestMap, key: str, default_s: float) -> str:
         return format_duration(self._value(mapping, key, parse_manifest_duration, "a time, such as 1m30s") or default_s)
 
-    def _container(self, service: ManifestMap) -> Container:
-        command = self._text(" ".join((*service.texts("entrypoint"), *service.texts("command"))))
+    def _read_container(self, service: ManifestMap) -> Container:
+        command = self._interpolate_text(" ".join((*service.texts("entrypoint"), *service.texts("command"))))
         where = service.where(next((key for key in ("command", "entrypoint") if key in service), "image"))
-        found = Container(self._text(service.text("image")), " ".join(command.split()), where)
+        found = Container(self._interpolate_text(service.text("image")), " ".join(command.split()), where)
         for item in service.list("env_file"):
-            name = self._text(
+            name = self._interpolate_text(
                 item.text("path") if isinstance(item, ManifestMap) else item if isinstance(item, str) else ""
             )
             folder = self.files.folders[service.places["env_file"][0]]
@@ -156,7 +156,7 @@ class _ComposeReader:
                 self.known.notes.append(note)
         given = service.map("environment")
         for name, value in given.items():
-            own = Variable(self._text(value) or None if isinstance(value, str) else None, given.where(name))
+            own = Variable(self._interpolate_text(value) or None if isinstance(value, str) else None, given.where(name))
             found.variables[name] = self.outer.get(name, own) if value is None else own
         return found
 
@@ -170,14 +170,14 @@ class _ComposeReader:
         }
         return ended | {name for name in self.services if RUNS_ONCE.fullmatch(name)}
 
-    def _part(self, name: str, service: ManifestMap, where: str, container: Container) -> SystemPart:
+    def _service_part(self, name: str, service: ManifestMap, where: str, container: Container) -> SystemPart:
         part, deploy = SystemPart(name, where, is_entry=bool(service.list("ports"))), service.map("deploy")
         networks = service.map("networks")
         aliases = [alias for network in networks for alias in networks.map(network).texts("aliases")]
         part.also = [
             text
             for alias in (service.text("container_name"), service.text("hostname"), *aliases)
-            if (text := self._text(alias))
+            if (text := self._interpolate_text(alias))
         ]
         mapping, key = (deploy, "replicas") if deploy.text("replicas") else (service, "scale")
         count = self._count(mapping, key)
@@ -186,16 +186,16 @@ class _ComposeReader:
         describe_container(part, container, needs_others=bool(service.map("depends_on")))
         if deploy.text("mode") == "global":
             part.remarks.append("runs once on each node: enter the number of nodes")
-        profiles = {self._text(profile) for profile in service.texts("profiles")} - {""}
+        profiles = {self._interpolate_text(profile) for profile in service.texts("profiles")} - {""}
         is_off = profiles and not profiles & {"*", *self.values.get("COMPOSE_PROFILES", "").split(",")}
         if count == 0 or is_off or name in self.once:
             part.role = "tool"
-        self._resources(part, service)
-        part.host = self._host(service)
+        self._read_resources(part, service)
+        part.host = self._shared_host(service)
         self._add_lifecycle(part, service)
         return part
 
-    def _resources(self, part: SystemPart, service: ManifestMap) -> None:
+    def _read_resources(self, part: SystemPart, service: ManifestMap) -> None:
         limits, reserved = (service.map("deploy", "resources", key) for key in ("limits", "reservations"))
         mapping = limits if "cpus" in limits else service
         limit, request = (
@@ -214,7 +214,7 @@ class _ComposeReader:
         if size := self._value(mapping, key, _parse_bytes, "a size, such as 300M"):
             part.keys["memory"] = Fact({"limit": f"{size / 2**20:.10g}MiB"}, mapping.where(key))
 
-    def _host(self, service: ManifestMap) -> SharedHost | None:
+    def _shared_host(self, service: ManifestMap) -> SharedHost | None:
         """Return the cores that a service runs on: those of its `cpuset`, or else the machine of all containers."""
         if not service.text("cpuset"):
             return None if self.is_swarm else SharedHost("host", "Compose runs all containers on one machine")
@@ -226,13 +226,18 @@ class _ComposeReader:
 
     def _add_lifecycle(self, part: SystemPart, service: ManifestMap) -> None:
         if "stop_grace_period" in service:
-            grace = self._time(service, "stop_grace_period", 10.0)
+            grace = self._read_duration(service, "stop_grace_period", 10.0)
             part.keys["stop"] = Fact({"grace": grace}, service.where("stop_grace_period"))
         check = service.map("healthcheck")
         if check and check.text("disable").lower() != "true" and check.texts("test")[:1] != ("NONE",):
-            probe: dict[str, Any] = {"period": self._time(check, "interval", 30.0)}
-            probe |= {"timeout": self._time(check, "timeout", 30.0), "failures": self._count(check, "retries") or 3}
-            probe |= {"initial_delay": self._time(check, "start_period", 0.0)} if "start_period" in check else {}
+            probe: dict[str, Any] = {"period": self._read_duration(check, "interval", 30.0)}
+            probe |= {
+                "timeout": self._read_duration(check, "timeout", 30.0),
+                "failures": self._count(check, "retries") or 3,
+            }
+            probe |= (
+                {"initial_delay": self._read_duration(check, "start_period", 0.0)} if "start_period" in check else {}
+            )
             if self.heals:
                 why = (
                     f"{service.where('healthcheck')}: {'Swarm' if self.is_swarm else 'autoheal'} restarts "

@@ -48,10 +48,10 @@ class ComposeFiles:
         found = ManifestMap()
         for file, document in files:
             self._read[file], self.folders[document.file] = document, file.parent
-            found = merge_maps(found, self._services(file, ()))
+            found = merge_maps(found, self._merged_services(file, ()))
         return found
 
-    def _document(self, file: Path, named_at: str) -> ManifestMap:
+    def _load_document(self, file: Path, named_at: str) -> ManifestMap:
         if file not in self._read:
             if not file.is_file():
                 self.notes.append(f"{named_at} names {file.name}, which is not there; it was left out.")
@@ -59,7 +59,7 @@ class ComposeFiles:
             self._read[file], self.folders[file_label(file)] = found[0] if found else ManifestMap(), file.parent
         return self._read[file]
 
-    def _services(self, file: Path, above: tuple[Path, ...]) -> ManifestMap:
+    def _merged_services(self, file: Path, above: tuple[Path, ...]) -> ManifestMap:
         document, found = self._read[file], ManifestMap()
         for item in document.list("include"):
             for name in (
@@ -68,16 +68,16 @@ class ComposeFiles:
                 other = Path(os.path.normpath(file.parent / name))
                 if other in (file, *above) or len(above) > MAX_DEPTH:
                     raise DsimError(f"{document.where('include')}: the files include each other; remove one of them")
-                self._document(other, document.where("include"))
-                found = merge_maps(found, self._services(other, (*above, file)))
+                self._load_document(other, document.where("include"))
+                found = merge_maps(found, self._merged_services(other, (*above, file)))
         own, extended = _declared_services(document), ManifestMap(document.file, document.line)
         for name in own:
             extended.take(name, own)
-            extended[name] = self._extended(file, name, 0) if own[name] is not None else None
+            extended[name] = self._resolve_extends(file, name, 0) if own[name] is not None else None
         extended.tags = own.tags
         return merge_maps(found, extended)
 
-    def _extended(self, file: Path, name: str, depth: int) -> ManifestMap:
+    def _resolve_extends(self, file: Path, name: str, depth: int) -> ManifestMap:
         service = _lists_as_mappings(_declared_services(self._read[file]).map(name))
         base, place = service.text("extends") or service.map("extends").text("service"), service.where("extends")
         if not base:
@@ -86,9 +86,9 @@ class ComposeFiles:
             raise DsimError(f"{place}: services extend each other in a cycle; remove one `extends`")
         written = service.map("extends").text("file")
         other = Path(os.path.normpath(file.parent / written)) if written else file
-        if base not in _declared_services(self._document(other, place)) and other.is_file():
+        if base not in _declared_services(self._load_document(other, place)) and other.is_file():
             raise DsimError(f"{place}: {name} extends a service that {other.name} does not have; correct the name")
-        return merge_maps(self._extended(other, base, depth + 1), service)
+        return merge_maps(self._resolve_extends(other, base, depth + 1), service)
 
 
 def _declared_services(document: ManifestMap) -> ManifestMap:

@@ -121,13 +121,13 @@ def _add_concurrency(part: SystemPart, container: Container) -> None:
     part.server = server = infer_server(container)
     if server.language == "nodejs" and (server.processes is None or server.processes.value == 1):
         part.keys["concurrency"] = Fact("event_loop", f"{container.where} runs node")
-    elif not server.is_event_loop and (workers := _workers(container)):
+    elif not server.is_event_loop and (workers := _worker_count(container)):
         part.keys["concurrency"] = Fact({"threads": {"workers": workers.value}}, workers.why)
     if procs := container.number("GOMAXPROCS"):
         part.keys["scheduler"] = Fact({"go": {"gomaxprocs": procs.value}}, procs.why)
 
 
-def _workers(container: Container) -> Fact | None:
+def _worker_count(container: Container) -> Fact | None:
     """Return the number of requests that a replica serves at once: its processes times their threads."""
     processes, threads = configured_workers(container)
     if processes and threads:

@@ -104,7 +104,9 @@ def parse_documents(text: str, file: str) -> list[ManifestMap]:
     `file` is the name to use in messages.
     """
     try:
-        return [found for found in _values(_without_paste_artifacts(text), file) if isinstance(found, ManifestMap)]
+        return [
+            found for found in _document_values(_without_paste_artifacts(text), file) if isinstance(found, ManifestMap)
+        ]
     except (yaml.YAMLError, ValueError) as error:
         if is_template(text):
             raise DsimError(f"{file}: is a template with {{{{ … }}}}; give the output of `helm template`") from None
@@ -124,7 +126,7 @@ def _without_paste_artifacts(text: str) -> str:
     return _SURROGATES.sub("\ufffd", text) if text.lstrip().startswith("{") else text
 
 
-def _values(text: str, file: str) -> Iterator[Any]:
+def _document_values(text: str, file: str) -> Iterator[Any]:
     """Yield the value of each document, without recursion. An alias shares its anchor's object, so nesting costs no
     memory."""
     open_: list[tuple[Any, list[Any], Any]] = []

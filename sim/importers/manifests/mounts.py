@@ -24,7 +24,7 @@ def mounted_files(
 
     `configs` is the top-level section of that name, and `folders` has the folder of each Compose file.
     """
-    for source, target, compose_file in _mounts(service, configs, interpolate):
+    for source, target, compose_file in _bind_mounts(service, configs, interpolate):
         path = Path(os.path.normpath(folders[compose_file] / source))
         if os.path.isabs(source) or not re.search("nginx|openresty", target):
             continue  # An absolute path is one of the deployment's host, not of this machine.
@@ -45,7 +45,7 @@ def unmounted_files(service: ManifestMap, folder: Path, is_only_proxy: bool) -> 
     return [file for file in files if file.is_file()][:1]
 
 
-def _mounts(
+def _bind_mounts(
     service: ManifestMap, configs: ManifestMap, interpolate: Callable[[str], str]
 ) -> Iterator[tuple[str, str, str]]:
     """Yield the source, the target and the declaring Compose file of each bind mount and config."""

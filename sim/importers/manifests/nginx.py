@@ -53,15 +53,15 @@ def nginx_links(
     upstreams = {item.arguments[0]: item for item in root.walk() if item.name == "upstream" and item.arguments}
     links: dict[str, ServiceLink] = {}
     unread = [item for item in root.walk() if item.name in NOT_READ and item.arguments != ["off"]]
-    for directive, settings in sorted(_passes(root, {}), key=lambda found: not _is_root_location(found[1])):
-        host = _host(directive.arguments[0], settings)
+    for directive, settings in sorted(_proxy_directives(root, {}), key=lambda found: not _is_root_location(found[1])):
+        host = _upstream_host(directive.arguments[0], settings)
         upstream = upstreams.get(host) or Directive("upstream", [], "", [Directive("server", [host], directive.where)])
         servers = _servers(upstream, hosts, unread)
         for callee in dict.fromkeys(servers):
             instances = hosts.parts[callee].keys.get("instances") if resolves_replicas else None
             keys = _policy(directive, settings, upstream, servers.count(callee), instances.value if instances else 1)
             link = ServiceLink(part.name, callee, f"{directive.where} {directive.name}", Basis.CONFIGURED, keys)
-            if callee != part.name and _values(links.setdefault(callee, link).keys) != _values(keys):
+            if callee != part.name and _fact_values(links.setdefault(callee, link).keys) != _fact_values(keys):
                 notes.append(f"{link.why} has other settings for {callee}; those of {links[callee].why} were used.")
     if unread:
         places = dict.fromkeys(f"{item.name} at {item.where}" for item in unread)
@@ -79,11 +79,11 @@ def _with_variables(text: str, container: Container) -> str:
     return re.sub(r"\$\{(\w+)\}", value, text)
 
 
-def _values(keys: Keys) -> dict[str, Any]:
+def _fact_values(keys: Keys) -> dict[str, Any]:
     return {key: fact.value for key, fact in keys.items()}
 
 
-def _passes(block: Directive, outer: Settings) -> Iterator[tuple[Directive, Settings]]:
+def _proxy_directives(block: Directive, outer: Settings) -> Iterator[tuple[Directive, Settings]]:
     """Yield each directive that passes requests on, with the settings that it inherits."""
     settings = {**outer, block.name: block}
     for item in block.block:
@@ -97,14 +97,14 @@ def _passes(block: Directive, outer: Settings) -> Iterator[tuple[Directive, Sett
         if item.name in PASSES and item.arguments:
             yield item, settings
         elif item.block and item.name != "stream":
-            yield from _passes(item, settings)
+            yield from _proxy_directives(item, settings)
 
 
 def _is_root_location(settings: Settings) -> bool:
     return "location" in settings and settings["location"].arguments == ["/"]
 
 
-def _host(address: str, settings: Settings) -> str:
+def _upstream_host(address: str, settings: Settings) -> str:
     """Return the host or the upstream's name of an address, with the variables that `set` defines."""
     address = re.sub(r"\$\w+", lambda name: settings[name[0]].arguments[1] if name[0] in settings else name[0], address)
     return re.split(r"[:/$]", address.split("://", 1)[-1])[0]
@@ -114,7 +114,7 @@ def _servers(upstream: Directive, hosts: HostResolver, unread: list[Directive]) 
     """Return the service of each active `server` line. Lines that name no known service are added to `unread`."""
     found = []
     for server in (item for item in upstream.block if item.name == "server" and item.arguments):
-        host = _host(server.arguments[0], {})
+        host = _upstream_host(server.arguments[0], {})
         if host in ("localhost", "127.0.0.1", "unix"):
             continue
         callee = hosts.by_host(host)
@@ -129,9 +129,9 @@ def _servers(upstream: Directive, hosts: HostResolver, unread: list[Directive]) 
 
 def _policy(directive: Directive, settings: Settings, upstream: Directive, lines: int, replicas: int) -> Keys:
     module = directive.name.removesuffix("_pass")
-    keys: Keys = {"balance": _balance(upstream, directive.where)}
+    keys: Keys = {"balance": _balancing_policy(upstream, directive.where)}
     timeout = settings.get(f"{module}_read_timeout")
-    if timeout and (timeout_s := _seconds("".join(timeout.arguments))):
+    if timeout and (timeout_s := _parse_seconds("".join(timeout.arguments))):
         keys["timeout"] = Fact(format_duration(timeout_s), f"{timeout.where} {timeout.name}")
     else:
         keys["timeout"] = Fact("60s", "the default of nginx", Basis.ASSUMED)
@@ -142,7 +142,7 @@ def _policy(directive: Directive, settings: Settings, upstream: Directive, lines
     return keys
 
 
-def _balance(upstream: Directive, where: str) -> Fact:
+def _balancing_policy(upstream: Directive, where: str) -> Fact:
     methods = {item.name: item for item in upstream.block}
     if random := methods.get("random"):
         return Fact("power_of_two" if "two" in random.arguments else "random", f"{random.where} random")
@@ -151,7 +151,7 @@ def _balance(upstream: Directive, where: str) -> Fact:
     for key, _, value in (argument.partition("=") for item in upstream.block for argument in item.arguments):
         if key == "max_fails" and re.fullmatch("[0-9]{1,6}", value):
             options[key] = int(value)
-        elif key == "fail_timeout" and (pause_s := _seconds(value)) is not None:
+        elif key == "fail_timeout" and (pause_s := _parse_seconds(value)) is not None:
             options[key] = format_duration(pause_s)
     return Fact({name: options} if options else name, f"{upstream.where} upstream" if upstream.where else where)
 
@@ -173,7 +173,7 @@ def _retry(conditions: Directive | None, limit: Directive | None, lines: int, re
     return {"attempts": min(attempts, 1000), "backoff": "none", "on": outcomes, "server": server}
 
 
-def _seconds(text: str) -> float | None:
+def _parse_seconds(text: str) -> float | None:
     """Return an nginx time in seconds. A bare number is seconds."""
     if days := re.fullmatch("([0-9]{1,4})d", text):
         return 86400.0 * int(days[1])

@@ -59,7 +59,7 @@ def parse(text: str, file: str, first_line: int = 1) -> list[Directive]:
         mark = token["mark"]
         if mark == "}":
             if words or len(stack) == 1:
-                raise _invalid(f"{file}:{line}", "a ; is missing before }" if words else "this } closes no block")
+                raise _syntax_error(f"{file}:{line}", "a ; is missing before }" if words else "this } closes no block")
             stack.pop()
         elif mark:
             name, *arguments = words or [""]
@@ -68,15 +68,17 @@ def parse(text: str, file: str, first_line: int = 1) -> list[Directive]:
             if mark == "{":
                 stack.append(directive)
             if len(stack) > MAX_DEPTH:
-                raise _invalid(where, "blocks are nested too deeply")
+                raise _syntax_error(where, "blocks are nested too deeply")
         elif not token["space"]:
             where = where if words else f"{file}:{line}"
             words.append(token["word"] or token["double"] or token["single"] or "")
         line += token[0].count("\n")
     if words or len(stack) > 1:
-        raise _invalid(where if words else stack[-1].where, "a ; is missing" if words else "this block is not closed")
+        raise _syntax_error(
+            where if words else stack[-1].where, "a ; is missing" if words else "this block is not closed"
+        )
     return stack[0].block
 
 
-def _invalid(where: str, cause: str) -> DsimError:
+def _syntax_error(where: str, cause: str) -> DsimError:
     return DsimError(f"{where}: is not a valid nginx configuration ({cause}); check it with nginx -t")

@@ -118,7 +118,7 @@ def _process_increases(scrapes: list[Scrape], known: SystemFacts) -> Iterator[Se
     times: dict[str, set[float]] = defaultdict(set)
     for entry in series:
         times[entry.name].update(entry.points)
-    grids = {name: _grid(moments) for name, moments in times.items()}
+    grids = {name: _time_grid(moments) for name, moments in times.items()}
     ages_s = _ages_s(scrapes[-1], known) if all(len(grid) == 1 for grid in grids.values()) else {}
     if len(scrapes) > 1 and not all(scrape.reported_s for scrape in scrapes):
         apart = f"{scrapes[-1].at_s - scrapes[0].at_s:,.0f} s"
@@ -161,7 +161,7 @@ def _merge_scrapes(scrapes: list[Scrape]) -> list[MetricSeries]:
     return list(last)
 
 
-def _grid(times: set[float]) -> np.ndarray:
+def _time_grid(times: set[float]) -> np.ndarray:
     ordered = np.array(sorted(times))
     return ordered if len(ordered) <= MAX_STEPS + 1 else np.linspace(ordered[0], ordered[-1], MAX_STEPS + 1)
 

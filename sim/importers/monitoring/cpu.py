@@ -27,16 +27,16 @@ _EXPORTER_PORTS = (":9104", ":9113", *(f":{kind.exporter_port}" for kind in fami
 def without_exporters(scrape: Scrape) -> Scrape:
     """Return the scrape without the CPU time of exporters, which would be mistaken for that of the servers they
     monitor."""
-    exporters = {_target(series.labels) for series in scrape.series if families.EXPORTER.fullmatch(series.name)}
+    exporters = {_scrape_target(series.labels) for series in scrape.series if families.EXPORTER.fullmatch(series.name)}
     kept = [
         series
         for series in scrape.series
-        if series.name != families.PROCESS_CPU or _target(series.labels) not in exporters
+        if series.name != families.PROCESS_CPU or _scrape_target(series.labels) not in exporters
     ]
     return Scrape(scrape.where, kept or scrape.series, scrape.written_s, scrape.is_query)
 
 
-def _target(labels: Mapping[str, str]) -> tuple[str, str]:
+def _scrape_target(labels: Mapping[str, str]) -> tuple[str, str]:
     return labels.get("job", ""), labels.get("instance", "")
 
 
@@ -52,7 +52,9 @@ def by_service(rows: Sequence[SeriesIncrease], parts: Sequence[SystemPart]) -> d
     found: dict[str, list[SeriesIncrease]] = defaultdict(list)
     for name, counters in workloads.items():
         service = (
-            _named(name, parts) or _by_suffix(name, parts if name in containers else []) or _by_product(name, parts)
+            _known_name(name, parts)
+            or _by_suffix(name, parts if name in containers else [])
+            or _by_product(name, parts)
         )
         if not service and name in containers and len(containers) > 1 and len(projects) == 1:
             service = re.split("[-_]", name, maxsplit=1)[-1]
@@ -78,7 +80,7 @@ def _is_compose_container(labels: Mapping[str, str]) -> bool:
     return not is_labelled and bool(re.fullmatch(r".+[-_].+[-_][0-9]+", name))
 
 
-def _named(name: str, parts: Sequence[SystemPart]) -> str:
+def _known_name(name: str, parts: Sequence[SystemPart]) -> str:
     """Return the name unchanged if it is a part's name or alias, else ""."""
     return (
         name

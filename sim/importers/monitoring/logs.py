@@ -54,7 +54,7 @@ class AccessLogs:
                 self.unread += 1
                 continue
             method, target, *_ = *line.request.split(), "", ""
-            path = self.paths[_path(method, _DIGITS.sub("0", target.partition("?")[0]))]
+            path = self.paths[_route_template(method, _DIGITS.sub("0", target.partition("?")[0]))]
             to, server = self.upstreams[line.proxy, line.upstream, line.inbound], self.servers[line.server]
             self.values.extend(
                 (
@@ -90,7 +90,7 @@ class AccessLogs:
 
 
 @lru_cache(maxsize=1 << 16)
-def _path(method: str, target: str) -> str:
+def _route_template(method: str, target: str) -> str:
     target = re.sub(r"^\w+://[^/]*", "", target.partition("#")[0].partition(";")[0]) or ("/" if target else "")
     if method not in METHODS or not target.startswith("/"):
         return OTHER
@@ -109,7 +109,7 @@ def _close_pauses(rows: np.ndarray, known: SystemFacts) -> float:
     return float(rows["at"].max()) * len(rows) / max(len(gaps_s), 1)
 
 
-def _groups(keys: np.ndarray) -> Iterator[tuple[int, np.ndarray]]:
+def _group_rows_by_key(keys: np.ndarray) -> Iterator[tuple[int, np.ndarray]]:
     order = np.argsort(keys, kind="stable")
     values, starts = np.unique(keys[order], return_index=True)
     return zip(values.astype(int).tolist(), np.split(order, starts[1:]), strict=False)
@@ -126,7 +126,7 @@ class _LogAnalysis:
     def hosts(self, rows: np.ndarray) -> Iterator[tuple[str, np.ndarray]]:
         """Return the lines by their writer: a proxy, or a service through its sidecar."""
         found: dict[str, list[np.ndarray]] = {}
-        for _, at in _groups(rows["file"]):
+        for _, at in _group_rows_by_key(rows["file"]):
             kinds = Counter(rows["upstream"][at].astype(int).tolist())
             ordered = [kind for kind, _ in kinds.most_common()]
             own = [self.names[kind] for kind in ordered if self.is_inbound[kind]]
@@ -137,11 +137,11 @@ class _LogAnalysis:
     def host(self, name: str, rows: np.ndarray) -> None:
         part = self.known.parts.setdefault(name, SystemPart(name, self.where))
         is_inbound = self.is_inbound[rows["upstream"].astype(int)]
-        routes = self._routes(rows[is_inbound] if is_inbound.any() else rows)
+        routes = self._rows_by_route(rows[is_inbound] if is_inbound.any() else rows)
         part.routes = {route: self._load(route_rows, "length") for route, route_rows in routes.items()}
         if is_inbound.any():
             for callee, group in self._by_upstream(rows[~is_inbound]).items():
-                load = self._link(part, callee, group).load
+                load = self._add_upstream_link(part, callee, group).load
                 assert load
                 self.known.links[-1].each = len(group) / sum(map(len, routes.values()))
                 self.known.parts[callee].routes = self.known.parts[callee].routes or {"": load}
@@ -149,7 +149,7 @@ class _LogAnalysis:
         part.is_entry = True
         for callee, group in self._by_upstream(np.concatenate(list(routes.values()))).items():
             part.role = "proxy"
-            self._link(part, callee, group)
+            self._add_upstream_link(part, callee, group)
         for route, group in routes.items():
             self._add_upstream_routes(part, route, group)
 
@@ -162,7 +162,7 @@ class _LogAnalysis:
             link = next(link for link in self.known.links if (link.caller, link.callee) == (proxy.name, callee))
             link.routes[route] = len(callee_rows) / len(rows)
             self.known.parts[callee].routes.setdefault(route, self._load(callee_rows, "waited"))
-        own_s = np.sort((rows["length"] - np.nan_to_num(rows["waited"]))[~_failed(rows)])
+        own_s = np.sort((rows["length"] - np.nan_to_num(rows["waited"]))[~_failure_mask(rows)])
         if is_passed.any() and len(own_s := own_s[np.isfinite(own_s)]):
             quick_s = float(np.clip(own_s[own_s < QUICK_S].sum() / len(own_s), TICK_S / 10.0, TICK_S / 2.0))
             proxy.routes[route].own = LatencySample(downsample(np.where(own_s < QUICK_S, quick_s, own_s)))
@@ -170,9 +170,9 @@ class _LogAnalysis:
     def _by_upstream(self, rows: np.ndarray) -> dict[str, np.ndarray]:
         names = sorted(set(self.names))
         numbers = np.array([names.index(name) for name in self.names])[rows["upstream"].astype(int)]
-        return {names[number]: rows[at] for number, at in _groups(numbers) if names[number]}
+        return {names[number]: rows[at] for number, at in _group_rows_by_key(numbers) if names[number]}
 
-    def _link(self, caller: SystemPart, name: str, rows: np.ndarray) -> ServiceLink:
+    def _add_upstream_link(self, caller: SystemPart, name: str, rows: np.ndarray) -> ServiceLink:
         """Add a link to an upstream. Instances come and go, so they are counted within each tenth of a long log."""
         callee = self.known.parts.setdefault(name, SystemPart(name, f"{self.where}: an upstream"))
         servers = rows["server"][np.argsort(rows["at"])]
@@ -184,8 +184,8 @@ class _LogAnalysis:
         )
         return self.known.links[-1]
 
-    def _routes(self, rows: np.ndarray) -> dict[str, np.ndarray]:
-        at = {self.paths[number]: indices for number, indices in _groups(rows["path"])}
+    def _rows_by_route(self, rows: np.ndarray) -> dict[str, np.ndarray]:
+        at = {self.paths[number]: indices for number, indices in _group_rows_by_key(rows["path"])}
         logs, is_timed = np.log(np.fmax(rows["length"], TICK_S)), bool((rows["length"] > 2 * TICK_S).any())
 
         def behaviour(method: str, path: str) -> tuple[np.ndarray, frozenset[str]]:
@@ -211,13 +211,13 @@ class _LogAnalysis:
         return {route: rows[np.concatenate(indices)] for route, indices in found.items()}
 
     def _load(self, rows: np.ndarray, time: str) -> MeasuredLoad:
-        failed, has_rate = _failed(rows), self.length_s > 0.0
+        failed, has_rate = _failure_mask(rows), self.length_s > 0.0
         latency = latency_from_log_times(rows[time] if failed.all() else rows[time][~failed])
         per_s, times_s = (len(rows) / self.length_s, rows["at"].copy()) if has_rate else (None, None)
         return MeasuredLoad(self.where, len(rows), per_s, latency, float(failed.mean()), times_s=times_s)
 
 
-def _failed(rows: np.ndarray) -> np.ndarray:
+def _failure_mask(rows: np.ndarray) -> np.ndarray:
     """Return a mask of failed requests: 5xx, nginx's 499 (client gave up), and Envoy's 0 and HAProxy's −1 (no
     response)."""
     return np.asarray((rows["status"] >= 499) | (rows["status"] <= 0))

@@ -42,7 +42,7 @@ def read_metrics(rows: Rows, known: SystemFacts, configured: Sequence[SystemPart
         part.role, part.routes = "split", {}
     served = [row for row in kinds["served"] if families.is_served(row.labels)]
     for name, own in _group_by(served, lambda row: families.service_of(row.labels)).items():
-        if routes := _routes(own, known):
+        if routes := _loads_by_route(own, known):
             part = known.parts.setdefault(name, SystemPart(name, next(iter(routes.values())).why))
             part.routes = routes
             known.warnings += _family_warnings(name or "The service", own, routes)
@@ -64,7 +64,7 @@ def _label_warnings(rows: Rows, known: SystemFacts) -> Iterator[str]:
         why = known.parts[""].origin
         yield f"{why} has series that name no service. They became one more; give them a label such as service or job."
     mixed = []
-    for name, own in _group_by(rows, _callee).items():
+    for name, own in _group_by(rows, _callee_name).items():
         spaces = sorted({families.first_label(row.labels, families.NAMESPACE) for row in own if row.amount} - {""})
         if len(spaces) > 1 and name in known.parts:
             mixed.append(f"{name} ({listed(first_few(spaces, 3))})")
@@ -72,7 +72,7 @@ def _label_warnings(rows: Rows, known: SystemFacts) -> Iterator[str]:
         yield f"Several namespaces were added up: {listed(first_few(mixed, 3))}. If they differ, give only one."
 
 
-def _callee(row: SeriesIncrease) -> str:
+def _callee_name(row: SeriesIncrease) -> str:
     return families.service_of(row.labels) if row.metric.kind == "served" else families.caller_and_callee(row.labels)[1]
 
 
@@ -85,7 +85,9 @@ def _family_warnings(name: str, rows: Rows, routes: dict[str, MeasuredLoad]) -> 
         yield f"{load.why} names no unit. As seconds its mean is {mean}; for milliseconds, end its name in _ms."
     if taken.startswith("caddy_") and len(routes) > 1:
         yield f"{load.why} counts a request in each handler that it passes, so the rate may be too high; give --rate."
-    others = (row for row in _totals(rows) if ("rpc" in row.metric.family) != ("rpc" in taken) and row.amount)
+    others = (
+        row for row in _total_request_rows(rows) if ("rpc" in row.metric.family) != ("rpc" in taken) and row.amount
+    )
     if other := next((row for row in others if not PROBE.fullmatch(families.route_of(row.labels))), None):
         yield f"{name} has requests in {other.metric.family} too; only those of {taken} were taken."
 
@@ -97,13 +99,15 @@ def _group_by(rows: Iterable[SeriesIncrease], key: Callable[[SeriesIncrease], K]
     return found
 
 
-def _totals(rows: Rows) -> Rows:
+def _total_request_rows(rows: Rows) -> Rows:
     """Return the rows of one family that count all requests."""
     counts = [row for row in rows if row.metric.piece == "count"]
-    return counts or [row for row in rows if row.metric.piece == "bucket" and _number(row.labels.get("le")) == math.inf]
+    return counts or [
+        row for row in rows if row.metric.piece == "bucket" and _parse_number(row.labels.get("le")) == math.inf
+    ]
 
 
-def _number(text: str | None) -> float:
+def _parse_number(text: str | None) -> float:
     try:
         return float(text or "nan")
     except ValueError:
@@ -118,7 +122,7 @@ def _choose_families(rows: Rows) -> tuple[Rows, Rows]:
         for group in _group_by(rows, lambda group: group.metric.family).values()
         if group[0].metric.piece != "failed"
     ]
-    sizes = {id(group): sum(row.amount for row in _totals(group)) for group in found}
+    sizes = {id(group): sum(row.amount for row in _total_request_rows(group)) for group in found}
     most = max(sizes.values(), default=0.0)
 
     def merit(group: Rows) -> tuple[bool, ...]:
@@ -139,7 +143,7 @@ def _choose_families(rows: Rows) -> tuple[Rows, Rows]:
 
 
 def _load(timed: Rows, counting: Rows, failed: Rows = ()) -> MeasuredLoad:
-    totals = _totals(counting)
+    totals = _total_request_rows(counting)
     count, has_rates = sum(row.amount for row in totals), all(row.per_s is not None for row in totals)
     outcomes = [families.has_failed(row.labels) for row in totals]
     failures = sum(row.amount for row in (*failed, *(row for row, bad in zip(totals, outcomes, strict=True) if bad)))
@@ -149,28 +153,28 @@ def _load(timed: Rows, counting: Rows, failed: Rows = ()) -> MeasuredLoad:
         f"{first.where}: {first.metric.family}",
         count,
         sum(row.per_s or 0.0 for row in totals) if has_rates else None,
-        _latency(answered) or _latency(timed),
+        _latency_sample(answered) or _latency_sample(timed),
         min(failures / count, 1.0) if count and (failed or any(outcome is not None for outcome in outcomes)) else None,
         rate_series=sum_rate_series(row.rate_series for row in totals),
     )
 
 
-def _latency(rows: Rows) -> LatencySample | None:
-    if not (total := sum(row.amount for row in _totals(rows))):
+def _latency_sample(rows: Rows) -> LatencySample | None:
+    if not (total := sum(row.amount for row in _total_request_rows(rows))):
         return None
     unit_s, pieces = rows[0].metric.unit_s, _group_by(rows, lambda row: row.metric.piece)
-    mean_s = _mean(pieces["sum"], _totals(rows)) * unit_s
+    mean_s = _mean_latency(pieces["sum"], _total_request_rows(rows)) * unit_s
     if pieces["bucket"]:
         counts = _shared_buckets(pieces["bucket"], unit_s)
         return latency_from_buckets(counts, counts.get(math.inf, total), mean_s)
     quantiles = _group_by(
-        (row for row in pieces["quantile"] if row.amount > 0.0), lambda row: _number(row.labels["quantile"])
+        (row for row in pieces["quantile"] if row.amount > 0.0), lambda row: _parse_number(row.labels["quantile"])
     )
     values_s = {share: unit_s * sum(row.amount for row in group) / len(group) for share, group in quantiles.items()}
     return latency_from_quantiles(values_s, mean_s)
 
 
-def _mean(sums: Rows, totals: Rows) -> float:
+def _mean_latency(sums: Rows, totals: Rows) -> float:
     """Return the mean from the series that have both a sum and a count, since a file may hold only part of a scrape."""
     above, below = (
         _group_by(group, lambda row: frozenset((row.labels | {"le": ""}).items())) for group in (sums, totals)
@@ -183,19 +187,19 @@ def _shared_buckets(rows: Rows, unit_s: float) -> dict[float, float]:
     """Return the cumulative counts at the bounds that all series share. Versions of a program may have different
     ones."""
     bounds = _group_by(
-        (row for row in rows if _number(row.labels.get("le")) > 0.0), lambda row: float(row.labels["le"])
+        (row for row in rows if _parse_number(row.labels.get("le")) > 0.0), lambda row: float(row.labels["le"])
     )
     most = max(map(len, bounds.values()), default=0)
     return {bound * unit_s: sum(row.amount for row in group) for bound, group in bounds.items() if len(group) == most}
 
 
-def _routes(rows: Rows, known: SystemFacts) -> dict[str, MeasuredLoad]:
+def _loads_by_route(rows: Rows, known: SystemFacts) -> dict[str, MeasuredLoad]:
     timed, counting = _choose_families(rows)
     route_of = {id(row): families.route_of(row.labels) for row in (*timed, *counting)}
     whole = None
     if timed and {route_of[id(row)] for row in timed} - {route_of[id(row)] for row in counting}:
         whole, counting = _load([], counting), timed
-    sizes = _group_by(_totals(counting), lambda row: route_of[id(row)])
+    sizes = _group_by(_total_request_rows(counting), lambda row: route_of[id(row)])
     kept = kept_routes({route: sum(row.amount for row in group) for route, group in sizes.items()})
     if probes := [route for route, group in sizes.items() if route not in kept and any(row.amount for row in group)]:
         note = f"Probes and scrapes were left out, such as {min(probes)}."
@@ -248,7 +252,11 @@ def _add_service_graph(rows: Rows, known: SystemFacts) -> None:
     served: dict[str, list[MeasuredLoad]] = defaultdict(list)
     for (caller, callee), group in _group_by(rows, lambda row: families.caller_and_callee(row.labels)).items():
         timed, counting = _choose_families(group)
-        if not _totals(counting) or callee in ("BlackHoleCluster", "PassthroughCluster") or (caller and not callee):
+        if (
+            not _total_request_rows(counting)
+            or callee in ("BlackHoleCluster", "PassthroughCluster")
+            or (caller and not callee)
+        ):
             continue
         if not (load := _load(timed, counting, [row for row in group if row.metric.piece == "failed"])).count:
             continue

@@ -57,18 +57,18 @@ def parse_exposition(text: str, where: str, is_wanted: Callable[[str], bool]) ->
         name, labels, value, time = sample.groups("")
         key = name, labels if not name or is_wanted(name) else ""
         if key not in found:
-            found[key] = _series(name, {_unquoted(one): _unquoted(other) for one, other in _LABEL.findall(key[1])})
+            found[key] = _build_series(name, {_unquote(one): _unquote(other) for one, other in _LABEL.findall(key[1])})
         at = float(time or 0.0)
         if math.isfinite(float(value)) and math.isfinite(at):
             found[key].points[at / 1000.0 if at > MILLISECONDS_FROM else at] = float(value)
     return [series for series in found.values() if series.points and series.name]
 
 
-def _unquoted(text: str) -> str:
+def _unquote(text: str) -> str:
     return re.sub(r"\\(.)", r"\1", text[1:-1]) if text.startswith('"') else text
 
 
-def _series(name: str, labels: dict[str, str]) -> MetricSeries:
+def _build_series(name: str, labels: dict[str, str]) -> MetricSeries:
     """Create a series, replacing the dots in OpenTelemetry's names with underscores."""
     name = labels.pop("__name__", "") or labels.pop("", "") or name
     return MetricSeries(
@@ -83,7 +83,7 @@ def parse_query_result(text: str, where: str) -> list[MetricSeries]:
         while at < len(text):
             answer, at = json.JSONDecoder().raw_decode(text, at)
             at = re.compile(r"\s*").match(text, at).end()  # type: ignore[union-attr]
-            found += _results(answer, where)
+            found += _parse_results(answer, where)
     except json.JSONDecodeError as error:
         raise DsimError(f"{where}: is not valid JSON, or is truncated ({error.msg}); save the whole response") from None
     except DsimError:
@@ -93,19 +93,19 @@ def parse_query_result(text: str, where: str) -> list[MetricSeries]:
     return [series for series in found if series.points]
 
 
-def _results(answer: Any, where: str) -> Iterator[MetricSeries]:
+def _parse_results(answer: Any, where: str) -> Iterator[MetricSeries]:
     if isinstance(answer, list):
         for item in answer:
-            yield from _results(item, where)
+            yield from _parse_results(item, where)
     elif answer.get("status") == "error":
         reason = "".join(filter(str.isprintable, str(answer.get("error"))))[:200]
         raise DsimError(f"{where}: the query failed ({reason})")
     elif answer.get("resultType") in ("scalar", "string"):
         raise DsimError(f"{where}: is a single number; must be series, such as http_request_duration_seconds_bucket")
     elif "metric" not in answer:
-        yield from _results(answer["data"] if "data" in answer else answer["result"], where)
+        yield from _parse_results(answer["data"] if "data" in answer else answer["result"], where)
     elif "values" in answer or "value" in answer:
-        found = _series("", {key: str(value) for key, value in answer["metric"].items()})
+        found = _build_series("", {key: str(value) for key, value in answer["metric"].items()})
         points = ((float(at), float(value)) for at, value in answer.get("values", [answer.get("value")]))
         found.points = {at: value for at, value in points if math.isfinite(value) and math.isfinite(at)}
         yield found

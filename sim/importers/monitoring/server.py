@@ -73,7 +73,7 @@ class PrometheusClient:
             self.where, [MetricSeries(entry.name, entry.labels, {self.now_s: entry.last}) for entry in series], None
         )
 
-    def _connection(self) -> http.client.HTTPConnection:
+    def _open_connection(self) -> http.client.HTTPConnection:
         """Open a connection. The port is always explicit, or the end of an IPv6 address would be read as one."""
         if self.tls:
             return http.client.HTTPSConnection(self.host, self.port or 443, timeout=TIMEOUT_S, context=self.tls)
@@ -82,7 +82,7 @@ class PrometheusClient:
     def _get(self, path: str, **query: object) -> str:
         until_s, body = time.monotonic() + TIMEOUT_S, bytearray()
         try:
-            with closing(self._connection()) as connection:
+            with closing(self._open_connection()) as connection:
                 target = self.path + path + (f"?{urlencode(query)}" if query else "")
                 connection.request("GET", target, headers=self.headers)
                 response = connection.getresponse()
@@ -115,7 +115,7 @@ class PrometheusClient:
         self.now_s = float(mktime_tz(date)) if date else 0.0
         return body.decode(errors="replace")
 
-    def _query(self, query: str, **times: float) -> list[MetricSeries]:
+    def _run_query(self, query: str, **times: float) -> list[MetricSeries]:
         path = "/api/v1/query_range" if "step" in times else "/api/v1/query"
         return parse_query_result(self._get(path, query=query, **times), self.where)
 
@@ -133,28 +133,30 @@ class PrometheusClient:
         """
         self.names = self._names()
         metrics = {name: meaning for name in self.names if (meaning := families.classify_metric(name))}
-        end_s = self.now_s or max((series.last for series in self._query("vector(time())")), default=0.0) // 1.0
+        end_s = self.now_s or max((series.last for series in self._run_query("vector(time())")), default=0.0) // 1.0
         wanted = families.application_metrics(metrics.values())
         counters = {
             meaning.family: name
             for name, meaning in metrics.items()
             if meaning.piece in ("count", "failed") and meaning in wanted
         }
-        spans_s = {family: self._data_range_s(_selector(name), since_s, end_s) for family, name in counters.items()}
+        spans_s = {
+            family: self._data_range_s(_metric_selector(name), since_s, end_s) for family, name in counters.items()
+        }
         for name, metric in metrics.items():
             if span_s := spans_s.get(metric.family):
-                yield from self._metric_increases(_selector(name), metric, *span_s)
+                yield from self._metric_increases(_metric_selector(name), metric, *span_s)
 
     def machines(self) -> Scrape:
         """Return the current series that give the cores of machines. Raises: DsimError."""
         asked = [name for name in families.MACHINE_CORES if name in self.names]
-        found = [series for name in asked for series in self._query(f'{name}{{mode=~"idle|"}}')]
+        found = [series for name in asked for series in self._run_query(f'{name}{{mode=~"idle|"}}')]
         return Scrape(self.where, found, None, is_query=True)
 
     def _data_range_s(self, selector: str, since_s: float, end_s: float) -> tuple[float, float] | None:
         """Return the time range that has data, or None. Query again with smaller steps if all data is at the end."""
         step_s = max(since_s // 500, 1.0)
-        found = self._query(f"count({selector})", start=end_s - since_s // step_s * step_s, end=end_s, step=step_s)
+        found = self._run_query(f"count({selector})", start=end_s - since_s // step_s * step_s, end=end_s, step=step_s)
         times_s = [at for series in found for at in series.points]
         if times_s and step_s > 1.0 and (needed_s := end_s - min(times_s) + step_s) < since_s / 10.0:
             return self._data_range_s(selector, needed_s, end_s)
@@ -167,18 +169,18 @@ class PrometheusClient:
         more = (*families.INSTANCE[1:4], *(_CPU_LABELS if is_cpu else ()))
         by, window = ", ".join((*families.READ, *more, "le", "quantile")), f"{selector}[{length_s:.0f}s]"
         if metric.piece == "quantile":
-            for series in self._query(f"avg by ({by}) ({selector} > 0)", time=end_s):
+            for series in self._run_query(f"avg by ({by}) ({selector} > 0)", time=end_s):
                 if "quantile" in series.labels:
                     yield SeriesIncrease(metric, series.labels, self.where, series.last)
             return
         rate_series = self._rate_series(selector, by, start_s, end_s) if metric.piece == "count" else {}
-        for series in self._query(f"sum by ({by}) (increase({window}))", time=end_s):
+        for series in self._run_query(f"sum by ({by}) (increase({window}))", time=end_s):
             labels = series.labels if is_cpu else families.without_instance(series.labels)
             yield SeriesIncrease(
                 metric, labels, self.where, series.last, series.last / length_s, rate_series.get(series.key)
             )
         if metric.piece == "count" and not is_cpu:  # Empty series that identify the instances running now.
-            for series in self._query(f"count by ({by}, instance) ({selector})", time=end_s):
+            for series in self._run_query(f"count by ({by}, instance) ({selector})", time=end_s):
                 yield SeriesIncrease(metric, series.labels, self.where, 0.0, 0.0)
 
     def _rate_series(
@@ -189,11 +191,11 @@ class PrometheusClient:
         if len(edges) < 4:
             return {}
         query = f"sum by ({by}) (rate({selector}[{step_s:.0f}s]))"
-        found = self._query(query, start=float(edges[1]), end=end_s, step=step_s)
+        found = self._run_query(query, start=float(edges[1]), end=end_s, step=step_s)
         return {
             series.key: (edges, np.array([series.points.get(at, 0.0) for at in edges[1:].tolist()])) for series in found
         }
 
 
-def _selector(name: str) -> str:
+def _metric_selector(name: str) -> str:
     return f'{{__name__="{name}"}}'

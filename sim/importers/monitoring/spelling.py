@@ -26,7 +26,7 @@ def are_alike(one: str, other: str) -> bool:
     is_numbered = any(re.search(r"[-_].$", name) for name in (one, other))
     return not is_numbered and (
         _within_one_typo(service_name_stem(one), service_name_stem(other))
-        or _within_one_typo(_alphanumeric(one), _alphanumeric(other))
+        or _within_one_typo(_normalize_name(one), _normalize_name(other))
     )
 
 
@@ -50,12 +50,16 @@ def intended_label(name: str) -> str:
     if name in families.READ:
         return ""
     return next(
-        (label for label in (*families.SERVICE, *_ENDS) if _within_one_typo(_alphanumeric(name), _alphanumeric(label))),
+        (
+            label
+            for label in (*families.SERVICE, *_ENDS)
+            if _within_one_typo(_normalize_name(name), _normalize_name(label))
+        ),
         "",
     )
 
 
-def _alphanumeric(name: str) -> str:
+def _normalize_name(name: str) -> str:
     return re.sub(r"[\W_]", "", name.lower())
 
 

@@ -50,7 +50,7 @@ def first_bytes(file: Path, most: int) -> bytes:
         with file.open("rb") as raw:
             if not raw.peek(8).startswith((GZIP, ZSTD, ZIP)):
                 return raw.read(most)
-            return next(_unpacked(raw, file), b"")[:most]
+            return next(_decompress(raw, file), b"")[:most]
     except TruncatedFileError:
         return b""
     except OSError as error:
@@ -69,14 +69,14 @@ def stream_documents(
 
     Raises: DsimError; TruncatedFileError after all complete documents.
     """
-    with _opened(file) as raw:
-        chunks = _unpacked(raw, file)
+    with _open_input(file) as raw:
+        chunks = _decompress(raw, file)
         first = next(chunks, b"")
         chunks = chain([first], chunks)
         if is_binary(first[:4096]):
-            yield _reporting(chunks, raw, on_bytes)
+            yield _report_progress(chunks, raw, on_bytes)
             return
-        text, reported = _JsonStream(_decoded(chunks, file), file), 0
+        text, reported = _JsonStream(_decode_chunks(chunks, file), file), 0
         while text.next_char():
             end = text.text.find("\n", text.at)
             if end > 0 and (document := decode_line(text.text[text.at : end])) is not None:
@@ -91,7 +91,9 @@ def stream_documents(
                     on_bytes(raw.tell() if raw.seekable() else 0)
 
 
-def _reporting(chunks: Iterator[bytes], raw: io.BufferedReader, on_bytes: Callable[[int], None]) -> Iterator[bytes]:
+def _report_progress(
+    chunks: Iterator[bytes], raw: io.BufferedReader, on_bytes: Callable[[int], None]
+) -> Iterator[bytes]:
     for chunk in chunks:
         yield chunk
         on_bytes(raw.tell() if raw.seekable() else 0)
@@ -101,8 +103,8 @@ def whole_lines(file: Path) -> Iterator[str]:
     """Yield the decompressed text of a file in chunks of whole lines, as far as it goes if truncated. Raises:
     DsimError."""
     rest, decoder = "", None
-    with _opened(file) as raw, suppress(TruncatedFileError):
-        for chunk in _unpacked(raw, file):
+    with _open_input(file) as raw, suppress(TruncatedFileError):
+        for chunk in _decompress(raw, file):
             decoder = decoder or codecs.getincrementaldecoder(encoding_of(chunk))(errors="replace")
             text = (rest + decoder.decode(chunk)).replace("\r\n", "\n").replace("\r", "\n")
             whole, end, rest = text.rpartition("\n")
@@ -111,16 +113,16 @@ def whole_lines(file: Path) -> Iterator[str]:
 
 
 def standard_input() -> io.BufferedReader:
-    return _buffered(sys.stdin.buffer)
+    return _buffered_reader(sys.stdin.buffer)
 
 
 @lru_cache(maxsize=1)
-def _buffered(raw: Any) -> io.BufferedReader:
+def _buffered_reader(raw: Any) -> io.BufferedReader:
     return io.BufferedReader(raw, 1 << 16)
 
 
 @contextmanager
-def _opened(file: Path) -> Iterator[io.BufferedReader]:
+def _open_input(file: Path) -> Iterator[io.BufferedReader]:
     if str(file) == STANDARD_INPUT:
         yield standard_input()
     else:
@@ -128,7 +130,7 @@ def _opened(file: Path) -> Iterator[io.BufferedReader]:
             yield raw
 
 
-def _unpacked(raw: io.BufferedReader, file: Path) -> Iterator[bytes]:
+def _decompress(raw: io.BufferedReader, file: Path) -> Iterator[bytes]:
     """Yield the decompressed bytes of a file. The compression is detected from the content, not the name."""
     first = raw.peek(8)[:8]
     if first.startswith(ZIP):
@@ -138,10 +140,10 @@ def _unpacked(raw: io.BufferedReader, file: Path) -> Iterator[bytes]:
             unpacked = gzip.GzipFile(fileobj=raw)
             yield from iter(lambda: unpacked.read1(CHUNK), b"")
         elif first.startswith(ZSTD):
-            yield from _zstd(raw)
+            yield from _decompress_zstd(raw)
         elif first[4:] == ZSTD:  # the collector's file exporter: each message on its own, behind its size
             while size := int.from_bytes(raw.read(4)):
-                yield from _zstd(io.BytesIO(raw.read(size)))
+                yield from _decompress_zstd(io.BytesIO(raw.read(size)))
         else:
             yield from iter(lambda: raw.read(CHUNK), b"")
     except (EOFError, OSError, zlib.error) as error:
@@ -150,7 +152,7 @@ def _unpacked(raw: io.BufferedReader, file: Path) -> Iterator[bytes]:
         raise DsimError(f"{file}: cannot be unpacked ({error}); copy it again") from None
 
 
-def _zstd(raw: IO[bytes]) -> Iterator[bytes]:
+def _decompress_zstd(raw: IO[bytes]) -> Iterator[bytes]:
     import pyarrow as pa
 
     class Unclosed(io.RawIOBase):
@@ -164,7 +166,7 @@ def _zstd(raw: IO[bytes]) -> Iterator[bytes]:
     yield from iter(lambda: unpacked.read(CHUNK // 64), b"")
 
 
-def _decoded(chunks: Iterator[bytes], file: Path) -> Iterator[str]:
+def _decode_chunks(chunks: Iterator[bytes], file: Path) -> Iterator[str]:
     decoder = None
     for chunk in chunks:
         if decoder is None:

@@ -35,11 +35,11 @@ def encode_otlp(traced: Traced, model: Model, file: Path) -> tuple[bytes, int]:
     The file holds one message, or one per line if its name has `.jsonl`. It is compressed if the name ends in `.gz`.
     """
     by_instance: dict[tuple[str, str], list[str]] = defaultdict(list)
-    for resource, span in _spans(traced, model):
+    for resource, span in _otlp_spans(traced, model):
         by_instance[resource].append(_dense(span))
     batches, count = [], sum(map(len, by_instance.values()))
     for service, instance in list(by_instance):
-        about = _dense({"attributes": _attributes({"service.name": service, "service.instance.id": instance})})
+        about = _dense({"attributes": _otlp_attributes({"service.name": service, "service.instance.id": instance})})
         spans = by_instance.pop((service, instance))
         for some in (",".join(spans[first : first + BATCH]) for first in range(0, len(spans), BATCH)):
             batches.append(
@@ -50,11 +50,11 @@ def encode_otlp(traced: Traced, model: Model, file: Path) -> tuple[bytes, int]:
     return gzip.compress(text, 6, mtime=0) if file.suffix == ".gz" else text, count
 
 
-def _attributes(values: dict[str, str]) -> list[dict[str, Any]]:
+def _otlp_attributes(values: dict[str, str]) -> list[dict[str, Any]]:
     return [{"key": key, "value": {"stringValue": value}} for key, value in values.items()]
 
 
-def _spans(traced: Traced, model: Model) -> Iterator[tuple[tuple[str, str], Span]]:
+def _otlp_spans(traced: Traced, model: Model) -> Iterator[tuple[tuple[str, str], Span]]:
     """Yield each span with its service and instance. Spans still open at the end of the run are omitted.
 
     Attempt n is span 2n + 1 at its client, and 2n + 2 at its server.
@@ -93,19 +93,19 @@ def _spans(traced: Traced, model: Model) -> Iterator[tuple[tuple[str, str], Span
                 }
                 client_attributes["server.address"] = attempt["instance"]
             kind = PRODUCER if service in brokers else CLIENT
-            sent = _span(
+            sent = _otlp_span(
                 2 * row + 1, parent, kind, attempt["sent_s"], attempt["back_s"], attempt["outcome"], client_attributes
             )
             yield (caller, attempt["caller"]), head | sent
         if service not in systems and not math.isnan(attempt["begun_s"] + attempt["ended_s"]):
             above, kind = (parent - 1, CONSUMER) if is_delivery else (2 * row + 1, SERVER)
-            served = _span(
+            served = _otlp_span(
                 2 * row + 2, above, kind, attempt["begun_s"], attempt["ended_s"], attempt["at_server"], about
             )
             yield (service, attempt["instance"]), head | served
 
 
-def _span(
+def _otlp_span(
     number: int, parent: int, kind: int, start_s: float, end_s: float, outcome: str, about: dict[str, str]
 ) -> Span:
     return {
@@ -114,7 +114,7 @@ def _span(
         "kind": kind,
         "startTimeUnixNano": str(EPOCH_NS + round(start_s * 1e9)),
         "endTimeUnixNano": str(EPOCH_NS + round(end_s * 1e9)),
-        "attributes": _attributes(about),
+        "attributes": _otlp_attributes(about),
         "status": {} if outcome == "ok" else {"code": 2, "message": outcome},
     }
 

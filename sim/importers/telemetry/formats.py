@@ -63,7 +63,7 @@ def read_document(document: Any, to: SpanCollector) -> str:
 
 def _read_jaeger(trace: Mapping[str, Any], to: SpanCollector) -> None:
     """Read a Jaeger trace, or a single span that carries its own process."""
-    processes = {key: _process(process, to) for key, process in (trace.get("processes") or {}).items()}
+    processes = {key: _register_process(process, to) for key, process in (trace.get("processes") or {}).items()}
     text, trace_id = None, 0
     for span in [trace] if "spanID" in trace else trace.get("spans") or ():
         if span["traceID"] != text:
@@ -75,7 +75,7 @@ def _read_jaeger(trace: Mapping[str, Any], to: SpanCollector) -> None:
             parent, link = id_number(first["spanID"]), None
         else:
             kind, parent, link = _resolve_references(span, trace_id, kind)
-        process = _process(span["process"], to) if span.get("process") else processes[span["processID"]]
+        process = _register_process(span["process"], to) if span.get("process") else processes[span["processID"]]
         about = *process, span.get("operationName") or "", kind, False, *tags.items()
         to.add((trace_id, id_number(span["spanID"]), parent), int(span["startTime"]), int(span["duration"]), about)
         if not parent:
@@ -103,7 +103,7 @@ def _resolve_references(span: Mapping[str, Any], trace_id: int, kind: int) -> tu
     return kind, before if referenced_trace == trace_id else 0, link
 
 
-def _process(process: Mapping[str, Any], to: SpanCollector) -> tuple[str, str]:
+def _register_process(process: Mapping[str, Any], to: SpanCollector) -> tuple[str, str]:
     """Register a process, and return its service and instance."""
     resource = {tag["key"]: tag.get("value") for tag in process.get("tags") or ()}
     where = process.get("serviceName") or "", instance_of(resource)

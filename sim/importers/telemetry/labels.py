@@ -83,18 +83,18 @@ def without_values(attributes: Iterable[tuple[str, Any]]) -> list[tuple[str, Any
     """Replace the ids and numbers in paths and queries with 0, so that spans with the same label share a cache
     entry."""
     return [
-        (key, _normalized(key, value) if key in _VALUES and isinstance(value, str) else value)
+        (key, _strip_literal_values(key, value) if key in _VALUES and isinstance(value, str) else value)
         for key, value in attributes
     ]
 
 
 @lru_cache(maxsize=1 << 10)
-def _normalized(key: str, value: str) -> str:
+def _strip_literal_values(key: str, value: str) -> str:
     """Return the text without its values. The cache pays off for long statements with a constant, as in `LIMIT 21`."""
-    return _VALUES[key].sub(_zero, value)
+    return _VALUES[key].sub(_placeholder_for, value)
 
 
-def _zero(found: re.Match[str]) -> str:
+def _placeholder_for(found: re.Match[str]) -> str:
     return "?" if found[0][0] == "?" else "0"
 
 
@@ -153,7 +153,7 @@ def make_label(
     status = int(fields["status"]) if fields["status"].isdecimal() else 0
     is_refused = status >= 500 or status in (408, 429)
     failed = is_refused or (status < 400 and (failed or fields["error"].lower() in ("true", "error", "1")))
-    method, operation, is_route = _operation(name, fields)
+    method, operation, is_route = _span_operation(name, fields)
     host = fields["host"] + (f":{fields['port']}" if fields["port"] and fields["host"] else "")
     address = host or _URL.match(fields["full_url"])[1] or ""  # type: ignore[index]
     is_client = kind in SENDERS
@@ -177,11 +177,11 @@ def make_label(
         _sampling_probability(fields),
         bool(fields["tail"]),
         kind == CLIENT and bool(fields["store"]) and name in CONNECTS,
-        *_shape(fields),
+        *_span_shape(fields),
     )
 
 
-def _shape(attributes: Mapping[str, str]) -> tuple[int, str]:
+def _span_shape(attributes: Mapping[str, str]) -> tuple[int, str]:
     """Return `SpanLabel.shape` and `SpanLabel.shape_name`."""
     if attributes["statement"]:
         return patterns.statement_shape(attributes["statement"])
@@ -194,7 +194,7 @@ def _shape(attributes: Mapping[str, str]) -> tuple[int, str]:
     return shape, ""
 
 
-def _operation(name: str, fields: Mapping[str, str]) -> tuple[str, str, bool]:
+def _span_operation(name: str, fields: Mapping[str, str]) -> tuple[str, str, bool]:
     """Return the HTTP method, the operation, and whether the operation is a declared route."""
     words = name.split()
     words = words[1:] if words[1:] and words[0].upper() == "HTTP" else words

@@ -163,14 +163,14 @@ def read_message(message: OtlpMessage, to: SpanCollector) -> None:
         }
         where = str(resource.get("service.name") or ""), instance_of(resource)
         if where not in to.processes:
-            to.processes[where] = process_of(resource | _arrays(batch.resource))
+            to.processes[where] = process_of(resource | _array_attributes(batch.resource))
         for scope in batch.scope_spans or batch.instrumentation_library_spans or ():
             if scope.scope and scope.scope.name in ASYNC_SCOPES:
                 to.scopes[where] = scope.scope.name
             _read_spans(scope.spans or [], where, to)
 
 
-def _arrays(resource: Resource | None) -> dict[str, list[str]]:
+def _array_attributes(resource: Resource | None) -> dict[str, list[str]]:
     """Return the attributes that are arrays of texts, such as `process.command_args`."""
     return {
         item.key: [value.string_value or "" for value in item.value.array_value.values or () if value]
@@ -179,7 +179,7 @@ def _arrays(resource: Resource | None) -> dict[str, list[str]]:
     }
 
 
-def _ids(spans: list[Span]) -> array[int]:
+def _parse_span_ids(spans: list[Span]) -> array[int]:
     """Return the trace id, span id and parent id of each span. Ids in plain hex are converted all at once."""
     texts = [span.trace_id[-16:] + span.span_id + (span.parent_span_id or NO_ID) for span in spans]
     if set(map(len, texts)) == {48} and (text := "".join(texts)).isalnum():
@@ -193,7 +193,7 @@ def _ids(spans: list[Span]) -> array[int]:
 
 
 def _read_spans(spans: list[Span], where: tuple[str, str], to: SpanCollector) -> None:
-    ids, numbers, known, (service, instance) = _ids(spans), list[int](), to.known, where
+    ids, numbers, known, (service, instance) = _parse_span_ids(spans), list[int](), to.known, where
     for span in spans:
         kind = KINDS.get(span.kind, INTERNAL)
         about: tuple[Any, ...] = (

@@ -56,31 +56,31 @@ class TracedProcess(NamedTuple):
 def process_of(resource: Mapping[str, Any]) -> TracedProcess:
     """Return the process that these resource attributes describe. The command is not kept: it may hold secrets."""
     key = next((key for key in COMMAND if resource.get(key)), "")
-    server = infer_server(CommandLine("", _command(resource[key]), key)) if key else ServerRuntime()
-    language = _language(resource) or server.language
+    server = infer_server(CommandLine("", _command_line(resource[key]), key)) if key else ServerRuntime()
+    language = _sdk_language(resource) or server.language
     is_event_loop = server.is_event_loop or language == "nodejs"
     pid = str(resource.get("process.pid") or "")
     return TracedProcess(
         language,
-        _first(resource, CONTAINER),
-        _first(resource, HOST),
+        _first_attribute(resource, CONTAINER),
+        _first_attribute(resource, HOST),
         int(pid) if re.fullmatch("[0-9]{1,10}", pid) else 0,
         replace(server, language=language, is_event_loop=is_event_loop),
         is_event_loop,
     )
 
 
-def _first(resource: Mapping[str, Any], keys: tuple[str, ...]) -> str:
+def _first_attribute(resource: Mapping[str, Any], keys: tuple[str, ...]) -> str:
     return next((str(resource[key]) for key in keys if resource.get(key)), "")
 
 
-def _command(value: Any) -> str:
+def _command_line(value: Any) -> str:
     """Return a command as one text. Jaeger and Zipkin write a list of arguments as a JSON text."""
     text = " ".join(map(str, value)) if isinstance(value, list) else str(value)
     return " ".join(re.sub(r"[\[\]\",]", " ", text[:20_000]).split())
 
 
-def _language(resource: Mapping[str, Any]) -> str:
+def _sdk_language(resource: Mapping[str, Any]) -> str:
     declared = str(resource.get("telemetry.sdk.language") or "").lower()
     runtime = str(resource.get("process.runtime.name") or "").lower()
     client = str(resource.get("jaeger.version") or "").lower()

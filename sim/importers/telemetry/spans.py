@@ -106,10 +106,10 @@ class SpanCollector:
         labels = sorted(self.labels)
         label = np.argsort([self.labels[entry] for entry in labels])[label]
         kind = np.array([entry.kind for entry in labels])[label]
-        own, above = _key(trace, span), np.where(parent == 0, 0, _key(trace, parent))
+        own, above = _span_key(trace, span), np.where(parent == 0, 0, _span_key(trace, parent))
         links = np.frombuffer(self.links, np.uint64).reshape(-1, 3)
         linked = np.zeros_like(own)
-        linked[links[:, 0].astype(np.int64)] = _key(links[:, 1], links[:, 2])
+        linked[links[:, 0].astype(np.int64)] = _span_key(links[:, 1], links[:, 2])
         timed = np.flatnonzero((start_us > 0) & (length_us >= 0))
         rows = timed[np.argsort(own[timed])]
         if (own[rows][1:] == own[rows][:-1]).any():  # Sorting by one key is several times as fast.
@@ -119,16 +119,25 @@ class SpanCollector:
         counts = {"have no start or no length": len(own) - len(timed), "came twice": len(timed) - len(rows)}
         notes = notes + [f"{count:,} spans {problem}, and were left out." for problem, count in counts.items() if count]
         start_s = (start_us[rows] - (start_us[rows[0]] if len(rows) else 0)) / 1e6
-        parents = _parents(own[rows], above[rows], linked[rows], kind[rows])
+        parents = _parent_rows(own[rows], above[rows], linked[rows], kind[rows])
         ends_s = start_s + length_us[rows] / 1e6
         epoch_s = float(start_us[rows[0]]) / 1e6 if len(rows) else 0.0
         roots = np.frombuffer(self.root_ids, np.uint64).reshape(-1, 2)
         roots = roots[np.argsort(roots[:, 0])]
         return SpanTable(
-            trace[rows], parents, start_s, ends_s, label[rows], labels, notes, self._processes(), epoch_s, roots
+            trace[rows],
+            parents,
+            start_s,
+            ends_s,
+            label[rows],
+            labels,
+            notes,
+            self._processes_by_instance(),
+            epoch_s,
+            roots,
         )
 
-    def _processes(self) -> dict[tuple[str, str], TracedProcess]:
+    def _processes_by_instance(self) -> dict[tuple[str, str], TracedProcess]:
         return {
             (str(service) or UNKNOWN, str(instance)): (
                 process.with_event_loop() if self.scopes.get((service, instance)) in ASYNC_SCOPES else process
@@ -137,11 +146,11 @@ class SpanCollector:
         }
 
 
-def _key(trace: np.ndarray, span: np.ndarray) -> np.ndarray:
+def _span_key(trace: np.ndarray, span: np.ndarray) -> np.ndarray:
     return np.asarray(trace * _MIX + span)
 
 
-def _parents(own: np.ndarray, above: np.ndarray, linked: np.ndarray, kind: np.ndarray) -> np.ndarray:
+def _parent_rows(own: np.ndarray, above: np.ndarray, linked: np.ndarray, kind: np.ndarray) -> np.ndarray:
     """Return the row of each span's parent.
 
     In Zipkin, both sides of a call may share an id. The server span is then the client span's child, and the parent of

@@ -165,9 +165,9 @@ class _Search:
                 stack.append(self.successors(len(stack), c))
             if self.configurations > CONFIGURATIONS_MAX:
                 return LinearizabilityResult(
-                    None, f"{self._name()}: no valid order was found before the search reached its limit"
+                    None, f"{self._lock_label()}: no valid order was found before the search reached its limit"
                 )
-        return self._failure() if self.turns else LinearizabilityResult(True)
+        return self._failure_result() if self.turns else LinearizabilityResult(True)
 
     def successors(self, number: int, start: _Configuration) -> Iterator[_Configuration]:
         """Yield all configurations after response `number`, starting with those that linearize the fewest
@@ -224,10 +224,10 @@ class _Search:
         is_free = before is None or self.turn_of[before] < number or bool(done & self.bits[before])
         return is_free and not done & self.bits[index]
 
-    def _name(self) -> str:
+    def _lock_label(self) -> str:
         return f"lock {self.history[0].key!r}"
 
-    def _failure(self) -> LinearizabilityResult:
+    def _failure_result(self) -> LinearizabilityResult:
         wrong = self.answered[self.turns[self.deepest].operation]
         prefix = sorted((o for o in self.history if o.called_s <= wrong.returned_s), key=lambda o: o.called_s)
         states = sorted("free" if holder is None else f"held by {holder} with token {n}" for holder, n in self.states)
@@ -236,8 +236,8 @@ class _Search:
         others = f"; at the same time: {'; '.join(str(o) for o in beside[-CONCURRENT_SHOWN:])}" if beside else ""
         return LinearizabilityResult(
             False,
-            f"{self._name()} is not linearizable: {wrong}. No order of the {len(prefix)} operations up to then allows "
-            f"this answer; it could only be {among}{others}",
+            f"{self._lock_label()} is not linearizable: {wrong}. No order of the {len(prefix)} operations up to then "
+            f"allows this answer; it could only be {among}{others}",
         )
 
 

@@ -100,7 +100,7 @@ class _GroupChecker:
         known = self._committed.get(m.start)
         if known is not None and known.term != m.start_term:
             self._report(f"{name} restarts with index {m.start} of term {m.start_term}; committed is term {known.term}")
-        self._extend(m, event.log)
+        self._extend_log(m, event.log)
         lost = min(event.durable_index, old.last_index)
         if m.last_index < lost:
             self._report(f"{name} restarts with a log up to {m.last_index}, and had flushed up to {lost}")
@@ -123,9 +123,9 @@ class _GroupChecker:
                 f"{m.name} overwrites its log from index {first} on, and had committed up to index {m.commit_index}"
             )
         del m.terms[max(first - m.start - 1, 0) :]
-        self._extend(m, entries)
+        self._extend_log(m, entries)
 
-    def _extend(self, m: _Member, entries: Sequence[LogEntry]) -> None:
+    def _extend_log(self, m: _Member, entries: Sequence[LogEntry]) -> None:
         for entry in entries:
             if entry.index <= m.start:
                 continue
@@ -163,10 +163,10 @@ class _GroupChecker:
                 continue
             here = m.term_at(index)
             if index > m.last_index or (here is not None and here != known.term):
-                self._incomplete(m.name, m.term, index, known)
+                self._report_incomplete_leader(m.name, m.term, index, known)
             return
 
-    def _incomplete(self, leader: str, term: int, index: int, known: _CommittedEntry) -> None:
+    def _report_incomplete_leader(self, leader: str, term: int, index: int, known: _CommittedEntry) -> None:
         self._report(
             f"Leader Completeness: {leader}, leader of term {term}, lacks index {index} of term {known.term}, "
             f"which was committed in term {known.in_term}"
@@ -182,7 +182,7 @@ class _GroupChecker:
         for index in range(max(m.commit_index, self._floor) + 1, min(commit_index, m.last_index) + 1):
             self._commit_one(m, index)
         m.commit_index = commit_index
-        self._forget(m)
+        self._forget_old_entries(m)
 
     def _commit_one(self, m: _Member, index: int) -> None:
         term = m.term_at(index)
@@ -199,10 +199,10 @@ class _GroupChecker:
         known = self._committed[index] = _CommittedEntry(term, self._before[index, term][1], m.term)
         self.commit_index = max(self.commit_index, index)
         for later, elected in self.leaders.items():
-            if later > m.term and not self._holds(elected, index, term):
-                self._incomplete(elected.member, later, index, known)
+            if later > m.term and not self._leader_had_entry(elected, index, term):
+                self._report_incomplete_leader(elected.member, later, index, known)
 
-    def _holds(self, elected: _Election, index: int, term: int) -> bool:
+    def _leader_had_entry(self, elected: _Election, index: int, term: int) -> bool:
         """Return whether a leader's log contained this entry at its election, by following the chain of previous
         terms."""
         at, entry_term = elected.last_index, elected.last_term
@@ -230,7 +230,7 @@ class _GroupChecker:
 
     # Housekeeping ---------------------------------------------------------------------------------------------------
 
-    def _forget(self, m: _Member) -> None:
+    def _forget_old_entries(self, m: _Member) -> None:
         floor = self.commit_index - ENTRIES_KEPT
         if floor - self._floor > ENTRIES_KEPT:
             for index in range(self._floor + 1, floor + 1):

@@ -36,7 +36,7 @@ class SwimCheck(Check):
                 beliefs.pop(event.member, None)
                 return
             if before is not None:
-                self._compare(before, event)
+                self._check_transition(before, event)
             beliefs[event.member] = event
 
     def _own_incarnation(self, event: MembershipState) -> None:
@@ -49,7 +49,7 @@ class SwimCheck(Check):
                 event, f"{event.observer} {change}; the member itself never went beyond {self._own.get(key, 0)}"
             )
 
-    def _compare(self, before: MembershipState, event: MembershipState) -> None:
+    def _check_transition(self, before: MembershipState, event: MembershipState) -> None:
         was, now = before.incarnation, event.incarnation
         if event.state == "alive" and before.state in GONE_STATES and now <= was:
             change = f"has {event.member} alive again at incarnation {now}"

@@ -310,15 +310,15 @@ def mistakes_in(error: ValidationError) -> Iterator[InputProblem]:
     for detail in error.errors(include_url=False):
         inner = detail.get("ctx", {}).get("error")
         if isinstance(inner, MistakesError):
-            yield from (problem.below(*_location(detail)) for problem in inner.found)
+            yield from (problem.below(*_error_location(detail)) for problem in inner.found)
         else:
             text = inner.text if isinstance(inner, MistakeError) else f"got {show(detail['input'])}"
-            yield InputProblem(_location(detail), text)
+            yield InputProblem(_error_location(detail), text)
 
 
 def _form_problems(cls: type[Form], error: ValidationError, given: Mapping[str, Any]) -> Iterator[InputProblem]:
     for detail in error.errors(include_url=False):
-        location = _location(detail)
+        location = _error_location(detail)
         key = str(location[0]) if location else ""
         inner = detail.get("ctx", {}).get("error")
         if isinstance(inner, MistakesError):
@@ -352,7 +352,7 @@ def _empty_key_problems(cls: type[Form], keys: Iterable[str]) -> Iterator[InputP
 
 
 def _value_error_message(cls: type[Form], detail: ErrorDetails, inner: Any) -> str:
-    key = str(_location(detail)[0])
+    key = str(_error_location(detail)[0])
     if isinstance(inner, MistakeError):
         return inner.with_example(key, example_of(cls, key))
     needs = {"dict_type": "be a mapping", "list_type": "be a list", "too_short": "have at least one entry"}
@@ -360,7 +360,7 @@ def _value_error_message(cls: type[Form], detail: ErrorDetails, inner: Any) -> s
     return f"got {show(detail['input'])}; must {need}{_example_advice(cls, key)}"
 
 
-def _location(detail: ErrorDetails) -> Location:
+def _error_location(detail: ErrorDetails) -> Location:
     """Return an error's location, without pydantic's `[key]` marker."""
     return tuple(part for part in detail["loc"] if part != "[key]")
 

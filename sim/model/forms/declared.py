@@ -283,7 +283,7 @@ def _locate_error(cls: type[Parameterized], text: str) -> InputProblem:
     return InputProblem((parameter,) if parameter in cls.parameters else (), rest)
 
 
-def _schema(family: ClassFamily) -> Schema:
+def _family_schema(family: ClassFamily) -> Schema:
     calls = [call for name, cls in family.entries.items() if (call := _call_pattern(name, cls))]
     lone = [quantity_pattern(_BOUND)] if family.lone else []
     short = pattern_schema(f"(?:{'|'.join(calls + lone)})", f"one {family.noun} such as {family.example}")
@@ -306,8 +306,8 @@ def _entry_schema(cls: type[Parameterized]) -> Schema:
     return any_of(mapping, value_schema(cls.parameters[cls.single])) if cls.single else mapping
 
 
-def _field(family: ClassFamily, name: str) -> Any:
-    schema = shared_schema(name, lambda: _schema(family))
+def _family_field(family: ClassFamily, name: str) -> Any:
+    schema = shared_schema(name, lambda: _family_schema(family))
     return read_by(lambda value, info: read_declared(family, value, folder_in(info)), schema)
 
 
@@ -353,12 +353,12 @@ READERS["buckets"] = ValueReader(
 READERS["distribution"] = ValueReader(
     DISTRIBUTION.example,
     _read_distribution,
-    lambda rule: shared_schema("Distribution", lambda: _schema(DISTRIBUTION)),
+    lambda rule: shared_schema("Distribution", lambda: _family_schema(DISTRIBUTION)),
     lambda distribution: (
         format_duration(distribution.mean()) + ("" if distribution.variance() == 0.0 else " on average")
     ),
 )
 DistributionField = Annotated[Distribution, *field_of(Parameter("distribution"))]
 PositiveDistribution = Annotated[Distribution, *field_of(Parameter("distribution", above=0.0))]
-KeysField = Annotated[Keys, *_field(KEY, "Keys")]
-ArrivalsField = Annotated[Arrivals, *_field(ARRIVAL, "Arrivals")]
+KeysField = Annotated[Keys, *_family_field(KEY, "Keys")]
+ArrivalsField = Annotated[Arrivals, *_family_field(ARRIVAL, "Arrivals")]

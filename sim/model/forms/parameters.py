@@ -188,9 +188,11 @@ def quantity_pattern(rule: Parameter) -> str:
         not_zero = "(?![0.]+%)" if rule.above == 0.0 else ""
         return f"{not_zero}(?:{_PERCENTAGE}|{MEASURES['percentage'].other})"
     if rule.kind == "integer":
-        return rf"{_SIGNS[_sign(rule)]}{_NUMBER}\s*[{''.join(PREFIXES)}]?"
+        return rf"{_SIGNS[_allowed_sign(rule)]}{_NUMBER}\s*[{''.join(PREFIXES)}]?"
     measure = MEASURED.get(rule.item_kind, MEASURES["percentage"])
-    return rf"(?:{_SIGNS[_sign(rule)]}{_NUMBER}\s*(?:{'|'.join(map(re.escape, measure.units))})|{measure.other})"
+    return (
+        rf"(?:{_SIGNS[_allowed_sign(rule)]}{_NUMBER}\s*(?:{'|'.join(map(re.escape, measure.units))})|{measure.other})"
+    )
 
 
 def pattern_schema(pattern: str, expected: str) -> Schema:
@@ -198,7 +200,7 @@ def pattern_schema(pattern: str, expected: str) -> Schema:
     return {"type": "string", "pattern": rf"^\s*{pattern}\s*$", "patternErrorMessage": f"must be {expected}"}
 
 
-def _sign(rule: Parameter) -> Sign:
+def _allowed_sign(rule: Parameter) -> Sign:
     if (rule.above is not None and rule.above >= 0) or (rule.at_least is not None and rule.at_least > 0):
         return "above zero"
     return "zero or above" if rule.at_least == 0 else "any"

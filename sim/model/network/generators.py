@@ -16,7 +16,7 @@ def star(leaves: int) -> nx.Graph:
     """Return a star with `leaf-1` … around `hub`. Machines are at the leaves."""
     graph = _empty_graph()
     graph.add_node("hub")
-    for leaf in _numbered("leaf", leaves):
+    for leaf in _numbered_names("leaf", leaves):
         graph.add_node(leaf, host=True)
         graph.add_edge("hub", leaf)
     return graph
@@ -25,7 +25,7 @@ def star(leaves: int) -> nx.Graph:
 def ring(vertices: int) -> nx.Graph:
     """Return a ring of at least 3 vertices `ring-1`, `ring-2` …, all of which can hold machines."""
     graph = _empty_graph()
-    names = _numbered("ring", vertices)
+    names = _numbered_names("ring", vertices)
     graph.add_nodes_from(names, host=True)
     graph.add_edges_from(zip(names, [*names[1:], names[0]], strict=True))
     return graph
@@ -40,11 +40,11 @@ def fat_tree(k: int) -> nx.Graph:
     """
     half = k // 2
     graph = _empty_graph()
-    cores = _numbered("core", half * half)
+    cores = _numbered_names("core", half * half)
     graph.add_nodes_from(cores)
-    hosts = iter(_numbered("host", k * half * half))
+    hosts = iter(_numbered_names("host", k * half * half))
     for pod in range(1, k + 1):
-        aggregations, edges = _numbered(f"pod-{pod}-aggregation", half), _numbered(f"pod-{pod}-edge", half)
+        aggregations, edges = _numbered_names(f"pod-{pod}-aggregation", half), _numbered_names(f"pod-{pod}-edge", half)
         for j, aggregation in enumerate(aggregations):
             graph.add_edges_from((core, aggregation) for core in cores[j * half : (j + 1) * half])
             graph.add_edges_from((aggregation, edge) for edge in edges)
@@ -60,9 +60,9 @@ def leaf_spine(spines: int, leaves: int, hosts: int) -> nx.Graph:
     This is a two-stage folded Clos network (Clos, Bell System Technical Journal 32(2), 1953).
     """
     graph = _empty_graph()
-    tops, names = _numbered("spine", spines), iter(_numbered("host", leaves * hosts))
+    tops, names = _numbered_names("spine", spines), iter(_numbered_names("host", leaves * hosts))
     graph.add_nodes_from(tops)
-    for leaf in _numbered("leaf", leaves):
+    for leaf in _numbered_names("leaf", leaves):
         graph.add_edges_from((spine, leaf) for spine in tops)
         for _ in range(hosts):
             _attach_host(graph, leaf, next(names))
@@ -80,5 +80,5 @@ def _attach_host(graph: nx.Graph, switch: str, host: str) -> None:
     graph.add_edge(switch, host)
 
 
-def _numbered(name: str, count: int) -> list[str]:
+def _numbered_names(name: str, count: int) -> list[str]:
     return [f"{name}-{i}" for i in range(1, count + 1)]

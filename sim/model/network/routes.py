@@ -29,8 +29,8 @@ def next_hops(sites: Sequence[str], links: Mapping[tuple[str, str], float]) -> n
     if not between:
         return hops
     ends = np.array(list(between), np.int64)
-    weight = _weights(np.array(list(between.values())), count)
-    distance = _distances(ends, weight, count)
+    weight = _link_weights(np.array(list(between.values())), count)
+    distance = _shortest_distances(ends, weight, count)
     rank = np.argsort(np.argsort(np.array(sites)))
     for link in np.argsort(-rank[ends[:, 1]], kind="stable"):
         sender, neighbour = ends[link]
@@ -39,7 +39,7 @@ def next_hops(sites: Sequence[str], links: Mapping[tuple[str, str], float]) -> n
     return hops
 
 
-def _weights(latency_s: np.ndarray, count: int) -> np.ndarray:
+def _link_weights(latency_s: np.ndarray, count: int) -> np.ndarray:
     """Return integer link weights that order routes by latency first, and by number of links second."""
     assert np.isfinite(latency_s).all(), "a link without a finite mean latency has no place in a route"
     longest_s = max(float(latency_s.max()), 1e-300) * count * (count + 1)
@@ -47,7 +47,7 @@ def _weights(latency_s: np.ndarray, count: int) -> np.ndarray:
     return np.asarray(np.rint(latency_s / unit_s) * count + 1.0)
 
 
-def _distances(ends: np.ndarray, weight: np.ndarray, count: int) -> np.ndarray:
+def _shortest_distances(ends: np.ndarray, weight: np.ndarray, count: int) -> np.ndarray:
     from scipy.sparse import csr_array
     from scipy.sparse.csgraph import dijkstra
 

@@ -82,7 +82,7 @@ def pool_limit(analysis: OperationalAnalysis) -> PoolLimit | None:
     return limit
 
 
-def _workers(service: Service) -> int:
+def _total_workers(service: Service) -> int:
     return service.concurrency.workers * len(service.instances) if isinstance(service.concurrency, Threads) else 0
 
 
@@ -106,8 +106,8 @@ class _Network:
         return float(self.load[self.analysis.stations.by_service[service.name].workers].sum())
 
     def busiest_pools(self) -> list[Service]:
-        pools = [s for s in self.services.values() if 0 < _workers(s) <= MAX_WORKERS and self.held(s) > 0.0]
-        return sorted(pools, key=lambda service: _workers(service) / self.held(service))[:MAX_POOLS]
+        pools = [s for s in self.services.values() if 0 < _total_workers(s) <= MAX_WORKERS and self.held(s) > 0.0]
+        return sorted(pools, key=lambda service: _total_workers(service) / self.held(service))[:MAX_POOLS]
 
     def rates_behind(self, service: Service) -> dict[EndpointName, float]:
         """Return the rate of the executions of each endpoint during which a worker of the service is held."""
@@ -132,7 +132,7 @@ class _Network:
 
     def largest_factor(self, service: Service, rates: Mapping[EndpointName, float], bound: float) -> float:
         """Return the factor on the declared load that the workers of a service just sustain, at most `bound`."""
-        pool = _Pool(_workers(service), self.held(service), self.variability(rates))
+        pool = _Pool(_total_workers(service), self.held(service), self.variability(rates))
         strict = _largest_factor(self.centers(service, rates, with_quotas=True), pool, bound)
         slack = self.quota_slack(rates)
         if strict == bound or slack == 0.0:
@@ -178,7 +178,7 @@ class _Network:
         own = set()
         for name, rate in rates.items():
             nodes = self.analysis.stations.by_service[name[0]].node
-            for node, (station, seconds) in zip(nodes, self._demands(pool, name, with_quotas), strict=True):
+            for node, (station, seconds) in zip(nodes, self._instance_demands(pool, name, with_quotas), strict=True):
                 loads[station] += rate * seconds
                 if station != node:
                     on_nodes[node] += rate * self.analysis.handlers[name].cpu_s / len(nodes)
@@ -189,12 +189,12 @@ class _Network:
         for group in sorted(groups, key=lambda stations: -self.utilization[stations].max()):
             load = sum(loads[station] for station in group)
             # A request does not compete with itself (the arrival theorem).
-            other_load = max(float(self.load[group].sum() - on_nodes[group].sum() / _workers(pool)) - load, 0.0)
+            other_load = max(float(self.load[group].sum() - on_nodes[group].sum() / _total_workers(pool)) - load, 0.0)
             if load > 0.0:
                 centers.append(_Center(load, other_load, self.analysis.stations.capacity[group].mean(), len(group)))
         return centers[:MAX_CENTERS]
 
-    def _demands(self, pool: Service, name: EndpointName, with_quotas: bool) -> list[tuple[int, float]]:
+    def _instance_demands(self, pool: Service, name: EndpointName, with_quotas: bool) -> list[tuple[int, float]]:
         """Return, for each instance, its most utilized station and the seconds that one execution spends there."""
         seating, handler = self.analysis.stations.by_service[name[0]], self.analysis.handlers[name]
         demands, count = [], len(seating.speed)
@@ -220,17 +220,17 @@ class _Network:
 def _largest_factor(centers: Sequence[_Center], pool: _Pool, bound: float) -> float:
     """Return the load factor that the pool just sustains, or `bound` if that is not clearly below it."""
     low, high = 0.0, bound * (1.0 - NEGLIGIBLE)
-    if not centers or _throughput(centers, pool, high) >= high:
+    if not centers or _saturated_throughput(centers, pool, high) >= high:
         return bound
     if not any(center.other_load > 1e-9 * center.load for center in centers):
-        return _throughput(centers, pool, 0.0)
+        return _saturated_throughput(centers, pool, 0.0)
     for _ in range(BISECTIONS):
         middle = (low + high) / 2.0
-        low, high = (middle, high) if _throughput(centers, pool, middle) >= middle else (low, middle)
+        low, high = (middle, high) if _saturated_throughput(centers, pool, middle) >= middle else (low, middle)
     return (low + high) / 2.0
 
 
-def _throughput(centers: Sequence[_Center], pool: _Pool, factor: float) -> float:
+def _saturated_throughput(centers: Sequence[_Center], pool: _Pool, factor: float) -> float:
     """Return the pool's saturated throughput as a factor on its declared load, with other traffic at `factor`."""
     workers, held = pool.workers, pool.held
     service = sum(center.load / min(center.servers, 1.0) for center in centers)

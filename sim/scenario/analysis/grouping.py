@@ -53,7 +53,7 @@ class Folding:
         """Return the groups to expand: those around the wanted services, then others from the top while the diagram is
         small."""
         found = {group for service in wanted for group in self.around(service)}
-        parts = self._parts()
+        parts = self._boxes_by_group()
         shown = Counter(depth for number in (None, *found) for depth in parts[number])
         shown -= Counter(self.groups[number].depth for number in found)
         for number, group in enumerate(self.groups):
@@ -64,7 +64,7 @@ class Folding:
                     shown = then
         return frozenset(found)
 
-    def _parts(self) -> dict[int | None, list[int]]:
+    def _boxes_by_group(self) -> dict[int | None, list[int]]:
         """Return, by group, the depths of the boxes that it expands into. The key None is the whole system."""
         parts: dict[int | None, list[int]] = {number: [] for number in (None, *range(len(self.groups)))}
         for group in self.groups:

@@ -143,17 +143,17 @@ class _DemandAccumulator:
             reached *= 1.0 - step.failing(self.failing).share
 
     def cpu(self, work: Distribution, reached: float) -> None:
-        self.handler.cpu_s += reached * self._mean(work, "cpu")
+        self.handler.cpu_s += reached * self._checked_mean(work, "cpu")
 
     def io(self, wait: Distribution, reached: float) -> None:
         """Only check that the mean is finite: waiting uses no station."""
-        self._mean(wait, "io")
+        self._checked_mean(wait, "io")
 
     def disk(self, operation: DiskOperation, reached: float) -> None:
         self.handler.disk.append((reached, operation))
 
     def call(self, call: Call, reached: float) -> None:
-        edge = self._edge(call)
+        edge = self._call_edge(call)
         edge.calls += reached
         edge.attempts += reached * self.missed(call) * with_retries(self.failing[edge.callee], call.policy).attempts
         mirror = call.policy.mirror
@@ -170,12 +170,12 @@ class _DemandAccumulator:
     def note(self, what: str) -> None:
         self.handler.notes[what] = None
 
-    def _mean(self, distribution: Distribution, kind: str) -> float:
+    def _checked_mean(self, distribution: Distribution, kind: str) -> float:
         if math.isinf(distribution.mean()):
             self.note(f"a {kind} step has an infinite mean; the longer a run, the more of it shows")
         return distribution.mean()
 
-    def _edge(self, step: Call) -> CallEdge:
+    def _call_edge(self, step: Call) -> CallEdge:
         key = ((step.service, step.endpoint), repr(step.policy))
         if key not in self.known:
             edge = CallEdge(self.handler.text, self.handler.name[0], step.service, step.endpoint, step.policy)

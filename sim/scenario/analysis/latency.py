@@ -50,7 +50,7 @@ class UncontendedLatency:
             (s.name, e.name): (e.request_bytes, e.response_bytes) for s in model.services for e in s.endpoints
         }
         """The request and response size of each endpoint, in bytes."""
-        self.locations = {service.name: self._locate(service, model) for service in model.services}
+        self.locations = {service.name: self._locate_instances(service, model) for service in model.services}
         programs = {(s.name, e.name): e.steps for s in model.services for e in s.endpoints}
         self.residence = {name: Moments.zero(len(self.locations[name[0]].site)) for name in programs}
         self._asked: set[EndpointName] = set()
@@ -76,7 +76,7 @@ class UncontendedLatency:
         to = self.locations[callee[0]]
         weights = self.routing.shares(caller, callee, to, policy)
         request_bytes, response_bytes = self.sizes[callee]
-        away, back = self._hop(caller, to, request_bytes), self._hop(to, caller, response_bytes)
+        away, back = self._transit_moments(caller, to, request_bytes), self._transit_moments(to, caller, response_bytes)
         residence = self.residence[callee]
         self._asked.add(callee)
         mean = away[0] + residence.mean + back[0].T
@@ -113,7 +113,7 @@ class UncontendedLatency:
         lasting = _repeated_time(attempt, retry, 1.0, retry.attempts)
         return mixture((1.0 - failing.lasting, failing.lasting), (transient, lasting))
 
-    def _locate(self, service: Service, model: Model) -> InstanceLocations:
+    def _locate_instances(self, service: Service, model: Model) -> InstanceLocations:
         nodes = {node.name: (number, node) for number, node in enumerate(model.nodes)}
         rows = []
         for instance in service.instances:
@@ -124,7 +124,7 @@ class UncontendedLatency:
         disks = tuple(model.nodes[number].disk for number in number_of)
         return InstanceLocations(np.array(site), np.array(number_of), np.array(burst_s), disks)
 
-    def _hop(
+    def _transit_moments(
         self, sender: InstanceLocations, receiver: InstanceLocations, size_bytes: float
     ) -> tuple[np.ndarray, np.ndarray]:
         """Return the mean and variance of a message's transit time, each of shape (senders, receivers)."""
@@ -229,7 +229,9 @@ def _repeated_time(once: Moments, retry: Retry | None, again: float, most: int) 
 def _backoff(retry: Retry, number: int, count: int) -> Moments:
     """Return the wait before retry `number` (1, 2 …), for `count` callers."""
     if retry.jitter == "decorrelated":
-        mean, variance = _decorrelated(retry.initial_s, retry.factor, retry.max_s)[min(number, SETTLED_WAITS) - 1]
+        mean, variance = _decorrelated_jitter_moments(retry.initial_s, retry.factor, retry.max_s)[
+            min(number, SETTLED_WAITS) - 1
+        ]
         return Moments.scaled(mean, variance, np.ones(count))
     if retry.initial_s == 0.0:
         return Moments.zero(count)
@@ -240,7 +242,7 @@ def _backoff(retry: Retry, number: int, count: int) -> Moments:
 
 
 @cache
-def _decorrelated(initial_s: float, factor: float, max_s: float) -> list[tuple[float, float]]:
+def _decorrelated_jitter_moments(initial_s: float, factor: float, max_s: float) -> list[tuple[float, float]]:
     """Return the mean and variance of the first waits with decorrelated jitter.
 
     Each wait depends on the previous one, whose distribution is represented by quantiles.

@@ -38,7 +38,7 @@ class InstanceRouting:
 
     def is_even(self, callee: EndpointName, policy: CallPolicy) -> bool:
         """Return whether calls go to all instances, wherever they come from."""
-        by_level = bool(_localities(policy))
+        by_level = bool(_supported_localities(policy))
         is_pinned = max_reachable_servers(policy, 1) < len(self._idle[callee])
         return not (by_level or is_pinned or self._idle[callee].any() or callee[0] in self._entered)
 
@@ -51,9 +51,9 @@ class InstanceRouting:
         if self.is_even(callee, policy):
             return even
         usual = ~idle if not idle.all() else idle
-        weighted = [use.params["weights"] for use in _localities(policy) if "weights" in use.params]
-        how = callee[0] in self._entered, bool(_localities(policy)) and not weighted
-        rows = [self._near(site, locations.site, usual, *how) for site in caller.site]
+        weighted = [use.params["weights"] for use in _supported_localities(policy) if "weights" in use.params]
+        how = callee[0] in self._entered, bool(_supported_localities(policy)) and not weighted
+        rows = [self._nearby_server_mask(site, locations.site, usual, *how) for site in caller.site]
         if weighted:
             even = even * self._by_zone(locations.site, weighted[0])
         rows = [row & (np.cumsum(row) <= max_reachable_servers(policy, len(caller.site))) for row in rows]
@@ -67,7 +67,9 @@ class InstanceRouting:
         order = list(dict.fromkeys(zones))
         return np.array([weights[order.index(zone)] / zones.count(zone) for zone in zones])
 
-    def _near(self, site: int, servers: np.ndarray, usual: np.ndarray, by_name: bool, by_level: bool) -> np.ndarray:
+    def _nearby_server_mask(
+        self, site: int, servers: np.ndarray, usual: np.ndarray, by_name: bool, by_level: bool
+    ) -> np.ndarray:
         """Return a mask of the servers that a site calls."""
         if site < 0:
             return usual
@@ -83,7 +85,7 @@ class InstanceRouting:
         return usual
 
 
-def _localities(policy: CallPolicy) -> list[Use]:
+def _supported_localities(policy: CallPolicy) -> list[Use]:
     """Return the locality policies that the analysis supports, which are Envoy's."""
     return [use for use in policy.filters.get("locality", ()) if use.name.startswith("envoy")]
 

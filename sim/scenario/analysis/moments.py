@@ -77,13 +77,13 @@ def _order_statistic_moments(means: np.ndarray, variances: np.ndarray, need: int
     if not np.isfinite(variances).all() or flat.all():
         time = float(np.sort(means)[need - 1])
         return time, (float("inf") if not np.isfinite(variances).all() else time * time)
-    grid = _grid(means, variances, flat)
-    ended = np.array([_cdf(grid, m, v, f) for m, v, f in zip(means, variances, flat, strict=True)])
+    grid = _integration_grid(means, variances, flat)
+    ended = np.array([_gamma_cdf(grid, m, v, f) for m, v, f in zip(means, variances, flat, strict=True)])
     late = 1.0 - _probability_of_at_least(need, ended)
     return float(np.trapezoid(late, grid)), float(np.trapezoid(2.0 * grid * late, grid))
 
 
-def _grid(means: np.ndarray, variances: np.ndarray, flat: np.ndarray) -> np.ndarray:
+def _integration_grid(means: np.ndarray, variances: np.ndarray, flat: np.ndarray) -> np.ndarray:
     """Return an integration grid from 0 to beyond the tails, dense near 0, with both sides of every jump."""
     from scipy import special
 
@@ -93,7 +93,7 @@ def _grid(means: np.ndarray, variances: np.ndarray, flat: np.ndarray) -> np.ndar
     return np.unique(np.concatenate([end * np.linspace(0.0, 1.0, POINTS) ** 3, jumps, np.nextafter(jumps, 0.0)]))
 
 
-def _cdf(grid: np.ndarray, mean: float, variance: float, flat: bool) -> np.ndarray:
+def _gamma_cdf(grid: np.ndarray, mean: float, variance: float, flat: bool) -> np.ndarray:
     from scipy import special
 
     if flat:

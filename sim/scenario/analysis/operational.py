@@ -102,7 +102,7 @@ class OperationalAnalysis:
         self.traffic = TrafficFlows(self.handlers, self.roots, [source.name for source in model.sources])
         self.times = UncontendedLatency(model, self.failing)
         self.stations = build_stations(model, self.handlers, self.traffic, self.times)
-        self.latencies = [self._latency(number) for number in range(len(model.sources))]
+        self.latencies = [self._mean_latency(number) for number in range(len(model.sources))]
         self.asked = [self._offered_rate(number) for number in range(len(model.sources))]
         self.wanted = np.array([rate.mean_per_s for rate in self.asked])
         self.saturation: Saturation = saturation(self.stations, self.wanted)
@@ -111,14 +111,14 @@ class OperationalAnalysis:
     def loads(self) -> Loads:
         return Loads(
             dict(zip(self.traffic.source_names, self.wanted.tolist(), strict=True)),
-            self._stations(),
-            tuple(self._endpoint(handler) for handler in self.handlers.values()),
-            tuple(self._call(number, edge) for number, edge in enumerate(self.traffic.edges)),
+            self._station_loads(),
+            tuple(self._endpoint_load(handler) for handler in self.handlers.values()),
+            tuple(self._call_load(number, edge) for number, edge in enumerate(self.traffic.edges)),
             self.times,
         )
 
     def explanation(self) -> Explanation:
-        model, factor, loads = self.model, self._factor(), self.loads()
+        model, factor, loads = self.model, self._saturation_factor(), self.loads()
         drawn = {name for name, _ in model.chaos.entries} if model.chaos else set()
         found = Explanation(
             scenario=model.scenario,
@@ -127,13 +127,13 @@ class OperationalAnalysis:
             factor=factor,
             even_factor=self.saturation.even_factor,
             most_factor=self._most_factor(),
-            sources=tuple(self._source(number, factor) for number in range(len(model.sources))),
+            sources=tuple(self._source_load(number, factor) for number in range(len(model.sources))),
             stations=loads.stations,
             endpoints=loads.endpoints,
             calls=loads.calls,
-            placement=self._placement(),
+            placement=self._instance_placements(),
             nodes=tuple(NodeSummary(n.name, n.zone, n.cores, n.speed) for n in model.nodes),
-            links=_links(model),
+            links=_summarize_links(model),
             routed=model.network.routed,
             faults=tuple(
                 FaultSummary(f.name, f.subject, f.condition, words.when(f.when))
@@ -150,17 +150,17 @@ class OperationalAnalysis:
             found, verdict=sentences, limits=analysis_caveats(model, found, self.handlers, self.traffic.endless)
         )
 
-    def _factor(self) -> float:
+    def _saturation_factor(self) -> float:
         return float("nan") if self.traffic.endless else self.saturation.factor
 
     def _most_factor(self) -> float:
         if not may_cancel_branches(self.model, self.failing):
-            return self._factor()
+            return self._saturation_factor()
         certain = handler_demands(self.model, self.failing, self.hits, counts_cancelled=False)
         traffic = TrafficFlows(certain, self.roots, self.traffic.source_names)
         return saturation(build_stations(self.model, certain, traffic, self.times), self.wanted).factor
 
-    def _latency(self, number: int) -> float:
+    def _mean_latency(self, number: int) -> float:
         source = self.model.sources[number]
         if source.name in self.traffic.endless:
             return float("nan")
@@ -190,7 +190,7 @@ class OperationalAnalysis:
         share = np.min(left[closed_demand > 0.0] / closed_demand[closed_demand > 0.0], initial=1.0)
         return np.where(closed, rates * share, rates)
 
-    def _source(self, number: int, factor: float) -> SourceLoad:
+    def _source_load(self, number: int, factor: float) -> SourceLoad:
         source, arrivals = self.model.sources[number], self.model.sources[number].arrivals
         closed = arrivals if isinstance(arrivals, Closed) else None
         wanted = float(self.wanted[number])
@@ -221,7 +221,7 @@ class OperationalAnalysis:
         own = demands[:, number]
         return max(float(np.min(left[own > 0.0] / own[own > 0.0], initial=np.inf)), 0.0)
 
-    def _stations(self) -> tuple[StationLoad, ...]:
+    def _station_loads(self) -> tuple[StationLoad, ...]:
         demands = np.nan_to_num(self.stations.demands(), nan=np.inf, posinf=np.inf)
         peaks = np.array([rate.peak_per_s for rate in self.asked])
         held = np.where(self.rates < self.wanted, self.rates, peaks)
@@ -233,7 +233,7 @@ class OperationalAnalysis:
             found.append(StationLoad(station.kind, station.name, station.capacity, asked, use, peak, full))
         return tuple(sorted(found, key=lambda s: (-s.utilization, not s.limits, s.kind, s.capacity)))
 
-    def _endpoint(self, handler: HandlerDemand) -> EndpointLoad:
+    def _endpoint_load(self, handler: HandlerDemand) -> EndpointLoad:
         visits = self.traffic.visits[:, self.traffic.number[handler.name]]
         return EndpointLoad(
             name=handler.text,
@@ -244,7 +244,7 @@ class OperationalAnalysis:
             residence_s=float(self._work[handler.name[0]] @ self.times.residence[handler.name].mean),
         )
 
-    def _call(self, number: int, edge: CallEdge) -> CallLoad:
+    def _call_load(self, number: int, edge: CallEdge) -> CallLoad:
         number_of = self.traffic.source_of(number)
         if number_of is None:
             locations, callers = self.times.locations[edge.client], self._work[edge.client]
@@ -254,7 +254,7 @@ class OperationalAnalysis:
         return CallLoad(
             caller=edge.caller,
             callee=f"{edge.service}.{edge.endpoint}",
-            filters=_filters(edge.policy),
+            filters=_filter_names(edge.policy),
             balance=edge.policy.balance.policy,
             calls_per_s=_weighted_load(self.traffic.calls_per_request(number), self.rates),
             attempts_per_s=_weighted_load(self.traffic.per_request(number), self.rates),
@@ -263,7 +263,7 @@ class OperationalAnalysis:
             hits=self.hits.get((edge.caller, edge.callee), 0.0),
         )
 
-    def _placement(self) -> tuple[InstancePlacement, ...]:
+    def _instance_placements(self) -> tuple[InstancePlacement, ...]:
         zones = {node.name: node.zone for node in self.model.nodes}
         found = []
         for service in self.model.services:
@@ -305,7 +305,7 @@ def _weighted_load(demands: np.ndarray, rates: np.ndarray) -> float:
     return float(product.sum())
 
 
-def _links(model: Model) -> tuple[LinkSummary, ...]:
+def _summarize_links(model: Model) -> tuple[LinkSummary, ...]:
     found = []
     for (sender, receiver), link in model.network.links.items():
         latency_s = link.latency.mean() + (0.0 if link.jitter is None else link.jitter.mean())
@@ -314,7 +314,7 @@ def _links(model: Model) -> tuple[LinkSummary, ...]:
     return (*found, *([] if same is None else [LinkSummary(None, None, same.mean())]))
 
 
-def _filters(policy: CallPolicy) -> tuple[str, ...]:
+def _filter_names(policy: CallPolicy) -> tuple[str, ...]:
     names = {stage: [use.name for use in uses] for stage, uses in policy.filters.items()}
     if policy.retry is not None:
         names["retry"] = ["retry"]

@@ -133,11 +133,11 @@ def outlook(scenario: Scenario, variant: str) -> Outlook:
         recorded.rate if recorded else None,
         recorded.peak if recorded else None,
         point.planned_peak_per_s,
-        _replay(scenario.resolve(variant)),
+        _trace_replay_warning(scenario.resolve(variant)),
     )
 
 
-def _replay(model: Model) -> str:
+def _trace_replay_warning(model: Model) -> str:
     """Return a warning about the first trace that leaves the end of the run idle because it is played faster."""
     duration_s = model.run.duration_s
     for source in model.sources:

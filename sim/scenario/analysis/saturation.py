@@ -39,7 +39,7 @@ class Saturation:
 
 def saturation(stations: Stations, rates: np.ndarray) -> Saturation:
     """Return the saturation point when the source `rates`, of shape (sources,), are scaled together."""
-    use = _use(stations.demands(), rates)
+    use = _utilization_of(stations.demands(), rates)
     factor = largest_factor(use, stations.capacity)
     steering = [
         number
@@ -53,7 +53,7 @@ def saturation(stations: Stations, rates: np.ndarray) -> Saturation:
     return _load_aware_saturation(stations, rates, steering, even)
 
 
-def _use(demands: np.ndarray, rates: np.ndarray) -> np.ndarray:
+def _utilization_of(demands: np.ndarray, rates: np.ndarray) -> np.ndarray:
     with np.errstate(invalid="ignore"):
         return np.asarray(np.where((demands == 0.0) | (rates == 0.0), 0.0, demands * rates).sum(axis=1))
 
@@ -80,7 +80,7 @@ def _load_aware_saturation(stations: Stations, rates: np.ndarray, steering: list
     spread = program.most_even(factor)
     use = program.fixed * factor
     for number in steering:
-        use += _use(stations.demands_of(stations.channels[number], spread[number]), rates) * factor
+        use += _utilization_of(stations.demands_of(stations.channels[number], spread[number]), rates) * factor
     return Saturation(factor, even.factor, _saturated_stations(use, stations.capacity, SATURATED_SLACK), spread)
 
 
@@ -102,12 +102,12 @@ class _LinearProgram:
         self.equal: list[tuple[Row, float]] = []
         self.loads: dict[int, range] = {}
         """The columns y of each channel."""
-        self.fixed = _use(stations.fixed, rates)
+        self.fixed = _utilization_of(stations.fixed, rates)
         for number, channel in enumerate(stations.channels):
             if number in steering:
-                self._channel(number, channel, rates)
+                self._constrain_channel(number, channel, rates)
             else:
-                self.fixed += _use(stations.demands_of(channel, stations.even_shares(channel)), rates)
+                self.fixed += _utilization_of(stations.demands_of(channel, stations.even_shares(channel)), rates)
         for station, use in enumerate(self.fixed):
             self.at_most[station][0][0] = float(use)
 
@@ -134,9 +134,9 @@ class _LinearProgram:
 
         best = linprog(
             [costs.get(column, 0.0) for column in range(len(self.limits))],
-            A_ub=self._matrix(self.at_most),
+            A_ub=self._sparse_matrix(self.at_most),
             b_ub=[bound for _, bound in self.at_most],
-            A_eq=self._matrix(self.equal),
+            A_eq=self._sparse_matrix(self.equal),
             b_eq=[bound for _, bound in self.equal],
             bounds=self.limits,
             method="highs",
@@ -144,14 +144,14 @@ class _LinearProgram:
         assert best.status == 0, best.message
         return np.asarray(best.x)
 
-    def _matrix(self, rows: list[tuple[Row, float]]) -> Any:
+    def _sparse_matrix(self, rows: list[tuple[Row, float]]) -> Any:
         from scipy.sparse import coo_array
 
         entries = [(row, column, value) for row, (found, _) in enumerate(rows) for column, value in found.items()]
         at, columns, values = zip(*entries, strict=True)
         return coo_array((values, (at, columns)), shape=(len(rows), len(self.limits)))
 
-    def _channel(self, number: int, channel: Channel, rates: np.ndarray) -> None:
+    def _constrain_channel(self, number: int, channel: Channel, rates: np.ndarray) -> None:
         seating, d = self.stations.by_service[channel.service], self.stations.choices(channel)
         n = len(seating.speed)
         loads = range(len(self.limits), len(self.limits) + n)
@@ -166,9 +166,9 @@ class _LinearProgram:
         first = 1 if repeats else d
         if first < n:
             for k in np.unique(np.linspace(first, n - 1, min(MAX_SUBSET_SIZES, n - first)).astype(int)).tolist():
-                self._smallest(loads, k, minimum_share(k, d, n, repeats))
+                self._constrain_smallest_loads(loads, k, minimum_share(k, d, n, repeats))
 
-    def _smallest(self, loads: range, k: int, share: float) -> None:
+    def _constrain_smallest_loads(self, loads: range, k: int, share: float) -> None:
         """Constrain the k smallest loads to sum to at least `share` of the factor."""
         t = self._new_column(None)
         slack = {column: self._new_column() for column in loads}

@@ -29,15 +29,15 @@ MAX_OF_A_KIND = 4
 def verdict(found: Explanation) -> tuple[str, ...]:
     """Return the sentences on the bottleneck, the saturation load, and anything notable below it."""
     return (
-        *_saturation(found),
-        *_steering(found),
-        *_peaks(found),
+        *_saturation_sentences(found),
+        *_balancing_sentences(found),
+        *_peak_load_sentences(found),
         *_slow_without_contention(found),
         *_deadlock_risks(found),
     )
 
 
-def _saturation(found: Explanation) -> Iterator[str]:
+def _saturation_sentences(found: Explanation) -> Iterator[str]:
     if math.isnan(found.factor):
         yield "Requests recurse endlessly on average, so there is no saturation load."
     elif found.factor == math.inf:
@@ -100,7 +100,7 @@ def _closed_users_sentence(source: SourceLoad, alone: bool) -> str:
     )
 
 
-def _steering(found: Explanation) -> Iterator[str]:
+def _balancing_sentences(found: Explanation) -> Iterator[str]:
     if found.is_steered:
         yield (
             "Load-aware balancers send less to nearly saturated instances; without that, the first station would "
@@ -108,7 +108,7 @@ def _steering(found: Explanation) -> Iterator[str]:
         )
 
 
-def _peaks(found: Explanation) -> Iterator[str]:
+def _peak_load_sentences(found: Explanation) -> Iterator[str]:
     peaks = [s for s in found.sources if s.peak_per_s > s.rate_per_s * (1.0 + 1e-9)]
     if not peaks or not found.stations:
         return
@@ -174,24 +174,24 @@ def analysis_caveats(
     return (
         "Queueing, timeouts, full queues and crashes, and the retries that they cause, are not counted.",
         *_scaling_caveats(model),
-        *_probes(model),
+        *_probe_sentences(model),
         *_limit_req_caveats(model),
-        *_slowdowns(model),
+        *_slowdown_sentences(model),
         *_hot_partitions(model),
-        *_quotas(model),
-        *_failing(handlers),
-        *_endless(model, endless),
+        *_cpu_quota_sentences(model),
+        *_failure_sentences(handlers),
+        *_recursion_sentences(model, endless),
         *_step_caveats(handlers),
-        *_workers(found),
-        *_policies(model),
-        *_filters(found),
+        *_worker_pool_sentences(found),
+        *_policy_sentences(model),
+        *_filter_sentences(found),
         *(
             ["Load-aware balancing is assumed perfect: throughput saturates between the two loads."]
             if found.is_steered
             else []
         ),
-        *_arrivals(model, found),
-        *_network(model, handlers),
+        *_arrival_sentences(model, found),
+        *_network_sentences(model, handlers),
         *connections.caveats(model),
     )
 
@@ -211,7 +211,7 @@ def _scaling_caveats(model: Model) -> Iterator[str]:
         yield f"Load and limits are those of the old version of {words.several(names)}."
 
 
-def _quotas(model: Model) -> Iterator[str]:
+def _cpu_quota_sentences(model: Model) -> Iterator[str]:
     alike: dict[tuple[float, float], list[str]] = {}
     for service in model.services:
         if service.instances and (cgroup := service.instances[0].cgroup) and cgroup.limit is not None:
@@ -221,7 +221,7 @@ def _quotas(model: Model) -> Iterator[str]:
         yield f"Throttling is not counted: after {quota}, an instance of {words.several(names)} waits for the next."
 
 
-def _probes(model: Model) -> Iterator[str]:
+def _probe_sentences(model: Model) -> Iterator[str]:
     if names := [service.name for service in model.services if "liveness" in service.probes]:
         yield f"Restarts by liveness probes are not counted: {words.several(names)} may lose instances when it is slow."
     for service in model.services:
@@ -244,7 +244,7 @@ def _limit_req_caveats(model: Model) -> Iterator[str]:
         yield f"Requests that limit_req rejects at {words.several(names)} are not counted."
 
 
-def _slowdowns(model: Model) -> Iterator[str]:
+def _slowdown_sentences(model: Model) -> Iterator[str]:
     if names := [service.name for service in model.services if service.slowdown]:
         yield f"Slowdowns are not counted: {words.several(names)} may saturate much earlier."
 
@@ -263,12 +263,12 @@ def _hot_partitions(model: Model) -> Iterator[str]:
         )
 
 
-def _failing(handlers: Mapping[EndpointName, HandlerDemand]) -> Iterator[str]:
+def _failure_sentences(handlers: Mapping[EndpointName, HandlerDemand]) -> Iterator[str]:
     if any(handler.failing.share > 0.0 for handler in handlers.values()):
         yield "Failures that the scenario declares (fail) are counted, with their retries."
 
 
-def _endless(model: Model, endless: Mapping[str, Sequence[EndpointName]]) -> Iterator[str]:
+def _recursion_sentences(model: Model, endless: Mapping[str, Sequence[EndpointName]]) -> Iterator[str]:
     for source, cycle in endless.items():
         names = words.several([".".join(name) for name in cycle])
         yield (
@@ -287,7 +287,7 @@ def _step_caveats(handlers: Mapping[EndpointName, HandlerDemand]) -> Iterator[st
         yield f"{words.several(names)}: {note}."
 
 
-def _workers(found: Explanation) -> Iterator[str]:
+def _worker_pool_sentences(found: Explanation) -> Iterator[str]:
     for kind, noun in (("workers", "Workers"), ("pool", "Slots in pools")):
         if any(station.kind == kind for station in found.stations):
             fewer = any(station.kind == kind for station in found.bottleneck)
@@ -295,7 +295,7 @@ def _workers(found: Explanation) -> Iterator[str]:
             yield f"{noun} are held while their requests wait elsewhere: their utilization is a lower bound{end}."
 
 
-def _policies(model: Model) -> Iterator[str]:
+def _policy_sentences(model: Model) -> Iterator[str]:
     policies = [source.policy for source in model.sources]
     policies += [call.policy for service in model.services for call in calls_in(service.steps)]
     unknown = sorted({p.balance.policy for p in policies if not is_known(p.balance)})
@@ -304,7 +304,7 @@ def _policies(model: Model) -> Iterator[str]:
         yield f"How {listed(unknown)} {spread} requests is unknown; an even distribution is assumed."
 
 
-def _filters(found: Explanation) -> Iterator[str]:
+def _filter_sentences(found: Explanation) -> Iterator[str]:
     used = {name for call in found.calls for name in call.filters}
     hits = [f"{words.percentage(c.hits)} of the calls from {c.caller} to {c.callee}" for c in found.calls if c.hits]
     if hits:
@@ -324,7 +324,7 @@ def _filters(found: Explanation) -> Iterator[str]:
         yield f"The effect of {listed(names)} on calls is not counted."
 
 
-def _arrivals(model: Model, found: Explanation) -> Iterator[str]:
+def _arrival_sentences(model: Model, found: Explanation) -> Iterator[str]:
     if any(source.users is not None for source in found.sources):
         yield "The rate of closed users is their upper bound, users / (latency without contention + think time)."
     for source in model.sources:
@@ -332,7 +332,7 @@ def _arrivals(model: Model, found: Explanation) -> Iterator[str]:
             yield f"{source.name}: the gaps have an infinite mean, so the rate falls towards 0."
 
 
-def _network(model: Model, handlers: Mapping[EndpointName, HandlerDemand]) -> Iterator[str]:
+def _network_sentences(model: Model, handlers: Mapping[EndpointName, HandlerDemand]) -> Iterator[str]:
     links = model.network.links.values()
     if any(link.loss > 0.0 for link in links):
         yield "Messages that links lose, and the time until they are sent again, are not counted."

@@ -160,7 +160,7 @@ def build_stations(
     for station, seconds in given:
         fixed[len(places)] = seconds
         places.append(station)
-    channels = _channels(model, handlers, traffic, times)
+    channels = _balancer_channels(model, handlers, traffic, times)
     return Stations(places, channels, by_service, len(model.sources), fixed)
 
 
@@ -240,7 +240,7 @@ def _pool_stations(
         yield Station("rate limit" if bound.is_rate else "pool", name, bound.most * clients), amount
 
 
-def _channels(
+def _balancer_channels(
     model: Model, handlers: Mapping[EndpointName, HandlerDemand], traffic: TrafficFlows, times: UncontendedLatency
 ) -> list[Channel]:
     found: dict[tuple[str, ...], Channel] = {}

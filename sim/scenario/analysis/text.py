@@ -39,7 +39,7 @@ def print_explanation(found: Explanation, console: Console) -> None:
     name = f"[bold]{escape(found.scenario)}[/bold], variant {escape(found.variant)}{escape(title)}"
     console.print(name, highlight=False)
     _print_lines(console, (*found.outlook, *found.verdict))
-    for table in (_traffic, _stations, _endpoints, _calls, _placement, _links):
+    for table in (_traffic_table, _station_table, _endpoint_table, _calls, _placement_table, _link_table):
         grid = table(found)
         if grid.rows:
             console.print()
@@ -64,7 +64,7 @@ def print_explanation(found: Explanation, console: Console) -> None:
     _print_lines(console, found.limits)
 
 
-def _traffic(found: Explanation) -> Grid:
+def _traffic_table(found: Explanation) -> Grid:
     peaks = any(source.peak_per_s > source.rate_per_s for source in found.sources)
     several = len(found.sources) > 1 and not found.is_steered
 
@@ -86,7 +86,7 @@ def _traffic(found: Explanation) -> Grid:
     return Grid.of("Traffic", found.sources, columns, names=3, most=ROWS_SHOWN, more="more sources")
 
 
-def _stations(found: Explanation) -> Grid:
+def _station_table(found: Explanation) -> Grid:
     """Return the table of stations. Stations with equal figures share a row."""
     single = found.sources[0].name if len(found.sources) == 1 else None
     peaks = any(station.peak_utilization > station.utilization for station in found.stations)
@@ -95,7 +95,7 @@ def _stations(found: Explanation) -> Grid:
         "on": lambda group: words.several([station.name for station in group]),
         "station": lambda group: words.capacity(group[0].kind, group[0].name),
         "capacity": lambda group: words.number(group[0].capacity),
-        "per request": (lambda group: _demand(group[0], single)) if single else None,
+        "per request": (lambda group: _format_demand(group[0], single)) if single else None,
         "utilization": lambda group: words.percentage(group[0].utilization),
         "at peak": (lambda group: words.percentage(group[0].peak_utilization)) if peaks else None,
         "saturates at, if balanced evenly" if found.is_steered else "saturates at": lambda group: (
@@ -108,13 +108,13 @@ def _stations(found: Explanation) -> Grid:
     return replace(grid, bold=[row for row, group in enumerate(alike) if group[0].limits])
 
 
-def _demand(station: StationLoad, source: str) -> str:
+def _format_demand(station: StationLoad, source: str) -> str:
     """Format a station's demand per request: a time, or a number of calls for a rate limit."""
     demand = station.demands_s[source]
     return words.number(demand) if station.kind == "rate limit" else declared_time(demand)
 
 
-def _endpoints(found: Explanation) -> Grid:
+def _endpoint_table(found: Explanation) -> Grid:
     single = found.sources[0].name if len(found.sources) == 1 else None
     fails = any(endpoint.failing > 0.0 for endpoint in found.endpoints)
     columns = {
@@ -145,7 +145,7 @@ def _calls(found: Explanation) -> Grid:
     return Grid.of("Calls", found.calls, columns, names=3 + has_filters, most=ROWS_SHOWN, more="more calls")
 
 
-def _placement(found: Explanation) -> Grid:
+def _placement_table(found: Explanation) -> Grid:
     on: dict[str, list[InstancePlacement]] = {}
     for placed in found.placement:
         on.setdefault(placed.node, []).append(placed)
@@ -162,7 +162,7 @@ def _placement(found: Explanation) -> Grid:
     return Grid.of("Placement", found.nodes, columns, names=3, most=ROWS_SHOWN, more="more nodes")
 
 
-def _links(found: Explanation) -> Grid:
+def _link_table(found: Explanation) -> Grid:
     groups = list(_graph_link_rows(found.links) if found.routed else _zone_link_rows(found.links))
     bandwidths, losses = (any(look[i] for _, look in groups) for i in (1, 2))
     columns = {

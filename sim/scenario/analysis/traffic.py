@@ -48,13 +48,13 @@ class TrafficFlows:
 
     def per_request(self, number: int) -> np.ndarray:
         """Return the attempts along an edge per request of each source, with shape (sources,)."""
-        return self._along(number, self.edges[number].attempts)
+        return self._amount_along_edge(number, self.edges[number].attempts)
 
     def calls_per_request(self, number: int) -> np.ndarray:
         """Return the calls along an edge per request of each source. A call has one or more attempts."""
-        return self._along(number, self.edges[number].calls)
+        return self._amount_along_edge(number, self.edges[number].calls)
 
-    def _along(self, number: int, amount: float) -> np.ndarray:
+    def _amount_along_edge(self, number: int, amount: float) -> np.ndarray:
         if self._caller_of[number] < 0:
             own = np.zeros(len(self.source_names))
             own[self._source_of[number]] = amount
@@ -70,7 +70,7 @@ class TrafficFlows:
             else:
                 between[caller, callee] += edge.attempts
         for source, name in enumerate(self.source_names):
-            reached = _reachable(entry[source] > 0.0, between > 0.0)
+            reached = _reachable_mask(entry[source] > 0.0, between > 0.0)
             inner = between[np.ix_(reached, reached)]
             if _spectral_radius(inner) >= ENDLESS:
                 self.visits[source] = np.nan
@@ -84,11 +84,11 @@ class TrafficFlows:
         return [
             names[number]
             for number in np.flatnonzero(reached)
-            if _reachable(between[number] > 0.0, between > 0.0)[number]
+            if _reachable_mask(between[number] > 0.0, between > 0.0)[number]
         ]
 
 
-def _reachable(start: np.ndarray, between: np.ndarray) -> np.ndarray:
+def _reachable_mask(start: np.ndarray, between: np.ndarray) -> np.ndarray:
     """Return a mask of the nodes that are reachable from `start`, including those in it."""
     reached = start.copy()
     while True:

@@ -41,11 +41,11 @@ def short_list(parts: Sequence[str]) -> str:
 def several(names: Sequence[str]) -> str:
     """List names compactly, as `app-1…9 and db-1`, or as `app-1 and 5 more` if that would be long."""
     kinds = groupby(names, key=lambda name: NumberedName.read(name).group)
-    parts = [part for _, kind in kinds for part in _numbered(list(kind))]
+    parts = [part for _, kind in kinds for part in _collapse_numbered_names(list(kind))]
     return listed(parts) if len(parts) <= MAX_NAMES else f"{names[0]} and {len(names) - 1} more"
 
 
-def _numbered(names: Sequence[str]) -> Sequence[str]:
+def _collapse_numbered_names(names: Sequence[str]) -> Sequence[str]:
     """Collapse three or more names with consecutive numbers into one range."""
     numbers = [NumberedName.read(name).number for name in names]
     if len(names) < 3 or numbers[0] is None:

@@ -118,7 +118,7 @@ class ChaosForm(Form):
             with inside("every"):
                 text = f"makes about {expected:,.0f} faults in a run of {format_duration(duration_s)}"
                 raise MistakeError(f"{text}; must make at most {MAX_FAULTS:,}")
-        places = self._places(system)
+        places = self._target_candidates(system)
         impossible = self.impossible(seed, system)
         weights = {kind: weight for kind, weight in self.mix.weights.items() if kind not in impossible}
         if not weights and self.mix.name:
@@ -141,10 +141,10 @@ class ChaosForm(Form):
 
     def impossible(self, seed: int, system: System) -> list[str]:
         """Return the kinds of faults in the mix that have no possible target in `system`."""
-        places = self._places(system)
+        places = self._target_candidates(system)
         return [kind for kind in self.mix.weights if FAULT_FORMS[kind].drawn(Dice(seed, "possible"), places) is None]
 
-    def _places(self, system: System) -> Places:
+    def _target_candidates(self, system: System) -> Places:
         return Places(system, frozenset(system.nodes) if self.targets is None else _target_nodes(self.targets, system))
 
 

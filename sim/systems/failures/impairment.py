@@ -73,7 +73,7 @@ def between(groups: Sequence[Group], system: System, key: str) -> tuple[str, tup
                 with inside(key, position):
                     raise MistakeError(_overlap_message(shared, groups[earlier]))
     ways = tuple(
-        _direction(current, frozenset[str]().union(*(others for others in members if others is not current)))
+        _traffic_direction(current, frozenset[str]().union(*(others for others in members if others is not current)))
         for current in members
     )
     names = [_group_label(group) for group in groups]
@@ -99,10 +99,10 @@ def one_way(
     parts = [
         f"{key} {_group_label(group)}" for key, group in (("from", senders), ("to", receivers)) if group is not None
     ]
-    return " ".join(parts) or "everywhere", (_direction(*ends),)
+    return " ".join(parts) or "everywhere", (_traffic_direction(*ends),)
 
 
-def _direction(senders: frozenset[str], receivers: frozenset[str]) -> TrafficDirection:
+def _traffic_direction(senders: frozenset[str], receivers: frozenset[str]) -> TrafficDirection:
     return TrafficDirection(tuple(sorted(senders)), tuple(sorted(receivers)))
 
 

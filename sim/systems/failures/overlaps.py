@@ -32,7 +32,7 @@ class DowntimeSchedule:
 
     def add(self, fault: Fault) -> None:
         for target in _targets_taken_down(fault):
-            self.spans.setdefault(target, []).append(_downtime(fault))
+            self.spans.setdefault(target, []).append(_scheduled_downtime(fault))
 
     def remove(self, fault: Fault) -> None:
         for target in _targets_taken_down(fault):
@@ -42,7 +42,7 @@ class DowntimeSchedule:
         """Return why the added faults make a scheduled fault ineffective, or an empty string."""
         if not isinstance(fault.when, Once) or (fault.kills and not isinstance(fault, Restart)):
             return ""
-        span = _downtime(fault)
+        span = _scheduled_downtime(fault)
         until_s = span.start_s if isinstance(fault, Restart) else span.end_s
         struck = [list(self._with_host(target)) for target in _affected_targets(fault)]
         deaths = [self._covering_downtime(targets, span.start_s, until_s, fault) for targets in struck]
@@ -80,7 +80,7 @@ def overlaps(faults: Sequence[Fault], node_of: Mapping[str, str]) -> dict[str, s
     return idle
 
 
-def _downtime(fault: Fault) -> _Downtime:
+def _scheduled_downtime(fault: Fault) -> _Downtime:
     assert isinstance(fault.when, Once)
     for_s = float("inf") if fault.when.for_s is None else fault.when.for_s
     return _Downtime(fault.when.at_s, fault.when.at_s + for_s, fault)

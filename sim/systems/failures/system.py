@@ -168,11 +168,11 @@ class System:
                         raise MistakeError(unknown("group of nodes", group.name, self.pools))
                     return frozenset(node.name for node in self.pools[group.name])
                 case "source":
-                    return self._clients(group.name)
+                    return self._client_group_names_of(group.name)
                 case area:
                     return self._in_area(area, group.name)
 
-    def _clients(self, name: str) -> frozenset[str]:
+    def _client_group_names_of(self, name: str) -> frozenset[str]:
         if name not in self.sources:
             raise MistakeError(unknown("source", name, self.sources))
         if not self.sources[name].sites:

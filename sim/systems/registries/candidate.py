@@ -49,7 +49,7 @@ class Candidate(Daemon):
 
     def started(self) -> None:
         self._is_stopping = False
-        self.after(0.0, self._begin)
+        self.after(0.0, self._start_campaign)
 
     def crashed(self) -> None:
         self.holding = None
@@ -66,9 +66,9 @@ class Candidate(Daemon):
             self._record("stepped_down", holding)
             self._leaving = holding.released()
             if (sent := next(self._leaving, None)) is not None:  # at once: the process may end in this moment
-                self.cluster.env.process(_resume(self._leaving, sent))
+                self.cluster.env.process(_resume_steps(self._leaving, sent))
 
-    def _begin(self) -> None:
+    def _start_campaign(self) -> None:
         if not self._is_stopping:
             self._campaign = self.cluster.env.process(self._run())
 
@@ -80,11 +80,11 @@ class Candidate(Daemon):
         except simpy.Interrupt:
             return
         if holding is None:
-            self.after(RETRY_S, self._begin)
+            self.after(RETRY_S, self._start_campaign)
         else:
-            self._lead(holding)
+            self._become_leader(holding)
 
-    def _lead(self, holding: Holding) -> None:
+    def _become_leader(self, holding: Holding) -> None:
         self.holding = holding
         self._record("elected", holding)
         holding.when_lost(self._lost)
@@ -94,7 +94,7 @@ class Candidate(Daemon):
             holding, self.holding = self.holding, None
             self._record("lost", holding)
             holding.abandon()
-            self._begin()
+            self._start_campaign()
 
     def _give_up(self) -> None:
         if self._campaign is not None and self._campaign.is_alive:
@@ -104,7 +104,7 @@ class Candidate(Daemon):
         self.cluster.record(self._election.service, event, self.host, f"token {holding.order}")
 
 
-def _resume(steps: Steps, awaited: simpy.Event) -> Steps:
+def _resume_steps(steps: Steps, awaited: simpy.Event) -> Steps:
     """Run the rest of a generator that is already waiting for `awaited`."""
     while True:
         answer = yield awaited

@@ -256,12 +256,14 @@ def _read(
     return read_settings(cls, given, (info.context or {}).get("folder"), version, version=version)
 
 
-def _schema(kinds: Mapping[str, type[Registry]]) -> Schema:
+def _kind_schema(kinds: Mapping[str, type[Registry]]) -> Schema:
     """Return the JSON schema for a kind or a version of it, alone or with its settings."""
     alone = [name for kind in kinds.values() if not kind.required() for name in kind.names()]
     named = {name: settings_part(kind) for kind in kinds.values() for name in kind.names()}
     return any_of(choices_schema(*alone), one_key_schema(named))
 
 
-RegistryField = Annotated[Registry, *read_by(read_registry, shared_schema("Registry", lambda: _schema(REGISTRIES)))]
-StoreField = Annotated[Registry, *read_by(read_store, shared_schema("Store", lambda: _schema(STORES)))]
+RegistryField = Annotated[
+    Registry, *read_by(read_registry, shared_schema("Registry", lambda: _kind_schema(REGISTRIES)))
+]
+StoreField = Annotated[Registry, *read_by(read_store, shared_schema("Store", lambda: _kind_schema(STORES)))]

@@ -165,7 +165,7 @@ class GossipMember(Daemon):
         else:
             self._has_run_before = True
             self._member = Member(self.host, self.clock_s, key, pool.config, pool.shared)
-            self._observe(pool.shared.records[self.host])
+            self._report_membership_change(pool.shared.records[self.host])
         self._flush()
 
     def crashed(self) -> None:
@@ -194,7 +194,7 @@ class GossipMember(Daemon):
             self._flush()
             self.after(RETRY_JOIN_S, self._join)
 
-    def _observe(self, record: Record) -> None:
+    def _report_membership_change(self, record: Record) -> None:
         """Report a membership change to the invariant checkers."""
         if self.cluster.checks:
             state = MembershipState(
@@ -202,7 +202,7 @@ class GossipMember(Daemon):
             )
             self.cluster.observe(state)
 
-    def _exchange(self, to: str, packet: Packet, size_bytes: float) -> None:
+    def _send_push_pull(self, to: str, packet: Packet, size_bytes: float) -> None:
         def then(answer: Answer) -> None:
             if answer.outcome == "ok":
                 self.received(to, answer.message)
@@ -232,20 +232,20 @@ class GossipMember(Daemon):
                 elif reply is not None and isinstance(packet[0], (PushPullReply, StreamAck)):
                     reply(packet)
                 else:
-                    self._exchange(to, packet, size_bytes)
+                    self._send_push_pull(to, packet, size_bytes)
             member.outbox.clear()
         if member.changes:
             changes = member.changes[:]
             member.changes.clear()
             for record in changes:
-                self._observe(record)
+                self._report_membership_change(record)
                 if self._learned is not None:
                     self._learned(record)
         self._report_to_pool(member.roster.view if member.is_quiet else None)
         if self not in self._pool.resting:
-            self._arm()
+            self._arm_timer()
 
-    def _arm(self) -> None:
+    def _arm_timer(self) -> None:
         due_s = self.member.due_s
         if due_s < self._armed_s:
             if self._timer is not None:
@@ -275,11 +275,11 @@ class GossipMember(Daemon):
             return False
         quiescence = self.cluster.quiescence
         self._pool.resting.add(self)
-        quiescence.skipped[self] = self._resume
+        quiescence.skipped[self] = self._end_fast_forward
         self._timer = self._set_timer(until_s, quiescence.wake, (self,)) if until_s < inf else None
         return True
 
-    def _resume(self) -> None:
+    def _end_fast_forward(self) -> None:
         """End the fast-forward, and replay the last ticks, whose messages may still be in flight."""
         self._pool.resting.remove(self)
         if self._timer is not None:

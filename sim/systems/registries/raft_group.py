@@ -126,16 +126,16 @@ class RaftTicker:
     def tick(self, clock_s: float, pauses: Sequence[tuple[float, float]]) -> int:
         """Return the number of the latest tick. `pauses` lists all (start, end) pauses of the process so far."""
         for from_s, to_s in pauses[self._pauses_seen :]:
-            missed = self._passed(to_s) - max(self._passed(from_s), 0)
+            missed = self._ticks_elapsed(to_s) - max(self._ticks_elapsed(from_s), 0)
             self._first -= max(missed - 1, 0)
         self._pauses_seen = len(pauses)
-        return self._first + self._passed(clock_s)
+        return self._first + self._ticks_elapsed(clock_s)
 
     def due_s(self, tick: float) -> Any:
         """Return the clock time of a future tick, or of an array of ticks."""
         return self._start_s + (tick - self._first) * self._tick_s
 
-    def _passed(self, clock_s: float) -> int:
+    def _ticks_elapsed(self, clock_s: float) -> int:
         return floor((clock_s - self._start_s) / self._tick_s + 1e-6)
 
 
@@ -179,7 +179,7 @@ class RaftGroup:
         self.cluster.groups.found(first.host, initial)
         for _ in ("elected", "heard by all"):
             first.raft.tick(first.raft.due_tick)
-            self._exchange()
+            self._deliver_initial_messages()
         since_heartbeat = first.raft.random(self.timers.heartbeat_ticks)
         first.raft.checks_since_tick -= first.raft.random(first.raft.config.quorum_ticks)
         for member in self.members.values():
@@ -188,7 +188,7 @@ class RaftGroup:
             member.raft.tick(member.raft.now + since_heartbeat)
             member.founded()
 
-    def _exchange(self) -> None:
+    def _deliver_initial_messages(self) -> None:
         in_flight = [message for member in self.members.values() for message in member.process_instantly()]
         while in_flight:
             message = in_flight.pop(0)
@@ -300,7 +300,7 @@ class RaftLogReporter:
         self._ends, self._applied = {}, index
         stored = member.kept["raft"].term
         last = self._groups.last_entry(host)[1]
-        name, appended = member.group.name, self._appended(self._groups.parts(host), index)
+        name, appended = member.group.name, self._unreported_entries(self._groups.parts(host), index)
         event = MemberRestarted(member.now, name, host, member.raft.term, (index, term), appended, stored, last)
         member.cluster.observe(event)
 
@@ -308,23 +308,23 @@ class RaftLogReporter:
         member, raft = self._member, self._member.raft
         _, index = self._groups.committed(member.host)
         parts = self._groups.parts(member.host)
-        appended, applied = self._appended(parts, 0), _entries(parts, self._applied, index)
+        appended, applied = self._unreported_entries(parts, 0), _entries_after(parts, self._applied, index)
         self._applied = index
         name = member.group.name
         event = MemberState(member.now, name, member.host, raft.role, raft.term, index, appended, applied)
         member.cluster.observe(event)
 
-    def _appended(self, parts: Sequence[LogSegment], known: int) -> list[LogEntry]:
+    def _unreported_entries(self, parts: Sequence[LogSegment], known: int) -> list[LogEntry]:
         """Return the log entries after index `known` that have not been reported yet."""
         for part in parts:
             if part.epoch in self._ends:
                 known = max(known, min(part.last, self._ends[part.epoch]))
                 break
         self._ends = {part.epoch: part.last for part in parts}
-        return _entries(parts, known)
+        return _entries_after(parts, known)
 
 
-def _entries(parts: Sequence[LogSegment], known: int, last: float = inf) -> list[LogEntry]:
+def _entries_after(parts: Sequence[LogSegment], known: int, last: float = inf) -> list[LogEntry]:
     """Return the log entries after index `known`. An entry's content is identified by its leader's unique epoch."""
     return [
         LogEntry(part.term, index, part.epoch)

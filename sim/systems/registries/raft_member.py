@@ -254,7 +254,7 @@ class RaftMember(Daemon):
                 break
             self._finish(ready)
             self._report_state()
-        self._arm()
+        self._arm_timer()
 
     def _persisted(self, ready: Ready) -> None:
         self._advance_clock()
@@ -283,7 +283,7 @@ class RaftMember(Daemon):
         for message in messages:
             self.tell(self.group.address(message.receiver), message, MESSAGE_BYTES)
 
-    def _arm(self) -> None:
+    def _arm_timer(self) -> None:
         due_s = self._ticker.due_s(self.raft.due_tick)
         if due_s < self._armed_s:
             if self._timer is not None:

@@ -61,11 +61,11 @@ class Scrapes:
         for name, rows in self._rows.items():
             host, samples = self._cluster.hosts.find(name), self._samples[name]
             if host.up and not host.paused:
-                samples.append((now_s, self._counters(rows)))
+                samples.append((now_s, self._scrape_counters(rows)))
             while samples and samples[0][0] < now_s - self._window_s - SCRAPE_S:
                 samples.popleft()
 
-    def _counters(self, rows: Sequence[int]) -> np.ndarray:
+    def _scrape_counters(self, rows: Sequence[int]) -> np.ndarray:
         tables = self._cluster.env.tables
         outcomes = tables.state["stat"]["outcome"][rows, :, COHORT].sum(axis=0)
         bins = sum(tables.bins[row * BINS : (row + 1) * BINS].astype(np.int64) for row in rows)

@@ -82,11 +82,11 @@ class ScalingLimiter:
         self._changes: list[tuple[float, int]] = []
 
     def record_recommendation(self, now_s: float, count: int) -> None:
-        self._recommendations = [*_since(self._recommendations, now_s - MAX_WINDOW_S), (now_s, count)]
+        self._recommendations = [*_events_since(self._recommendations, now_s - MAX_WINDOW_S), (now_s, count)]
 
     def changed(self, now_s: float, by: int) -> None:
         if by:
-            self._changes = [*_since(self._changes, now_s - MAX_WINDOW_S), (now_s, by)]
+            self._changes = [*_events_since(self._changes, now_s - MAX_WINDOW_S), (now_s, by)]
 
     def allowed(self, now_s: float, running: int, recommended: int) -> int:
         """Return the replica count closest to `recommended` that the stabilization window and the policies allow."""
@@ -97,7 +97,7 @@ class ScalingLimiter:
         window_s = (usual.window_s or 0.0) if rules.window_s is None else rules.window_s
         steps = [
             sign * (count - running)
-            for _, count in [*_since(self._recommendations, now_s - window_s), (now_s, recommended)]
+            for _, count in [*_events_since(self._recommendations, now_s - window_s), (now_s, recommended)]
         ]
         reaches = [
             sign * (policy.reach(running - self._change_since(now_s - policy.period_s), sign) - running)
@@ -107,8 +107,8 @@ class ScalingLimiter:
         return running + sign * max(min(*steps, most), 0)
 
     def _change_since(self, time_s: float) -> int:
-        return sum(by for _, by in _since(self._changes, time_s))
+        return sum(by for _, by in _events_since(self._changes, time_s))
 
 
-def _since(events: list[tuple[float, int]], time_s: float) -> list[tuple[float, int]]:
+def _events_since(events: list[tuple[float, int]], time_s: float) -> list[tuple[float, int]]:
     return [event for event in events if event[0] > time_s + TIME_TOLERANCE_S]

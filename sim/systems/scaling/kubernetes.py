@@ -104,7 +104,7 @@ class HorizontalPodAutoscaler(Scaler):
         if self._is_first:
             self._limiter.record_recommendation(now_s, running)
             self._is_first = False
-        recommendations = list(self._recommendations(names))
+        recommendations = list(self._recommended_counts(names))
         recommended = max((count for count in recommendations if count is not None), default=None)
         if recommended is None or (None in recommendations and recommended < running):
             return
@@ -114,7 +114,7 @@ class HorizontalPodAutoscaler(Scaler):
         self._limiter.changed(now_s, self.running - running)
         self._new |= dict.fromkeys(set(self.names) - set(names), now_s)
 
-    def _recommendations(self, names: Sequence[str]) -> Iterator[int | None]:
+    def _recommended_counts(self, names: Sequence[str]) -> Iterator[int | None]:
         """Yield the desired instance count for each metric, or None where the metric is unavailable."""
         if self.cpu:
             yield self._recommend_by_cpu(names)

@@ -71,15 +71,15 @@ class ClusterAutoscaler:
             self._pods.absent.update(node.name for node in group.nodes)
             self._env.process(self._run(group))
 
-    def _key(self, name: str) -> np.uint64:
+    def _random_stream_key(self, name: str) -> np.uint64:
         tables = self._env.tables
         return stream_key(tables.model.run.seed, tables.replication, f"cluster autoscaler:{name}")
 
     def _run(self, group: ScalableNodeGroup) -> Process:
-        yield self._env.timeout(group.growth.scan_s * draw(self._key("scan"), 0))
+        yield self._env.timeout(group.growth.scan_s * draw(self._random_stream_key("scan"), 0))
         while True:
             self._grow(group)
-            self._shrink(group)
+            self._remove_idle_nodes(group)
             yield self._env.timeout(group.growth.scan_s)
 
     def _grow(self, group: ScalableNodeGroup) -> None:
@@ -99,13 +99,15 @@ class ClusterAutoscaler:
         self._asked_s = self._env.now
         self._asked[node] += 1
         self._cluster.record(NODE_SCALER, "node_requested", node)
-        yield self._env.timeout(float(draw_many(growth.provision, self._key(node), 1, self._asked[node])[0]))
+        yield self._env.timeout(
+            float(draw_many(growth.provision, self._random_stream_key(node), 1, self._asked[node])[0])
+        )
         self._coming.remove(node)
         self._pods.absent.remove(node)
         self._cluster.record(NODE_SCALER, NODE_ADDED, node)
         self._pods.schedule()
 
-    def _shrink(self, group: ScalableNodeGroup) -> None:
+    def _remove_idle_nodes(self, group: ScalableNodeGroup) -> None:
         """Remove nodes that were empty for `unneeded`, but not that soon after a scale-up
         (`--scale-down-delay-after-add`)."""
         now_s = self._env.now

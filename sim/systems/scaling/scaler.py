@@ -97,12 +97,12 @@ class Scaler(Hooked):
             self.cluster.pods.resize(self.service, count)
             return
         more = count - self.running
-        for name in self._spares(on=False)[: max(more, 0)]:
+        for name in self._spare_instances(on=False)[: max(more, 0)]:
             self.cluster.start_instance(name)
-        for name in self._spares(on=True)[::-1][: max(-more, 0)]:
+        for name in self._spare_instances(on=True)[::-1][: max(-more, 0)]:
             self.cluster.stop_instance(name)
 
-    def _spares(self, *, on: bool) -> list[str]:
+    def _spare_instances(self, *, on: bool) -> list[str]:
         return self.cluster.spares.of(self.service, on=on)
 
     def repeat(self, act: Callable[[], None], every_s: float, name: str) -> None:

@@ -80,7 +80,7 @@ def capacity(
                 raise DsimError("--over: cannot be combined with --out or with several --variant options; remove them")
             _search_range(scenario, claim, over[0], variant[0] if variant else None, stage, given, as_json)
             return
-        with executor_of(given.cluster) as executor, _progress(stage, given.quiet) as show_status:
+        with executor_of(given.cluster) as executor, _progress_line(stage, given.quiet) as show_status:
 
             def progress(attempt: SearchProgress) -> None:
                 show_status(attempt.text)
@@ -110,7 +110,7 @@ def _search_range(
     from sim.experiment.cluster import executor_of
     from sim.ui.report.screen import print_paragraph
 
-    with executor_of(given.cluster) as executor, _progress(stage, given.quiet) as show_status:
+    with executor_of(given.cluster) as executor, _progress_line(stage, given.quiet) as show_status:
         found = find_least(
             scenario, claim, over, variant=variant, executor=executor, progress=show_status, **given.plan
         )
@@ -129,7 +129,7 @@ def _search_range(
             print_rich(partial(print_paragraph, text=sentence))
 
 
-def _progress(stage: CommandStage, quiet: bool) -> AbstractContextManager[Callable[[str], None]]:
+def _progress_line(stage: CommandStage, quiet: bool) -> AbstractContextManager[Callable[[str], None]]:
     from sim.ui.cli.progress import status_line
 
     def searching() -> None:

@@ -56,7 +56,7 @@ def _print_version(wanted: bool) -> None:
         raise typer.Exit
 
 
-def _options(
+def _global_options(
     version: Annotated[
         bool, typer.Option("--version", callback=_print_version, is_eager=True, help="Print the version.")
     ] = False,
@@ -73,7 +73,7 @@ def build_app(wanted: str | None = None) -> typer.Typer:
         help="See how a distributed system behaves under load and failure.",
         epilog=EPILOG,
     )
-    built.callback()(_options)
+    built.callback()(_global_options)
     for name in [wanted] if wanted in COMMANDS else COMMANDS:
         built.command(name)(COMMANDS[name])
     return built

@@ -164,10 +164,10 @@ def _print(results: Results, comparison: Comparison, pictures: Sequence[Path], f
 
     print_comparison(results, comparison, console, full=full)
     print_output_paths(results, console, pictures)
-    print_hints(console, _hints(comparison, full))
+    print_hints(console, _option_hints(comparison, full))
 
 
-def _hints(comparison: Comparison, full: bool) -> list[str]:
+def _option_hints(comparison: Comparison, full: bool) -> list[str]:
     """Return hints about options that show more detail or decide open verdicts."""
     is_open = any(difference.primary and difference.more_replications for difference in comparison.differences)
     return [

@@ -58,7 +58,7 @@ def explain(
         if resolved:
             _print_resolved(model, as_json)
         elif as_json:
-            print_json(_document(scenario, variant))
+            print_json(_json_document(scenario, variant))
         else:
             print_rich(lambda console: _print(scenario, name, variant is None, console))
         for kind, path in pictures.items():
@@ -76,7 +76,7 @@ def _print(scenario: Scenario, name: str, others: bool, console: Console) -> Non
         console.print()
     for note in found:
         console.print(str(note), highlight=False, markup=False, soft_wrap=True)
-    if spelt := [f"{given} as {usual}" for given, usual in _spellings(scenario).items()]:
+    if spelt := [f"{given} as {usual}" for given, usual in _spelling_notes(scenario).items()]:
         console.print(f"\nRead: {'; '.join(spelt)}.", highlight=False, markup=False, soft_wrap=True)
     rest = [other for other in scenario.variants if other != name] if others else []
     if rest:
@@ -92,7 +92,7 @@ def _print(scenario: Scenario, name: str, others: bool, console: Console) -> Non
         console.print(f"{listed(names)}: {text}", highlight=False, markup=False)
 
 
-def _spellings(scenario: Scenario) -> dict[str, str]:
+def _spelling_notes(scenario: Scenario) -> dict[str, str]:
     """Return how each value with a non-standard spelling was interpreted."""
     from sim.model.forms.spellings import record_spellings
 
@@ -111,7 +111,7 @@ def _brief_explanation(found: Explanation) -> str:
     return " ".join((*found.outlook[:1], *found.verdict[:2]))
 
 
-def _document(scenario: Scenario, variant: str | None) -> dict[str, Any]:
+def _json_document(scenario: Scenario, variant: str | None) -> dict[str, Any]:
     """Return the JSON document for all variants, or only for the given one."""
     from dataclasses import asdict
 
@@ -122,7 +122,7 @@ def _document(scenario: Scenario, variant: str | None) -> dict[str, Any]:
     found = {name: explain_scenario(scenario, name).to_dict() for name in names}
     remarks = [asdict(note) | {"sentence": str(note)} for note in notes(scenario, names)]
     head = {"scenario": scenario.name, "baseline": scenario.baseline}
-    return head | {"variants": found, "notes": remarks, "read_as": _spellings(scenario)}
+    return head | {"variants": found, "notes": remarks, "read_as": _spelling_notes(scenario)}
 
 
 def _print_resolved(model: Any, as_json: bool) -> None:

@@ -63,9 +63,9 @@ def fit(
             unused = {"--sampled": sampled, "--rate": rate, "--same": same, "--since": since}
             if option := next((name for name, value in unused.items() if value), None):
                 raise DsimError(f"{option}: is for traces and metrics, and only load tests were given; leave it out")
-            _calibrate(given, out, full=full, as_json=as_json, quiet=quiet)
+            _run_calibration(given, out, full=full, as_json=as_json, quiet=quiet)
             return
-        with _progress(quiet) as progress:
+        with _progress_bar(quiet) as progress:
             found = fit_traces(
                 traces,
                 name=out.stem,
@@ -84,13 +84,13 @@ def fit(
             print_rich(lambda console: print_fit(found, str(out), console, full))
 
 
-def _calibrate(given: CalibrationInput, out: Path, *, full: bool, as_json: bool, quiet: bool) -> None:
+def _run_calibration(given: CalibrationInput, out: Path, *, full: bool, as_json: bool, quiet: bool) -> None:
     from dataclasses import replace
 
     from sim.importers.calibration.files import calibrate_file, calibrate_without_scenario
     from sim.ui.report.calibration import calibration_document, print_calibration
 
-    with _progress(quiet) as progress:
+    with _progress_bar(quiet) as progress:
         if given.scenario:
             calibration = calibrate_file(given.scenario, given.stages, progress=progress)
         else:
@@ -112,7 +112,7 @@ def _parse_aliases(texts: Sequence[str]) -> dict[str, str]:
 
 
 @contextmanager
-def _progress(quiet: bool) -> Iterator[Callable[[str, float], None]]:
+def _progress_bar(quiet: bool) -> Iterator[Callable[[str, float], None]]:
     """Yield a callback that shows a progress bar if stderr is a terminal."""
     from rich.console import Console
     from rich.progress import BarColumn, Progress, TaskProgressColumn, TextColumn

@@ -40,7 +40,7 @@ class Interrupts:
         self._seen = False
 
     def __enter__(self) -> Interrupts:
-        self._handlers = {number: signal.signal(number, self._remember) for number in SIGNALS}
+        self._handlers = {number: signal.signal(number, self._on_signal) for number in SIGNALS}
         self._hook = sys.unraisablehook
         sys.unraisablehook = self._ignore_interrupt
         return self
@@ -56,7 +56,7 @@ class Interrupts:
             signal.signal(number, handler)
         sys.unraisablehook = self._hook
 
-    def _remember(self, number: int, frame: FrameType | None) -> None:
+    def _on_signal(self, number: int, frame: FrameType | None) -> None:
         if not self._seen:
             self._seen = True
             raise KeyboardInterrupt

@@ -46,7 +46,7 @@ def lint(
         budget_s, work = read_budget(budget)
         scenario = given.read(file)
         tune_collector()
-        with executor_of(given.cluster) as executor, _progress(stage, given.quiet) as show_status:
+        with executor_of(given.cluster) as executor, _progress_line(stage, given.quiet) as show_status:
             found = lint_scenario(
                 scenario,
                 variant=variant,
@@ -67,7 +67,7 @@ def lint(
             raise typer.Exit(ExitStatus.VIOLATED if found.findings else ExitStatus.UNDECIDED)
 
 
-def _progress(stage: CommandStage, quiet: bool) -> AbstractContextManager[Callable[[str], None]]:
+def _progress_line(stage: CommandStage, quiet: bool) -> AbstractContextManager[Callable[[str], None]]:
     from sim.ui.cli.progress import status_line
 
     return status_line(quiet, stage.runs)

@@ -77,16 +77,16 @@ def list_(
         for path in plugins or []:
             load_plugin(path)
         if what is None:
-            _show(_gallery(), as_json, _print_gallery)
+            _print_listing(_gallery_scenarios(), as_json, _print_gallery)
         elif what in KINDS:
             import_module("sim.scenario")  # registers the syntax of some parameter types
             _show_kind(what, list(KINDS[what]()), as_json)
         elif not Path(what).exists() and (
-            in_folder := [listed for listed in _gallery() if _gallery_folder(listed) == what]
+            in_folder := [listed for listed in _gallery_scenarios() if _gallery_folder(listed) == what]
         ):
-            _show(in_folder, as_json, _print_titles)
+            _print_listing(in_folder, as_json, _print_titles)
         else:
-            _show(_in_folder(_folder(what)), as_json, _print_files)
+            _print_listing(_in_folder(_folder_to_list(what)), as_json, _print_files)
 
 
 # What the language offers ---------------------------------------------------------------------------------------------
@@ -100,13 +100,13 @@ def _hooked_entries(kinds: Mapping[str, type[Hooked]], written: str) -> Iterator
     for name, kind in sorted(kinds.items()):
         yield CatalogEntry(
             name,
-            _description(name, kind),
-            _parameters(kind.parameters, kind.one_of),
+            _kind_description(name, kind),
+            _parameter_descriptions(kind.parameters, kind.one_of),
             written.format(canonical_example(kinds, name)),
         )
 
 
-def _retries() -> Iterator[CatalogEntry]:
+def _retry_entries() -> Iterator[CatalogEntry]:
     """Yield the entry for explicit retry settings, and one for each preset that imitates a real client."""
     from sim.model.filters.clients import CLIENTS
     from sim.model.filters.retry import RetryFilter
@@ -114,17 +114,20 @@ def _retries() -> Iterator[CatalogEntry]:
     from sim.model.forms.policy import RETRY
 
     yield CatalogEntry(
-        "retry", _description("retry", RetryFilter), _parameters(RETRY), f"retry: {mapping_example(RETRY)}"
+        "retry",
+        _kind_description("retry", RetryFilter),
+        _parameter_descriptions(RETRY),
+        f"retry: {mapping_example(RETRY)}",
     )
     for name, settings in CLIENTS.items():
         keys = {key: str(value).replace("'", "") for key, value in settings.items()}
         yield CatalogEntry(name, f"retries failed calls as {name} does by default.", keys, f"retry: {name}", "retry")
 
 
-def _filters() -> Iterator[CatalogEntry]:
+def _filter_entries() -> Iterator[CatalogEntry]:
     from sim.model.filters import FILTERS
 
-    yield from _retries()
+    yield from _retry_entries()
     for stage, kinds in FILTERS.items():
         if stage != "retry":
             inside = {"filters": "filters: [{}]", "budget": "retry: {{attempts: 3, budget: {}}}"}
@@ -133,7 +136,7 @@ def _filters() -> Iterator[CatalogEntry]:
                 yield from (replace(entry, key=stage) for entry in _hooked_entries({name: kind}, written))
 
 
-def _description(name: str, kind: type) -> str:
+def _kind_description(name: str, kind: type) -> str:
     """Return a component's description: from its module's docstring if it is built in, otherwise from its class's."""
     documented = sys.modules[kind.__module__] if kind.__module__.startswith("sim.") else kind
     text = " ".join((inspect.getdoc(documented) or "").partition("\n\n")[0].split())
@@ -144,14 +147,14 @@ def _description(name: str, kind: type) -> str:
     ).strip()
 
 
-def _steps() -> Iterator[CatalogEntry]:
+def _step_entries() -> Iterator[CatalogEntry]:
     from sim.model.steps import STEP_FORMS
 
     for kind, form in STEP_FORMS.items():
         yield _form_entry(kind, form, f"{{{kind}: {(form.model_fields[kind].examples or ['…'])[0]}}}")
 
 
-def _faults() -> Iterator[CatalogEntry]:
+def _fault_entries() -> Iterator[CatalogEntry]:
     import sim.systems.failures as failures
     import sim.systems.stores  # noqa: F401 — some may have faults of their own
 
@@ -163,7 +166,7 @@ def _form_entry(kind: str, form: type[Form], example: str) -> CatalogEntry:
     from sim.model.forms.base import example_of, keys_of
 
     beside = {key: f"e.g. {example_of(form, key)}" for key in keys_of(form) if key != kind}
-    return CatalogEntry(kind, _description(kind, form), beside, example)
+    return CatalogEntry(kind, _kind_description(kind, form), beside, example)
 
 
 def _system_entries(kinds: Mapping[str, type[Registry]], written: str) -> Iterator[CatalogEntry]:
@@ -171,8 +174,8 @@ def _system_entries(kinds: Mapping[str, type[Registry]], written: str) -> Iterat
         versions = f" ({' or '.join(kind.names()[1:])})" if kind.names()[1:] else ""
         yield CatalogEntry(
             name + versions,
-            _description(name, kind),
-            _parameters(kind.parameters),
+            _kind_description(name, kind),
+            _parameter_descriptions(kind.parameters),
             written.format(_example_text(name, kind)),
         )
 
@@ -185,7 +188,7 @@ def _example_text(name: str, kind: type[Settings]) -> str:
     return f"{{{name}: {{{keys[0]}: {example(kind.parameters[keys[0]])}}}}}" if keys else name
 
 
-def _transports() -> Iterator[CatalogEntry]:
+def _transport_entries() -> Iterator[CatalogEntry]:
     from sim.model.forms.clients import TRANSPORTS
     from sim.model.forms.parameters import written_default
 
@@ -198,7 +201,10 @@ def _transports() -> Iterator[CatalogEntry]:
             )
         else:
             yield CatalogEntry(
-                name, _summary_line(kind), _parameters(kind.parameters), f"transport: {_example_text(name, kind)}"
+                name,
+                _summary_line(kind),
+                _parameter_descriptions(kind.parameters),
+                f"transport: {_example_text(name, kind)}",
             )
 
 
@@ -207,24 +213,24 @@ def _load_registry(module: str, registry: str) -> Any:
     return getattr(import_module(module), registry)
 
 
-def _distributions(module: str, registry: str) -> Iterator[CatalogEntry]:
+def _distribution_entries(module: str, registry: str) -> Iterator[CatalogEntry]:
     return (_distribution_entry(cls) for _, cls in sorted(_load_registry(module, registry).items()))
 
 
 KINDS: Mapping[str, Callable[[], Iterator[CatalogEntry]]] = {
     "policies": lambda: _hooked_entries(_load_registry("sim.model.balancing", "POLICIES"), "balance: {}"),
-    "filters": _filters,
+    "filters": _filter_entries,
     "limits": lambda: _hooked_entries(_load_registry("sim.model.limits", "LIMITS"), "limit: {}"),
     "scalers": lambda: _hooked_entries(_load_registry("sim.systems.scaling", "SCALERS"), "autoscale: {}"),
     "strategies": lambda: _hooked_entries(_load_registry("sim.systems.rollouts", "STRATEGIES"), "by: {}"),
-    "steps": _steps,
-    "faults": _faults,
+    "steps": _step_entries,
+    "faults": _fault_entries,
     "registries": lambda: _system_entries(_load_registry("sim.systems.registries", "REGISTRIES"), "registry: {}"),
     "stores": lambda: _system_entries(_load_registry("sim.systems.stores", "STORES"), "stores: {{mine: {}}}"),
-    "transports": _transports,
-    "distributions": lambda: _distributions("sim.core.distributions", "DISTRIBUTIONS"),
-    "arrivals": lambda: _distributions("sim.core.traffic", "ARRIVALS"),
-    "keys": lambda: _distributions("sim.core.traffic", "KEYS"),
+    "transports": _transport_entries,
+    "distributions": lambda: _distribution_entries("sim.core.distributions", "DISTRIBUTIONS"),
+    "arrivals": lambda: _distribution_entries("sim.core.traffic", "ARRIVALS"),
+    "keys": lambda: _distribution_entries("sim.core.traffic", "KEYS"),
 }
 
 
@@ -235,11 +241,14 @@ def _distribution_entry(cls: type[Parameterized]) -> CatalogEntry:
     lone = cls.parameters.get(cls.single or "")
     short = [f"{cls.name}({example(lone)})"] if lone and not lone.is_list else []
     return CatalogEntry(
-        cls.name, _summary_line(cls), _parameters(cls.parameters), " or ".join([*short, canonical_example(cls)])
+        cls.name,
+        _summary_line(cls),
+        _parameter_descriptions(cls.parameters),
+        " or ".join([*short, canonical_example(cls)]),
     )
 
 
-def _parameters(parameters: Mapping[str, Parameter], one_of: Sequence[str] = ()) -> dict[str, str]:
+def _parameter_descriptions(parameters: Mapping[str, Parameter], one_of: Sequence[str] = ()) -> dict[str, str]:
     """Return each parameter's description with its default. Exactly one of the parameters in `one_of` must be given."""
     from sim.model.forms.parameters import written_default
 
@@ -280,13 +289,13 @@ def _show_kind(kind: str, entries: list[CatalogEntry], as_json: bool) -> None:
 # Scenarios ------------------------------------------------------------------------------------------------------------
 
 
-def _gallery() -> list[ListedScenario]:
+def _gallery_scenarios() -> list[ListedScenario]:
     from sim.scenario.gallery import gallery
 
-    return [listed for file in gallery().values() for listed in _scenarios(file)]
+    return [listed for file in gallery().values() for listed in _scenarios_in_file(file)]
 
 
-def _folder(given: str) -> Path:
+def _folder_to_list(given: str) -> Path:
     """Return the folder to list. Raises: DsimError if it is not one."""
     from sim.core.errors import DsimError
     from sim.model.filters import FILTERS
@@ -305,13 +314,17 @@ def _in_folder(folder: Path) -> list[ListedScenario]:
     from sim.core.errors import DsimError
     from sim.scenario.files import SUFFIXES
 
-    found = [listed for file in sorted(folder.rglob("*")) if file.suffix in SUFFIXES for listed in _scenarios(file)]
+    found = [
+        listed for file in sorted(folder.rglob("*")) if file.suffix in SUFFIXES for listed in _scenarios_in_file(file)
+    ]
     if not found:
         raise DsimError(f"there are no scenarios in {folder}; give a folder that has some, or begin one: dsim new shop")
     return found
 
 
-def _show(found: list[ListedScenario], as_json: bool, render: Callable[[list[ListedScenario], Console], None]) -> None:
+def _print_listing(
+    found: list[ListedScenario], as_json: bool, render: Callable[[list[ListedScenario], Console], None]
+) -> None:
     if as_json:
         print_json({"scenarios": [asdict(listed) for listed in found]})
     else:
@@ -360,7 +373,7 @@ def _print_indented(console: Console, text: str, style: str = "", hanging: int =
     )
 
 
-def _scenarios(file: Path) -> Iterator[ListedScenario]:
+def _scenarios_in_file(file: Path) -> Iterator[ListedScenario]:
     """Yield the scenario in a file, or nothing if it is other YAML."""
     from sim.core.errors import DsimError
     from sim.scenario.files import read_scenario
@@ -372,9 +385,11 @@ def _scenarios(file: Path) -> Iterator[ListedScenario]:
         yield ListedScenario(str(file), "", "", "", str(error).splitlines()[0])
         return
     if "scenario" in tree:
-        yield ListedScenario(str(file), str(tree["scenario"]), _text(tree, "title"), _text(tree, "question"))
+        yield ListedScenario(
+            str(file), str(tree["scenario"]), _text_of_key(tree, "title"), _text_of_key(tree, "question")
+        )
 
 
-def _text(tree: Mapping[str, Any], key: str) -> str:
+def _text_of_key(tree: Mapping[str, Any], key: str) -> str:
     value = tree.get(key) or ""
     return (" ".join(map(str, value)) if isinstance(value, list) else str(value)).strip()

@@ -64,11 +64,11 @@ def print_json(document: object) -> None:
     """Print one JSON document, with null for nan and the string "inf" for infinity."""
     import json
 
-    json.dump(_finite(document), sys.stdout, indent=2, ensure_ascii=not is_unicode(), allow_nan=False)
+    json.dump(_replace_non_finite(document), sys.stdout, indent=2, ensure_ascii=not is_unicode(), allow_nan=False)
     print()
 
 
-def _finite(value: object) -> object:
+def _replace_non_finite(value: object) -> object:
     import math
 
     match value:
@@ -77,8 +77,8 @@ def _finite(value: object) -> object:
         case float() if math.isinf(value):
             return "inf" if value > 0.0 else "-inf"
         case dict():
-            return {key: _finite(item) for key, item in value.items()}
+            return {key: _replace_non_finite(item) for key, item in value.items()}
         case list() | tuple():
-            return [_finite(item) for item in value]
+            return [_replace_non_finite(item) for item in value]
         case _:
             return value

@@ -50,7 +50,7 @@ def play(
     with exit_status("the page was not opened"):
         opened, fragment = _read(file, changes or (), plugins or ())
         with listen(port) as listener:
-            _serve(opened, listener, _token(port), fragment, not no_browser)
+            _serve_page(opened, listener, _access_token(port), fragment, not no_browser)
 
 
 def _read(file: Path, changes: Sequence[str], plugins: Sequence[Path]) -> tuple[WatchedFile | LinkedSource, str]:
@@ -67,7 +67,7 @@ def _read(file: Path, changes: Sequence[str], plugins: Sequence[Path]) -> tuple[
     return LinkedSource(carried), fragment
 
 
-def _token(port: int | None) -> str:
+def _access_token(port: int | None) -> str:
     from sim.ui.page.token import new_token, persistent_token
 
     try:
@@ -96,7 +96,7 @@ def listen(port: int | None) -> socket:
     return listener
 
 
-def _serve(opened: WatchedFile | LinkedSource, listener: socket, token: str, fragment: str, browser: bool) -> None:
+def _serve_page(opened: WatchedFile | LinkedSource, listener: socket, token: str, fragment: str, browser: bool) -> None:
     """Serve the page until Ctrl-C."""
     from sim.ui.page.server import PageServer
     from sim.ui.page.session import PageSession

@@ -35,10 +35,10 @@ def schema(
         if out is None:
             print_json(document)
         else:
-            write_atomically(out, _text(document).encode())
+            write_atomically(out, _schema_text(document).encode())
 
 
-def _text(schema: dict[str, Any]) -> str:
+def _schema_text(schema: dict[str, Any]) -> str:
     """Return the schema with one definition per line, which halves its size and keeps diffs small."""
     lines = [
         f"{json.dumps(name)}: {json.dumps(definition, ensure_ascii=False)}"

@@ -48,7 +48,7 @@ def states(
         found = failure_states(scenario, variant, years=years, replications=replications, seed=seed)
         weighted = weigh(found) if requests else None
         if as_json:
-            print_json(_document(found, weighted))
+            print_json(_json_document(found, weighted))
         else:
             print_rich(lambda console: _print(found, weighted, console))
 
@@ -62,7 +62,7 @@ def _print(found: States, weighted: WeightedStates | None, console: Console) -> 
         console.print(sentence, highlight=False, markup=False)
 
 
-def _document(found: States, weighted: WeightedStates | None) -> dict[str, object]:
+def _json_document(found: States, weighted: WeightedStates | None) -> dict[str, object]:
     from sim.ui.report.states import states_sentences
 
     document: dict[str, object] = {

@@ -51,14 +51,14 @@ def sweep(
         if out is not None:
             _write(found, out)
         if as_json:
-            print_json(_document(found))
+            print_json(_json_document(found))
         elif not given.quiet:
             print_rich(lambda console: _print(found, out, console))
         if any(point.stopped for point in found.points):
             raise typer.Exit(ExitStatus.STOPPED)
 
 
-def _document(sweep: Sweep) -> object:
+def _json_document(sweep: Sweep) -> object:
     from sim.ui.report.sweep import sweep_sentences
 
     return {

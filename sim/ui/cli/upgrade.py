@@ -30,7 +30,7 @@ def upgrade(
             new, changes = upgraded(text, str(file))
             return encode_like(file.read_bytes(), new), changes
 
-        _rewrite(files, rewrite, check, "old names, which still work. dsim upgrade writes the current ones.")
+        _rewrite_files(files, rewrite, check, "old names, which still work. dsim upgrade writes the current ones.")
 
 
 def format_(
@@ -53,10 +53,12 @@ def format_(
             new, changes = formatted(text, file)
             return new.encode(), changes
 
-        _rewrite(files, rewrite, check, "other spellings, which work too. dsim format writes the usual ones.")
+        _rewrite_files(files, rewrite, check, "other spellings, which work too. dsim format writes the usual ones.")
 
 
-def _rewrite(files: list[Path], rewrite: Callable[[str, Path], tuple[bytes, list[str]]], check: bool, has: str) -> None:
+def _rewrite_files(
+    files: list[Path], rewrite: Callable[[str, Path], tuple[bytes, list[str]]], check: bool, has: str
+) -> None:
     """Rewrite or check files. `rewrite` returns a file's new content, and a sentence for each change."""
     from sim.experiment.folder import check_file, write_atomically
     from sim.scenario.files import read_scenario

@@ -73,7 +73,7 @@ def overlaps_any(key: str, keys: Iterable[str]) -> bool:
 def _static_knobs(scenario: Scenario, variant: str) -> Iterator[Knob]:
     wanted: list[tuple[KeyRange, str, Why]] = [(knob.range, knob.label, "declared") for knob in scenario.play]
     wanted.append((read_range(LOAD, LOADS, fine=True), "", "load"))
-    wanted += [(range_, "", "variants") for range_ in _differences(scenario, variant)]
+    wanted += [(range_, "", "variants") for range_ in _differing_key_ranges(scenario, variant)]
     seen: set[str] = set()
     for range_, label, why in wanted:
         knob = None if overlaps_any(range_.key, seen) else knob_of(scenario, variant, range_, why, label)
@@ -116,10 +116,10 @@ def own_value(scenario: Scenario, variant: str, key: str) -> str:
     found = value_of(tree, key)
     if found is None and key.startswith("services.") and ".calls." in key:
         found = value_of(tree, f"defaults.calls.{key.rpartition('.')[2]}")
-    return _default(key) or AS_IT_IS if found is None else to_inline_yaml(found)
+    return _default_value(key) or AS_IT_IS if found is None else to_inline_yaml(found)
 
 
-def _default(key: str) -> str | None:
+def _default_value(key: str) -> str | None:
     """Return the default value of a key, or None if it has no spelling."""
     last = key.rpartition(".")[2]
     return POLICY.get(last) or DEFAULTS.get(f"{key.partition('.')[0]}.{last}")
@@ -187,12 +187,12 @@ def _insert_own_value(range_: KeyRange, own: str) -> tuple[list[str], int]:
 # Differences between variants ---------------------------------------------------------------------------------------
 
 
-def _differences(scenario: Scenario, variant: str) -> Iterator[KeyRange]:
+def _differing_key_ranges(scenario: Scenario, variant: str) -> Iterator[KeyRange]:
     """Yield a range for each key in which the variants differ, with their values."""
     names = list(scenario.forms)
     for path, found in _differing_paths([scenario.forms[name].given for name in names], ()):
         key = ".".join(path)
-        missing = _default(key) or (AS_IT_IS if found[names.index(variant)] is None else "null")
+        missing = _default_value(key) or (AS_IT_IS if found[names.index(variant)] is None else "null")
         values = list(dict.fromkeys(missing if value is None else to_inline_yaml(value) for value in found))
         if all(amount_in_unit(value, "") is not None for value in values):
             values.sort(key=float)

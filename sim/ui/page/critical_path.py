@@ -65,9 +65,9 @@ class CriticalPath:
             self._calls.setdefault(span.parent, {}).setdefault(span.call, []).append(number)
         for tries in self._calls.get(-1, {}).values():
             self._follow_call(tries, end_s)
-            self._spend("pause", "", spans[tries[0]].sent_s - started_s)
+            self._add_segment("pause", "", spans[tries[0]].sent_s - started_s)
 
-    def _spend(self, activity: str, at: str, seconds: float) -> None:
+    def _add_segment(self, activity: str, at: str, seconds: float) -> None:
         if seconds > 0.0:
             part = PathSegment(activity, at)
             self.spent[part] = self.spent.get(part, 0.0) + seconds
@@ -78,32 +78,32 @@ class CriticalPath:
         while before := [n for n in tries if spans[n].sent_s < until_s]:
             last = max(before, key=lambda n: (min(spans[n].back_s, until_s), spans[n].outcome == "ok", n))
             ended_s = min(spans[last].back_s, until_s)
-            self._spend("pause", "", until_s - ended_s)
-            self._follow(last, ended_s)
+            self._add_segment("pause", "", until_s - ended_s)
+            self._follow_attempt(last, ended_s)
             until_s = spans[last].sent_s
 
-    def _follow(self, number: int, until_s: float) -> None:
+    def _follow_attempt(self, number: int, until_s: float) -> None:
         span = self._spans[number]
         at = span.instance
         if not at:
-            self._spend("shared", "", until_s - span.sent_s)
+            self._add_segment("shared", "", until_s - span.sent_s)
             return
         if span.ended_s < until_s:
             is_silent = span.outcome == "timeout"  # otherwise the response was in transit
             activity = "network" if not is_silent else "dead" if span.at_server == "killed" else "unheard"
-            self._spend(activity, at if is_silent else "", until_s - span.ended_s)
+            self._add_segment(activity, at if is_silent else "", until_s - span.ended_s)
             until_s = span.ended_s
         if span.arrived_s > until_s:
             activity = "dead" if span.at_server == "lost" else "silent"
-            self._spend(activity, at, until_s - span.sent_s)
+            self._add_segment(activity, at, until_s - span.sent_s)
             return
-        self._spend("network", "", span.arrived_s - span.sent_s)
+        self._add_segment("network", "", span.arrived_s - span.sent_s)
         begun_s = min(span.begun_s, until_s)
-        self._spend("line", at, begun_s - span.arrived_s)
+        self._add_segment("line", at, begun_s - span.arrived_s)
         worked_s = self._follow_work(number, begun_s, until_s)
         waited_s = min(max(span.waited_s - (begun_s - span.arrived_s), 0.0), worked_s)
-        self._spend("line", at, waited_s)
-        self._spend("work", at, worked_s - waited_s)
+        self._add_segment("line", at, waited_s)
+        self._add_segment("work", at, worked_s - waited_s)
 
     def _follow_work(self, number: int, begun_s: float, until_s: float) -> float:
         """Follow the calls that a task waited for, the last one first, and return the task's self time in seconds."""

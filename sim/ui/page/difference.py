@@ -218,14 +218,14 @@ def what_changed(
     """
     if before == now:
         return "The file was edited"
-    parts = list(_changes(before, now, knobs))
+    parts = list(_describe_changes(before, now, knobs))
     if before["variant"] == now["variant"]:  # another variant may have faults of its own
         parts += [name for name in faults_now if name not in faults]
         parts += [f"without “{name}”" for name in faults if name not in faults_now]
     return ", ".join(first_few(parts, MAX_LISTED_CHANGES))
 
 
-def _changes(before: State, now: State, knobs: Sequence[Mapping[str, Any]]) -> Iterator[str]:
+def _describe_changes(before: State, now: State, knobs: Sequence[Mapping[str, Any]]) -> Iterator[str]:
     if before["variant"] != now["variant"]:
         yield " → ".join(str(state["variant"]).replace("_", " ") for state in (before, now))
     known = {knob["key"]: knob for knob in knobs}

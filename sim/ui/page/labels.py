@@ -70,18 +70,18 @@ def label_of(key: str) -> str:
     section, *rest = key.split(".")
     parts = [part for part in rest if not part.isdecimal()]
     if section == "run" or not parts:
-        return _noun([section, *parts])
+        return _key_label([section, *parts])
     if section in ("registry", "chaos"):
-        return f"{_capitalized(section)}: {_noun(parts).lower()}"
+        return f"{_capitalized(section)}: {_key_label(parts).lower()}"
     if section == "defaults":
-        return _noun(parts) if parts[-1] == "balance" else _call_label(_noun(parts), "")
+        return _key_label(parts) if parts[-1] == "balance" else _call_label(_key_label(parts), "")
     if section == "failures":
-        label = {"at": "begins", "for": "lasts"}.get(parts[-1], _noun(parts).lower())
+        label = {"at": "begins", "for": "lasts"}.get(parts[-1], _key_label(parts).lower())
         return f"{parts[0]}: {label}"
     if section == "network":
-        return f"{_noun(parts)} {BETWEEN.get(parts[0], '')}".strip()
+        return f"{_key_label(parts)} {BETWEEN.get(parts[0], '')}".strip()
     if "calls" in parts[1:-1]:
-        return _call_label(_noun(parts), parts[parts.index("calls", 1) + 1])
+        return _call_label(_key_label(parts), parts[parts.index("calls", 1) + 1])
     if section == "traffic" and parts[-1] in TRIES:
         return "Tries per request"
     if parts[-1] == "reserve":
@@ -89,7 +89,7 @@ def label_of(key: str) -> str:
     if parts[-3:-2] == ["workers"]:
         return f"{_capitalized(parts[-2])} of {parts[0]}"
     owner = parts[-2] if parts[-3:-2] in (["channels"], ["endpoints"], ["queues"]) else parts[0]
-    return f"{_noun(parts)} of {owner}" if len(parts) > 1 else _capitalized(parts[0])
+    return f"{_key_label(parts)} of {owner}" if len(parts) > 1 else _capitalized(parts[0])
 
 
 def short_labels(keys: Sequence[str]) -> list[str]:
@@ -106,11 +106,11 @@ def _policy_label(key: str) -> tuple[str, str]:
     """Return the label of a call-policy key and the calls that it applies to; both are "" for other keys."""
     section, *rest = key.split(".")
     if section == "defaults":
-        return _noun(rest), "calls"
+        return _key_label(rest), "calls"
     if section == "services" and rest[1:2] == ["calls"]:
-        return _noun(rest), rest[2]
+        return _key_label(rest), rest[2]
     if section == "traffic" and rest[1] in CallPolicyForm.model_fields:
-        return _noun(rest), rest[0]
+        return _key_label(rest), rest[0]
     return "", ""
 
 
@@ -124,7 +124,7 @@ def value_label(key: str, value: str) -> str:
     if match := _SIMPLE_DISTRIBUTION.fullmatch(text):
         return value_label(key, match[2]) + (" on average" if match[1] == "exponential" else "")
     if match := _QUANTITY.fullmatch(text):
-        return _quantity(match[1], match[2])
+        return _format_quantity(match[1], match[2])
     if text.startswith(("{", "[")):
         return _short_label(plain_value(text)) or text
     return WORDS.get(text, text.replace("_", " ") if re.fullmatch(r"[a-z_]+", text) else text)
@@ -153,7 +153,7 @@ def _distinguishing_part(value: Any, others: Sequence[Any]) -> Any:
     } or value
 
 
-def _quantity(number: str, unit: str) -> str:
+def _format_quantity(number: str, unit: str) -> str:
     """Format a number with its unit: `200 ms`, `50 %`, `1,200/s`."""
     if unit in DURATIONS:
         match = _QUANTITY.fullmatch(format_duration(parse_duration(number + unit), 6))
@@ -163,7 +163,7 @@ def _quantity(number: str, unit: str) -> str:
     return f"{amount}{unit}" if unit.startswith("/") or not unit else f"{amount} {unit}"
 
 
-def _noun(parts: list[str]) -> str:
+def _key_label(parts: list[str]) -> str:
     group = next((part for part in parts[:-1] if part in GROUPS), "")
     if group:
         return f"{_capitalized(group)} {parts[-1].replace('_', ' ')}"

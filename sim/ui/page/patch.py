@@ -41,7 +41,7 @@ def patch_text(scenario: Scenario, state: State) -> str:
         return f"# Nothing is changed. This is the variant {state['variant']} as the file has it.\n"
     names = [f"{state['variant']}_changed", *(f"{state['variant']}_changed_{n}" for n in range(2, 200))]
     name = next(name for name in names if name not in scenario.variants)
-    entries = _entries(scenario, name, _patch(scenario, state["variant"], useful))
+    entries = _variant_entries(scenario, name, _merge_patch_for(scenario, state["variant"], useful))
     return "\n".join(
         [f"{VARIANTS}:", *(line for entry in entries.items() for line in entry_lines(*entry, STEP, STEP)), ""]
     )
@@ -55,8 +55,8 @@ def save(scenario: Scenario, state: State, name: str) -> str:
     """
     _check_name(scenario, name)
     path, mark, text = _read_unchanged_file(scenario)
-    patch = _patch(scenario, state["variant"], _effective_changes(scenario, state))
-    longer = _append_entries(text, VARIANTS, _entries(scenario, name, patch))
+    patch = _merge_patch_for(scenario, state["variant"], _effective_changes(scenario, state))
+    longer = _append_entries(text, VARIANTS, _variant_entries(scenario, name, patch))
     _verify_saved_text(scenario, state, name, longer)
     write_atomically(path, mark + longer.encode())
     return name
@@ -134,7 +134,7 @@ def _effective_changes(scenario: Scenario, state: State) -> dict[str, str]:
     return given
 
 
-def _patch(scenario: Scenario, variant: str, changes: Mapping[str, str]) -> dict[str, Any]:
+def _merge_patch_for(scenario: Scenario, variant: str, changes: Mapping[str, str]) -> dict[str, Any]:
     """Return the merge patch that turns the rest of the file into the variant with these changes.
 
     Both sides are taken as written. Validating a scenario renames aliases such as `max.poll.records`, and a comparison
@@ -168,7 +168,7 @@ def _merge_patch(base: Map, target: Map, place: kinds.SchemaNode) -> dict[str, A
     return dict.fromkeys(key for key in gone if key not in place.displaced_keys(base, patch)) | patch
 
 
-def _entries(scenario: Scenario, name: str, patch: Mapping[str, Any]) -> dict[str, Any]:
+def _variant_entries(scenario: Scenario, name: str, patch: Mapping[str, Any]) -> dict[str, Any]:
     """Return the entries to add to `variants`. A file without that section also gets its implicit baseline."""
     assert scenario.file is not None
     is_first = VARIANTS not in scenario.file.document.tree

@@ -86,7 +86,7 @@ class PrecomputedReport:
                     f"--over {range_.key}: changes nothing in this scenario; choose another key, or leave it out"
                 )
         self._knobs = {variant: [knob for knob in knobs if knob] for variant, knobs in found.items()}
-        self._moved = [_State(v, moved) for v in self.variants for moved in _positions(self._knobs[v])]
+        self._moved = [_State(v, moved) for v in self.variants for moved in _slider_combinations(self._knobs[v])]
         self.own: dict[str, SimulatedState] = {}
         """The results of each variant as written in the file."""
         self.structures: list[Figures] = []
@@ -117,7 +117,7 @@ class PrecomputedReport:
         for variant, result in self.own.items():
             others = {index: other for index, other in enumerate(self.own.values()) if other is not result}
             file = None if variant == self.variants[0] else self.own[self.variants[0]]
-            entry = self._entry(result, file, others)
+            entry = self._report_entry(result, file, others)
             entry["others"] = {
                 run.replication: {"view": run.replication, **run_timeline(result, run)}
                 for run in result.runs
@@ -148,7 +148,7 @@ class PrecomputedReport:
             )
             result.outlook = outlooks[group]
             result, _ = _with_messages(result, sampling_ratio(result.model, MESSAGE_SAMPLE))
-            found[number] = self._entry(result, own, {self.variants.index(state.variant): own})
+            found[number] = self._report_entry(result, own, {self.variants.index(state.variant): own})
             took_s[number] = sum(run.wall_s for run in experiment.runs)
             report_progress(len(found), _share_done(took_s, self.positions))
 
@@ -161,7 +161,7 @@ class PrecomputedReport:
         run_all(groups, take)
         self.states += [found[number] for number in sorted(found)]
 
-    def _entry(
+    def _report_entry(
         self, result: SimulatedState, file: SimulatedState | None, before: Mapping[int, SimulatedState]
     ) -> Figures:
         """Return the report's entry for one state. `before` maps indices in `states` to the states that can precede
@@ -190,7 +190,7 @@ def _share_done(took_s: Mapping[int, float], positions: int) -> float:
     return float(each_s[known].sum() / each_s.sum())
 
 
-def _positions(knobs: Sequence[Knob]) -> Iterator[dict[str, str]]:
+def _slider_combinations(knobs: Sequence[Knob]) -> Iterator[dict[str, str]]:
     """Yield every combination of slider positions except the file's own, as overrides."""
     count = prod(len(knob["positions"]) for knob in knobs)
     if count > MOST_POSITIONS:

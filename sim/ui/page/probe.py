@@ -64,14 +64,14 @@ async def probe(scenario: Scenario, variant: str, simulate: Simulate) -> list[Kn
     load = {LOAD: _other_load(usual)}
     bases = [({}, usual), (load, await _run(scenario, variant, load, simulate))]
     spent_s, effects = 0.0, dict[ProbeCandidate, float]()
-    for candidate in _candidates(scenario, variant, usual):
+    for candidate in _candidate_keys(scenario, variant, usual):
         if overlaps_any(candidate.range.key, known) or spent_s > BUDGET_S:
             continue
         for changes, base in bases:
             run = await _run(scenario, variant, {**changes, candidate.range.key: candidate.value}, simulate)
             if run is not None and base is not None:
                 spent_s += run.wall_s
-                effects[candidate] = max(effects.get(candidate, 0.0), _distance(base, run))
+                effects[candidate] = max(effects.get(candidate, 0.0), _run_difference(base, run))
     strong = sorted(
         (candidate for candidate in effects if effects[candidate] >= LEAST_EFFECT),
         key=lambda candidate: -effects[candidate],
@@ -90,12 +90,12 @@ async def _run(scenario: Scenario, variant: str, changes: dict[str, str], simula
     """Return a short run with the changes applied, or None if they are invalid."""
     try:
         changed = await asyncio.to_thread(scenario.changed, changes, [variant])
-        return await simulate(_shortened(changed.resolve(variant)), 0)
+        return await simulate(_shortened_model(changed.resolve(variant)), 0)
     except DsimError:
         return None
 
 
-def _shortened(model: Model) -> Model:
+def _shortened_model(model: Model) -> Model:
     """Return the model shortened to about `REQUESTS` requests, with its first scheduled fault in the middle."""
     sources = [source.arrivals for source in model.sources]
     rate = sum(process.mean_rate(model.run.duration_s) for process in sources if not isinstance(process, Closed))
@@ -111,7 +111,7 @@ def _shortened(model: Model) -> Model:
     return replace(model, run=plan, faults=tuple(faults), chaos=None)
 
 
-def _distance(one: Run, other: Run) -> float:
+def _run_difference(one: Run, other: Run) -> float:
     """Return how much two runs differ in availability and mean latency."""
     shares, means = [], []
     for run in (one, other):
@@ -126,7 +126,7 @@ def _distance(one: Run, other: Run) -> float:
 # Candidates ---------------------------------------------------------------------------------------------------------
 
 
-def _candidates(scenario: Scenario, variant: str, usual: Run) -> Iterator[ProbeCandidate]:
+def _candidate_keys(scenario: Scenario, variant: str, usual: Run) -> Iterator[ProbeCandidate]:
     """Yield the keys to try: call policies, and the size of the busiest service."""
     tree: Any = scenario.forms[variant].given
     prefixes = ["defaults.calls"] if "calls" in tree.get("defaults", {}) else []

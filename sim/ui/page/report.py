@@ -93,25 +93,25 @@ def _initial_metadata(precomputed: PrecomputedReport, ask: bool) -> dict[str, An
 def _detail_sections(precomputed: PrecomputedReport, results: Results, command: str) -> Iterator[str]:
     found = answers(results, MOST_SERVICES)
     if len(found) > 1:
-        yield _section("All variants", to_html(variants_grid(found)), comparison_html(results.compare()))
+        yield _html_section("All variants", to_html(variants_grid(found)), comparison_html(results.compare()))
     if claims := claim_lines(results):
-        yield _section("What the scenario expects", paragraph(claims))
+        yield _html_section("What the scenario expects", paragraph(claims))
     for answer in found:
         name = answer.variant if len(found) > 1 else "The evidence"
         alerts = "".join(f"<p><b>{escape(alert)}</b></p>" for alert in answer.alerts)
         lines = to_html(Grid("", ["", ""], [[label, text] for label, text in answer.lines.items()], names=2))
         services = to_html(services_grid(answer)) if answer.services else ""
-        yield _section(name, alerts, lines, services, _timeline_table(precomputed, answer.variant))
+        yield _html_section(name, alerts, lines, services, _timeline_table(precomputed, answer.variant))
     if results.notes:
-        yield _section("Notes on the file", *(paragraph([str(note)]) for note in results.notes))
-    yield _section("Run it again", *_reproduction_section(precomputed.scenario, results, command))
-    yield _section("The scenario", *_scenario(precomputed.scenario, precomputed.variants))
+        yield _html_section("Notes on the file", *(paragraph([str(note)]) for note in results.notes))
+    yield _html_section("Run it again", *_reproduction_section(precomputed.scenario, results, command))
+    yield _html_section("The scenario", *_scenario_html(precomputed.scenario, precomputed.variants))
     simplifications = simplifications_used(form.given for form in precomputed.scenario.forms.values())
     texts = (f"<p><b>{escape(entry.feature)}</b>: {escape(entry.text)}</p>" for entry in simplifications)
-    yield _section("What is simplified", *texts)
+    yield _html_section("What is simplified", *texts)
 
 
-def _section(title: str, *parts: str) -> str:
+def _html_section(title: str, *parts: str) -> str:
     body = _EMPTY_HEAD.sub("<td></td>", _EMPTY_HEADS.sub("", "".join(parts)))
     return f"<section><h2>{escape(title)}</h2>{body}</section>\n"
 
@@ -137,7 +137,7 @@ def _reproduction_section(scenario: Scenario, results: Results, command: str) ->
     yield f"<pre>{escape(command)}</pre>"
 
 
-def _scenario(scenario: Scenario, variants: Sequence[str]) -> Iterator[str]:
+def _scenario_html(scenario: Scenario, variants: Sequence[str]) -> Iterator[str]:
     for name, text in scenario.files.items():
         yield f"<details><summary>{escape(name)}</summary><pre>{escape(text)}</pre></details>"
     for variant in variants:

@@ -54,7 +54,7 @@ def request_trace(traced: Traced, at_s: float, window_s: float, slow: bool) -> d
     return {
         "source": requests["source"],
         "started_s": round(started_s, 6),
-        "took_s": _rounded(took_s),
+        "took_s": _round_time(took_s),
         "outcome": requests["outcome"],
         "sentence": sentence(spans, requests["outcome"], took_s, path.spent),
         "faults": _active_faults(traced, started_s, started_s + took_s),
@@ -99,11 +99,11 @@ def _span_json(span: AttemptSpan, started_s: float) -> dict[str, Any]:
         "what": span.endpoint,
         "attempt": int(span.attempt) or 1,
         "outcome": span.outcome,
-        **{name: _rounded(time_s - started_s) for name, time_s in times.items()},
+        **{name: _round_time(time_s - started_s) for name, time_s in times.items()},
     }
 
 
-def _rounded(seconds: float) -> float | None:
+def _round_time(seconds: float) -> float | None:
     """Round a time to microseconds; None if it is not finite."""
     return round(seconds, 6) if math.isfinite(seconds) else None
 

@@ -141,16 +141,16 @@ class PageServer:
             if opened.was_saved():
                 await asyncio.to_thread(opened.read)
 
-    def _versions(self) -> dict[str, int]:
+    def _state_versions(self) -> dict[str, int]:
         return {"file": self._session.opened.version, "knobs": self._session.probed}
 
     async def _changes(self) -> AsyncIterator[str]:
         """Yield server-sent events while a tab is open: `file` when the file changed, `knobs` when more were found."""
         self._tabs += 1
         try:
-            versions = self._versions()
+            versions = self._state_versions()
             for poll in count():
-                before, versions = versions, self._versions()
+                before, versions = versions, self._state_versions()
                 for event, number in versions.items():
                     if number != before[event]:
                         yield f"event: {event}\ndata: {number}\n\n"
@@ -169,7 +169,7 @@ async def _script(request: Request) -> Response:
 
 async def _ask(session: PageSession, question: PageRequest) -> Response:
     lines = session.ask(question.tab, question.wish)
-    return StreamingResponse((_json(line) + "\n" async for line in lines), media_type="application/x-ndjson")
+    return StreamingResponse((_to_json(line) + "\n" async for line in lines), media_type="application/x-ndjson")
 
 
 async def _journey(session: PageSession, question: PageRequest) -> Line:
@@ -204,7 +204,7 @@ class PageRequest:
             given = json.loads(body)
             return cls(
                 _parse_query(given),
-                _seconds(given.get("at_s", 0.0)),
+                _parse_seconds(given.get("at_s", 0.0)),
                 bool(given.get("slow")),
                 str(given.get("name", "")),
                 str(given.get("tab", "")),
@@ -233,11 +233,11 @@ def _parse_state(given: Any) -> State:
 
 def _parse_fault(given: Any) -> State:
     for_s = given.get("for_s")
-    times = {"at_s": _seconds(given["at_s"]), "for_s": None if for_s is None else _seconds(for_s)}
+    times = {"at_s": _parse_seconds(given["at_s"]), "for_s": None if for_s is None else _parse_seconds(for_s)}
     return {"do": str(given["do"]), "target": str(given["target"]), **times}
 
 
-def _seconds(given: Any) -> float:
+def _parse_seconds(given: Any) -> float:
     if not math.isfinite(seconds := float(given)):
         raise ValueError("not a time")
     return seconds
@@ -266,8 +266,8 @@ def _post_route(
 
 
 def _respond(line: Line, status: int = 200) -> Response:
-    return Response(_json(line), status, media_type="application/json")
+    return Response(_to_json(line), status, media_type="application/json")
 
 
-def _json(line: Line) -> str:
+def _to_json(line: Line) -> str:
     return json.dumps(line, allow_nan=False, separators=(",", ":"))

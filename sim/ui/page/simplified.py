@@ -56,7 +56,9 @@ def features_by_subject() -> dict[str, tuple[Feature, ...]]:
 def all_simplifications() -> tuple[Simplification, ...]:
     """Return the simplification of each feature that has one, as plain text."""
     return tuple(
-        Simplification(entry.name, tuple(tuple(key.split(": ")) for key in entry.keys), _plain(entry.simplification))
+        Simplification(
+            entry.name, tuple(tuple(key.split(": ")) for key in entry.keys), _strip_markdown(entry.simplification)
+        )
         for entries in features_by_subject().values()
         for entry in entries
         if entry.simplification
@@ -66,7 +68,7 @@ def all_simplifications() -> tuple[Simplification, ...]:
 def simplifications_used(documents: Iterable[Any]) -> list[Simplification]:
     """Return the simplifications of the features that these scenarios use; each is given as a plain mapping."""
     used: dict[str, set[Keys]] = {}
-    for path in (path for document in documents for path in _paths(document, ())):
+    for path in (path for document in documents for path in _used_key_paths(document, ())):
         used.setdefault(path[-1], set()).add(path)
 
     def is_used(pattern: Keys) -> bool:
@@ -75,27 +77,27 @@ def simplifications_used(documents: Iterable[Any]) -> list[Simplification]:
     return [entry for entry in all_simplifications() if any(map(is_used, entry.patterns))]
 
 
-def _paths(value: Any, path: Keys, *, has_names: bool = False) -> Iterator[Keys]:
+def _used_key_paths(value: Any, path: Keys, *, has_names: bool = False) -> Iterator[Keys]:
     """Yield the path of each key and kind in use, such as `exponential(8ms)`, without the names that people chose."""
     if isinstance(value, Mapping):
         for key, item in value.items():
             word = str(key).partition("@")[0]
             if has_names:
-                yield from _paths(item, path)
+                yield from _used_key_paths(item, path)
             elif word not in TEXTS and item is not None and not is_none(item):
                 yield (*path, word)
                 if (*path, word) == ("nodes",):
-                    yield from _paths(item, (word,), has_names=True)
+                    yield from _used_key_paths(item, (word,), has_names=True)
                 elif word not in REFERENCES and not word.endswith("_nodes"):
                     names_follow = word in NAMED or (word == "calls" and "services" in path)
-                    yield from _paths(item, (*path, word), has_names=names_follow)
+                    yield from _used_key_paths(item, (*path, word), has_names=names_follow)
     elif isinstance(value, list | tuple):
         for item in value:
-            yield from _paths(item, path)
+            yield from _used_key_paths(item, path)
     elif isinstance(value, str) and path[:1] != ("failures",) and (kind := _WORD.match(value)):
         yield (*path, kind[0])
 
 
-def _plain(text: str) -> str:
+def _strip_markdown(text: str) -> str:
     """Remove Markdown links and code marks."""
     return re.sub(r"\[([^]]+)\]\([^)]+\)", r"\1", text).replace("`", "")

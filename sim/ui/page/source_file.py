@@ -37,9 +37,9 @@ class WatchedFile:
         for plugin in (*plugins_of(self.path), *plugins):
             load_plugin(plugin)
         self._reading = Lock()
-        before = self._stamps([self.path.name])
+        before = self._file_signatures([self.path.name])
         self.scenario = self._load()
-        self._read = self._seen = self._stamps(_files(self.scenario)) | before
+        self._read = self._seen = self._file_signatures(_referenced_files(self.scenario)) | before
         self._read_s = time.monotonic()
 
     @property
@@ -54,7 +54,7 @@ class WatchedFile:
 
     def was_saved(self) -> bool:
         """Return whether there is a new version to read. Poll it: a file that is still changing must settle first."""
-        before, self._seen = self._seen, self._stamps(self._read)
+        before, self._seen = self._seen, self._file_signatures(self._read)
         is_due = bool(self.error) and time.monotonic() - self._read_s > RETRY_S
         return before == self._seen and (is_due or self._seen != self._read)
 
@@ -64,14 +64,14 @@ class WatchedFile:
             self._read_anew()
 
     def _read_anew(self) -> None:
-        error, scenario, before = self.error, self.scenario, self._stamps(self._read)
+        error, scenario, before = self.error, self.scenario, self._file_signatures(self._read)
         try:
             found, self.error = self._load(), ""
             if (found.files, found.models) != (scenario.files, scenario.models):
                 self.scenario = found
         except DsimError as problem:
             self.error = str(problem)
-        self._read = self._seen = self._stamps(_files(self.scenario)) | before
+        self._read = self._seen = self._file_signatures(_referenced_files(self.scenario)) | before
         self._read_s = time.monotonic()
         self.version += self.error != error or self.scenario is not scenario
 
@@ -80,18 +80,18 @@ class WatchedFile:
             raise DsimError(f"{self.path}: was deleted or renamed; the page continues when it is back")
         return load_text(read_scenario(self.path), str(self.path), self.changes, folder=self.path.parent)
 
-    def _stamps(self, names: Iterable[str]) -> Stamps:
-        return {name: _stamp(self.path.parent / name) for name in names}
+    def _file_signatures(self, names: Iterable[str]) -> Stamps:
+        return {name: _file_signature(self.path.parent / name) for name in names}
 
 
-def _files(scenario: Scenario) -> Iterator[str]:
+def _referenced_files(scenario: Scenario) -> Iterator[str]:
     """Yield the paths of all files that the scenario reads, relative to its folder."""
     for name, text in scenario.files.items():
         yield name
         yield from (str(Path(name).parent / data) for data in DATA.findall(text))
 
 
-def _stamp(file: Path) -> tuple[int, int, int] | None:
+def _file_signature(file: Path) -> tuple[int, int, int] | None:
     try:
         found = os.stat(file)
     except OSError:

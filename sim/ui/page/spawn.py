@@ -20,13 +20,13 @@ _ahead: list[subprocess.Popen[bytes]] = []
 
 def spawn() -> subprocess.Popen[bytes]:
     """Return a worker process that was started in advance, or a new one."""
-    return _ahead.pop() if _ahead else _new()
+    return _ahead.pop() if _ahead else _start_worker_process()
 
 
 @contextmanager
 def spawned_ahead() -> Iterator[None]:
     """Start worker processes early, so that they import the simulator while the server does. Unused ones are killed."""
-    _ahead.extend(_new() for _ in range(AHEAD))
+    _ahead.extend(_start_worker_process() for _ in range(AHEAD))
     try:
         yield
     finally:
@@ -35,7 +35,7 @@ def spawned_ahead() -> Iterator[None]:
                 process.kill()
 
 
-def _new() -> subprocess.Popen[bytes]:
+def _start_worker_process() -> subprocess.Popen[bytes]:
     """Start a worker process in its own session, so that Ctrl-C does not reach it."""
     command = [sys.executable, "-c", START.format(path=sys.path)]
     return subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, start_new_session=True)

@@ -68,7 +68,7 @@ class StateCache:
 
     def _recall_before(self, now: CachedState) -> CachedState | None:
         task = self._before._tasks.get(_cache_key(now.state)) if self._before else None
-        return None if task is None else _result(task)
+        return None if task is None else _cached_result(task)
 
     async def knobs(self, variant: str, sliders: Mapping[str, int]) -> list[Knob]:
         """Return a variant's knobs. User-added `sliders` come first; they map keys to the index of a number in the
@@ -128,12 +128,12 @@ def _new_state(scenario: Scenario, state: State) -> CachedState:
     return CachedState(state, model, [], [], given=given, outlook=outlook_if_shown(found, variant))
 
 
-def _result(task: asyncio.Task[Any]) -> CachedState | None:
+def _cached_result(task: asyncio.Task[Any]) -> CachedState | None:
     is_there = task.done() and not task.cancelled() and not task.exception()
     return task.result() if is_there and isinstance(task.result(), CachedState) else None
 
 
 def _memory_cost(task: asyncio.Task[Any]) -> int:
     """Return a measure of a cached state's memory use. A model without runs counts too, since sliders leave many."""
-    found = _result(task)
+    found = _cached_result(task)
     return len(found.model.nodes) + sum(len(run.scopes) for run in found.runs) if found else 0

@@ -130,14 +130,14 @@ def build_structure(model: Model) -> Structure:
     columns = _columns(model, calls)
     place = {column.name: number for number, column in enumerate(columns)}
     column_of = {service.name: place[_column_of(service, model.directories)[0]] for service in model.services}
-    rows = list(_rows(_occupied_machines(model, column_of)))
+    rows = list(_group_into_rows(_occupied_machines(model, column_of)))
     return Structure(
         model.run.duration_s,
         model.run.warmup_s,
         tuple(SourceBox(s.name, s.zone or ", ".join(r for r, _ in s.regions), s.slo_latency_s) for s in model.sources),
-        tuple(_row([machine.node for machine in machines]) for machines in rows),
+        tuple(_machine_row([machine.node for machine in machines]) for machines in rows),
         columns,
-        tuple(cell for number, machines in enumerate(rows) for cell in _cells(number, machines)),
+        tuple(cell for number, machines in enumerate(rows) for cell in _row_cells(number, machines)),
         calls,
     )
 
@@ -158,7 +158,7 @@ def _calls(model: Model) -> Iterator[CallArrow]:
 
 
 def _columns(model: Model, calls: Sequence[CallArrow]) -> tuple[ServiceColumn, ...]:
-    depth = _depths(model, calls)
+    depth = _call_depths(model, calls)
     kinds: dict[str, Kind] = {}
     for service in model.services:
         name, kind = _column_of(service, model.directories)
@@ -179,7 +179,7 @@ def _column_of(service: Service, directories: Iterable[Directory]) -> tuple[str,
     return service.name, "service"
 
 
-def _depths(model: Model, calls: Sequence[CallArrow]) -> dict[str, int]:
+def _call_depths(model: Model, calls: Sequence[CallArrow]) -> dict[str, int]:
     """Return each service's call depth. In a cycle, the service reached first comes first; uncalled services are
     last."""
     callers: dict[str, set[str]] = {}
@@ -226,7 +226,7 @@ def _occupied_machines(model: Model, column_of: dict[str, int]) -> list[_Machine
     return sorted(found, key=lambda machine: (regions[machine.node.region], zones[machine.node.zone]))
 
 
-def _rows(machines: Sequence[_Machine]) -> Iterator[list[_Machine]]:
+def _group_into_rows(machines: Sequence[_Machine]) -> Iterator[list[_Machine]]:
     """Group machines into rows, as few per row as the cell limit allows; identical ones in one zone are merged
     first."""
     alike: tuple[Callable[[_Machine], Hashable], ...] = (
@@ -253,14 +253,14 @@ def _cell_count(size: int, groups: Iterable[tuple[int, int]]) -> int:
     return sum(ceil(machines / size) * columns for machines, columns in groups)
 
 
-def _row(nodes: Sequence[Node]) -> MachineRow:
+def _machine_row(nodes: Sequence[Node]) -> MachineRow:
     zones, regions = {node.zone for node in nodes} - {DEFAULT_ZONE}, {node.region or "" for node in nodes}
     zone, region = (found.pop() if len(found) == 1 else "" for found in (zones, regions))
     name = nodes[0].name if len(nodes) == 1 else NumberedName.read(nodes[0].name).group or nodes[0].name
     return MachineRow(name, len(nodes), zone, region, sum(node.cores for node in nodes))
 
 
-def _cells(row: int, machines: Sequence[_Machine]) -> Iterator[Cell]:
+def _row_cells(row: int, machines: Sequence[_Machine]) -> Iterator[Cell]:
     for column in sorted({column for machine in machines for column in machine.runs}):
         runs = [machine.runs[column] for machine in machines if column in machine.runs]
         running, spare = ([name for instances in runs for name in instances[kind]] for kind in (0, 1))

@@ -43,7 +43,7 @@ def traffic_series(windows: Series, window_s: float) -> Figures:
         "starts_s": _compact(windows.start_s),
         "window_s": window_s,
         **{name: np.sum(values, axis=1).astype(int).tolist() for name, values in counts.items()},
-        "p50_s": _compact(np.fmax.reduce(_medians(columns), axis=1)),
+        "p50_s": _compact(np.fmax.reduce(_median_latencies(columns), axis=1)),
         "p99_s": _compact(np.fmax.reduce(columns["p99_s"], axis=1)),
         "each": dict(zip(sources.names, columns["offered"].T.astype(int).tolist(), strict=True)),
     }
@@ -52,7 +52,7 @@ def traffic_series(windows: Series, window_s: float) -> Figures:
 _COUNTS, _QUANTILES = ("offered", "good", "late", "failed"), ("p50_s", "p99_s")
 
 
-def _medians(columns: Mapping[str, np.ndarray]) -> np.ndarray:
+def _median_latencies(columns: Mapping[str, np.ndarray]) -> np.ndarray:
     """Return the median latency by window and class; for a single request, it is that request's latency."""
     alone = np.where(columns["ok"] == 1, columns["latency_mean_s"], math.inf)
     medians: np.ndarray = np.where(columns["ok"] + columns["failed"] == 1, alone, columns["p50_s"])
@@ -96,9 +96,9 @@ def cell_series(run: Run, system: Structure, out: Mapping[str, Sequence[Span]]) 
             _add(found, block, [first_of[broker_of[Endpoint.read(name).service]] for name in block.names])
     busy = found["utilization"] / np.maximum(running, 0.01)
     return {
-        "present": _rounded(found["in_system"]),
-        "waiting": _rounded(found["queue"]),
-        "busy": _rounded(np.minimum(busy, 1.0)),
+        "present": _rounded_lists(found["in_system"]),
+        "waiting": _rounded_lists(found["queue"]),
+        "busy": _rounded_lists(np.minimum(busy, 1.0)),
     }
 
 
@@ -120,7 +120,7 @@ def _share_within(run: Run, spans: Iterable[Span]) -> np.ndarray:
     return share
 
 
-def _rounded(values: np.ndarray) -> list[list[float]]:
+def _rounded_lists(values: np.ndarray) -> list[list[float]]:
     """Return the rounded values as one list per cell."""
     lists: list[list[float]] = np.round(values.T, DECIMALS).tolist()
     return lists

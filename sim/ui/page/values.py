@@ -49,7 +49,7 @@ def editable_numbers(scenario: Scenario, variant: str) -> list[EditableNumber]:
     scenario.resolve(variant)
     return [
         EditableNumber(key, place, found)
-        for key, value in _leaves(scenario.forms[variant].given, ())
+        for key, value in _leaf_values(scenario.forms[variant].given, ())
         for place, found in enumerate(_NUMBER.finditer(str(value)))
     ]
 
@@ -95,7 +95,7 @@ def edits(before: Any, now: Any, path: tuple[str, ...] = ()) -> Iterator[str]:
     """Yield the differences between two trees of a variant: `CPU time of api: 5 ms → 8 ms`."""
     if before == now or (path and path[0] in UNSIMULATED):
         return
-    old, new = _entries(before), _entries(now)
+    old, new = _child_entries(before), _child_entries(now)
     is_section = len(path) == 1 and None in (before, now) and bool(old or new)
     if is_section or (old and new and type(before) is type(now) and (isinstance(now, dict) or len(old) == len(new))):
         for part in {**old, **new}:
@@ -115,14 +115,14 @@ def edits(before: Any, now: Any, path: tuple[str, ...] = ()) -> Iterator[str]:
         yield f"{label_of(key)}: {' → '.join(texts if labels[0] == labels[1] else labels)}"
 
 
-def _entries(value: Any) -> dict[str, Any]:
+def _child_entries(value: Any) -> dict[str, Any]:
     items = value.items() if isinstance(value, dict) else enumerate(value) if isinstance(value, list) else ()
     return {str(part): item for part, item in items}
 
 
-def _leaves(value: Any, path: tuple[str, ...]) -> Iterator[tuple[str, Any]]:
+def _leaf_values(value: Any, path: tuple[str, ...]) -> Iterator[tuple[str, Any]]:
     if not isinstance(value, dict | list):
         yield ".".join(path), value
-    for part, item in _entries(value).items():
+    for part, item in _child_entries(value).items():
         if path or part not in UNSIMULATED:
-            yield from _leaves(item, (*path, part))
+            yield from _leaf_values(item, (*path, part))

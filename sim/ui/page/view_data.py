@@ -106,7 +106,7 @@ def state_json(
         "of": planned,
         "view": view,
         "answer": answer,
-        "outlook": _outlook(found.answer.first_lines),
+        "outlook": _outlook_paragraph(found.answer.first_lines),
         "cause": found.answer.cause and asdict(found.answer.cause),
         "unfolded": _expanded_groups(now.system, found.answer.cause),
         "changed": change,
@@ -120,7 +120,7 @@ def state_json(
     }
 
 
-def _outlook(lines: dict[str, str]) -> str:
+def _outlook_paragraph(lines: dict[str, str]) -> str:
     """Return the lines about unknowns and extrapolation as one paragraph, which appears below the headline."""
     starts = {"Saturation": "It ", "Extrapolated": "Extrapolated: ", "Replay": "Replay: "}
     return " ".join(f"{starts.get(label, '')}{text}." for label, text in lines.items())

@@ -67,7 +67,7 @@ class Worker:
 
     def work(self) -> None:
         Unit.before_compiling = staticmethod(lambda: self._reply("compiling"))
-        Thread(target=self._listen, daemon=True).start()
+        Thread(target=self._read_jobs, daemon=True).start()
         while True:
             job = self._waiting.get()
             self._present = job.number
@@ -75,7 +75,7 @@ class Worker:
             if job.payload and self._is_wanted():
                 self._do(job)
 
-    def _listen(self) -> None:
+    def _read_jobs(self) -> None:
         """Read jobs from the parent process, and exit when it has gone."""
         while True:
             try:

@@ -111,7 +111,7 @@ class WorkerPool:
             self._asking.appendleft(asking)
         else:
             self._asking.append(asking)
-        self._lend()
+        self._assign_idle_workers()
         try:
             return await asking
         except asyncio.CancelledError:
@@ -121,9 +121,9 @@ class WorkerPool:
 
     def _give_back(self, process: _Process) -> None:
         self._idle.append(process)
-        self._lend()
+        self._assign_idle_workers()
 
-    def _lend(self) -> None:
+    def _assign_idle_workers(self) -> None:
         while self._idle and self._asking:
             asking = self._asking.popleft()
             if not asking.cancelled():
@@ -146,7 +146,7 @@ class _Process:
 
     def start(self) -> None:
         self._process = spawn()
-        Thread(target=self._listen, args=(self._process, asyncio.get_running_loop()), daemon=True).start()
+        Thread(target=self._forward_replies, args=(self._process, asyncio.get_running_loop()), daemon=True).start()
 
     async def run(
         self, model: Model, replication: int, tracing: Tracing | None = None, watch: Watch = lambda windows: None
@@ -181,7 +181,7 @@ class _Process:
         """Send a job to the process. An empty job cancels the current run."""
         self._number += 1
         if self._process and self._process.stdin:
-            with suppress(OSError):  # it has ended: `_listen` will notice
+            with suppress(OSError):  # it has ended: `_forward_replies` will notice
                 self._process.stdin.write(pickle.dumps(WorkerJob(self._number, *payload)))
                 self._process.stdin.flush()
 
@@ -191,17 +191,17 @@ class _Process:
         elif process and process is self._process and self._heard < number:
             process.kill()
 
-    def _listen(self, process: subprocess.Popen[bytes], loop: asyncio.AbstractEventLoop) -> None:
+    def _forward_replies(self, process: subprocess.Popen[bytes], loop: asyncio.AbstractEventLoop) -> None:
         """Forward the process's replies to the event loop. This runs in a thread for as long as the process lives."""
         assert process.stdout
         with suppress(RuntimeError):  # the loop has ended
             with suppress(EOFError, OSError, pickle.UnpicklingError):
                 while True:
-                    loop.call_soon_threadsafe(self._take, pickle.load(process.stdout))
+                    loop.call_soon_threadsafe(self._handle_reply, pickle.load(process.stdout))
             process.wait()
             loop.call_soon_threadsafe(self._on_exit, process)
 
-    def _take(self, answer: WorkerReply) -> None:
+    def _handle_reply(self, answer: WorkerReply) -> None:
         self._heard, self._awake, self.compiling = answer.number, True, answer.kind == "compiling"
         if self._answer is None or self._answer.done() or answer.number != self._number:
             return

@@ -64,10 +64,13 @@ def answer(results: Results, source: str | None = None) -> style.Picture:
     many = len(order) > MAX_UNSORTED_VARIANTS  # then there is no room for single runs
     bimodal = [] if many else [outcome for outcome in results.fates() if outcome.source in names]
     with_it = {name: [v for v in order if v in results.variants_with(name)] for name in names}
-    estimates = {name: {v: _estimates(results, v, name) for v in variants} for name, variants in with_it.items()}
+    estimates = {name: {v: _class_estimates(results, v, name) for v in variants} for name, variants in with_it.items()}
     split = {(outcome.variant, outcome.source): outcome for outcome in bimodal}
     blocks = {
-        name: [_row(results, variant, name, known, split.get((variant, name))) for variant, known in by_variant.items()]
+        name: [
+            _variant_row(results, variant, name, known, split.get((variant, name)))
+            for variant, known in by_variant.items()
+        ]
         for name, by_variant in estimates.items()
     }
     row_in = CLOSE_ROW_IN if many else ROW_IN
@@ -98,7 +101,7 @@ def answer(results: Results, source: str | None = None) -> style.Picture:
     return figure
 
 
-def _estimates(results: Results, variant: str, source: str) -> Estimates:
+def _class_estimates(results: Results, variant: str, source: str) -> Estimates:
     """Return a class's estimates; with queues, latency and availability include each request's asynchronous work."""
     found = results.estimates(variant, source)
     if not results.has_queues:
@@ -110,28 +113,32 @@ def _estimates(results: Results, variant: str, source: str) -> Estimates:
     return {**found, **latency, "availability": done["done_share"]}
 
 
-def _row(
+def _variant_row(
     results: Results, variant: str, source: str, estimates: Estimates, bimodal: BimodalOutcome | None
 ) -> VariantRow:
     latency = {p: [estimates[f"latency_{p}_s"]] for p in LATENCIES}
     successful = {p: estimates[f"latency_{p}_ok_s"] for p in LATENCIES}
     if bimodal is None:
         return VariantRow(
-            variant, latency, _shares([results.of(variant)], source), in_percent(estimates["availability"]), successful
+            variant,
+            latency,
+            _outcome_shares([results.of(variant)], source),
+            in_percent(estimates["availability"]),
+            successful,
         )
     runs = [results.run_of(variant, replication) for group in bimodal.groups for replication in group.replications]
     scopes = [run.scope(run.all_work, source) for run in runs]
     for p, (together,) in latency.items():
         if not math.isnan(together.value):
             latency[p] = [Estimate(quantile(scope.latency.histogram, QUANTILES[p], scope.not_ok)) for scope in scopes]
-    shares = _shares([[run] for run in runs], source)
+    shares = _outcome_shares([[run] for run in runs], source)
     low, high = (in_percent(Estimate(end)) for end in (shares[:, 0].min(), shares[:, 0].max()))
     return VariantRow(
         variant, latency, shares, high if low == high else f"{low.removesuffix(' %')} to\n{high}", successful
     )
 
 
-def _shares(groups: Sequence[Sequence[Run]], source: str) -> np.ndarray:
+def _outcome_shares(groups: Sequence[Sequence[Run]], source: str) -> np.ndarray:
     """Return the shares of in-time, late and failed requests for each group of runs; shape (groups, 3)."""
     scopes = [[run.scope(run.all_work, source) for run in runs] for runs in groups]
     offered = np.array([sum(scope.wanted for scope in group) for group in scopes])

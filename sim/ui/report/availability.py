@@ -34,7 +34,7 @@ def availability_grids(results: Results) -> tuple[list[Grid], list[str]]:
         return [], []
     found = availability_reports(results)
     grids = [_availability_grid(results, found)]
-    sentences = [down_sentence(results), *_notes(found)]
+    sentences = [down_sentence(results), *_table_footnotes(found)]
     replications = {variant: len(results.of(variant)) for variant in results.variants}
     episodes = sum(len(run.faults) for run in results.runs) * len(results.sources)
     if episodes > MAX_EPISODES:
@@ -76,7 +76,7 @@ def _availability_grid(results: Results, found: Sequence[AvailabilityReport]) ->
         "downtimes": lambda report: write(report.downtimes / report.replications),
         "MTTR": lambda report: measured(report.mttr_s, "time"),
         "MTBF": lambda report: measured(report.mtbf_s, "time"),
-        "during": _causes,
+        "during": _format_causes,
     }
     title = "Availability: good requests, and downtimes per replication"
     grid = Grid.of(
@@ -116,7 +116,7 @@ def _burn_window(found: Iterable[AvailabilityReport]) -> str:
     return format_duration(float(f"{max(lengths):.3g}"))
 
 
-def _causes(account: AvailabilityReport) -> str:
+def _format_causes(account: AvailabilityReport) -> str:
     if not account.causes:
         return MISSING
     ranked = sorted(account.causes, key=lambda cause: -account.causes[cause])
@@ -124,7 +124,7 @@ def _causes(account: AvailabilityReport) -> str:
     return ", ".join(ranked[:CAUSES_SHOWN]) + (f" and {more} more" if more > 0 else "")
 
 
-def _notes(found: Sequence[AvailabilityReport]) -> list[str]:
+def _table_footnotes(found: Sequence[AvailabilityReport]) -> list[str]:
     """Return footnotes about missing or partial numbers, each once, with the classes and services that it concerns."""
     concerned: dict[str, dict[str, list[str]]] = {}
     for report in found:

@@ -55,7 +55,7 @@ def availability(
     run = results.run_of(variant, replication)
     model = results.models[variant]
     sources = [name for name in chosen_sources(results, source) if variant in results.variants_with(name)]
-    bars, hidden = _select_rows(_bars(run, model, sources), len(sources))
+    bars, hidden = _select_rows(_timeline_rows(run, model, sources), len(sources))
     height_in = SHARES_IN + ROW_IN * len(bars)
     figure = style.Picture(figsize=(style.WIDTH_IN, AROUND_IN + height_in), layout="constrained")
     shares, rows = figure.subplots(2, 1, sharex=True, height_ratios=[SHARES_IN, max(ROW_IN * len(bars), 0.4)])
@@ -69,7 +69,7 @@ def availability(
     return figure
 
 
-def _bars(run: Run, model: Outline, sources: Sequence[str]) -> list[TimelineRow]:
+def _timeline_rows(run: Run, model: Outline, sources: Sequence[str]) -> list[TimelineRow]:
     """Return the rows: the traffic classes, then each node followed by its instances."""
     lag_s = failure_lag_s(model)
     bars = []
@@ -78,7 +78,7 @@ def _bars(run: Run, model: Outline, sources: Sequence[str]) -> list[TimelineRow]
         all_of_them = replace(windows, measured=np.ones(len(windows.measured), bool))
         seen = uptime_history(run, all_of_them, model.faults, lag_s, DOWN_BELOW)
         bars.append(TimelineRow(name, {"down": [(episode.start_s, episode.end_s) for episode in seen.episodes]}))
-    states = _states(run, {fault.name: fault for fault in model.faults})
+    states = _downtime_spans(run, {fault.name: fault for fault in model.faults})
     for node in model.nodes:
         bars.append(TimelineRow(node.name, states.get(("node", node.name), {})))
         for service in model.services:
@@ -90,7 +90,7 @@ def _bars(run: Run, model: Outline, sources: Sequence[str]) -> list[TimelineRow]
     return bars
 
 
-def _states(run: Run, faults: Mapping[str, FaultOutline]) -> dict[tuple[str, str], dict[str, list[Span]]]:
+def _downtime_spans(run: Run, faults: Mapping[str, FaultOutline]) -> dict[tuple[str, str], dict[str, list[Span]]]:
     """Return the spans in which each node and instance was not fully up, by state."""
     states: dict[tuple[str, str], dict[str, list[Span]]] = {}
     until_s = run.end_s

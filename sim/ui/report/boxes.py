@@ -144,7 +144,7 @@ def _service_box(service: Service, model: Model, found: Explanation, own: dict[s
     bar = max(mine, key=lambda station: (station.limits, station.utilization), default=None)
     targets = [(f, n) for f in model.faults for n in _fault_targets(f, names, hosts)]
     several = f"{len(service.instances):,} × " if len(service.instances) > 1 else ""
-    lines = (several + _concurrency(service), _placement_text(service, hosts))
+    lines = (several + _format_concurrency(service), _placement_text(service, hosts))
     return Box(service.name, lines, bar, _box_lines([_fault_label(*target) for target in targets], FAULTS_SHOWN))
 
 
@@ -153,7 +153,7 @@ def _fault_targets(fault: Fault, names: set[str], hosts: set[str]) -> Iterator[s
     yield from (name for name in fault.nodes if name in hosts)
 
 
-def _concurrency(service: Service) -> str:
+def _format_concurrency(service: Service) -> str:
     match service.concurrency:
         case Threads(workers=workers, queue=queue):
             bound = "" if queue is None else f", queue {queue:,}"

@@ -63,7 +63,7 @@ def remarks(found: Capacities) -> list[str]:
     load_ratio = f"{_load_text(best, best.load.value)} is {words.factor(best.load.value)} the load in the file."
     by_text: dict[str, list[Capacity]] = {load_ratio: list(found.found)}
     for capacity in found:
-        for text in _remarks(capacity):
+        for text in _capacity_remarks(capacity):
             by_text.setdefault(text, []).append(capacity)
     return [
         text if len(about) == len(found.found) else f"{listed([capacity.variant for capacity in about])}: {text}"
@@ -71,7 +71,7 @@ def remarks(found: Capacities) -> list[str]:
     ]
 
 
-def _remarks(capacity: Capacity) -> Iterator[str]:
+def _capacity_remarks(capacity: Capacity) -> Iterator[str]:
     if capacity.outlook and (beyond := capacity.outlook.extrapolation(capacity.rate_per_s.value)):
         yield f"This is an extrapolation: {words.rate(capacity.rate_per_s.value)} is {beyond}."
     if capacity.across:
@@ -234,15 +234,15 @@ def capacity_document(found: Capacities) -> dict[str, Any]:
         "answers": answers(found),
         "notes": remarks(found),
         "variants": found.summary().reset_index().to_dict("records"),
-        "ranges": {one.variant: _range(one) for one in found},
+        "ranges": {one.variant: _range_across_unknowns(one) for one in found},
         "confirmations": {one.variant: one.confirmation and one.confirmation.document() for one in found},
-        "first_full": {capacity.variant: _stations(capacity) for capacity in found},
+        "first_full": {capacity.variant: _station_documents(capacity) for capacity in found},
         "curve": found.curve().to_dict("records"),
         "without": dict(found.without),
     }
 
 
-def _range(capacity: Capacity) -> dict[str, Any]:
+def _range_across_unknowns(capacity: Capacity) -> dict[str, Any]:
     """Return the range across the unknowns; without unknowns all three figures are equal."""
     amount = capacity.amount
     across = capacity.across or CapacityRange(amount, amount, amount)
@@ -256,7 +256,7 @@ def _range(capacity: Capacity) -> dict[str, Any]:
     }
 
 
-def _stations(capacity: Capacity) -> list[dict[str, Any]]:
+def _station_documents(capacity: Capacity) -> list[dict[str, Any]]:
     busiest = capacity.at.busiest
     if busiest is None:
         return []

@@ -36,7 +36,7 @@ def latency_columns(
     """
     is_successful = has_infinite_percentile(rows, family + "_{}_s", percentiles)
     label, suffix = (SUCCESSFUL, "ok_s") if is_successful else ("", "s")
-    return {f"{p}{label}": partial(_latency, f"{family}_{p}_{suffix}", spread) for p in percentiles}
+    return {f"{p}{label}": partial(_format_latency, f"{family}_{p}_{suffix}", spread) for p in percentiles}
 
 
 def latency_caption(headers: Iterable[str]) -> str:
@@ -44,5 +44,5 @@ def latency_caption(headers: Iterable[str]) -> str:
     return SUCCESSFUL_CAPTION if any(header.endswith(SUCCESSFUL) for header in headers) else ""
 
 
-def _latency(metric: str, spread: bool, row: Row) -> str:
+def _format_latency(metric: str, spread: bool, row: Row) -> str:
     return measured(row[metric], "time", spread=spread)

@@ -37,16 +37,16 @@ def discovery_grids(results: Results) -> tuple[list[Grid], list[str]]:
     has_led = any(_has_any(metrics, "unwritable", "elections") for metrics in found)
     leaders = LEADERS | (LOSSES if any(_has_any(metrics, "lost_writes") for metrics in found) else {})
     if has_discovery(results):
-        grids.append(_grid("Service discovery", found, DISCOVERY | (leaders if has_led else {})))
+        grids.append(_metrics_table("Service discovery", found, DISCOVERY | (leaders if has_led else {})))
         sentences.append(LEGEND)
         if by_fault := _by_fault(found):
             grids.append(by_fault)
         if any(metrics.times[time].unseen for metrics in found for time in ("detect", "converge_all", "back_all")):
             sentences.append(CENSORED)
     elif has_led:
-        grids.append(_grid("Leaders, per replication", found, leaders))
+        grids.append(_metrics_table("Leaders, per replication", found, leaders))
     if any(_has_any(metrics, "acquired", "accepted", "stale", "fenced") for metrics in found):
-        grids.append(_grid("Locks, per replication", found, LOCKS))
+        grids.append(_metrics_table("Locks, per replication", found, LOCKS))
         sentences.append(HANDOFF)
     return grids, sentences
 
@@ -108,7 +108,7 @@ def duration(metrics: MeanDuration) -> str:
     return measured(metrics.mean_s, "time") + (f" ({metrics.unseen} never)" if metrics.unseen else "")
 
 
-def _grid(title: str, found: Sequence[DiscoveryMetrics], columns: dict[str, Cell]) -> Grid:
+def _metrics_table(title: str, found: Sequence[DiscoveryMetrics], columns: dict[str, Cell]) -> Grid:
     return Grid.of(title, found, {"variant": lambda metrics: metrics.variant, **columns})
 
 

@@ -28,14 +28,14 @@ if TYPE_CHECKING:
 def document(results: Results) -> dict[str, Any]:
     """Return the JSON document of `dsim run --json`. A withheld or infinite number is null, and `reason` says why."""
     first = results.runs[0]
-    found = _plain(
+    found = _to_json_data(
         {
             "scenario": first.scenario,
             "seed": first.seed,
             "versions": results.origin.versions,
             "wall_s": results.wall_s,
             "directory": None if results.directory is None else str(results.directory),
-            "variants": {variant: _variant(results, variant) for variant in results.variants},
+            "variants": {variant: _variant_document(results, variant) for variant in results.variants},
             "warmup": None if results.warmup is None else asdict(results.warmup),
             "fates": [
                 {**asdict(outcome), "sentence": sentence} for outcome, sentence in bimodal_sentences(results).items()
@@ -76,12 +76,12 @@ def comparison_document(results: Results, comparison: Comparison) -> dict[str, A
             for difference in comparison.differences
         ],
         "notes": comparison.notes,
-        "across_unknowns": {entry.variant: _robustness(entry) for entry in comparison.robustness},
+        "across_unknowns": {entry.variant: _robustness_document(entry) for entry in comparison.robustness},
     }
-    return {**document(results), "comparison": _plain(found)}
+    return {**document(results), "comparison": _to_json_data(found)}
 
 
-def _robustness(entry: Robustness) -> dict[str, Any]:
+def _robustness_document(entry: Robustness) -> dict[str, Any]:
     causes = [unknown.key for unknown in entry.depends_on]
     verdicts = {"verdict": entry.verdict, **{str(corner): word for corner, word in entry.corners.items()}}
     return {"holds": entry.holds, **verdicts, "depends_on": causes, "sentence": entry.sentence}
@@ -95,7 +95,7 @@ def _answer(found: Answer, outlook: Outlook | None) -> dict[str, Any]:
     return {**data, "saturation_depends_on": [unknown.key for unknown in causes]}
 
 
-def _variant(results: Results, variant: str) -> dict[str, Any]:
+def _variant_document(results: Results, variant: str) -> dict[str, Any]:
     runs, found = results.of(variant), answer(results, variant)
     older = {"instance_hours": found.instance_hours, "lost_writes": found.lost_writes}  # keys that predate `extras`
     kinds = ("node", "disk", "link")
@@ -112,16 +112,16 @@ def _variant(results: Results, variant: str) -> dict[str, Any]:
     }
 
 
-def _plain(value: Any) -> Any:
+def _to_json_data(value: Any) -> Any:
     """Convert a value to JSON-compatible data, with None for numbers that are not finite."""
     match value:
         case float():
             return value if math.isfinite(value) else None
         case Estimate():
-            return _plain(asdict(value) | {"reason": value.reason or None})
+            return _to_json_data(asdict(value) | {"reason": value.reason or None})
         case dict():
-            return {key: _plain(item) for key, item in value.items()}
+            return {key: _to_json_data(item) for key, item in value.items()}
         case list() | tuple():
-            return [_plain(item) for item in value]
+            return [_to_json_data(item) for item in value]
         case _:
             return value

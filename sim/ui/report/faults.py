@@ -50,13 +50,13 @@ def episodes(results: Results) -> list[Episode]:
 
 def _display_names(results: Results, variant: str) -> dict[str, str]:
     """Return the display names of the faults that are grouped under their entry or under `chaos`."""
-    drawn = {name for name, _ in _chaos(results, variant).get("entries", ())}
+    drawn = {name for name, _ in _drawn_chaos_faults(results, variant).get("entries", ())}
     causes = causes_of(results.models[variant].faults)
     many = {cause for cause, count in Counter(causes.values()).items() if count > MAX_LISTED}
     return {name: CHAOS if name in drawn else cause for name, cause in causes.items() if name in drawn or cause in many}
 
 
-def _chaos(results: Results, variant: str) -> Mapping[str, Any]:
+def _drawn_chaos_faults(results: Results, variant: str) -> Mapping[str, Any]:
     """Return the faults that `chaos` drew, and its seed; empty without chaos."""
     return results.origin.models.get(variant, {}).get("chaos") or {}
 
@@ -75,7 +75,7 @@ def fault_sentences(results: Results) -> list[str]:
     for group in by_fault.values():
         scheduled = all(_is_scheduled(episode, results) for episode in group)
         if scheduled and len(group) <= MAX_LISTED and group[0].name != CHAOS:
-            sentences = [_sentence(episode, results) for episode in group]
+            sentences = [_episode_sentence(episode, results) for episode in group]
         else:
             by_clock = scheduled and not _declared_at_random(group[0], results)
             sentences = [
@@ -117,7 +117,7 @@ def _declared_at_random(episode: Episode, results: Results) -> bool:
     return any(f.name == episode.fault and f.at_random for f in results.models[episode.variants[0]].faults)
 
 
-def _sentence(episode: Episode, results: Results) -> str:
+def _episode_sentence(episode: Episode, results: Results) -> str:
     end = "the end" if episode.lasts else f"{episode.end_s:.6g} s"
     when = (
         f"at {episode.start_s:.6g} s" if episode.end_s == episode.start_s else f"from {episode.start_s:.6g} s to {end}"
@@ -141,7 +141,7 @@ def _fault_title(name: str, results: Results) -> str:
 
 def _episodes_title(group: list[Episode], results: Results) -> str:
     """Return `Fault “app dies”` or `Chaos with seed 7 (3 crash, 1 pause)`."""
-    chaos = _chaos(results, group[0].variants[0])
+    chaos = _drawn_chaos_faults(results, group[0].variants[0])
     if group[0].name != CHAOS or not chaos:
         return _fault_title(group[0].name, results)
     kinds = Counter(chaos_fault_kind(episode.fault) for episode in group)

@@ -101,7 +101,7 @@ def agreement_grid(found: Fit, most: int | None) -> Grid:
     return Grid.of("Recorded → simulated", found.agreements, columns, most=most, more="more: --full")
 
 
-def _grids(found: Fit, most: int | None) -> list[Grid]:
+def _agreement_tables(found: Fit, most: int | None) -> list[Grid]:
     grids = [services_grid(found, most), *([agreement_grid(found, most)] if found.agreements else [])]
     if calibration := found.calibration:
         grids += [stages_grid(calibration), *([changes_grid(calibration, most)] if calibration.changed else [])]
@@ -182,7 +182,7 @@ def print_fit(found: Fit, file: str, console: Console, full: bool) -> None:
         print_paragraph(console, text, "! ", indent=2)
     for text in (*forecast(found), *verdict(found)):
         print_paragraph(console, text)
-    print_parts(console, _grids(found, most))
+    print_parts(console, _agreement_tables(found, most))
     print_parts(console, undetermined_sentences(found.calibration) if found.calibration else ())
     if found.assumptions:
         print_parts(console, ["Your files cannot tell the following. Most influential first:"])
@@ -224,7 +224,7 @@ def fit_html(found: Fit) -> str:
         f"<li>{escape(a)}<br><code>{escape(b)}</code></li>"
         for a, b in questions(found, found.scenario.name, MAX_QUESTIONS)
     )
-    grids = "".join(map(to_html, _grids(found, ROWS_SHOWN)))
+    grids = "".join(map(to_html, _agreement_tables(found, ROWS_SHOWN)))
     head = f"<h4>{escape(found.recorded)}</h4>{paragraph([*found.warnings, *forecast(found), *verdict(found)])}"
     suspicions = "".join(
         f"<li>{escape(_suspicion_text(suspicion))}<br><code>{escape(suspicion['command'])}</code></li>"

@@ -56,7 +56,7 @@ def forest(comparison: Comparison) -> style.Picture:
     primary = [difference for difference in comparison.differences if difference.primary]
     known = [difference for difference in primary if math.isfinite(difference.difference.value)]
     metrics = list(dict.fromkeys(difference.metric for difference in known or primary))
-    rows = _rows(primary)
+    rows = _plot_rows(primary)
     height_in = AXIS_HEIGHT_IN + ROW_HEIGHT_IN * len(rows)
     figure, (panels,) = style.grid_of(1, len(metrics), height_in=height_in, sharey=True)
     for axes, metric in zip(panels, metrics, strict=True):
@@ -73,7 +73,7 @@ def forest(comparison: Comparison) -> style.Picture:
     return figure
 
 
-def _rows(differences: Sequence[Difference]) -> list[Row]:
+def _plot_rows(differences: Sequence[Difference]) -> list[Row]:
     """Return the plot's rows from top to bottom."""
     sources: dict[str, dict[Row, None]] = {}
     for difference in differences:
@@ -111,7 +111,7 @@ def _draw_row(axes: Axes, change: Difference, y: int, unit: DisplayUnit) -> None
     if change.difference.has_interval:
         ends = [change.difference.low / unit.scale, change.difference.high / unit.scale]
         axes.plot(ends, [y, y], color=sign.colour, linewidth=2.0, solid_capstyle="butt", label=change.variant)
-    axes.plot([value], [y], **_point(sign))
+    axes.plot([value], [y], **_marker_style(sign))
 
 
 def difference_label(change: Difference) -> str:
@@ -168,10 +168,10 @@ def _name_rows(axes: Axes, rows: Sequence[Row]) -> None:
             label.set_fontweight("bold")
 
 
-def _point(sign: VerdictStyle) -> dict[str, Any]:
+def _marker_style(sign: VerdictStyle) -> dict[str, Any]:
     face = sign.colour if sign.filled else "white"
     return {"color": sign.colour, "marker": sign.marker, "markersize": 6, "markerfacecolor": face, "linestyle": "none"}
 
 
 def _handle(sign: VerdictStyle) -> Line2D:
-    return Line2D([], [], label=sign.label, **_point(sign))
+    return Line2D([], [], label=sign.label, **_marker_style(sign))

@@ -33,12 +33,12 @@ def lag(results: Results) -> style.Picture:
         faults = episodes(PlotGroup(variant, variant, runs).alone(results))
         names = {"queue": "messages waiting", "oldest_s": "age of oldest, s"}
         for axes, (column, name) in zip(panels, names.items(), strict=True):
-            mean = _mean(runs, queue, column)
+            mean = _mean_queue_series(runs, queue, column)
             axes.plot((windows.start_s + windows.end_s)[: len(mean)] / 2, mean, color=style.SLOW, linewidth=2.0)
             axes.set_ylabel(name)
             axes.set_ylim(bottom=0)
             shade(axes, runs[0].warmup_s, until_s, faults)
-        most_s = float(_mean(runs, queue, "oldest_s").max())
+        most_s = float(_mean_queue_series(runs, queue, "oldest_s").max())
         label = variant if len(queues_in(runs[0])) == 1 else f"{variant}, {queue}"
         behind = f"up to {write(most_s, 'time')}" if most_s > 0.0 else "never"
         panels[0].set_title(f"{label}: {behind} behind")
@@ -53,7 +53,7 @@ def queues_in(run: Run) -> list[str]:
     return [name for name, _ in run.windows.of("queue")]
 
 
-def _mean(runs: Sequence[Run], queue: str, column: str) -> np.ndarray:
+def _mean_queue_series(runs: Sequence[Run], queue: str, column: str) -> np.ndarray:
     """Return a queue's column per window, averaged over the runs and cut to the shortest run."""
     found = [dict(run.windows.of("queue"))[queue][column] for run in runs]
     together: np.ndarray = np.mean([series[: min(map(len, found))] for series in found], axis=0)

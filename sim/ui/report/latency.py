@@ -66,7 +66,7 @@ def latency_ccdf(results: Results, source: str | None = None) -> style.Picture:
     """Plot the latency CCDF: one panel per traffic class (or only `source`), one curve per variant, two if bimodal."""
     names = chosen_sources(results, source)
     figure, axes = style.panels(len(names), columns=2, sharey=True)
-    curves = {name: _curves(results, name) for name in names}
+    curves = {name: _exceedance_curves(results, name) for name in names}
     looks = style.line_styles(list(dict.fromkeys(label for by_label in curves.values() for label in by_label)))
     ends = [curve.end for by_label in curves.values() for curve in by_label.values()]
     style.quantile_axis(axes[0], 0.7 * min(ends, default=0.01))
@@ -79,7 +79,7 @@ def latency_ccdf(results: Results, source: str | None = None) -> style.Picture:
     return figure
 
 
-def _curves(results: Results, source: str) -> dict[str, Exceedance]:
+def _exceedance_curves(results: Results, source: str) -> dict[str, Exceedance]:
     """Return the curves by label, omitting groups without a successful request."""
     groups = groups_of(results, source)
     curves = {group.label: exceedance([run.scope("source", source) for run in group.runs]) for group in groups}
@@ -90,7 +90,7 @@ def _draw(axes: Axes, curves: Mapping[str, Exceedance], looks: Mapping[str, Any]
     if not curves:
         axes.text(0.5, 0.5, "no request succeeded", transform=axes.transAxes, ha="center", color=style.GREY)
         return
-    style.logarithmic_times(axes, *_limits(list(curves.values())), ticks)
+    style.logarithmic_times(axes, *_latency_axis_limits(list(curves.values())), ticks)
     axes.set_xlabel("latency")
     for label, curve in curves.items():
         _draw_curve(axes, label, curve, looks[label])
@@ -106,7 +106,7 @@ def _draw_curve(axes: Axes, label: str, curve: Exceedance, look: Mapping[str, An
         axes.plot(*plateau, color=look["color"], linestyle=(0, (1, 1.5)), linewidth=1.2)
 
 
-def _limits(curves: Sequence[Exceedance]) -> tuple[float, float]:
+def _latency_axis_limits(curves: Sequence[Exceedance]) -> tuple[float, float]:
     """Return the range of the latency axis in seconds. Instant responses, such as client cache hits, lie left of it."""
     shown_s = np.concatenate([curve.latency_s[np.searchsorted(-curve.share, FAST_SHARE - 1) - 1 :] for curve in curves])
     shown_s = shown_s[shown_s > bin_edges()[1]]

@@ -48,7 +48,7 @@ def layered_layout(
     chains, height = _with_lanes(forward, layer, heights)
     order = _order_layers(chains, layer)
     y = _assign_heights(chains, order, height, gap)
-    lanes = {(a, b): [y[_lane(a, b, i)] for i in range(layer[a] + 1, layer[b])] for a, b in forward.edges}
+    lanes = {(a, b): [y[_lane_key(a, b, i)] for i in range(layer[a] + 1, layer[b])] for a, b in forward.edges}
     return LayeredLayout({n: layer[n] for n in graph}, {n: y[n] for n in graph}, lanes, back)
 
 
@@ -64,7 +64,7 @@ def _back_edges(graph: nx.DiGraph, roots: frozenset[Any]) -> frozenset[tuple[Any
     return frozenset(found)
 
 
-def _lane(a: Any, b: Any, layer: int) -> tuple[str, Any, Any, int]:
+def _lane_key(a: Any, b: Any, layer: int) -> tuple[str, Any, Any, int]:
     return ("lane", a, b, layer)
 
 
@@ -75,7 +75,7 @@ def _with_lanes(
     chains, height = nx.DiGraph(), dict(heights)
     chains.add_nodes_from(forward)
     for a, b in forward.edges:
-        passed = [_lane(a, b, i) for i in range(layer[a] + 1, layer[b])]
+        passed = [_lane_key(a, b, i) for i in range(layer[a] + 1, layer[b])]
         layer |= {lane: lane[3] for lane in passed}
         height |= dict.fromkeys(passed, LANE_HEIGHT)
         nx.add_path(chains, [a, *passed, b])
@@ -87,7 +87,7 @@ def _order_layers(chains: nx.DiGraph, layer: Mapping[Any, int]) -> list[list[Any
     order: list[list[Any]] = [[] for _ in range(max(layer.values(), default=0) + 1)]
     for node in chains:
         order[layer[node]].append(node)
-    best, fewest = order, _crossings(chains, order)
+    best, fewest = order, _count_crossings(chains, order)
     for sweep in range(SWEEPS):
         leftwards = sweep % 2 == 1
         order = [list(nodes) for nodes in order]
@@ -97,13 +97,13 @@ def _order_layers(chains: nx.DiGraph, layer: Mapping[Any, int]) -> list[list[Any
             own = {node: place[node] for node in nodes}
             means = {n: float(np.mean([place[o] for o in neighbours(n)] or [own[n]])) for n in nodes}
             nodes.sort(key=means.__getitem__)
-        crossings = _crossings(chains, order)
+        crossings = _count_crossings(chains, order)
         if crossings < fewest:
             best, fewest = order, crossings
     return best
 
 
-def _crossings(chains: nx.DiGraph, order: list[list[Any]]) -> int:
+def _count_crossings(chains: nx.DiGraph, order: list[list[Any]]) -> int:
     place = {node: i for row in order for i, node in enumerate(row)}
     total = 0
     for row in order:
@@ -118,17 +118,17 @@ def _assign_heights(
     """Return heights that keep each layer's order and spacing, and are close to those of the neighbours."""
     y: dict[Any, float] = {}
     for nodes in order:
-        offsets = _offsets(nodes, height, gap)
+        offsets = _minimum_offsets(nodes, height, gap)
         y |= {node: -offset + offsets[-1] / 2.0 for node, offset in zip(nodes, offsets, strict=True)}
     for sweep in range(SWEEPS):
         for nodes in order if sweep % 2 == 0 else reversed(order):
             wish = [float(np.mean([y[o] for o in nx.all_neighbors(chains, n)] or [y[n]])) for n in nodes]
-            y |= dict(zip(nodes, _kept_apart(wish, _offsets(nodes, height, gap)), strict=True))
+            y |= dict(zip(nodes, _kept_apart(wish, _minimum_offsets(nodes, height, gap)), strict=True))
     middle = (max(y.values()) + min(y.values())) / 2.0 if y else 0.0
     return {node: value - middle for node, value in y.items()}
 
 
-def _offsets(nodes: list[Any], height: Mapping[Any, float], gap: float) -> np.ndarray:
+def _minimum_offsets(nodes: list[Any], height: Mapping[Any, float], gap: float) -> np.ndarray:
     """Return each node's minimum distance below the first."""
     steps = [(height[a] + height[b]) / 2.0 + gap for a, b in pairwise(nodes)]
     return np.concatenate([[0.0], np.cumsum(steps)])

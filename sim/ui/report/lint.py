@@ -81,7 +81,7 @@ def evidence_rows(finding: LintFinding) -> list[tuple[str, str]]:
     return [*rows, (f"{'the same with' if finding.calm else 'with'} {finding.cure.text}", describe(finding.cured))]
 
 
-def _groups(found: Lint, full: bool) -> Iterator[tuple[LintFinding, list[LintFinding]]]:
+def _group_findings(found: Lint, full: bool) -> Iterator[tuple[LintFinding, list[LintFinding]]]:
     """Yield the worst finding of each kind, with the other findings of that kind."""
     kinds: dict[object, list[LintFinding]] = {}
     for number, finding in enumerate(found.findings):
@@ -150,7 +150,7 @@ def print_lint(found: Lint, console: Console, full: bool) -> None:
     if first:
         console.print()
     print_paragraph(console, verdict(found))
-    groups = list(_groups(found, full))
+    groups = list(_group_findings(found, full))
     for number, (entry, others) in enumerate(groups, 1):
         console.print()
         _print_finding(found, entry, number, console)
@@ -241,7 +241,7 @@ def lint_document(found: Lint) -> dict[str, Any]:
 def lint_html(found: Lint) -> str:
     """Return the result of `sim.lint` as HTML, for a notebook."""
     items = []
-    for finding, others in _groups(found, False):
+    for finding, others in _group_findings(found, False):
         rows = "".join(
             f"<tr><td>{escape(when)}</td><td>{escape(figure)}</td></tr>" for when, figure in evidence_rows(finding)
         )

@@ -108,9 +108,9 @@ class _NetworkDrawing:
             marker, colour = ("o", style.BLUE) if used else ("s", style.GREY)
             self.sheet.axes.plot(x, y, marker, markersize=5 if many else 9, color=colour, zorder=BOXES)
             if not many or (used and len(hosts) <= MOST_NAMED):
-                self._name(self.places[name], x, y, turned=is_dense and used)
+                self._draw_name(self.places[name], x, y, turned=is_dense and used)
 
-    def _name(self, place: NetworkLocation, x: float, y: float, *, turned: bool) -> None:
+    def _draw_name(self, place: NetworkLocation, x: float, y: float, *, turned: bool) -> None:
         look: dict[str, Any] = {"ha": "center", "va": "top", "color": style.BLACK}
         if turned:
             self.sheet.text(x, y - 0.12, "  ".join([place.name, *place.lines]), rotation=90, **look)
@@ -146,10 +146,10 @@ class _NetworkDrawing:
     def wires(self) -> None:
         """Draw the links and the legend; the boxes must have been drawn first."""
         for wire in self.drawn:
-            self._wire(wire)
-        self._legend()
+            self._draw_link(wire)
+        self._draw_legend()
 
-    def _wire(self, wire: DrawnLink) -> None:
+    def _draw_link(self, wire: DrawnLink) -> None:
         (x0, y0), (x1, y1) = (self.positions[end] for end in wire.ends)
         colour = style.VERMILLION if wire.is_full else self.looks.get(wire.look, style.GREY)
         bend = 0.12 if wire.one_way else 0.0
@@ -170,7 +170,7 @@ class _NetworkDrawing:
     def _legend_in(self) -> float:
         return 0.2 * (len(self.looks) or 1)
 
-    def _legend(self) -> None:
+    def _draw_legend(self) -> None:
         """Draw the legend of link colours, or only the number of links if there are too many kinds to label."""
         kinds = len({wire.look for wire in self.drawn})
         if self.looks:

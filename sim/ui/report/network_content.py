@@ -46,7 +46,7 @@ def link_label(link: Link) -> str:
 def vertices(model: Model) -> dict[str, NetworkLocation]:
     """Return the vertices of a network graph, in its order."""
     places = {site: NetworkLocation(site) for pair in model.network.links for site in pair}
-    _add_occupants(places, ((node.site, node.name) for node in model.nodes), _clients(model))
+    _add_occupants(places, ((node.site, node.name) for node in model.nodes), _client_sites(model))
     return places
 
 
@@ -55,7 +55,7 @@ def zones(model: Model) -> dict[str, NetworkLocation]:
     zone_of = {node.site: node.zone for node in model.nodes}
     regions = {node.zone: node.region or "" for node in model.nodes}
     regions |= {clients_site(region): region for source in model.sources for region, _ in source.regions}
-    clients = [(zone_of.get(site, site), name) for site, name in _clients(model)]
+    clients = [(zone_of.get(site, site), name) for site, name in _client_sites(model)]
     names = dict.fromkeys([*sorted(regions), *(zone for zone, _ in clients)])
     places = {name: NetworkLocation(name, region=regions.get(name, "")) for name in names}
     for zone, place in places.items():
@@ -95,7 +95,7 @@ def _merge_directions(looks: dict[tuple[str, str], DrawnLink]) -> Iterator[Drawn
             yield DrawnLink((a, b), wire.look, False, max(wire.busy, back.busy), wire.is_full or back.is_full)
 
 
-def _clients(model: Model) -> list[tuple[str, str]]:
+def _client_sites(model: Model) -> list[tuple[str, str]]:
     return [(site, source.name) for source in model.sources for site in source.sites]
 
 

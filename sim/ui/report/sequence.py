@@ -83,7 +83,7 @@ def sequence(
         shown[0].sent_s,
         max(record.sent_s if record.arrived_s is None else record.arrived_s for record in shown),
     )
-    roles = {lane: _roles(lane, trace, control, last_s) for lane in lanes}
+    roles = {lane: _role_changes(lane, trace, control, last_s) for lane in lanes}
     scale = _scale(shown, roles, first_s, last_s)
     height_in = min(AROUND_IN + STEP_IN * float(scale.y[-1]), TALLEST_IN)
     figure = style.Picture(figsize=(style.WIDTH_IN, height_in), layout="constrained")
@@ -141,7 +141,7 @@ def label_of(message: Any) -> str:
     return f"{kind_of(message)} t{term}" if term else kind_of(message)
 
 
-def _roles(
+def _role_changes(
     lane: str, trace: Sequence[MessageRecord], control: pd.DataFrame | None, last_s: float
 ) -> list[tuple[float, str]]:
     """Return a member's role changes as (time, role), in time order."""

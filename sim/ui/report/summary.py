@@ -46,7 +46,7 @@ def print_summary(results: Results, console: Console, *, full: bool = False) -> 
     print_first_lines(simplified_lines(found), console)
     print_notes(results, console)
     if len(found) == 1:
-        print_parts(console, _details(found[0]))
+        print_parts(console, _detail_tables(found[0]))
     print_claims(results, console)
     notes = dict.fromkeys(note for answer in found for note in answer.all_traffic.notes)
     if notes:
@@ -112,15 +112,15 @@ def outlier_lines(found: Sequence[Answer]) -> list[LabelledLine]:
     texts = [f"In {answer.variant}, {minorities_sentence(answer.minorities)}" for answer in affected[:MOST_BLOCKS]]
     if rest := [answer.variant for answer in affected[MOST_BLOCKS:]]:
         texts.append(f"Also in {listed(first_few(rest, MOST_BLOCKS))}")
-    return _labelled(WORST_HIT, texts)
+    return _labelled_lines(WORST_HIT, texts)
 
 
 def simplified_lines(found: Sequence[Answer]) -> list[LabelledLine]:
     """Return at most two lines about the simplifications that matter in any of these variants."""
-    return _labelled(SIMPLIFIED, most_important(text for answer in found for text in answer.simplifications))
+    return _labelled_lines(SIMPLIFIED, most_important(text for answer in found for text in answer.simplifications))
 
 
-def _labelled(label: str, texts: Sequence[str]) -> list[LabelledLine]:
+def _labelled_lines(label: str, texts: Sequence[str]) -> list[LabelledLine]:
     return [("" if number else label, text) for number, text in enumerate(texts)]
 
 
@@ -186,7 +186,7 @@ def last_cells(first: Answer, busy: str) -> dict[str, Cell]:
 
     def extras(*, costs: bool) -> dict[str, Cell]:
         measures = [MEASURES[name] for name in first.extras if MEASURES[name].is_cost == costs]
-        return {measure.label: partial(_extra, measure) for measure in measures}
+        return {measure.label: partial(_format_extra_measure, measure) for measure in measures}
 
     return {
         **extras(costs=False),
@@ -196,7 +196,7 @@ def last_cells(first: Answer, busy: str) -> dict[str, Cell]:
     }
 
 
-def _extra(measure: Measure, summary: Answer) -> str:
+def _format_extra_measure(measure: Measure, summary: Answer) -> str:
     return measure.text(summary.extras[measure.name].estimate, spread=False)
 
 
@@ -225,7 +225,7 @@ def with_caption(grid: Grid, found: Sequence[Answer]) -> Grid:
     return replace(grid, caption="; ".join(filter(None, texts)))
 
 
-def _details(answer: Answer) -> list[Grid]:
+def _detail_tables(answer: Answer) -> list[Grid]:
     """Return the tables of traffic classes (if there are several), services and channel workers."""
     grids = [services_grid(answer)] if answer.services else []
     grids += [workers_grid(answer)] if answer.workers else []
@@ -293,5 +293,5 @@ def results_html(results: Results) -> str:
     parts.append(first_lines_html(simplified_lines(found)))
     parts += [paragraph([str(note)]) for note in results.notes]
     if len(found) == 1:
-        parts += map(to_html, _details(found[0]))
+        parts += map(to_html, _detail_tables(found[0]))
     return "".join(parts) + paragraph([runs_sentence(results)])

@@ -274,14 +274,16 @@ def sweep_grid(sweep: Sweep) -> Grid:
         for name in [*point.estimates, *(name for name in suffering if name in point.endpoints)] or [""]
     ]
     known = [_rows_of(point)[name] for point, name in rows if name]
-    figures = latency_columns(known, ["p99"], spread=True) | {"availability": partial(_figure, "availability")}
+    figures = latency_columns(known, ["p99"], spread=True) | {"availability": partial(_format_metric, "availability")}
     figures |= outcome_columns(known)
-    figures |= {MEASURES[metric].label: partial(_figure, metric) for metric in ("throughput_per_s", *sweep.extras)}
+    figures |= {
+        MEASURES[metric].label: partial(_format_metric, metric) for metric in ("throughput_per_s", *sweep.extras)
+    }
     columns: dict[str, Callable[[tuple[SweepPoint, str]], str] | None] = {
         "variant": (lambda row: row[0].variant) if len(sweep.variants) > 1 else None,
         **{key: lambda row, place=place: row[0].values[place] for place, key in enumerate(_short_keys(sweep))},
         "source": (lambda row: row[1]) if len({name for _, name in rows if name}) > 1 else None,
-        **{header: partial(_cell, figure) for header, figure in figures.items()},
+        **{header: partial(_format_cell, figure) for header, figure in figures.items()},
         "": (lambda row: "not run" if row[0].invalid else "stopped" if row[0].stopped else "")
         if any(point.invalid or point.stopped for point in sweep.points)
         else None,
@@ -298,11 +300,11 @@ def _short_keys(sweep: Sweep) -> list[str]:
     return short if len({*short, "variant", "source"}) == len(short) + 2 else keys
 
 
-def _figure(metric: str, estimates: Mapping[str, Estimate]) -> str:
+def _format_metric(metric: str, estimates: Mapping[str, Estimate]) -> str:
     return MEASURES[metric].text(estimates[metric]) if metric in estimates else ""
 
 
-def _cell(figure: Callable[[Mapping[str, Estimate]], str], row: tuple[SweepPoint, str]) -> str:
+def _format_cell(figure: Callable[[Mapping[str, Estimate]], str], row: tuple[SweepPoint, str]) -> str:
     point, name = row
     return figure(_rows_of(point)[name]) if name else ""
 

@@ -33,8 +33,8 @@ def system(results: Results, variant: str | None = None, unfold: Sequence[str] =
     variant = results.variants[0] if variant is None else variant
     runs = results.of(variant)
     outline, cause = results.models[variant], cause_of(results.models[variant], runs, queues(results, variant))
-    boxes = _boxes(outline, cause)
-    chain = _keys(cause.chain if cause else (), boxes)
+    boxes = _build_boxes(outline, cause)
+    chain = _cause_path_keys(cause.chain if cause else (), boxes)
     wanted = [*chain, *(key for key, box in boxes.items() if box.blame), *_expanded_keys(unfold, outline)]
     graph = _calls(runs, boxes)
     graph.remove_nodes_from([key for key in nx.isolates(graph) if key not in wanted and boxes[key].lines])
@@ -47,7 +47,7 @@ def system(results: Results, variant: str | None = None, unfold: Sequence[str] =
     return drawing.sheet.figure
 
 
-def _keys(chain: Sequence[str], boxes: dict[str, Box]) -> list[str]:
+def _cause_path_keys(chain: Sequence[str], boxes: dict[str, Box]) -> list[str]:
     """Return the box keys of a cause's path. It starts at a queue, or at a traffic class that may share a service's
     name."""
     first = [source_key(name) for name in chain[:1] if source_key(name) in boxes]
@@ -62,7 +62,7 @@ def _expanded_keys(names: Sequence[str], outline: Outline) -> Iterator[str]:
         yield service_key(name)
 
 
-def _boxes(outline: Outline, cause: Cause | None) -> dict[str, Box]:
+def _build_boxes(outline: Outline, cause: Cause | None) -> dict[str, Box]:
     boxes = {source_key(source.name): Box(source.name, ()) for source in outline.sources}
     for service in outline.services:
         count = len(service.instances)

@@ -118,11 +118,11 @@ def group_series(group: PlotGroup, source: str, results: Results) -> GroupSeries
         episodes(alone),
         _average_windows([(longest.start_s + longest.end_s)[None] / 2], np.nanmean)[0],
         _average_windows(rates, np.nanmean),
-        _average_windows([_quantiles(run, source) for run in runs], np.nanmedian),
+        _average_windows([_window_quantiles(run, source) for run in runs], np.nanmedian),
     )
 
 
-def _quantiles(run: Run, source: str) -> np.ndarray:
+def _window_quantiles(run: Run, source: str) -> np.ndarray:
     """Return a run's quantiles per window, inf where requests arrived and none finished; shape (quantiles, windows)."""
     columns = next((columns for name, columns in run.windows.of("source") if name == source), {})
     hung = windows_of(run, "source", source).hung

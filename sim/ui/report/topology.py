@@ -74,8 +74,8 @@ class Drawing:
         layout = layered_layout(graph, {key: box_height_in(box) for key, box in boxes.items()}, ROW_GAP_IN, roots)
         self.boxes, self.graph, self.layout, self.cells = boxes, graph, layout, cells
         columns = max(layout.layer.values(), default=0)
-        self.width = max(LEAST_WIDTH_IN, self._left(columns + 1) - COLUMN_GAP_IN + MARGIN_IN)
-        self.bands = list(self._bands())
+        self.width = max(LEAST_WIDTH_IN, self._layer_left_x(columns + 1) - COLUMN_GAP_IN + MARGIN_IN)
+        self.bands = list(self._zone_bands())
         self.cells_height = sum(height for _, height in self.bands)
         tops = [y + box_height_in(boxes[key]) / 2.0 for key, y in layout.y.items()]
         bottoms = [y - box_height_in(boxes[key]) / 2.0 for key, y in layout.y.items()]
@@ -89,15 +89,17 @@ class Drawing:
         """The centres and widths of the labels drawn so far."""
 
     def draw(self) -> None:
-        ports = self._ports()
+        ports = self._arrow_ports()
         for edge in self.graph.edges:
             if edge in self.layout.back:
                 self._arrow_back(edge[0], edge[1])
             else:
-                self._arrow(edge[0], edge[1], ports[edge])
+                self._draw_arrow(edge[0], edge[1], ports[edge])
         for key, box in self.boxes.items():
             width = SOURCE_IN if self.layout.layer[key] == 0 else BOX_IN
-            self._box(box, self._left(self.layout.layer[key]), self._y(key), width, round_=self.layout.layer[key] == 0)
+            self._draw_box(
+                box, self._layer_left_x(self.layout.layer[key]), self._y(key), width, round_=self.layout.layer[key] == 0
+            )
         self._draw_cells()
 
     def title(self, text: str, below: str) -> None:
@@ -113,7 +115,7 @@ class Drawing:
 
     # Boxes
 
-    def _box(self, box: Box, left: float, y: float, width: float, *, round_: bool = False) -> None:
+    def _draw_box(self, box: Box, left: float, y: float, width: float, *, round_: bool = False) -> None:
         """Draw a box, vertically centred on y."""
         height = box_height_in(box)
         look = {"edgecolor": style.VERMILLION, "linewidth": 1.8} if box.is_full else {"edgecolor": LINE}
@@ -132,9 +134,9 @@ class Drawing:
         if box.blame:
             self.sheet.text(line, at - LINE_IN, box.blame, NORMAL, weight="bold", color=style.VERMILLION)
         if box.bar is not None:
-            self._bar(box, line, at - LINE_IN, width - 0.2)
+            self._draw_bar(box, line, at - LINE_IN, width - 0.2)
 
-    def _bar(self, box: Box, left: float, y: float, width: float) -> None:
+    def _draw_bar(self, box: Box, left: float, y: float, width: float) -> None:
         assert box.bar is not None
         busy = box.bar.utilization
         colour = style.VERMILLION if box.is_full else style.BLUE
@@ -148,7 +150,7 @@ class Drawing:
 
     # Nodes
 
-    def _bands(self) -> Iterator[tuple[list[tuple[str, list[Box]]], float]]:
+    def _zone_bands(self) -> Iterator[tuple[list[tuple[str, list[Box]]], float]]:
         """Yield the rows of zones with their node boxes, and the height of each row."""
         room = self.width - 2.0 * MARGIN_IN
         most = max(1, int((room - CELL_GAP_IN) / (CELL_IN + CELL_GAP_IN)))
@@ -172,29 +174,29 @@ class Drawing:
         for row, height in self.bands:
             left = MARGIN_IN
             for zone, cells in row:
-                self._zone(f"zone {zone}" if named else "nodes", cells, left, top, height - CELL_GAP_IN)
+                self._draw_zone(f"zone {zone}" if named else "nodes", cells, left, top, height - CELL_GAP_IN)
                 left += _zone_width(cells) + CELL_GAP_IN
             top -= height
 
-    def _zone(self, name: str, cells: list[Box], left: float, top: float, height: float) -> None:
+    def _draw_zone(self, name: str, cells: list[Box], left: float, top: float, height: float) -> None:
         width = _zone_width(cells)
         self.sheet.band(left, top - height, width, height, BAND)
         self.sheet.text(left + CELL_GAP_IN, top - BAND_IN / 2.0 - 0.02, name, NORMAL)
         for number, cell in enumerate(cells):
             at = left + CELL_GAP_IN + number * (CELL_IN + CELL_GAP_IN)
-            self._box(cell, at, top - BAND_IN - box_height_in(cell) / 2.0, CELL_IN)
+            self._draw_box(cell, at, top - BAND_IN - box_height_in(cell) / 2.0, CELL_IN)
 
     # Arrows
 
-    def _arrow(self, a: str, b: str, ports: Point) -> None:
+    def _draw_arrow(self, a: str, b: str, ports: Point) -> None:
         """Draw a smooth arrow through the lanes of the intermediate layers."""
         layer_a, layer_b = self.layout.layer[a], self.layout.layer[b]
-        out = self._left(layer_a) + (SOURCE_IN if layer_a == 0 else BOX_IN)
+        out = self._layer_left_x(layer_a) + (SOURCE_IN if layer_a == 0 else BOX_IN)
         start, corners = (out, ports[0]), []
         for number, lane in enumerate(self.layout.lanes[a, b], layer_a + 1):
             y = self.middle + lane
-            corners += [(self._left(number), y), (self._left(number) + BOX_IN, y)]
-        points = [start, *corners, (self._left(layer_b), ports[1])]
+            corners += [(self._layer_left_x(number), y), (self._layer_left_x(number) + BOX_IN, y)]
+        points = [start, *corners, (self._layer_left_x(layer_b), ports[1])]
         vertices, codes = [start], [Path.MOVETO]
         for number, (before, after) in enumerate(pairwise(points)):
             if number % 2 == 1:
@@ -204,23 +206,23 @@ class Drawing:
                 vertices = [*vertices, (half, before[1]), (half, after[1]), after]
                 codes = [*codes, *[Path.CURVE4] * 3]
         rate = self.graph.edges[a, b]["rate_per_s"]
-        self._line(Path(vertices, codes), rate, **self._chain(a, b))
-        self._label(points[-2], points[-1], rate)
+        self._draw_line(Path(vertices, codes), rate, **self._arrow_style(a, b))
+        self._draw_rate_label(points[-2], points[-1], rate)
 
     def _arrow_back(self, a: str, b: str) -> None:
         """Draw a dashed arrow from below a box back to below an earlier one."""
-        (x0, y0), (x1, y1) = (self._below(key, share) for key, share in ((a, 0.6), (b, 0.4)))
+        (x0, y0), (x1, y1) = (self._point_below_box(key, share) for key, share in ((a, 0.6), (b, 0.4)))
         low = min(y0, y1) - ROW_GAP_IN * 1.1
         path = Path([(x0, y0), (x0, low), (x1, low), (x1, y1)], [Path.MOVETO, *[Path.CURVE4] * 3])
         rate = self.graph.edges[a, b]["rate_per_s"]
-        self._line(path, rate, linestyle=(0, (4, 2)), **self._chain(a, b))
+        self._draw_line(path, rate, linestyle=(0, (4, 2)), **self._arrow_style(a, b))
         middle = (x0 + x1) / 2.0
-        self._label((middle - 0.1, low + 0.07), (middle + 0.1, low + 0.07), rate)
+        self._draw_rate_label((middle - 0.1, low + 0.07), (middle + 0.1, low + 0.07), rate)
 
-    def _chain(self, a: str, b: str) -> dict[str, Any]:
+    def _arrow_style(self, a: str, b: str) -> dict[str, Any]:
         return {"color": style.VERMILLION, "linewidth": 3.2} if self.graph.edges[a, b].get("is_chain") else {}
 
-    def _line(self, path: Path, rate: float, **look: Any) -> None:
+    def _draw_line(self, path: Path, rate: float, **look: Any) -> None:
         most = max((r for *_, r in self.graph.edges(data="rate_per_s") if r > 0.0), default=1.0)
         width = 0.8 + (1.4 * math.sqrt(rate / most) if rate > 0.0 else 0.0)
         unknown = {"linestyle": (0, (1, 2))} if math.isnan(rate) else {}
@@ -228,28 +230,30 @@ class Drawing:
         arrow = FancyArrowPatch(path=path, arrowstyle="-|>", mutation_scale=9, joinstyle="miter", **look)
         self.sheet.axes.add_patch(arrow)
 
-    def _label(self, before: Point, after: Point, rate: float) -> None:
+    def _draw_rate_label(self, before: Point, after: Point, rate: float) -> None:
         """Draw the rate on an arrow, at a position that overlaps no other label."""
         text = "?" if math.isnan(rate) else words.rate(rate)
         width = _width_in(text, SMALL) + 0.06
         spots = [_on_curve(before, after, share) for share in LABEL_PLACES]
-        free = [spot for spot in spots if not any(_overlap(spot, width, *other) for other in self.taken)]
+        free = [spot for spot in spots if not any(_labels_overlap(spot, width, *other) for other in self.taken)]
         x, y = (free or spots)[0]
         self.taken.append((x, y, width))
         self.sheet.text(x, y, text, ha="center", bbox={"facecolor": "white", "edgecolor": "none", "pad": 0.8})
 
-    def _ports(self) -> dict[tuple[str, str], Point]:
+    def _arrow_ports(self) -> dict[tuple[str, str], Point]:
         """Return the heights at which each arrow leaves and arrives, spread over its boxes' sides without crossings."""
         leaving: dict[tuple[str, str], float] = {}
         arriving: dict[tuple[str, str], float] = {}
         forward = [edge for edge in self.graph.edges if edge not in self.layout.back]
         for key in self.boxes:
             out, into = [e for e in forward if e[0] == key], [e for e in forward if e[1] == key]
-            leaving |= self._spread(key, out, [[*self.layout.lanes[e], self.layout.y[e[1]]][0] for e in out])
-            arriving |= self._spread(key, into, [[self.layout.y[e[0]], *self.layout.lanes[e]][-1] for e in into])
+            leaving |= self._spread_ports(key, out, [[*self.layout.lanes[e], self.layout.y[e[1]]][0] for e in out])
+            arriving |= self._spread_ports(key, into, [[self.layout.y[e[0]], *self.layout.lanes[e]][-1] for e in into])
         return {edge: (leaving[edge], arriving[edge]) for edge in forward}
 
-    def _spread(self, key: str, edges: list[tuple[str, str]], towards: list[float]) -> dict[tuple[str, str], float]:
+    def _spread_ports(
+        self, key: str, edges: list[tuple[str, str]], towards: list[float]
+    ) -> dict[tuple[str, str], float]:
         room = box_height_in(self.boxes[key]) * 0.55
         ordered = [edge for _, edge in sorted(zip(towards, edges, strict=True), key=lambda pair: pair[0])]
         step = room / max(len(ordered), 2)
@@ -257,7 +261,7 @@ class Drawing:
 
     # Places and text
 
-    def _left(self, layer: int) -> float:
+    def _layer_left_x(self, layer: int) -> float:
         return (
             MARGIN_IN if layer == 0 else MARGIN_IN + SOURCE_IN + COLUMN_GAP_IN + (layer - 1) * (BOX_IN + COLUMN_GAP_IN)
         )
@@ -265,8 +269,10 @@ class Drawing:
     def _y(self, key: str) -> float:
         return self.middle + self.layout.y[key]
 
-    def _below(self, key: str, share: float) -> Point:
-        return self._left(self.layout.layer[key]) + BOX_IN * share, self._y(key) - box_height_in(self.boxes[key]) / 2.0
+    def _point_below_box(self, key: str, share: float) -> Point:
+        return self._layer_left_x(self.layout.layer[key]) + BOX_IN * share, self._y(key) - box_height_in(
+            self.boxes[key]
+        ) / 2.0
 
 
 def _width_in(text: str, size: float, weight: str = "normal") -> float:
@@ -297,5 +303,5 @@ def _on_curve(before: Point, after: Point, t: float) -> Point:
     return x, before[1] + (after[1] - before[1]) * bend
 
 
-def _overlap(spot: Point, width: float, x: float, y: float, other: float) -> bool:
+def _labels_overlap(spot: Point, width: float, x: float, y: float, other: float) -> bool:
     return abs(spot[0] - x) < (width + other) / 2.0 and abs(spot[1] - y) < LINE_IN * 0.9

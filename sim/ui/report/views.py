@@ -52,14 +52,14 @@ def views(
     end_s = journal.end_s if until_s is None else min(until_s, journal.end_s)
     if not from_s < end_s:
         raise DsimError(f"from_s: got {from_s!r}; must be below {end_s:.6g}, where the plot ends")
-    lanes, hidden = _lanes(journal, service)
+    lanes, hidden = _instances_to_draw(journal, service)
     figure, axes = open_lanes(lanes, journal, from_s, end_s)
     for row, instance in enumerate(lanes):
         _draw_truth(axes, row, journal.history(instance), journal.end_s)
         _draw_views(axes, row, journal, service, instance)
         _draw_decisions(axes, row, journal, instance)
     title = style.title_of(results, variant, f"who is up, and what clients of {service} believe")
-    style.legend(figure, title, _handles(journal, lanes))
+    style.legend(figure, title, _legend_handles(journal, lanes))
     clients = sum(view.service == service for view in journal.views)
     left_out = f" {hidden} unaffected instances are omitted." if hidden else ""
     style.footnote(
@@ -105,7 +105,7 @@ def _select_service(journal: Journal, service: str | None) -> str:
     return service if service is not None else max(counts, key=counts.__getitem__)
 
 
-def _lanes(journal: Journal, service: str) -> tuple[list[str], int]:
+def _instances_to_draw(journal: Journal, service: str) -> tuple[list[str], int]:
     """Return the instances to draw and the number omitted. If there are many, only affected ones are drawn."""
     instances = list(journal.instances[service])
     if len(instances) <= LANES_SHOWN:
@@ -158,7 +158,7 @@ def _decision_entries(journal: Journal, words: Sequence[str]) -> list[JournalEnt
     return [line for line in journal.of_registries() if line.event in words and line.time_s > 0.0]
 
 
-def _handles(journal: Journal, lanes: Sequence[str]) -> list[object]:
+def _legend_handles(journal: Journal, lanes: Sequence[str]) -> list[object]:
     colours = {"up": STATE_COLOURS["up"], **state_legend(journal, lanes), "listed": LISTED}
     if "down" in colours:
         colours["listed, though down"] = STALE

@@ -36,7 +36,7 @@ def disruption_budget(system: LintedSystem) -> Iterator[LintSuspicion]:
                 system.line(key),
                 (
                     *([as_written(system)] if is_drained else []),
-                    *(_upgrade(system, service, count) for count in at_once),
+                    *(_upgrade_trial(system, service, count) for count in at_once),
                 ),
                 (Fix("a budget of one missing instance", {f"{key}.disruption_budget": "{max_unavailable: 1}"}),),
                 system.share(service.name) / len(service.instances),
@@ -47,7 +47,7 @@ def _boot_s(service: Service) -> float:
     return service.start.shortest_boot_s(service.instances[0].cores) if service.start else 0.0
 
 
-def _upgrade(system: LintedSystem, service: Service, at_once: int) -> LintTrial:
+def _upgrade_trial(system: LintedSystem, service: Service, at_once: int) -> LintTrial:
     """Return a node-upgrade trial that is long enough for a drain that waits for each instance to start."""
     length_s = FAULT_AT_S + 60.0 + min(len(service.instances) * (_boot_s(service) + 2.0 * DOWN_S), LONGEST_S)
     changes = dict(baseline_changes(system, 10.0 * math.ceil(length_s / 10.0)))

@@ -35,7 +35,7 @@ def layered_retries(system: LintedSystem) -> Iterator[LintSuspicion]:
     for service, chain in chains.items():
         is_last = bool(chain) and chain[-1].callee == service and chain not in inner
         if is_last and len(chain) > 1 and _total_attempts(chain) > HARMLESS and system.share(service) > 0.0:
-            yield _suspicion(system, service, chain)
+            yield _build_suspicion(system, service, chain)
 
 
 def _total_attempts(chain: Chain) -> int:
@@ -58,7 +58,7 @@ def _worst_chains(system: LintedSystem) -> dict[str, Chain]:
     return chains
 
 
-def _suspicion(system: LintedSystem, service: str, chain: Chain) -> LintSuspicion:
+def _build_suspicion(system: LintedSystem, service: str, chain: Chain) -> LintSuspicion:
     layers = [(edge.caller, edge.callee) for edge in chain[:-1]]
     outer = [
         call
@@ -73,13 +73,13 @@ def _suspicion(system: LintedSystem, service: str, chain: Chain) -> LintSuspicio
         f"Retries in {len(chain)} layers multiply to {_total_attempts(chain):,} attempts at {service}",
         f"Each layer repeats all that the next one does: {times}.",
         system.line_of(chain[0], "retry"),
-        tuple(_trials(system, service)),
+        tuple(_retry_trials(system, service)),
         (Fix(f"retries only in {chain[-1].caller}", system.setting(outer, "retry", "none")),),
         system.share(service),
     )
 
 
-def _trials(system: LintedSystem, service: str) -> Iterator[LintTrial]:
+def _retry_trials(system: LintedSystem, service: str) -> Iterator[LintTrial]:
     """Yield a trial that measures the effect on users, then trials that measure the amplification itself."""
     if 0.0 < system.utilization(service) < 1.0:
         slow = fault_changes(system, slowdown_fault(system, service, 1.5), SLOW_S)

@@ -33,7 +33,7 @@ def no_timeout(system: LintedSystem) -> Iterator[LintSuspicion]:
         holds = any(_holds_workers_of_others(system, edge) for edge in edges)
         if has_other or holds or has_events(system):
             timeout_s = float(f"{max(MEAN_FACTOR * means_s[name], MIN_TIMEOUT_S):.1g}")
-            yield _suspicion(system, edges, timeout_s, has_other=has_other, holds=holds)
+            yield _build_suspicion(system, edges, timeout_s, has_other=has_other, holds=holds)
 
 
 def _waits_forever(system: LintedSystem, edge: LintedCall) -> bool:
@@ -51,7 +51,7 @@ def _holds_workers_of_others(system: LintedSystem, edge: LintedCall) -> bool:
     return has_workers and system.rates_per_s[edge.callee] < 0.99 * system.rates_per_s[edge.caller]
 
 
-def _suspicion(
+def _build_suspicion(
     system: LintedSystem, edges: list[LintedCall], timeout_s: float, *, has_other: bool, holds: bool
 ) -> LintSuspicion:
     name, callers = edges[0].callee, list(dict.fromkeys(edge.caller for edge in edges))

@@ -31,7 +31,7 @@ def overload(system: LintedSystem) -> Iterator[LintSuspicion]:
         station = system.busiest[name]
         if FULL <= station.peak_utilization < math.inf and station.name not in reported:
             reported.add(station.name)
-            yield _suspicion(system, system.services[name], station.peak_utilization)
+            yield _build_suspicion(system, system.services[name], station.peak_utilization)
 
 
 def _cores_demanded(system: LintedSystem, service: Service) -> float:
@@ -39,7 +39,7 @@ def _cores_demanded(system: LintedSystem, service: Service) -> float:
     return sum(load.rate_per_s * load.cpu_s for load in loads)
 
 
-def _suspicion(system: LintedSystem, service: Service, peak: float) -> LintSuspicion:
+def _build_suspicion(system: LintedSystem, service: Service, peak: float) -> LintSuspicion:
     name, form, key = service.name, system.form.services[service.name], f"services.{service.name}"
     count = math.ceil(service.most * peak / TARGET_UTILIZATION)
     changes = system.within(f"{key}.autoscale", max=count) if form.autoscale else {f"{key}.instances": str(count)}

@@ -30,7 +30,7 @@ def probes(system: LintedSystem) -> Iterator[LintSuspicion]:
             liveness = None
         is_probed = (liveness or service.name in readiness) and _may_wait(system, service)
         if is_probed and 0.0 < system.utilization(service.name) < 1.0:
-            yield _suspicion(system, service, liveness, readiness.get(service.name))
+            yield _build_suspicion(system, service, liveness, readiness.get(service.name))
 
 
 def _may_wait(system: LintedSystem, service: Service) -> bool:
@@ -42,7 +42,7 @@ def _may_wait(system: LintedSystem, service: Service) -> bool:
     return not (is_cheap and isinstance(service.concurrency, Goroutines) and not service.limits)
 
 
-def _suspicion(
+def _build_suspicion(
     system: LintedSystem, service: Service, liveness: ContainerProbe | None, ready_s: float | None
 ) -> LintSuspicion:
     name, key = service.name, f"services.{service.name}.liveness_probe"
@@ -65,12 +65,14 @@ def _suspicion(
         system.line(key if liveness else ready),
         (
             *own_events_trial(system),
-            LintTrial(f"{name} is loaded 10 % above its capacity for 1 min", slow, _urgency(system, name)),
+            LintTrial(
+                f"{name} is loaded 10 % above its capacity for 1 min", slow, _urgency_by_utilization(system, name)
+            ),
         ),
         (Fix(f"probes that wait {declared_time(PATIENT_S)} and may fail {PATIENT_FAILURES} times", changes),),
         system.share(name) * system.utilization(name) * (1.0 if liveness else 0.5),
     )
 
 
-def _urgency(system: LintedSystem, service: str) -> Urgency:
+def _urgency_by_utilization(system: LintedSystem, service: str) -> Urgency:
     return Urgency.BUSY if system.utilization(service) >= 0.3 else Urgency.TROUBLE

@@ -40,11 +40,11 @@ def retry_collapse(system: LintedSystem) -> Iterator[LintSuspicion]:
                 behind[edge.callee] = max(reversed(system.downstream(edge.callee)), key=system.utilization)
             by_bottleneck[behind[edge.callee]].append(edge)
     for service, edges in by_bottleneck.items():
-        if system.utilization(service) > 0.0 and (trials := tuple(_trials(system, service, edges))):
-            yield _suspicion(system, service, edges, trials)
+        if system.utilization(service) > 0.0 and (trials := tuple(_collapse_trials(system, service, edges))):
+            yield _build_suspicion(system, service, edges, trials)
 
 
-def _suspicion(
+def _build_suspicion(
     system: LintedSystem, service: str, edges: list[LintedCall], trials: tuple[LintTrial, ...]
 ) -> LintSuspicion:
     edge = max(edges, key=lambda call: (call.callee == service, call.attempts))
@@ -70,7 +70,7 @@ def _suspicion(
     )
 
 
-def _trials(system: LintedSystem, service: str, edges: list[LintedCall]) -> Iterator[LintTrial]:
+def _collapse_trials(system: LintedSystem, service: str, edges: list[LintedCall]) -> Iterator[LintTrial]:
     """Yield the trials, from the mildest to the most severe."""
     yield from own_events_trial(system, lasting=True)
     used, busiest = system.utilization(service), max(station.utilization for station in system.busiest.values())

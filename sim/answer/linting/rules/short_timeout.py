@@ -31,7 +31,7 @@ def short_timeout(system: LintedSystem) -> Iterator[LintSuspicion]:
         if _limit_s(edge) < p99s_s[edge.to] < math.inf:
             pairs[edge.caller, edge.callee].append(edge)
     for edges in pairs.values():
-        yield _suspicion(system, edges, max(p99s_s[edge.to] for edge in edges))
+        yield _build_suspicion(system, edges, max(p99s_s[edge.to] for edge in edges))
 
 
 def _limit_key(edge: LintedCall) -> str:
@@ -65,7 +65,7 @@ def _queueing_factor(system: LintedSystem, service: str) -> float:
     return float(1.0 / (1.0 - min(station.utilization, MAX_UTILIZATION) ** max(station.capacity, 1.0) ** 0.5))
 
 
-def _suspicion(system: LintedSystem, edges: list[LintedCall], p99_s: float) -> LintSuspicion:
+def _build_suspicion(system: LintedSystem, edges: list[LintedCall], p99_s: float) -> LintSuspicion:
     edge = min(edges, key=_limit_s)
     key, longer_s = _limit_key(edge), float(f"{max(2.0 * p99_s, 3.0 * _limit_s(edge)):.1g}")
     return LintSuspicion(

@@ -24,14 +24,14 @@ def single_replica(system: LintedSystem) -> Iterator[LintSuspicion]:
     for service in system.active_services:
         key = f"services.{service.name}.instances"
         if len(service.instances) == 1 and key not in growing:
-            yield _suspicion(system, service, key, SERVICE_DOWN_S, (_second_instance(system, service),))
+            yield _build_suspicion(system, service, key, SERVICE_DOWN_S, (_second_instance(system, service),))
     for store in system.model.directories:
         if store.name in system.form.stores and len(store.members) == 1 and system.calls_to[store.name]:
-            cures = tuple(_replicas(system, store))
-            yield _suspicion(system, system.services[store.name], f"stores.{store.name}", STORE_DOWN_S, cures)
+            cures = tuple(_replication_fixes(system, store))
+            yield _build_suspicion(system, system.services[store.name], f"stores.{store.name}", STORE_DOWN_S, cures)
 
 
-def _suspicion(
+def _build_suspicion(
     system: LintedSystem, service: Service, key: str, down_s: float, cures: tuple[Fix, ...]
 ) -> LintSuspicion:
     name, crash = service.name, f"crash: {instance_targets([service.instances[0].name])}"
@@ -64,7 +64,7 @@ def _second_instance(system: LintedSystem, service: Service) -> Fix:
     return Fix("two instances, and callers that try the other", changes | system.setting(blind, "retry", TRY_ANOTHER))
 
 
-def _replicas(system: LintedSystem, store: Directory) -> Iterator[Fix]:
+def _replication_fixes(system: LintedSystem, store: Directory) -> Iterator[Fix]:
     settings = system.form.stores[store.name]
     keys = {setting.name for setting in fields(settings) if setting.metadata}
     for key in (key for key in REPLICATED if key in keys):

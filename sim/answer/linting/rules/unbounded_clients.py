@@ -23,7 +23,7 @@ def unbounded_clients(system: LintedSystem) -> Iterator[LintSuspicion]:
         if served and rate_per_s > 0.0 and sum(map(_may_open, callers)) > served:
             stall_s = math.ceil(6.0 * served / rate_per_s) / 2.0
             if stall_s <= LONGEST_STALL_S:
-                yield _suspicion(system, service, edges, callers, stall_s)
+                yield _build_suspicion(system, service, edges, callers, stall_s)
 
 
 def _is_unbounded(system: LintedSystem, edge: LintedCall) -> bool:
@@ -35,7 +35,7 @@ def _may_open(caller: Service) -> float:
     return caller.most * caller.concurrency.workers if isinstance(caller.concurrency, Threads) else math.inf
 
 
-def _suspicion(
+def _build_suspicion(
     system: LintedSystem, server: Service, edges: list[LintedCall], callers: list[Service], stall_s: float
 ) -> LintSuspicion:
     name, served, wanted = server.name, server.accepting.max_connections or 0, sum(map(_may_open, callers))

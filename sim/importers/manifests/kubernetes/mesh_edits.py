@@ -45,14 +45,14 @@ NEEDS_ISTIO = "This needs Istio, which by default retries twice and balances by 
 def route_edits(origin: ServiceOrigin, policy: CallPolicy, objects: ObjectIndex) -> Iterator[ObjectEdit]:
     """Yield the edit that sets a route's timeout and retries. It needs the manifest, since a patch replaces all
     routes."""
-    existing, host = origin.find(*ROUTES), _host(origin)
+    existing, host = origin.find(*ROUTES), _service_host(origin)
     if not existing:
         rule = {"route": [{"destination": {"host": host}}]} | without_none(**_istio_route_fields(policy))
         yield ObjectEdit(origin.new("VirtualService", host), {"hosts": [host], "http": [rule]}, True, [NEEDS_ISTIO])
         return
     section, matches = ("http", "match") if existing.kind == "VirtualService" else ("rules", "matches")
-    rules = _rules(existing, section, objects)
-    usual = default_rule(tuple(rule for rule in rules if host in _targets(rule)) or rules, matches)
+    rules = _matching_rules(existing, section, objects)
+    usual = default_rule(tuple(rule for rule in rules if host in _rule_targets(rule)) or rules, matches)
     new = _istio_route_fields(policy) if existing.kind == "VirtualService" else _gateway_route_fields(policy)
     listed = [without_none(**(_with_schema_types(rule) | (new if rule is usual else {}))) for rule in rules]
     yield ObjectEdit(
@@ -60,13 +60,13 @@ def route_edits(origin: ServiceOrigin, policy: CallPolicy, objects: ObjectIndex)
     )
 
 
-def _host(origin: ServiceOrigin) -> str:
+def _service_host(origin: ServiceOrigin) -> str:
     if not (service := origin.find("Service")):
         raise InexpressibleError(f"no Service leads to {origin.workload.name}")
     return service.name
 
 
-def _rules(name: ObjectName, section: str, objects: ObjectIndex) -> tuple[ManifestMap, ...]:
+def _matching_rules(name: ObjectName, section: str, objects: ObjectIndex) -> tuple[ManifestMap, ...]:
     same = [
         candidate
         for candidate in objects.of_kind(name.kind)
@@ -84,7 +84,7 @@ def _rules(name: ObjectName, section: str, objects: ObjectIndex) -> tuple[Manife
     return rules
 
 
-def _targets(rule: ManifestMap) -> list[str]:
+def _rule_targets(rule: ManifestMap) -> list[str]:
     hosts = [service_key(to.map("destination").text("host"), "")[1] for to in rule.maps("route")]
     return hosts + [to.text("name") for to in rule.maps("backendRefs")]
 
@@ -113,7 +113,7 @@ def _mesh_duration(time_s: float | None) -> str | None:
     return (f"{round(time_s * 1000)}ms" if time_s % 1 else f"{time_s:.0f}s") if time_s else None
 
 
-def _timeouts(policy: CallPolicy) -> tuple[str | None, str | None]:
+def _route_timeouts(policy: CallPolicy) -> tuple[str | None, str | None]:
     """Return the overall timeout and the per-attempt timeout. They nearly coincide unless timeouts are retried."""
     if policy.deadline_s is None and not (policy.retry and "timeout" in policy.retry.on):
         return _mesh_duration(policy.timeout_s), None
@@ -123,7 +123,7 @@ def _timeouts(policy: CallPolicy) -> tuple[str | None, str | None]:
 
 
 def _istio_route_fields(policy: CallPolicy) -> dict[str, Any]:
-    (whole, each), retry = _timeouts(policy), policy.retry
+    (whole, each), retry = _route_timeouts(policy), policy.retry
     retries = {"attempts": retry.attempts - 1 if retry else 0}
     if retry:
         first = _mesh_duration(retry.initial_s) if retry.initial_s != 0.025 else None
@@ -146,7 +146,7 @@ def _retry_on_conditions(retry: Retry) -> list[str]:
 
 
 def _gateway_route_fields(policy: CallPolicy) -> dict[str, Any]:
-    (whole, each), retry = _timeouts(policy), policy.retry
+    (whole, each), retry = _route_timeouts(policy), policy.retry
     codes = [code for code, outcome in ((500, "error"), (503, "shed")) if retry and outcome in retry.on]
     own = (
         without_none(attempts=retry.attempts - 1, codes=codes or None, backoff=_mesh_duration(retry.initial_s))
@@ -157,8 +157,8 @@ def _gateway_route_fields(policy: CallPolicy) -> dict[str, Any]:
 
 
 def destination_edits(origin: ServiceOrigin, key: str, old: CallPolicy | None, new: CallPolicy) -> Iterator[ObjectEdit]:
-    existing, host = origin.find("DestinationRule"), _host(origin)
-    policy = _destination(key, new)
+    existing, host = origin.find("DestinationRule"), _service_host(origin)
+    policy = _destination_rule(key, new)
     if existing:
         yield ObjectEdit(existing, {"trafficPolicy": merge_patch(_destination_or_empty(key, old), policy)})
     else:
@@ -168,14 +168,14 @@ def destination_edits(origin: ServiceOrigin, key: str, old: CallPolicy | None, n
 
 def _destination_or_empty(key: str, policy: CallPolicy | None) -> dict[str, Any]:
     try:
-        return _destination(key, policy) if policy else {}
+        return _destination_rule(key, policy) if policy else {}
     except InexpressibleError:
         return {}
 
 
-def _destination(key: str, policy: CallPolicy) -> dict[str, Any]:
+def _destination_rule(key: str, policy: CallPolicy) -> dict[str, Any]:
     if key == "balance":
-        return {"loadBalancer": {"simple": _balancer(policy.balance.policy)}}
+        return {"loadBalancer": {"simple": _istio_balancer(policy.balance.policy)}}
     uses = policy.filters.get(key, ())
     if not uses:
         return {"loadBalancer": {}} if key == "locality" else {}
@@ -196,7 +196,7 @@ def _destination(key: str, policy: CallPolicy) -> dict[str, Any]:
     return {"outlierDetection": found | {"minHealthPercent": round(100 * params["panic"])}}
 
 
-def _balancer(name: str) -> str:
+def _istio_balancer(name: str) -> str:
     same = {"round_robin": "ROUND_ROBIN", "power_of_two": "LEAST_REQUEST"}
     if found := same.get(name) or next((word for word, own in BALANCERS.items() if own == name), None):
         return found

@@ -86,7 +86,9 @@ class ObjectIndex:
 
     def __init__(self, documents: Iterable[ManifestMap], warnings: list[str]) -> None:
         self.warnings, self._kinds = warnings, defaultdict[str, dict[ObjectKey, KubernetesObject]](dict)
-        found = [item for document in documents for item in _items(document) if "Secret" not in item.text("kind")]
+        found = [
+            item for document in documents for item in _flatten_objects(document) if "Secret" not in item.text("kind")
+        ]
         named = {item.map("metadata").text("namespace") for item in found if item.text("kind") in VERSIONS} - {""}
         usual, twice = named.pop() if len(named) == 1 else "default", []
         for body in found:
@@ -179,7 +181,7 @@ def selector_matches(selector: ManifestMap, labels: Mapping[str, str]) -> bool:
     return labels_of(selector.map("matchLabels")).items() <= labels.items()
 
 
-def _items(document: ManifestMap, depth: int = 0) -> Iterator[ManifestMap]:
+def _flatten_objects(document: ManifestMap, depth: int = 0) -> Iterator[ManifestMap]:
     """Yield the objects in a `List` or an OpenShift `Template`, or else the document itself. Typed lists imply the
     `kind`."""
     kind = document.text("kind")
@@ -188,7 +190,7 @@ def _items(document: ManifestMap, depth: int = 0) -> Iterator[ManifestMap]:
         return
     for item in (*document.maps("items"), *document.maps("objects")) if depth < 2 else ():
         item.setdefault("kind", kind.removesuffix("List"))
-        yield from _items(item, depth + 1)
+        yield from _flatten_objects(item, depth + 1)
 
 
 def _strategic_merge(old: ManifestMap, new: ManifestMap, depth: int = 0) -> ManifestMap:

@@ -72,7 +72,7 @@ def parse_origins(texts: Iterable[str], sources: Iterable[tuple[str, str]] = ())
     declared = {line[1]: line for key, source in sources if (line := _ENTRY.match(f"{key} {source}"))}
     commented = (line for text in texts for line in _COMMENT.finditer(text) if line[1] not in declared)
     for line in (*declared.values(), *commented):
-        origin = found.setdefault(line[1], ServiceOrigin(_name(*line.groups()[1:6])))
+        origin = found.setdefault(line[1], ServiceOrigin(_object_name(*line.groups()[1:6])))
         for item in line[7].strip().split(", "):
             word, _, rest = item.partition(" ")
             if word == "container":
@@ -82,12 +82,12 @@ def parse_origins(texts: Iterable[str], sources: Iterable[tuple[str, str]] = ())
             elif word == "selector":
                 origin.selector = {pair.partition("=")[0]: pair.partition("=")[2] for pair in rest.split(",")}
             elif title := re.fullmatch(rf"{_TITLE}(?: in (.*))?", item):
-                origin.beside.append(_name(*title.groups()[:5]))
+                origin.beside.append(_object_name(*title.groups()[:5]))
                 origin.files += [title[6]] if title[6] else []
     return found
 
 
-def _name(kind: str, version: str | None, group: str | None, namespace: str | None, name: str) -> ObjectName:
+def _object_name(kind: str, version: str | None, group: str | None, namespace: str | None, name: str) -> ObjectName:
     api = f"{group}/{version}" if group else version or VERSIONS.get(kind, "v1")
     return ObjectName(kind, api, namespace or "", name)
 

@@ -60,12 +60,12 @@ class Patch:
             is_ours = is_kept and whole.path[0] in ("services", "traffic", "defaults", "rollouts")
             for change in whole.parts(5 if whole.path[0] != "rollouts" else 2) if is_ours else (whole,):
                 try:
-                    for edit in list(self._edits(change)):
+                    for edit in list(self._edits_for_change(change)):
                         self._add(edit)
                 except InexpressibleError as error:
                     self.left.append(f"{change} ({error})")
 
-    def _edits(self, change: KeyChange) -> Iterator[ObjectEdit]:
+    def _edits_for_change(self, change: KeyChange) -> Iterator[ObjectEdit]:
         match change.path:
             case ("services", str(caller), "calls", str(to), str(key), *_):
                 yield from self._calls(change, key, ("services", caller), to.partition(".")[0])
@@ -78,15 +78,15 @@ class Patch:
             case ("services", str(name), str(key), *_) if key in EDITS:
                 yield from self._service(change, name, key)
             case ("rollouts", str(name), "by", *_):
-                yield from self._rollout(self.new.variant, name)
+                yield from self._rollout_edits(self.new.variant, name)
             case ("variants", str(variant), "rollouts", str(name), "by", *_):
-                yield from self._rollout(variant, name)
+                yield from self._rollout_edits(variant, name)
             case ("services", _, "concurrency" | "scheduler", *_):
                 raise InexpressibleError(self._variable_hint(change) or NO_PATCH)
             case _:
                 raise InexpressibleError(NO_PATCH)
 
-    def _origin(self, service: str) -> ServiceOrigin:
+    def _service_origin(self, service: str) -> ServiceOrigin:
         if service not in self.origins or service not in self.old.form.services:
             raise InexpressibleError(f"no workload is known for {service}")
         return self.origins[service]
@@ -95,7 +95,9 @@ class Patch:
         sides = self.old, self.new
         old, new = (side.tree["services"][name].get("memory", {}) for side in sides)
         yield from EDITS[key](
-            ServiceChange(self._origin(name), self.old.form.services[name], self.new.form.services[name], (old, new))
+            ServiceChange(
+                self._service_origin(name), self.old.form.services[name], self.new.form.services[name], (old, new)
+            )
         )
         self._report_unsupported(change, 3, pod_edits.UNSUPPORTED_KEYS.get(key, ()))
 
@@ -107,9 +109,9 @@ class Patch:
             if is_own or set(part.path[first:]) & set(unsupported):
                 self.left.append(f"{change if part.path == change.path else part} (the patch cannot express this)")
 
-    def _rollout(self, variant: str, name: str) -> Iterator[ObjectEdit]:
+    def _rollout_edits(self, variant: str, name: str) -> Iterator[ObjectEdit]:
         rollout = self.new.scenario.forms[variant].rollouts[name]
-        yield from pod_edits.strategy_edits(self._origin(rollout.service), rollout.by)
+        yield from pod_edits.strategy_edits(self._service_origin(rollout.service), rollout.by)
 
     def _calls(self, change: KeyChange, key: str, caller: tuple[str, str] | None, to: str) -> Iterator[ObjectEdit]:
         if key not in (*mesh_edits.ROUTE_KEYS, *mesh_edits.DESTINATION_KEYS) or self._variable_hint(change):
@@ -121,7 +123,7 @@ class Patch:
             if old is not None and _policy_value(old, key) == _policy_value(new, key):
                 continue
             try:
-                yield from self._edge(edge, key, old, new)
+                yield from self._call_policy_edits(edge, key, old, new)
             except InexpressibleError as error:
                 prefix = f"towards {edge[2]}: " if len(edges) > 1 else ""
                 self.left.append(f"{change} ({prefix}{error})")
@@ -131,8 +133,8 @@ class Patch:
             raise InexpressibleError("it changes no call")
         self._report_unsupported(change, change.path.index(key) + 1, mesh_edits.UNSUPPORTED_KEYS)
 
-    def _edge(self, edge: Edge, key: str, old: CallPolicy | None, new: CallPolicy) -> list[ObjectEdit]:
-        origin = self._origin(edge[2])
+    def _call_policy_edits(self, edge: Edge, key: str, old: CallPolicy | None, new: CallPolicy) -> list[ObjectEdit]:
+        origin = self._service_origin(edge[2])
         if key in mesh_edits.ROUTE_KEYS:
             found = list(mesh_edits.route_edits(origin, new, self._objects))
         else:

@@ -62,7 +62,7 @@ def _instances(change: ServiceChange) -> Iterator[ObjectEdit]:
         yield ObjectEdit(scaler, dict.fromkeys(("minReplicas", "maxReplicas"), change.new.running))
 
 
-def _cores(change: ServiceChange) -> Iterator[ObjectEdit]:
+def _cpu_edits(change: ServiceChange) -> Iterator[ObjectEdit]:
     def resources(form: ServiceForm) -> dict[str, Any]:
         both = {"requests": requested_cores(form.cores), "limits": core_limit(form.cores)}
         return {key: {"cpu": f"{round(cores * 1000)}m" if cores else None} for key, cores in both.items()}
@@ -71,15 +71,15 @@ def _cores(change: ServiceChange) -> Iterator[ObjectEdit]:
         yield change.container({"resources": changed | {"requests": new["requests"]}})
 
 
-def _memory(change: ServiceChange) -> Iterator[ObjectEdit]:
+def _memory_edits(change: ServiceChange) -> Iterator[ObjectEdit]:
     def resources(memory: Mapping[str, Any]) -> dict[str, Any]:
         sizes = {key: memory.get(name) for key, name in (("requests", "base"), ("limits", "limit"))}
-        return {key: {"memory": size and _quantity(parse_size(str(size)))} for key, size in sizes.items()}
+        return {key: {"memory": size and _format_quantity(parse_size(str(size)))} for key, size in sizes.items()}
 
     yield change.container({"resources": merge_patch(*map(resources, change.memory))})
 
 
-def _quantity(size: float) -> str:
+def _format_quantity(size: float) -> str:
     units = ((2**30, "Gi"), (2**20, "Mi"), (10**6, "M"), (1, ""))
     return next(f"{round(size) // unit}{name}" for unit, name in units if not round(size) % unit)
 
@@ -121,7 +121,7 @@ def _count_or_percentage(value: int | float | None) -> int | str | None:
     return f"{round(value * 100)}%" if isinstance(value, float) else value
 
 
-def _budget(change: ServiceChange) -> Iterator[ObjectEdit]:
+def _disruption_budget_edits(change: ServiceChange) -> Iterator[ObjectEdit]:
     existing, new = change.origin.find("PodDisruptionBudget"), change.new.disruption_budget
     spec = (
         {
@@ -140,7 +140,7 @@ def _budget(change: ServiceChange) -> Iterator[ObjectEdit]:
         yield ObjectEdit(change.origin.new("PodDisruptionBudget"), without_none(**spec) | selector, is_new=True)
 
 
-def _autoscale(change: ServiceChange) -> Iterator[ObjectEdit]:
+def _autoscaler_edits(change: ServiceChange) -> Iterator[ObjectEdit]:
     existing, new = change.origin.find("HorizontalPodAutoscaler", "ScaledObject"), change.new.autoscale
     if new is None:
         yield from (ObjectEdit(name, None) for name in filter(None, [existing]))
@@ -165,7 +165,7 @@ def _autoscale(change: ServiceChange) -> Iterator[ObjectEdit]:
 def _hpa_spec(use: Use, api: str) -> dict[str, Any]:
     params, version = use.params, api.rpartition("/")[2]
     has_others = any(params[key] for key in ("requests", "workers", "queue"))
-    share, behavior = round(100 * params["cpu"]) or (0 if has_others else 80), _behavior(params["behavior"])
+    share, behavior = round(100 * params["cpu"]) or (0 if has_others else 80), _hpa_behavior(params["behavior"])
     found = {"minReplicas": params["min"], "maxReplicas": params["max"]}
     if version not in ("v2", "v2beta2") and (behavior or version != "v1"):
         raise InexpressibleError(f"its autoscaler is of {api}; move it to autoscaling/v2 first")
@@ -179,13 +179,13 @@ def _hpa_spec(use: Use, api: str) -> dict[str, Any]:
 
 
 def _keda_spec(use: Use, api: str) -> dict[str, Any]:
-    params, behavior = use.params, _behavior(use.params["behavior"])
+    params, behavior = use.params, _hpa_behavior(use.params["behavior"])
     found = {"minReplicaCount": params["min"], "maxReplicaCount": params["max"]}
     found |= {"pollingInterval": whole_seconds(params["polling"]), "cooldownPeriod": whole_seconds(params["cooldown"])}
     return found | ({"advanced": {"horizontalPodAutoscalerConfig": behavior}} if behavior else {})
 
 
-def _behavior(behavior: Any) -> dict[str, Any]:
+def _hpa_behavior(behavior: Any) -> dict[str, Any]:
     found = {}
     for name, rules in (("scaleUp", behavior.scale_up), ("scaleDown", behavior.scale_down)):
         policies = [
@@ -215,11 +215,11 @@ def strategy_edits(origin: ServiceOrigin, by: Use) -> Iterator[ObjectEdit]:
 
 EDITS: dict[str, Callable[[ServiceChange], Iterator[ObjectEdit]]] = {
     "instances": _instances,
-    "cores": _cores,
-    "memory": _memory,
+    "cores": _cpu_edits,
+    "memory": _memory_edits,
     "stop": _stop,
-    "disruption_budget": _budget,
-    "autoscale": _autoscale,
+    "disruption_budget": _disruption_budget_edits,
+    "autoscale": _autoscaler_edits,
     **{key: partial(_probe, key) for key in PROBES},
 }
 """The function that produces the edits for each service key."""

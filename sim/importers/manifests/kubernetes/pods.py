@@ -88,7 +88,7 @@ def read_workloads(objects: ObjectIndex, notes: list[str]) -> list[KubernetesWor
         others = namespaces[manifest.name]
         name = manifest.name if len(others) == 1 else f"{manifest.name}-{manifest.namespace}"
         name += f"-{manifest.kind.lower()}" if others.count(manifest.namespace) > 1 else ""
-        if workload := _workload(manifest, name, objects, notes):
+        if workload := _read_workload(manifest, name, objects, notes):
             made.append(workload)
     return made
 
@@ -107,7 +107,7 @@ def _is_owned(manifest: KubernetesObject) -> bool:
     return bool(meta.list("ownerReferences")) or "helm.sh/hook" in meta.map("annotations")
 
 
-def _workload(
+def _read_workload(
     manifest: KubernetesObject, name: str, objects: ObjectIndex, notes: list[str]
 ) -> KubernetesWorkload | None:
     template = manifest.body if manifest.kind == "Pod" else manifest.spec.map("template")
@@ -115,10 +115,10 @@ def _workload(
     if not pod.maps("containers"):
         objects.warnings.append(f"{manifest.where}: {manifest.title} has no containers; left out. Is it a patch?")
         return None
-    pairs = [(body, _container(body, pod, manifest, objects, notes)) for body in pod.maps("containers")]
+    pairs = [(body, _read_container(body, pod, manifest, objects, notes)) for body in pod.maps("containers")]
     chosen = meta.map("annotations").text("kubectl.kubernetes.io/default-container")
     pairs.sort(key=lambda pair: (not chosen or pair[0].text("name") != chosen, _is_sidecar(*pair)))
-    first = [_container(body, pod, manifest, objects, notes) for body in pod.maps("initContainers")]
+    first = [_read_container(body, pod, manifest, objects, notes) for body in pod.maps("initContainers")]
     part = SystemPart(
         name, f"{manifest.title}, {manifest.where}", also=[manifest.name] if name != manifest.name else []
     )
@@ -135,7 +135,7 @@ def _workload(
         part.role = "tool"
     _add_resources(found, objects)
     _add_probes_and_stop(found, objects)
-    if rollout := _rollout(manifest, objects):
+    if rollout := _rollout_strategy(manifest, objects):
         part.rollout = rollout
         part.keys.setdefault("stop", Fact({}, "assumed: it finishes its requests, within 30 s", Basis.ASSUMED))
     if others := [body.text("name") for body, _ in pairs[1:]]:
@@ -162,18 +162,18 @@ def _is_sidecar(body: ManifestMap, container: Container) -> bool:
     return is_tool(container) or any(SIDECARS.fullmatch(name) or name in ("envoy", "nginx") for name in names)
 
 
-def _container(
+def _read_container(
     body: ManifestMap, pod: ManifestMap, manifest: KubernetesObject, objects: ObjectIndex, notes: list[str]
 ) -> Container:
     variables: dict[str, Variable] = dict(_env_from_config_maps(body, manifest, objects, notes))
     for entry in body.maps("env"):
-        value, where = _expanded(entry.text("value"), variables) or None, entry.where("name")
+        value, where = _expand_variables(entry.text("value"), variables) or None, entry.where("name")
         source = entry.map("valueFrom", "configMapKeyRef")
         if source and (found := objects.named("ConfigMap", manifest.namespace, source.text("name"))):
             data, key = found.body.map("data"), source.text("key")
             value, where = data.text(key) or None, data.where(key)
         variables[entry.text("name")] = Variable(value, where)
-    command = _expanded(" ".join((*body.texts("command"), *body.texts("args"))), variables)
+    command = _expand_variables(" ".join((*body.texts("command"), *body.texts("args"))), variables)
     where = body.where(next((key for key in ("args", "command") if key in body), "image"))
     return Container(
         body.text("image"),
@@ -210,7 +210,7 @@ def _env_from_config_maps(
             notes.append(name)
 
 
-def _expanded(text: str, variables: dict[str, Variable]) -> str:
+def _expand_variables(text: str, variables: dict[str, Variable]) -> str:
     """Expand `$(NAME)` to an earlier variable, if there is one, and `$$` to `$`."""
 
     def value(found: re.Match[str]) -> str:
@@ -237,21 +237,23 @@ def _add_resources(workload: KubernetesWorkload, objects: ObjectIndex) -> None:
     resources, keys = workload.main.map("resources"), workload.part.keys
     requests, limits = resources.map("requests"), resources.map("limits")
     request, limit = objects.quantity(requests, "cpu"), objects.quantity(limits, "cpu")
-    if cores := {key: _cores(value) for key, value in (("request", request or limit), ("limit", limit)) if value}:
+    if cores := {
+        key: _format_cores(value) for key, value in (("request", request or limit), ("limit", limit)) if value
+    }:
         keys["cores"] = Fact(cores, (limits if limit else requests).where("cpu"))
     base, most = objects.quantity(requests, "memory"), objects.quantity(limits, "memory")
     if most:
-        used = {"base": _size(base)} if base and base < most else {}
+        used = {"base": _format_size(base)} if base and base < most else {}
         why = limits.where("memory") + ("; its request is assumed to be its usage" if used else "")
-        keys["memory"] = Fact({"limit": _size(most)} | used, why)
+        keys["memory"] = Fact({"limit": _format_size(most)} | used, why)
 
 
-def _cores(count: float) -> float | str:
+def _format_cores(count: float) -> float | str:
     milli = max(round(count * 1000), 1)
     return f"{milli}m" if milli % 1000 else milli // 1000
 
 
-def _size(size: float) -> str:
+def _format_size(size: float) -> str:
     return f"{size / 1e6:.10g}MB" if size % 2**20 and not size % 1e6 else f"{size / 2**20:.10g}MiB"
 
 
@@ -278,7 +280,7 @@ def _probe(body: ManifestMap, objects: ObjectIndex, *, is_readiness: bool) -> di
     return found | ({"endpoint": "none"} if "tcpSocket" in body else {})
 
 
-def _rollout(manifest: KubernetesObject, objects: ObjectIndex) -> Fact | None:
+def _rollout_strategy(manifest: KubernetesObject, objects: ObjectIndex) -> Fact | None:
     """Return a workload's rollout strategy. By default a Deployment surges by 25 %; other kinds stop a pod before
     replacing it."""
     key = "strategy" if manifest.kind == "Deployment" else "updateStrategy"

@@ -93,10 +93,10 @@ def read_routes(objects: ObjectIndex, notes: list[str]) -> Iterator[MeshRoute]:
         for route in _gateway_routes(manifest, objects, notes)
     ]
     yield from sorted(found, key=lambda route: not route.hosts)
-    yield from _ingresses(objects, notes)
+    yield from _ingress_routes(objects, notes)
 
 
-def _ingresses(objects: ObjectIndex, notes: list[str]) -> Iterator[MeshRoute]:
+def _ingress_routes(objects: ObjectIndex, notes: list[str]) -> Iterator[MeshRoute]:
     """Yield the routes of Ingresses. An ingress-nginx canary takes its weight from the Ingress with the same host and
     path."""
     usual, canaries = list[tuple[KubernetesObject, tuple[str, str], ObjectKey]](), dict[tuple[str, str], RouteTarget]()
@@ -107,7 +107,7 @@ def _ingresses(objects: ObjectIndex, notes: list[str]) -> Iterator[MeshRoute]:
             for key in UNREAD_NGINX_ANNOTATIONS
             if NGINX + key in annotations
         ]
-        for host_and_path, name in _backends(manifest):
+        for host_and_path, name in _ingress_backends(manifest):
             if annotations.text(f"{NGINX}canary") == "true":
                 weight, total = (objects.count(annotations, f"{NGINX}canary-weight{end}") for end in ("", "-total"))
                 canaries[host_and_path] = RouteTarget(
@@ -120,7 +120,7 @@ def _ingresses(objects: ObjectIndex, notes: list[str]) -> Iterator[MeshRoute]:
         yield MeshRoute(manifest, [], True, [RouteTarget(service, "", 100.0 - sum(to.weight for to in other)), *other])
 
 
-def _backends(manifest: KubernetesObject) -> Iterator[tuple[tuple[str, str], str]]:
+def _ingress_backends(manifest: KubernetesObject) -> Iterator[tuple[tuple[str, str], str]]:
     """Yield the host and path of each backend of an Ingress, with the name of its Service."""
     rules = manifest.spec.maps("rules")
     ends = [
@@ -155,7 +155,7 @@ def _virtual_service_routes(manifest: KubernetesObject, objects: ObjectIndex, no
             for to in rule.maps("route")
         ]
         retries = rule.map("retries")
-        keys = _timeouts(objects, (rule, "timeout"), (retries, "perTryTimeout"))
+        keys = _timeout_keys(objects, (rule, "timeout"), (retries, "perTryTimeout"))
         if retries:
             words = [word.strip() for word in retries.text("retryOn").split(",") if word.strip()]
             keys["retry"] = _retry(retries, objects.count(retries, "attempts") or 0, words, objects)
@@ -185,7 +185,7 @@ def _gateway_routes(manifest: KubernetesObject, objects: ObjectIndex, notes: lis
             )
             for to, weight in zip(rule.maps("backendRefs"), weights, strict=True)
         ]
-        keys = _timeouts(objects, (rule.map("timeouts"), "request"), (rule.map("timeouts"), "backendRequest"))
+        keys = _timeout_keys(objects, (rule.map("timeouts"), "request"), (rule.map("timeouts"), "backendRequest"))
         if isinstance(retry := rule.get("retry"), ManifestMap):
             count, words = objects.count(retry, "attempts"), ["connect-failure", "reset", *retry.texts("codes")]
             keys["retry"] = _retry(retry, 1 if count is None else count, words, objects)
@@ -205,7 +205,7 @@ def _without_timeout_retries(keys: Keys, rule: ManifestMap) -> Keys:
     return keys
 
 
-def _timeouts(objects: ObjectIndex, whole: tuple[ManifestMap, str], each: tuple[ManifestMap, str]) -> Keys:
+def _timeout_keys(objects: ObjectIndex, whole: tuple[ManifestMap, str], each: tuple[ManifestMap, str]) -> Keys:
     found = [Fact(time, mapping.where(key)) for mapping, key in (each, whole) if (time := objects.time(mapping, key))]
     return dict(zip(("timeout", "deadline"), found, strict=False))
 
@@ -228,11 +228,11 @@ def traffic_policy(policy: ManifestMap, objects: ObjectIndex) -> Keys:
         keys["balance"] = Fact("maglev" if "maglev" in hashed else "ring_hash", balancer.where("consistentHash"))
     elif name := BALANCERS.get(balancer.text("simple")):
         keys["balance"] = Fact(name, balancer.where("simple"))
-    if limits := _pool(pool, objects):
+    if limits := _connection_pool_limits(pool, objects):
         keys["limit"] = Fact({"envoy": limits}, policy.where("connectionPool"))
     outliers, near = policy.get("outlierDetection"), balancer.map("localityLbSetting")
     is_local = "localityLbSetting" in balancer and near.text("enabled").lower() != "false"
-    if isinstance(outliers, ManifestMap) and (eject := _ejection(outliers, objects)) is not None:
+    if isinstance(outliers, ManifestMap) and (eject := _outlier_detection(outliers, objects)) is not None:
         keys["eject"] = Fact({"envoy": eject}, policy.where("outlierDetection"))
         if is_local and "distribute" not in near:
             keys["locality"] = Fact("envoy", balancer.where("localityLbSetting"))
@@ -250,12 +250,12 @@ POOL = {
 }
 
 
-def _pool(pool: ManifestMap, objects: ObjectIndex) -> dict[str, int]:
+def _connection_pool_limits(pool: ManifestMap, objects: ObjectIndex) -> dict[str, int]:
     found = {key: min(n, UNLIMITED) for key, (at, name) in POOL.items() if (n := objects.count(pool.map(at), name))}
     return dict.fromkeys(POOL, UNLIMITED) | found if found else {}
 
 
-def _ejection(outliers: ManifestMap, objects: ObjectIndex) -> dict[str, Any] | None:
+def _outlier_detection(outliers: ManifestMap, objects: ObjectIndex) -> dict[str, Any] | None:
     """Return the outlier detection settings. Istio ejects only for consecutive errors, and panics only with
     `minHealthPercent`."""
     names = ("consecutive5xxErrors", "consecutiveGatewayErrors", "consecutiveErrors")

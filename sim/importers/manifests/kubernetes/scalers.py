@@ -70,7 +70,7 @@ def _hpa_settings(
         return None
     if not targets:
         return {"kubernetes": dict.fromkeys(("min", "max"), max(found.get("min", 1), 1))}
-    return {"kubernetes": found | targets | _behavior(spec, objects)}
+    return {"kubernetes": found | targets | _read_hpa_behavior(spec, objects)}
 
 
 def _metric_target(metric: ManifestMap, workload: KubernetesWorkload, objects: ObjectIndex) -> dict[str, Any]:
@@ -93,7 +93,7 @@ def _metric_target(metric: ManifestMap, workload: KubernetesWorkload, objects: O
     return {}
 
 
-def _behavior(spec: ManifestMap, objects: ObjectIndex) -> dict[str, Any]:
+def _read_hpa_behavior(spec: ManifestMap, objects: ObjectIndex) -> dict[str, Any]:
     found = {}
     for key, name in (("scale_up", "scaleUp"), ("scale_down", "scaleDown")):
         rules = spec.map("behavior", name)
@@ -121,7 +121,7 @@ def _keda_settings(
     """Return the autoscaler for a ScaledObject of KEDA 2.17. With a CPU trigger it is a plain HPA."""
     spec = scaler.spec
     found = {"min": objects.count(spec, "minReplicaCount") or 0, "max": objects.count(spec, "maxReplicaCount") or 100}
-    behavior = _behavior(spec.map("advanced", "horizontalPodAutoscalerConfig"), objects)
+    behavior = _read_hpa_behavior(spec.map("advanced", "horizontalPodAutoscalerConfig"), objects)
     if len(spec.maps("triggers")) > 1:
         objects.warnings.append(f"{spec.where('triggers')}: only the first trigger of CPU or of a queue is read.")
     for trigger in spec.maps("triggers"):

@@ -37,7 +37,7 @@ class ServiceResolver:
         self.behind = {
             key: [workload] for key, workload in self._named.items() if workload.manifest.kind == "KnativeService"
         }
-        self.behind |= {service.key: self._selected(service) for service in objects.of_kind("Service")}
+        self.behind |= {service.key: self._selected_workloads(service) for service in objects.of_kind("Service")}
         self.names: dict[ObjectKey, str] = {}
         self._rules = {
             service_key(rule.spec.text("host"), rule.namespace): rule for rule in objects.of_kind("DestinationRule")
@@ -48,15 +48,17 @@ class ServiceResolver:
         """The workloads that already have the timeouts and retries of a route. The first route wins."""
         self._apply_mesh_defaults(workloads)
         self._apply_destination_rules()
-        entries = [(route, shares) for route in read_routes(objects, self.unread) if (shares := self._follow(route))]
+        entries = [
+            (route, shares) for route in read_routes(objects, self.unread) if (shares := self._apply_route(route))
+        ]
         for key in self.behind:
             self._resolve_service(key)
         for route, shares in entries:
-            self._part(route.manifest, shares).is_entry = True
+            self._service_part(route.manifest, shares).is_entry = True
         for workload in {workload for key in self._routed for workload in self.behind[key]} - self._reached:
             workload.part.role = "tool"
 
-    def _selected(self, service: KubernetesObject) -> list[KubernetesWorkload]:
+    def _selected_workloads(self, service: KubernetesObject) -> list[KubernetesWorkload]:
         selector = labels_of(service.spec.map("selector"))
         near = min((self._labelled[service.namespace, *label] for label in selector.items()), key=len, default=[])
         found = [workload for workload in near if selector.items() <= workload.labels.items()]
@@ -129,7 +131,7 @@ class ServiceResolver:
                     if labels_of(subset.map("labels")).items() <= workload.labels.items():
                         workload.part.called |= traffic_policy(subset.map("trafficPolicy"), self.objects)
 
-    def _subset(self, target: RouteTarget, by: KubernetesObject) -> list[KubernetesWorkload]:
+    def _subset_workloads(self, target: RouteTarget, by: KubernetesObject) -> list[KubernetesWorkload]:
         """Return the workloads of a route's target. Without a DestinationRule, a subset matches the label `version`."""
         found, rule = self._find(target.service, by), self._rules.get(target.service)
         if not target.subset or not found:
@@ -143,11 +145,11 @@ class ServiceResolver:
             self.objects.warnings.append(f"{by.where}: subset {target.subset} of {by.title} has no pod; left out.")
         return found
 
-    def _follow(self, route: MeshRoute) -> Shares:
+    def _apply_route(self, route: MeshRoute) -> Shares:
         """Apply a route, and return the shares of the workloads that users reach through it."""
         shares: Shares = defaultdict(float)
         for target in route.targets:
-            pods = self._subset(target, route.manifest) if target.weight else []
+            pods = self._subset_workloads(target, route.manifest) if target.weight else []
             for workload in pods:
                 shares[workload] += target.weight * workload.count / sum(other.count for other in pods)
         self._reached |= shares.keys()
@@ -174,7 +176,7 @@ class ServiceResolver:
                 )
                 self.known.parts[part.name], self.names[key] = part, part.name
             return
-        part = self._part(service or next(iter(shares)).manifest, shares, key[1])
+        part = self._service_part(service or next(iter(shares)).manifest, shares, key[1])
         part.also.append(key[1])
         self.names[key] = part.name
         if service:
@@ -182,7 +184,7 @@ class ServiceResolver:
             for workload in shares:
                 workload.part.called = _service_call_policy(service) | workload.part.called
 
-    def _part(self, by: KubernetesObject, shares: Shares, name: str = "") -> SystemPart:
+    def _service_part(self, by: KubernetesObject, shares: Shares, name: str = "") -> SystemPart:
         if len(shares) == 1:
             return next(iter(shares)).part
         weights = {

@@ -80,7 +80,9 @@ def _node_pool(members: Sequence[KubernetesWorkload], zones: Sequence[str]) -> F
     count += -count % (len(zones) or 1)
     cores = max(
         MIN_CORES,
-        math.ceil(sum(math.ceil(_max_replicas(workload) / (count - 1)) * _cores(workload) for workload in members)),
+        math.ceil(
+            sum(math.ceil(_max_replicas(workload) / (count - 1)) * _requested_cores(workload) for workload in members)
+        ),
     )
     found = {"count": count, "cores": cores} | ({"zones": list(zones)} if zones else {})
     return Fact(found, "assumed: manifests do not describe the nodes", Basis.ASSUMED)
@@ -91,6 +93,6 @@ def _max_replicas(workload: KubernetesWorkload) -> int:
     return int(next(iter(scaler.value.values()))["max"]) if scaler else workload.count
 
 
-def _cores(workload: KubernetesWorkload) -> float:
+def _requested_cores(workload: KubernetesWorkload) -> float:
     cores = workload.part.keys["cores"].value.values() if "cores" in workload.part.keys else (1,)
     return max(parse_quantity(str(value)) or 1.0 for value in cores)

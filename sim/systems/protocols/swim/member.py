@@ -62,7 +62,7 @@ class Member:
         self.name, self.config = name, config
         self.outbox: list[Outgoing] = []
         self._key = key
-        self._uniform = self._numbers(0)
+        self._uniform = self._random_stream(0)
         self._agenda = agenda = TimerQueue(now_s)
         self.roster = Roster(name, shared or Beginning(), key, ORDER, self._uniform)
         self.awareness = Awareness(config.awareness_max_multiplier)
@@ -78,16 +78,16 @@ class Member:
         self._prober = SwimProber(
             name, config, self.roster, self._beliefs, agenda, self.awareness, self._send, self._uniform
         )
-        self._probing = self._ticker(config.probe_interval_s, self._probe)
-        self._gossiping = self._ticker(config.gossip_interval_s, self._gossip)
-        self._exchanging = self._ticker(self._push_pull_interval_s, self._push_pull)
-        self._reconnecting = self._ticker(config.reconnect_interval_s, self._reconnect)
+        self._probing = self._make_ticker(config.probe_interval_s, self._probe)
+        self._gossiping = self._make_ticker(config.gossip_interval_s, self._gossip)
+        self._exchanging = self._make_ticker(self._push_pull_interval_s, self._push_pull)
+        self._reconnecting = self._make_ticker(config.reconnect_interval_s, self._reconnect)
         self._handlers: dict[type, Callable[[str, Any], None]] = {
             **self._prober.handlers(),
             Alive: lambda _, claim: self._beliefs.alive(claim),
             Suspect: lambda _, claim: self._beliefs.suspect(claim),
             Dead: lambda _, claim: self._beliefs.dead(claim),
-            PushPull: self._exchange,
+            PushPull: self._on_push_pull,
             PushPullReply: lambda _, reply: self._beliefs.merge(reply.records),
         }
         self._probing.plan()
@@ -96,14 +96,14 @@ class Member:
             self._reconnecting.plan()
         self._plan_gossip()
 
-    def _numbers(self, first: int) -> Callable[[], float]:
+    def _random_stream(self, first: int) -> Callable[[], float]:
         """Return a function that yields successive uniform random numbers in (0, 1), from index `first`."""
         return map(partial(draw, self._key), count(first)).__next__
 
-    def _ticker(self, interval_s: float, act: Callable[[], None]) -> SwimTicker:
-        return SwimTicker(self._agenda, self._agenda.now_s + self._phase() * interval_s, interval_s, act)
+    def _make_ticker(self, interval_s: float, act: Callable[[], None]) -> SwimTicker:
+        return SwimTicker(self._agenda, self._agenda.now_s + self._random_phase() * interval_s, interval_s, act)
 
-    def _phase(self) -> float:
+    def _random_phase(self) -> float:
         """Return a random phase for a timer, as a fraction of its interval."""
         return self._uniform()
 
@@ -190,7 +190,7 @@ class Member:
         for tick in count(exchanging.tick_index):
             if exchanging.time_s(tick) > probing.time_s(probing.tick_index + ticks):
                 break
-            for name in self._partners(tick):
+            for name in self._push_pull_partners(tick):
                 yield exchanging.time_s(tick), name, size_bytes, size_bytes
 
     # Periodic actions
@@ -235,24 +235,24 @@ class Member:
         return scaled_interval_s(self.config.push_pull_interval_s, len(self.roster))
 
     def _push_pull(self) -> None:
-        partners = self._partners(self._exchanging.tick_index - 1)
+        partners = self._push_pull_partners(self._exchanging.tick_index - 1)
         self._exchanging.stretch(self._push_pull_interval_s)
         self._exchanging.plan()
         for name in partners:
             self._send_records(name, PushPull(self.roster.records()))
 
-    def _partners(self, tick: int) -> list[str]:
+    def _push_pull_partners(self, tick: int) -> list[str]:
         """Return the push-pull partner for a tick, as a list that is empty if no other member is alive."""
-        numbers = self._numbers(PUSH_PULL + tick * DRAWS_PER_TICK)
+        numbers = self._random_stream(PUSH_PULL + tick * DRAWS_PER_TICK)
         return self.roster.pick(1, lambda record: record.status == "alive" and record.name != self.name, numbers)
 
-    def _exchange(self, sender: str, request: PushPull) -> None:
+    def _on_push_pull(self, sender: str, request: PushPull) -> None:
         self._send_records(sender, PushPullReply(self.roster.records()))
         self._beliefs.merge(request.records)
 
     def _reconnect(self) -> None:
         """Try to rejoin a random failed member, with probability failed / alive members (Serf 0.10)."""
-        numbers = self._numbers(RECONNECT + (self._reconnecting.tick_index - 1) * DRAWS_PER_TICK)
+        numbers = self._random_stream(RECONNECT + (self._reconnecting.tick_index - 1) * DRAWS_PER_TICK)
         self._reconnecting.plan()
         if self.failed and numbers() <= self._failed_share:
             name = list(self.failed)[int(numbers() * len(self.failed))]

@@ -60,12 +60,12 @@ class SwimProber:
 
     def tick(self) -> None:
         if self._probe is None:
-            self._begin()
+            self._begin_probe()
         else:
             self._tick_waits = True
 
-    def _begin(self) -> None:
-        target = self._choose()
+    def _begin_probe(self) -> None:
+        target = self._choose_target()
         if target is None:
             return
         now_s = self.agenda.now_s
@@ -79,7 +79,7 @@ class SwimProber:
         else:  # a suspect learns of it, so that it may refute (Lifeguard's buddy system)
             self.send(target.name, (ping, Suspect(target.name, target.incarnation, self.name)), gossip=False)
 
-    def _choose(self) -> Record | None:
+    def _choose_target(self) -> Record | None:
         name = self.roster.order.next()
         if name is None:
             self._begin_pass()
@@ -120,7 +120,7 @@ class SwimProber:
         self._probe = None
         if self._tick_waits:
             self._tick_waits = False
-            self._begin()
+            self._begin_probe()
 
     def on_ping(self, sender: str, ping: Ping) -> None:
         self.send(sender, (Ack(ping.sequence),))

@@ -64,7 +64,7 @@ class ProbeOrder:
     def next(self) -> str | None:
         """Return the next member to probe, or None at the end of a round."""
         self._apply_skips()
-        shuffled = self._list()
+        shuffled = self._probe_order()
         while self._position < len(shuffled):
             self._position += 1
             if shuffled[self._position - 1] not in self._idle:
@@ -81,7 +81,7 @@ class ProbeOrder:
     def insert(self, name: str) -> None:
         """Insert a new member at a random position and move the displaced one to the end, as memberlist does."""
         self._apply_skips()
-        shuffled = self._list()
+        shuffled = self._probe_order()
         self.names = *self.names, name
         shuffled.append(name)
         position = int(self._uniform() * len(shuffled))
@@ -104,7 +104,7 @@ class ProbeOrder:
         self._apply_skips()
         ahead, names = copy(self), list[str]()
         while len(names) < probes:
-            names += [ahead._list()[position] for position in ahead._remaining_positions()]
+            names += [ahead._probe_order()[position] for position in ahead._remaining_positions()]
             ahead.new_pass()
         return names[:probes]
 
@@ -130,10 +130,10 @@ class ProbeOrder:
 
     def _remaining_positions(self) -> list[int]:
         """Return the positions of the members still to be probed in this round."""
-        shuffled, idle = self._list(), self._idle
+        shuffled, idle = self._probe_order(), self._idle
         return [position for position in range(self._position, len(shuffled)) if shuffled[position] not in idle]
 
-    def _list(self) -> list[str]:
+    def _probe_order(self) -> list[str]:
         if not self._shuffled:
             numbers = np.arange(len(self.names), dtype=np.uint64) + np.uint64(
                 self._first + self._pass * DRAWS_PER_ROUND

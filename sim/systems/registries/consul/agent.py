@@ -70,7 +70,7 @@ class Agent(Daemon):
             self._add_instance(entry, "passing" if self.is_old else "critical", in_sync=self.is_old)
         self._plan_full_sync(self.uniform() if self.is_old else 1.0)
         reap_s = self.settings.reap_interval_s
-        self.every(reap_s, self._reap, reap_s * self.uniform(), self._reap_due_s)
+        self.every(reap_s, self._reap_critical_instances, reap_s * self.uniform(), self._reap_due_s)
         if not self.is_old:
             self._sync_full()
 
@@ -94,7 +94,7 @@ class Agent(Daemon):
                 self._announce(entry)
                 self._persist(lambda services: services.update({entry.instance: entry}), lambda: reply(True))
             case Deregister(_, instance):
-                self._withdraw(instance, lambda: reply(True))
+                self._withdraw_instance(instance, lambda: reply(True))
             case Query() | KeyQuery():
                 self.servers.call(message, reply, message.wait_s)
             case Write() | RenewSession():
@@ -108,7 +108,7 @@ class Agent(Daemon):
             self._add_instance(entry, "critical", in_sync=False)
         self._sync_changes()
 
-    def _withdraw(self, instance: str, then: Callable[[], None] = lambda: None) -> None:
+    def _withdraw_instance(self, instance: str, then: Callable[[], None] = lambda: None) -> None:
         local = self.locals.pop(instance, None)
         self._persist(lambda services: services.pop(instance, None), then)
         if local is not None:
@@ -153,14 +153,14 @@ class Agent(Daemon):
         since_s = [local.critical_since_s for local in self.locals.values() if local.critical_since_s is not None]
         return inf if after_s is None else min(since_s, default=self.clock_s) + after_s
 
-    def _reap(self) -> None:
+    def _reap_critical_instances(self) -> None:
         """Deregister the instances that have been critical for too long."""
         after_s = self.settings.deregister_critical_after_s
         if after_s is None:
             return
         for instance, local in list(self.locals.items()):
             if local.critical_since_s is not None and self.clock_s - local.critical_since_s > after_s:
-                self._withdraw(instance)
+                self._withdraw_instance(instance)
 
     # Anti-entropy
 
@@ -185,7 +185,7 @@ class Agent(Daemon):
 
     def _try_again(self) -> None:
         if self._retry is None:
-            self._retry = self.after(SYNC_RETRY_S + self._stagger(SYNC_RETRY_S), self._sync_full)
+            self._retry = self.after(SYNC_RETRY_S + self._random_stagger_s(SYNC_RETRY_S), self._sync_full)
 
     def _sync_full(self) -> None:
         self._retry = None
@@ -203,11 +203,11 @@ class Agent(Daemon):
 
     def _plan_full_sync(self, share: float = 1.0) -> None:
         interval_s = self.settings.sync_interval_s
-        self.after(share * (interval_s + self._stagger(interval_s)), self._full_sync_is_due)
+        self.after(share * (interval_s + self._random_stagger_s(interval_s)), self._full_sync_is_due)
 
     def _full_sync_is_due(self) -> None:
         self._plan_full_sync()
         self._sync_full()
 
-    def _stagger(self, interval_s: float) -> float:
+    def _random_stagger_s(self, interval_s: float) -> float:
         return self.uniform() * scaled_interval_s(interval_s, len(self.gossip.member.roster), SYNC_SCALE_THRESHOLD)

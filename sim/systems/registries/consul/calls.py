@@ -55,13 +55,13 @@ class Connections:
         """Send a request. `then` receives the reply, or how the connection ended."""
         self._count += 1
         number = self._count
-        self._open[number] = PendingRpc(to, self._incarnation(to), then)
+        self._open[number] = PendingRpc(to, self._server_incarnation(to), then)
         if len(self._open) == 1:
             self._keepalive_timer.reschedule()
         timeout_s = wait_s * (1 + 1 / JITTER_FRACTION) + RPC_TIMEOUT_S
         self._owner.ask(to, message, lambda answer: self._end(number, answer), timeout_s)
 
-    def _incarnation(self, address: str) -> int:
+    def _server_incarnation(self, address: str) -> int:
         """Return a server's incarnation; a restarted server resets the connections of its predecessor.
 
         It is read only when a request is sent and when a keep-alive is answered, which is all that TCP would reveal.
@@ -81,7 +81,9 @@ class Connections:
     def _on_keepalive_reply(self, numbers: list[int], answer: Answer) -> None:
         for number in numbers:
             waiting = self._open.get(number)
-            if waiting is not None and (answer.outcome != "ok" or self._incarnation(waiting.to) != waiting.incarnation):
+            if waiting is not None and (
+                answer.outcome != "ok" or self._server_incarnation(waiting.to) != waiting.incarnation
+            ):
                 self._end(number, Answer("reset"))
 
 

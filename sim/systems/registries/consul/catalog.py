@@ -100,7 +100,7 @@ class Catalog:
             case Register(entry):
                 return self._put(entry)
             case Deregister(_, instance):
-                return self._drop(instance)
+                return self._remove_instance(instance)
             case NodeHealth(node, status):
                 return self._set_health(node, status, now_s)
             case CreateSession(session=session, node=node):
@@ -109,11 +109,11 @@ class Catalog:
                 self.sessions[session] = command
                 return True
             case DestroySession(session):
-                return self._destroy(session, now_s)
+                return self._destroy_session(session, now_s)
             case Acquire(key, session):
                 return self._acquire(key, session)
             case Release(key, session):
-                return self._release(key, session)
+                return self._release_lock(key, session)
 
     def healthy(self, service: str) -> tuple[str, ...]:
         """Return the passing instances of a service on nodes that are not critical, sorted by name."""
@@ -138,7 +138,7 @@ class Catalog:
         self._changed[entry.service] = self.index
         return True
 
-    def _drop(self, instance: str) -> bool:
+    def _remove_instance(self, instance: str) -> bool:
         entry = self.entries.pop(instance, None)
         if entry is not None:
             del self._on_node[entry.node][instance]
@@ -151,33 +151,33 @@ class Catalog:
         for entry in self.on_node(node).values():
             self._changed[entry.service] = self.index
             if status is None:
-                self._drop(entry.instance)
+                self._remove_instance(entry.instance)
         if status is None:
             self.nodes.pop(node, None)
         else:
             self.nodes[node] = status
         if status != "passing":
             for session in [name for name, created in self.sessions.items() if created.node == node]:
-                self._destroy(session, now_s)
+                self._destroy_session(session, now_s)
         return True
 
-    def _destroy(self, session: str, now_s: float) -> bool:
+    def _destroy_session(self, session: str, now_s: float) -> bool:
         """Destroy a session. Its locks are freed but blocked for the lock delay, since the holder may not know yet."""
         created = self.sessions.pop(session, None)
         if created is None:
             return False
         for key in [key for key, held in self.keys.items() if held.holder == session]:
-            self._free(key, ended=True)
+            self._free_key(key, ended=True)
             self._delayed_s[key] = now_s + created.lock_delay_s
         return True
 
-    def _release(self, key: str, session: str) -> bool:
+    def _release_lock(self, key: str, session: str) -> bool:
         if self.key(key).holder != session:
             return False
-        self._free(key, ended=False)
+        self._free_key(key, ended=False)
         return True
 
-    def _free(self, key: str, ended: bool) -> None:
+    def _free_key(self, key: str, ended: bool) -> None:
         held = self.keys[key]
         assert held.holder is not None
         self.freed.append(ReleasedLock(key, held.holder, held.lock_index, ended))

@@ -131,9 +131,11 @@ class ConsulClient(Daemon):
         self._failures = dict.fromkeys(self._watched, 0)
         for service in self._watched:
             if self.is_old:
-                self._query(service, self._datacenter.first_index(service), self.settings.wait_s * self.uniform())
+                self._send_blocking_query(
+                    service, self._datacenter.first_index(service), self.settings.wait_s * self.uniform()
+                )
             else:
-                self._query(service, 0, self.settings.wait_s)
+                self._send_blocking_query(service, 0, self.settings.wait_s)
 
     def stopping(self) -> None:
         if self._entry is not None:
@@ -172,7 +174,7 @@ class ConsulClient(Daemon):
 
         self.ask(self._agent, Register(self._entry), then, REGISTER_TIMEOUT_S)
 
-    def _query(self, service: str, index: int, wait_s: float) -> None:
+    def _send_blocking_query(self, service: str, index: int, wait_s: float) -> None:
         query = Query(service, index, wait_s, self.settings.consistency)
         self.request(query, lambda found: self._on_query_result(service, index, found), wait_s)
 
@@ -180,9 +182,9 @@ class ConsulClient(Daemon):
         if not isinstance(found, Found):
             self._failures[service] += 1
             wait_s = min(RETRY_S * self._failures[service] ** 2, MAX_RETRY_S)
-            self.after(wait_s, self._query, service, 0, self.settings.wait_s)
+            self.after(wait_s, self._send_blocking_query, service, 0, self.settings.wait_s)
             return
         self._failures[service] = 0
         if found.last_index != asked:
             self.cluster.publish(self.host, service, found.instances)
-        self._query(service, found.last_index if found.last_index >= asked else 0, self.settings.wait_s)
+        self._send_blocking_query(service, found.last_index if found.last_index >= asked else 0, self.settings.wait_s)

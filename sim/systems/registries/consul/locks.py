@@ -118,7 +118,7 @@ class ConsulAttempt(Attempt):
             self.client.request(KeyQuery(self.name, 0, LOCK_WAIT_S), self._on_refusal)
         else:
             self.succeed(answer)
-            self._watch(0)
+            self._monitor_lock(0)
 
     def _on_refusal(self, found: Any) -> None:
         if isinstance(found, KeyFound) and found.holder is None:
@@ -126,7 +126,7 @@ class ConsulAttempt(Attempt):
         else:
             self._on_key_state(found)
 
-    def _watch(self, index: int) -> None:
+    def _monitor_lock(self, index: int) -> None:
         """Watch the key to detect the loss of the lock (`monitorLock`)."""
         if self._has_session:
             self.client.request(KeyQuery(self.name, index, LOCK_WAIT_S), self._on_watch_result, LOCK_WAIT_S)
@@ -135,6 +135,6 @@ class ConsulAttempt(Attempt):
         if not self._has_session:
             return
         if isinstance(found, KeyFound) and found.holder == self.session:
-            self._watch(found.last_index)
+            self._monitor_lock(found.last_index)
         else:
             self.lose()

@@ -123,7 +123,7 @@ class ConsulServer(Daemon, StateMachine):
     def started(self) -> None:
         self._waiters, self._sessions = [], {}
         self._connections = Connections(self)
-        self.every(RECONCILE_S, self._reconcile, RECONCILE_S * (self.uniform() if self.is_old else 1.0))
+        self.every(RECONCILE_S, self._reconcile_catalog, RECONCILE_S * (self.uniform() if self.is_old else 1.0))
 
     # The state machine
 
@@ -133,8 +133,10 @@ class ConsulServer(Daemon, StateMachine):
         self._applied(index, data, self.catalog)
         if self.member.is_ready:
             self._update_session_timers(before)
-        for waiter in [waiter for waiter in self._waiters if self._index(waiter.query) > waiter.query.last_index]:
-            self._serve(waiter)
+        for waiter in [
+            waiter for waiter in self._waiters if self._last_change_index(waiter.query) > waiter.query.last_index
+        ]:
+            self._answer_waiter(waiter)
         return result
 
     def snapshot(self) -> Catalog:
@@ -170,11 +172,11 @@ class ConsulServer(Daemon, StateMachine):
         if leader == self.host and self.member.is_ready:
             self._handle_as_leader(message, reply)
         elif leader is not None and leader != self.host:
-            self._forward(leader, message, reply, until_s)
+            self._forward_to_leader(leader, message, reply, until_s)
         else:
             self._try_later(message, reply, until_s)
 
-    def _forward(self, leader: str, message: Any, reply: Reply, until_s: float) -> None:
+    def _forward_to_leader(self, leader: str, message: Any, reply: Reply, until_s: float) -> None:
         def then(answer: Answer) -> None:
             if answer.outcome == "ok":
                 reply(answer.message)
@@ -211,7 +213,7 @@ class ConsulServer(Daemon, StateMachine):
         else:
             reply(Failed(f"not the leader: {done.outcome}"))
 
-    def _index(self, query: Query | KeyQuery) -> int:
+    def _last_change_index(self, query: Query | KeyQuery) -> int:
         """Return the index of the last change to the queried service or key."""
         if isinstance(query, Query):
             return self.catalog.changed(query.service)
@@ -219,18 +221,18 @@ class ConsulServer(Daemon, StateMachine):
 
     def _query_result(self, query: Query | KeyQuery) -> Found | KeyFound:
         if isinstance(query, Query):
-            return Found(self._index(query), self.catalog.healthy(query.service))
-        return KeyFound(self._index(query), self.catalog.key(query.key).holder)
+            return Found(self._last_change_index(query), self.catalog.healthy(query.service))
+        return KeyFound(self._last_change_index(query), self.catalog.key(query.key).holder)
 
     def _answer(self, query: Query | KeyQuery, reply: Reply) -> None:
-        if self._index(query) > query.last_index:
+        if self._last_change_index(query) > query.last_index:
             reply(self._query_result(query))
             return
         wait_s = query.wait_s * (1 + self.uniform() / JITTER_FRACTION)
-        waiter = BlockedQuery(query, reply, self.after(wait_s, lambda: self._serve(waiter)))
+        waiter = BlockedQuery(query, reply, self.after(wait_s, lambda: self._answer_waiter(waiter)))
         self._waiters.append(waiter)
 
-    def _serve(self, waiter: BlockedQuery) -> None:
+    def _answer_waiter(self, waiter: BlockedQuery) -> None:
         waiter.timer.cancel()
         self._waiters.remove(waiter)
         waiter.reply(self._query_result(waiter.query))
@@ -242,7 +244,7 @@ class ConsulServer(Daemon, StateMachine):
         for created in self.catalog.sessions.values():
             self._start_session_timer(created)
         if self.now > 0.0:
-            self._reconcile()
+            self._reconcile_catalog()
 
     def deposed(self) -> None:
         for timer in self._sessions.values():
@@ -261,7 +263,7 @@ class ConsulServer(Daemon, StateMachine):
         if self.member.is_ready and self.catalog.nodes.get(node) != status:
             self.member.propose(NodeHealth(node, status), lambda _: None)
 
-    def _reconcile(self) -> None:
+    def _reconcile_catalog(self) -> None:
         """Reconcile the catalog with Serf's membership, removing nodes that Serf does not know."""
         if not self.member.is_ready:
             return
@@ -289,9 +291,9 @@ class ConsulServer(Daemon, StateMachine):
         if created.session in self._sessions:
             self._sessions[created.session].cancel()
         wait_s = created.ttl_s * SESSION_TTL_MULTIPLIER
-        self._sessions[created.session] = self.after(wait_s, self._invalidate, created.session)
+        self._sessions[created.session] = self.after(wait_s, self._invalidate_session, created.session)
 
-    def _invalidate(self, session: str) -> None:
+    def _invalidate_session(self, session: str) -> None:
         if self.member.is_ready and session in self.catalog.sessions:
             self.member.propose(DestroySession(session), lambda _: None)
 

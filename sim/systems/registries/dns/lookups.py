@@ -60,13 +60,15 @@ class DnsDaemon(Daemon):
     def look_up(self, service: str, servers: Sequence[str], try_s: float, then: Callable[[Records], None]) -> None:
         """Query `servers` in order, each for up to `try_s`. `then` gets the first answer, or a failed result."""
         self._number += 1
-        self._try(Question(self._number, service), servers, try_s, then)
+        self._query_next_server(Question(self._number, service), servers, try_s, then)
 
-    def _try(self, question: Question, servers: Sequence[str], try_s: float, then: Callable[[Records], None]) -> None:
+    def _query_next_server(
+        self, question: Question, servers: Sequence[str], try_s: float, then: Callable[[Records], None]
+    ) -> None:
         def heard(records: Records) -> None:
             timer.cancel()
             if records.members is None and len(servers) > 1:  # a timeout, or a server failure (SERVFAIL)
-                self._try(question, servers[1:], try_s, then)
+                self._query_next_server(question, servers[1:], try_s, then)
             else:
                 del self._open[question.number]
                 then(records)
@@ -105,25 +107,25 @@ class DnsClient(DnsDaemon):
         keep_s = self.settings.ttl_s if self.settings.keep_s is None else self.settings.keep_s
         if self.now > 0.0:
             self.cluster.publish(self.host, self.service, ())
-            self._ask()
+            self._start_lookup()
         elif self.settings.keep_s is None and not self._asks_zone:
-            self._ask()
+            self._start_lookup()
         elif keep_s < FOR_EVER_S:
-            self.after(keep_s * self.uniform(), self._ask)
+            self.after(keep_s * self.uniform(), self._start_lookup)
 
-    def _ask(self) -> None:
+    def _start_lookup(self) -> None:
         self.look_up(self.service, self.servers * self.settings.attempts, self.settings.try_s, self._on_answer)
 
     def _on_answer(self, records: Records) -> None:
         self.cluster.publish(self.host, self.service, records.members or ())
         if records.members is None:
-            self.after(max(self.settings.negative_keep_s, FAILURE_RETRY_S), self._ask)
+            self.after(max(self.settings.negative_keep_s, FAILURE_RETRY_S), self._start_lookup)
             return
         keep_s = self.settings.keep_s if records.members else self.settings.negative_keep_s or None
         if keep_s is None:
             keep_s = records.ttl_s
         if keep_s < FOR_EVER_S:
-            self.after(max(keep_s, MIN_LOOKUP_INTERVAL_S), self._ask)
+            self.after(max(keep_s, MIN_LOOKUP_INTERVAL_S), self._start_lookup)
 
 
 class Resolver(DnsDaemon):
@@ -190,7 +192,7 @@ class LatencyRouting:
         if service not in self._entered or self._cluster.hosts.find(asker).site is None:
             return tuple(members)
         region_of = {member: self._cluster.hosts.find(member).region for member in members}
-        chosen = region_of[min(members, key=lambda member: self._distance(asker, member))] if members else ""
+        chosen = region_of[min(members, key=lambda member: self._server_sort_key(asker, member))] if members else ""
         return tuple(member for member in members if region_of[member] == chosen)
 
     def balanced(self, service: str) -> list[str]:
@@ -202,7 +204,7 @@ class LatencyRouting:
         """Return whether all members are in one region."""
         return len({self._cluster.hosts.find(member).region for member in members}) == 1
 
-    def _distance(self, asker: str, member: str) -> tuple[float, bool]:
+    def _server_sort_key(self, asker: str, member: str) -> tuple[float, bool]:
         """Return a sort key: the mean latency, with ties going to the asker's own region."""
         at, to = self._cluster.hosts.find(asker), self._cluster.hosts.find(member)
         link = self._links.get((at.site or "", to.site or ""))
@@ -268,15 +270,15 @@ class ZoneHealthMonitor(HealthProber):
         """
         (self.entered.add if is_present else self.entered.discard)(server)
         self.verdicts[server] = self._initial_state()
-        self._edit()
+        self._publish_healthy_instances()
 
     def changed(self, server: str) -> None:
         self.cluster.record(
             self.settings.name, "healthy" if self.is_in_rotation(server) else "unhealthy", server, self.host
         )
-        self.after(self.settings.operator_s, self._edit)
+        self.after(self.settings.operator_s, self._publish_healthy_instances)
 
-    def _edit(self) -> None:
+    def _publish_healthy_instances(self) -> None:
         """Publish the healthy instances. If there are none, a fail-open provider (Route 53) publishes all."""
         entered = tuple(server for server in self.servers if server in self.entered)
         members = tuple(server for server in entered if self.is_in_rotation(server))

@@ -202,7 +202,7 @@ class Session:
 
     def open(self) -> None:
         self.asked_s = self.client.now
-        self.client.write(Grant(self.lease, self._ttl_s), self._granted)
+        self.client.write(Grant(self.lease, self._ttl_s), self._on_lease_granted)
 
     def resume(self, lease: str, confirmed_ago_s: float) -> None:
         """Adopt a lease that was granted before time 0 and last renewed `confirmed_ago_s` ago."""
@@ -217,7 +217,7 @@ class Session:
         self.client.renewals.forget(self.lease)
         self.client.write(Revoke(self.lease), lambda _: None)
 
-    def _granted(self, result: Any) -> None:
+    def _on_lease_granted(self, result: Any) -> None:
         if self.is_closed:
             return
         if isinstance(result, Result) and not result.error:

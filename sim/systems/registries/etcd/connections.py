@@ -42,7 +42,7 @@ class Connection:
 
     def dial(self) -> None:
         self.state = "dialling"
-        self._owner.ask(self.address, Hello(), self._dialled, DIAL_TIMEOUT_S, PING_BYTES, PING_BYTES)
+        self._owner.ask(self.address, Hello(), self._on_dial_result, DIAL_TIMEOUT_S, PING_BYTES, PING_BYTES)
 
     def open(self, is_old: bool = False) -> None:
         """Mark the connection ready. With `is_old`, it was opened before time 0, so its timers get a random phase."""
@@ -77,7 +77,7 @@ class Connection:
         for on_broken in streams:
             on_broken()
 
-    def _dialled(self, answer: Answer) -> None:
+    def _on_dial_result(self, answer: Answer) -> None:
         if answer.outcome == "ok":
             self.open()
             return

@@ -54,7 +54,7 @@ class EtcdCluster:
         self.clients: dict[str, EtcdClient] = {}
         self.locks = EtcdLocks(cluster, etcd.name, self.clients)
         for host in dict.fromkeys([*self._called, *users_of(etcd.name, cluster)]):
-            client = self.clients[host] = EtcdClient(cluster, host, etcd, self._begin)
+            client = self.clients[host] = EtcdClient(cluster, host, etcd, self._start_client)
             if host in self._service_of and client.is_up:
                 self._ago_s[self._first_lease(host)] = renewed_every_s * client.uniform()
         self.raft.found(self._first_commands())
@@ -74,7 +74,7 @@ class EtcdCluster:
             self.cluster.observe(Known(0.0, service, host))
         return commands
 
-    def _begin(self, client: EtcdClient) -> None:
+    def _start_client(self, client: EtcdClient) -> None:
         """Start a process's registration and watches; called at each start of the process."""
         host = client.host
         if host in self._service_of:

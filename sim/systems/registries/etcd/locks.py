@@ -47,7 +47,7 @@ class EtcdAttempt(Attempt):
     def __init__(self, locks: EtcdLocks, client: EtcdClient, name: str, lease_s: float) -> None:
         super().__init__(locks, client, name)
         self.locks, self.client = locks, client
-        self.session = Session(client, lease_s, self._opened, lambda _: self.lose(), self._kept)
+        self.session = Session(client, lease_s, self._on_session_opened, lambda _: self.lose(), self._on_lease_renewed)
         self.prefix = f"{PREFIX}/{name}/"
         self.key = self.prefix + self.session.lease
         self.token = 0
@@ -75,11 +75,11 @@ class EtcdAttempt(Attempt):
         self._stop_watching()
         self.session.close()
 
-    def _opened(self, session: Session) -> None:
+    def _on_session_opened(self, session: Session) -> None:
         self.called_s = self.client.now
-        self.client.write(Create(self.key, self.client.host, session.lease, self.prefix), self._created)
+        self.client.write(Create(self.key, self.client.host, session.lease, self.prefix), self._on_key_created)
 
-    def _created(self, result: Any) -> None:
+    def _on_key_created(self, result: Any) -> None:
         if not isinstance(result, Result) or result.key_value is None or result.first is None:
             self.fail()
             return
@@ -125,7 +125,7 @@ class EtcdAttempt(Attempt):
         self._stop_watching()
         self.succeed(self.token)
 
-    def _kept(self, asked_s: float) -> None:
+    def _on_lease_renewed(self, asked_s: float) -> None:
         self._confirmed_s = asked_s
         if self.holding is not None and not self.holding.is_over:  # then the lease may well outlive the key
             self.observe("renew", True, asked_s)

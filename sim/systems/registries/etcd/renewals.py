@@ -33,7 +33,7 @@ class LeaseKeeper:
     def __init__(self, client: EtcdClient) -> None:
         self._client = client
         self.leases: dict[str, LeaseRenewal] = {}
-        self.stream = MemberStream(client, SEND_CHECK_S, self._begin, self._end)
+        self.stream = MemberStream(client, SEND_CHECK_S, self._start_renewals, self._end)
         self._first_check_s = self._ahead_s = 0.0
         """Node clock time of the first keep-alive check, and its delay after the stream is opened."""
         first_s = DEADLINE_CHECK_S * (client.uniform() if client.is_old else 1.0)
@@ -68,7 +68,7 @@ class LeaseKeeper:
             self.leases[lease].end()
             del self.leases[lease]
 
-    def _begin(self, connection: Connection) -> None:
+    def _start_renewals(self, connection: Connection) -> None:
         self._first_check_s = self._client.clock_s + self._ahead_s
         for renewal in self.leases.values():
             renewal.begin(connection, self._ahead_s)
@@ -112,7 +112,12 @@ class LeaseRenewal:
         self._sent_tick, self._confirmed_tick, self._kept_s = 0, 0, -inf
         self._unanswered: set[int] = set()
         self._checks = self._client.exchange(
-            SEND_CHECK_S, self._send_if_due, first_s, self._skippable_until, self._resume, lambda: self.next_s
+            SEND_CHECK_S,
+            self._send_if_due,
+            first_s,
+            self._skippable_until,
+            self._replay_start_tick,
+            lambda: self.next_s,
         )
 
     def end(self) -> None:
@@ -183,7 +188,7 @@ class LeaseRenewal:
             self._period, self._saved_deadline_s, self.deadline_s = period, self.deadline_s, inf
         return tick + skippable * period
 
-    def _resume(self, first: int, tick: int) -> int:
+    def _replay_start_tick(self, first: int, tick: int) -> int:
         """Return the tick from which the last two renewals are replayed.
 
         While the last one is in flight, the one before it determines when the lease expires.

@@ -218,7 +218,7 @@ class EtcdServer(Daemon, StateMachine):
             case Write():
                 self._write(message.command, reply)
             case Range():
-                self._range(message, reply)
+                self._handle_range_request(message, reply)
             case KeepAlive(lease, is_forwarded=True):
                 self._renew(lease, reply, lambda: reply(Failed("not primary")))
             case KeepAlive(lease):
@@ -242,7 +242,7 @@ class EtcdServer(Daemon, StateMachine):
 
         self.member.propose(command, then)
 
-    def _range(self, question: Range, reply: Reply) -> None:
+    def _handle_range_request(self, question: Range, reply: Reply) -> None:
         def answer() -> None:
             reply(Ranged(self.store.revision, self.store.range(question.prefix)))
 
@@ -261,7 +261,7 @@ class EtcdServer(Daemon, StateMachine):
 
     def _keep_alive(self, lease: str, reply: Reply, until_s: float) -> None:
         """Renew a lease if this member leads; otherwise forward the keep-alive to the leader until `until_s`."""
-        self._renew(lease, reply, lambda: self._forward(lease, reply, until_s))
+        self._renew(lease, reply, lambda: self._forward_keep_alive(lease, reply, until_s))
 
     def _renew(self, lease: str, reply: Reply, elsewhere: Callable[[], None]) -> None:
         match self.lessor.renew(lease, self.clock_s):
@@ -274,7 +274,7 @@ class EtcdServer(Daemon, StateMachine):
             case "not primary":
                 elsewhere()
 
-    def _forward(self, lease: str, reply: Reply, until_s: float) -> None:
+    def _forward_keep_alive(self, lease: str, reply: Reply, until_s: float) -> None:
         if self._has_no_leader():
             reply(Failed("no leader"))
             return

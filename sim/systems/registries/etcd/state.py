@@ -129,28 +129,28 @@ class KeyValueStore:
     def apply(self, command: Command) -> Result:
         match command:
             case Grant():
-                return self._grant(command)
+                return self._grant_lease(command)
             case Revoke():
-                return self._revoke(command)
+                return self._revoke_lease(command)
             case Put():
                 return self._put(command)
             case Create():
                 return self._create(command)
             case Delete():
-                return self._delete([command.key])
+                return self._delete_keys([command.key])
 
-    def _grant(self, command: Grant) -> Result:
+    def _grant_lease(self, command: Grant) -> Result:
         if command.lease in self.leases:
             return Result(self.revision, "lease exists")
         self.leases[command.lease] = command.ttl_s
         self.attached[command.lease] = set()
         return Result(self.revision)
 
-    def _revoke(self, command: Revoke) -> Result:
+    def _revoke_lease(self, command: Revoke) -> Result:
         if command.lease not in self.leases:
             return Result(self.revision, "lease not found")
         del self.leases[command.lease]
-        return self._delete(sorted(self.attached.pop(command.lease)))
+        return self._delete_keys(sorted(self.attached.pop(command.lease)))
 
     def _put(self, command: Put) -> Result:
         if command.lease != NO_LEASE and command.lease not in self.leases:
@@ -158,7 +158,7 @@ class KeyValueStore:
         self.revision += 1
         before = self.keys.get(command.key)
         if before is not None:
-            self._detach(before)
+            self._detach_from_lease(before)
         after = KeyValue(*command, self.revision if before is None else before.create_revision)
         self.keys[command.key] = after
         if command.lease != NO_LEASE:
@@ -176,16 +176,16 @@ class KeyValueStore:
         first = next(known for key, known in self.keys.items() if key.startswith(command.prefix))
         return Result(self.revision, key_value=found, first=first)
 
-    def _delete(self, keys: list[str]) -> Result:
+    def _delete_keys(self, keys: list[str]) -> Result:
         gone = [self.keys.pop(key) for key in keys if key in self.keys]
         if gone:
             self.revision += 1
             for before in gone:
-                self._detach(before)
+                self._detach_from_lease(before)
             self.history += [Event(self.revision, before.key, None, before) for before in gone]
         return Result(self.revision, deleted=len(gone))
 
-    def _detach(self, key_value: KeyValue) -> None:
+    def _detach_from_lease(self, key_value: KeyValue) -> None:
         if key_value.lease in self.attached:
             self.attached[key_value.lease].discard(key_value.key)
 

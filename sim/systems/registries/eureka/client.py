@@ -41,7 +41,7 @@ class EurekaTransport:
     ) -> None:
         """Send a request. `then` receives the reply, or None if no server answered."""
         if self._current is None and left is None:
-            left = self._candidates()
+            left = self._candidate_servers()
         if tries == 0 or (self._current is None and not left):
             then(None)
             return
@@ -58,7 +58,7 @@ class EurekaTransport:
 
         self._client.ask(server, message, ended, READ_TIMEOUT_S)
 
-    def _candidates(self) -> list[str]:
+    def _candidate_servers(self) -> list[str]:
         if len(self._quarantine) >= max(1, int(len(self._servers) * QUARANTINE_SHARE)):
             self._quarantine.clear()
         return [server for server in self._servers if server not in self._quarantine]
@@ -70,7 +70,7 @@ class EurekaClient(Daemon):
     def __init__(self, cluster: Cluster, settings: Eureka, servers: Sequence[str], party: RegistryUser) -> None:
         super().__init__(cluster, party.host, NAME)
         self.settings, self.registers, self.wanted = settings, party.service is not None, party.wanted
-        self.servers = self._shuffled(servers)
+        self.servers = self._shuffled_servers(servers)
         self.renew_phase_s = settings.renew_s * self.uniform()
         """Time of the first renewal."""
 
@@ -146,7 +146,7 @@ class EurekaClient(Daemon):
         for service, names in self.wanted.items():
             self.cluster.publish(self.host, service, [name for name in names if name in self.fetched])
 
-    def _shuffled(self, servers: Sequence[str]) -> tuple[str, ...]:
+    def _shuffled_servers(self, servers: Sequence[str]) -> tuple[str, ...]:
         """Return the servers in a per-client random order, as `ResolverUtils.randomize` does by address."""
         left = list(servers)
         return tuple(left.pop(int(self.uniform() * len(left))) for _ in servers)

@@ -222,7 +222,7 @@ class EurekaServer(Daemon):
             self._preserves = preserves
             self.cluster.record(self.settings.name, "preserving" if preserves else "evicting", self.host)
 
-    def _recount(self) -> None:
+    def _update_expected_renewals(self) -> None:
         """Update the expected renewals from the local registry.
 
         A real server counts what its client fetched from its peers, which matches the local registry within 30 s.
@@ -231,21 +231,21 @@ class EurekaServer(Daemon):
 
     # Responses
 
-    def _registered(self) -> Members:
+    def _registered_instances(self) -> Members:
         return tuple(sorted(self.leases, key=self._order.__getitem__))
 
     def _fetch_response(self) -> Status:
         if self.clock_s < self._opens_s:
             return Status(503)
         if self._cached is None or self.settings.response_cache_s is None:
-            self._cached = self._registered()
+            self._cached = self._registered_instances()
         return Status(200, self._cached)
 
     def _fill_cache(self) -> None:
         """Refresh the read-only cache straight from the registry, since the cache behind it is invalidated at each
         change."""
         if self._cached is not None:
-            self._cached = self._registered()
+            self._cached = self._registered_instances()
 
     # Peers
 
@@ -291,7 +291,7 @@ class EurekaServer(Daemon):
         self.renewals.clients = len(self.first)
         self.every(RATE_S, self.renewals.roll, first_s=minute_s)
         self._open(is_old=True)
-        self._cached = self._registered()
+        self._cached = self._registered_instances()
 
     def _sync(self, attempt: int, peers: Sequence[str]) -> None:
         """Copy a peer's registry before serving any requests."""
@@ -308,11 +308,11 @@ class EurekaServer(Daemon):
             if answer.outcome != "ok" or not answer.message.members:
                 self._sync(attempt, peers[1:])
                 return
-            self._copy(answer.message.members)
+            self._copy_peer_registry(answer.message.members)
 
         self.ask(peers[0], Fetch(), ended, READ_TIMEOUT_S)
 
-    def _copy(self, members: Iterable[str]) -> None:
+    def _copy_peer_registry(self, members: Iterable[str]) -> None:
         now_s = self._at.clock.wall()
         self.leases = {instance: Lease(self.settings.lease_s, now_s) for instance in members}
         self.renewals.clients = len(self.leases)
@@ -325,4 +325,4 @@ class EurekaServer(Daemon):
         self._evicted_s = self.clock_s - (1.0 - phase) * self.settings.evict_s
         self.after(phase * self.settings.evict_s, self._evict)
         update_s = self.settings.threshold_update_s
-        self.every(update_s, self._recount, first_s=update_s * update_phase)
+        self.every(update_s, self._update_expected_renewals, first_s=update_s * update_phase)

@@ -60,7 +60,7 @@ class MemoryRegistry(Daemon):
         self.last_registered_s = {service: dict(nodes) for service, nodes in self.first.items()} if self.is_old else {}
         """Time of the last registration, by service and node."""
         self._watchers: set[str] = set()
-        self.every(PRUNE_S, self._prune, PRUNE_S * self.uniform() if self.is_old else PRUNE_S)
+        self.every(PRUNE_S, self._prune_expired_nodes, PRUNE_S * self.uniform() if self.is_old else PRUNE_S)
 
     def asked(self, sender: str, message: Any, reply: Callable[[Any], None]) -> None:
         match message:
@@ -88,7 +88,7 @@ class MemoryRegistry(Daemon):
             self.cluster.record(self.settings.name, "registered", change.node)
             self._tell(change)
 
-    def _prune(self) -> None:
+    def _prune_expired_nodes(self) -> None:
         for service, nodes in self.last_registered_s.items():
             for node in [node for node, seen_s in nodes.items() if self.clock_s - seen_s > self.settings.ttl_s]:
                 del nodes[node]
@@ -152,7 +152,7 @@ class GoMicroClient(Daemon):
                 self._update_balancer(service)
                 self._get(service)
         if self.wanted:
-            self._watch(0, 0.0 if self.is_old else WATCH_JITTER_S)
+            self._open_watch(0, 0.0 if self.is_old else WATCH_JITTER_S)
 
     def stopping(self) -> None:
         if self.service is not None:
@@ -195,11 +195,11 @@ class GoMicroClient(Daemon):
 
     # Watching
 
-    def _watch(self, attempt: int, jitter_s: float) -> None:
+    def _open_watch(self, attempt: int, jitter_s: float) -> None:
         """Open a watch. After failures, retry in a cycle of 0, 10 ms, 100 ms and 1 s, plus jitter."""
 
         def ended(answer: Answer) -> None:
             wait_s = 10.0**attempt / 1000.0 if attempt else 0.0
-            self.after(wait_s, self._watch, attempt + 1 if attempt < WATCH_TRIES else 0, WATCH_JITTER_S)
+            self.after(wait_s, self._open_watch, attempt + 1 if attempt < WATCH_TRIES else 0, WATCH_JITTER_S)
 
         self.after(jitter_s * self.uniform(), self.ask, self._server, Watch(), ended, FOREVER_S)

@@ -115,9 +115,9 @@ class ApiServer(Daemon, StateMachine):
     def asked(self, sender: str, message: Any, reply: Reply) -> None:
         match message:
             case Watch():
-                self._watch(message, reply)
+                self._handle_watch(message, reply)
             case Report():
-                self._report(message, reply)
+                self._handle_status_report(message, reply)
             case Renew() | Delete():
                 self.write(message, lambda done: reply(done.outcome == "ok"))
             case _:
@@ -126,7 +126,7 @@ class ApiServer(Daemon, StateMachine):
     def write(self, command: Command, then: Then) -> None:
         self.member.propose(command, then)
 
-    def _report(self, report: Report, reply: Reply) -> None:
+    def _handle_status_report(self, report: Report, reply: Reply) -> None:
         if self.is_filled and not self.store.is_news(report):  # the kubelet's watch tells it so
             reply(True)
             return
@@ -135,7 +135,7 @@ class ApiServer(Daemon, StateMachine):
             if done.outcome == "ok" and self.store.is_news(report):
                 self.write(report, lambda done: reply(done.outcome == "ok"))
             elif done.outcome == "leader changed":
-                self._report(report, reply)
+                self._handle_status_report(report, reply)
             else:
                 reply(done.outcome == "ok")
 
@@ -143,7 +143,7 @@ class ApiServer(Daemon, StateMachine):
 
     # Watches
 
-    def _watch(self, watch: Watch, reply: Reply) -> None:
+    def _handle_watch(self, watch: Watch, reply: Reply) -> None:
         known, version = self.store.endpoints, watch.version
         if not self.is_filled:
             reply(None)
@@ -181,7 +181,7 @@ class ControllerManager(Daemon):
     def __init__(self, cluster: Cluster, host: str, settings: Kubernetes, api: ApiServer) -> None:
         super().__init__(cluster, host, "controllers")
         self.settings, self._api = settings, api
-        api.changed = self._changed
+        api.changed = self._on_change
         self._reset_volatile_state()
 
     def _reset_volatile_state(self) -> None:
@@ -201,15 +201,15 @@ class ControllerManager(Daemon):
             if self._observed_lease.holder == self.host:
                 nodes = self._api.store.renewals
                 self._probed = {node: (0, self.clock_s - self.uniform() * self.settings.lease_s) for node in nodes}
-                self._activate(self.uniform() * self.settings.monitor_s)
-        self.every(LEADER_RETRY_S, self._campaign, first_s=phase * LEADER_RETRY_S)
+                self._start_monitoring(self.uniform() * self.settings.monitor_s)
+        self.every(LEADER_RETRY_S, self._campaign_for_leadership, first_s=phase * LEADER_RETRY_S)
 
     def crashed(self) -> None:
         self.acts = False
 
     # The lease
 
-    def _campaign(self) -> None:
+    def _campaign_for_leadership(self) -> None:
         leader = self._api.store.leader
         if self.acts:
             self.acts = self.clock_s - self._renewed_s < LEADER_DEADLINE_S
@@ -231,25 +231,25 @@ class ControllerManager(Daemon):
         if not self.acts:
             self.cluster.record(self.settings.name, "controls", self.host)
             self._probed = {}
-            self._activate(0.0)
-            self._changed()
+            self._start_monitoring(0.0)
+            self._on_change()
 
-    def _activate(self, monitor_s: float) -> None:
+    def _start_monitoring(self, monitor_s: float) -> None:
         self.acts = True
         if self._monitoring is not None:
             self._monitoring.cancel()
-        self._monitoring = self.after(monitor_s, self._monitor)
+        self._monitoring = self.after(monitor_s, self._monitor_node_leases)
 
     # Nodes
 
-    def _monitor(self) -> None:
+    def _monitor_node_leases(self) -> None:
         """Mark a node's pods as not ready if its lease has not been renewed for the grace period.
 
         The comparison includes equality, because real monitor runs are slightly more than a period apart.
         """
         if not self.acts:
             return
-        self._monitoring = self.after(self.settings.monitor_s, self._monitor)
+        self._monitoring = self.after(self.settings.monitor_s, self._monitor_node_leases)
         for node, renewed in self._api.store.renewals.items():
             renewals, since_s = self._probed.get(node, (-1, 0.0))
             if renewed != renewals:
@@ -264,22 +264,22 @@ class ControllerManager(Daemon):
 
     # Endpoint slices
 
-    def _changed(self) -> None:
+    def _on_change(self) -> None:
         if self.acts and not self._is_batching:
             self._is_batching = True
-            self.after(self.settings.endpoint_batch_s, self._reconcile)
+            self.after(self.settings.endpoint_batch_s, self._reconcile_endpoints)
 
-    def _reconcile(self) -> None:
+    def _reconcile_endpoints(self) -> None:
         self._is_batching = False
         store = self._api.store
         selected = store.selected()
         if self.acts and not self._is_publishing and selected != store.endpoints.ready:
             self._is_publishing = True
-            self._api.write(Endpoints(store.endpoints.version + 1, selected), self._published)
+            self._api.write(Endpoints(store.endpoints.version + 1, selected), self._on_published)
 
-    def _published(self, done: RaftResult) -> None:
+    def _on_published(self, done: RaftResult) -> None:
         self._is_publishing = False
         if done.outcome == "ok":
-            self._changed()
+            self._on_change()
         else:
-            self.after(CONFLICT_RETRY_S, self._changed)
+            self.after(CONFLICT_RETRY_S, self._on_change)

@@ -99,14 +99,14 @@ class Kubelet(ApiClient):
             if pod in self._containers:
                 self._containers[pod].on_started = partial(self._probe, pod)
         phase = self.uniform() if self.is_old else 0.0
-        self.every(settings.lease_s, lambda: self._call(Renew(self.node)), settings.lease_s * phase)
+        self.every(settings.lease_s, lambda: self._call_api_server(Renew(self.node)), settings.lease_s * phase)
         self.every(settings.status_sync_s, self._sync, settings.status_sync_s * self.uniform())
         self._exited: set[str] = set()
         """Pods whose process has died since the kubelet listed its containers last."""
         self._relists: PeriodicTimer | None = None
         if settings.relist_s is not None:
             first_s = settings.relist_s * self.uniform()
-            self._relists = self.every(settings.relist_s, self._relist, first_s, self._relist_due_s)
+            self._relists = self.every(settings.relist_s, self._relist_containers, first_s, self._relist_due_s)
 
     def _new_health_state(self, pod: str, is_ready: bool) -> HealthState:
         return HealthState(self._probes[pod].successes, self._probes[pod].failures, is_ready)
@@ -118,7 +118,7 @@ class Kubelet(ApiClient):
         pod = message.instance
         if not message.begins:
             self.readiness.pop(pod, None)
-            self._call(Delete(pod))
+            self._call_api_server(Delete(pod))
         elif pod not in self.readiness or self.settings.relist_s is not None:
             self._mark_exited(pod)
             self._exited.discard(pod)
@@ -152,7 +152,7 @@ class Kubelet(ApiClient):
 
     def _on_readiness_change(self, pod: str, is_ready: bool) -> None:
         self.cluster.record(self.settings.name, "healthy" if is_ready else "unhealthy", pod)
-        self._call(Report(((pod, is_ready),)))
+        self._call_api_server(Report(((pod, is_ready),)))
 
     def exited(self, pod: str) -> None:
         """Record that a pod's process has died; the kubelet notices at its next relist."""
@@ -163,7 +163,7 @@ class Kubelet(ApiClient):
     def _relist_due_s(self) -> float:
         return 0.0 if self._exited else inf
 
-    def _relist(self) -> None:
+    def _relist_containers(self) -> None:
         exited, self._exited = self._exited, set()
         for pod in self._probes:
             if pod in exited:
@@ -179,9 +179,9 @@ class Kubelet(ApiClient):
     def _sync(self) -> None:
         """Report the readiness of all pods, to correct missed updates and changes made at the API servers."""
         ready = {pod for pod, verdict in self.readiness.items() if verdict.is_healthy}
-        self._call(Report(tuple((pod, pod in ready) for pod in self._probes)))
+        self._call_api_server(Report(tuple((pod, pod in ready) for pod in self._probes)))
 
-    def _call(self, message: Report | Renew | Delete) -> None:
+    def _call_api_server(self, message: Report | Renew | Delete) -> None:
         server = self.server
 
         def ended(answer: Answer) -> None:
@@ -227,19 +227,19 @@ class Proxy(ApiClient):
         self._known = Endpoints(0 if self.is_old else -1, ())
         self._is_due = False
         self._tokens, self._filled_s = float(SYNC_BURST), self.clock_s
-        self._watch(RELIST_FIRST_S, WATCH_IDLE_S * (self.uniform() if self.is_old else 1.0))
+        self._open_watch(RELIST_FIRST_S, WATCH_IDLE_S * (self.uniform() if self.is_old else 1.0))
 
-    def _watch(self, wait_s: float, idle_s: float = WATCH_IDLE_S) -> None:
+    def _open_watch(self, wait_s: float, idle_s: float = WATCH_IDLE_S) -> None:
         server = self.server
 
         def ended(answer: Answer) -> None:
             if answer.outcome == "ok" and answer.message is not None:
                 self._on_endpoints(answer.message)
-                self._watch(RELIST_FIRST_S)
+                self._open_watch(RELIST_FIRST_S)
             else:
                 self.leave_server(server)
                 later_s = min(2.0 * wait_s, MAX_RELIST_BACKOFF_S)
-                self.after(wait_s * (1.0 + self.uniform()), self._watch, later_s)
+                self.after(wait_s * (1.0 + self.uniform()), self._open_watch, later_s)
 
         self.ask(server, Watch(self._known.version, idle_s), ended, idle_s + WATCH_PING_S)
 

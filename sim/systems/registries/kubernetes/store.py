@@ -97,12 +97,12 @@ class KubernetesStore:
             case Renew(node):
                 self.renewals[node] = self.renewals.get(node, 0) + 1
             case Report(ready):
-                return True, self._report(ready)
+                return True, self._apply_readiness_report(ready)
             case Delete(pod):
                 self.terminating.add(pod)
                 return True, [("deregistered", pod, "")]
             case Lose(node):
-                return True, self._lose(node)
+                return True, self._mark_node_not_ready(node)
             case Endpoints():
                 if command.version != self.endpoints.version + 1:
                     return False, []
@@ -113,7 +113,7 @@ class KubernetesStore:
                 self.leader = command
         return True, []
 
-    def _report(self, ready: tuple[tuple[str, bool], ...]) -> list[Event]:
+    def _apply_readiness_report(self, ready: tuple[tuple[str, bool], ...]) -> list[Event]:
         events = []
         for pod, is_ready in ready:
             self.ready[pod] = is_ready
@@ -122,7 +122,7 @@ class KubernetesStore:
                 events.append(("registered", pod, ""))
         return events
 
-    def _lose(self, node: str) -> list[Event]:
+    def _mark_node_not_ready(self, node: str) -> list[Event]:
         lost = [pod for pod, at in self.nodes.items() if at == node and self.ready[pod]]
         self.ready.update(dict.fromkeys(lost, False))
         return [("unhealthy", pod, f"{node} is not ready") for pod in lost]

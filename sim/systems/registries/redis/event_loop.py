@@ -80,15 +80,15 @@ class SentinelEventLoop(Daemon, ABC):
     def settle(self) -> None:
         if self._writes:
             self._writes -= 1
-            self.flush(CONFIG_BYTES, self._saved)
+            self.flush(CONFIG_BYTES, self._on_config_saved)
             return
         outbox, self._outbox = self._outbox, []
         for send in outbox:
             send()
         self._is_busy = False
-        self._sleep()
+        self._schedule_wake_up()
 
-    def _sleep(self) -> None:
+    def _schedule_wake_up(self) -> None:
         """Round the wait for the next timer up to whole milliseconds, as `ae_epoll.c` does."""
         left_s = self._due_s - self.clock_s
         if left_s > 0.0:
@@ -104,7 +104,7 @@ class SentinelEventLoop(Daemon, ABC):
         else:
             self.loop(self.tick)
 
-    def _saved(self) -> None:
+    def _on_config_saved(self) -> None:
         self.kept["config"] = self.config()
         self.settle()
         self._run_pending()
@@ -156,7 +156,7 @@ class InstanceLink:
     def open(self) -> None:
         self.is_connected, self.pending = True, 0
         self._generation += 1
-        self._ask("hold", lambda _: None, FOREVER_S)
+        self._send_command("hold", lambda _: None, FOREVER_S)
 
     def close(self) -> None:
         self.is_connected = False
@@ -165,10 +165,10 @@ class InstanceLink:
     def command(self, message: Any, then: Callable[[Any], None] = lambda _: None) -> None:
         if self.is_connected and self.pending < MAX_PENDING:
             self.pending += 1
-            self._ask(message, then, COMMAND_TIMEOUT_S)
+            self._send_command(message, then, COMMAND_TIMEOUT_S)
 
     def ping(self) -> None:
-        self.command("ping", self._pong)
+        self.command("ping", self._on_pong)
         self.last_ping = self.owner.ms
         self.act_ping = self.act_ping or self.last_ping
 
@@ -190,11 +190,11 @@ class InstanceLink:
             self.close()
         return elapsed
 
-    def _pong(self, _: Any) -> None:
+    def _on_pong(self, _: Any) -> None:
         self.last_available = self.last_pong = self.owner.ms
         self.act_ping = 0
 
-    def _ask(self, message: Any, then: Callable[[Any], None], timeout_s: float) -> None:
+    def _send_command(self, message: Any, then: Callable[[Any], None], timeout_s: float) -> None:
         generation = self._generation
 
         def ended(answer: Answer) -> None:

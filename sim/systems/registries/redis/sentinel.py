@@ -59,7 +59,7 @@ class Sentinel(SentinelEventLoop):
         self.peers = {other: PeerSentinel(self, other, NAME) for other in self._others}
         self._tilt_at: int | None = None
         self._ticked = self.ms
-        self._watch(self.primary)
+        self._reset_monitoring(self.primary)
         if self.is_old:
             for link in [*self.peers.values(), *self.watched.values()]:
                 link.last_pong = link.last_available = link.last_ping = self.ms - int(PING_MS * self.uniform())
@@ -71,7 +71,7 @@ class Sentinel(SentinelEventLoop):
             self.settle()
         self.plan_tick(self.uniform() / DEFAULT_HZ if self.is_old else 0.0)
 
-    def _watch(self, primary: str) -> None:
+    def _reset_monitoring(self, primary: str) -> None:
         """Reset all monitoring state for a new primary (`sentinelResetMasterAndChangeAddress`)."""
         self.primary = primary
         self.watched = {host: MonitoredServer(self, host, server.NAME, host != primary) for host in self.settings.hosts}
@@ -99,7 +99,7 @@ class Sentinel(SentinelEventLoop):
     def _answer(self, message: Any, reply: Callable[[Any], None]) -> None:
         match message:
             case IsDown():
-                opinion = self._opinion(message)
+                opinion = self._answer_is_master_down(message)
                 self.post(lambda: reply(opinion))
             case Hello():
                 self._on_hello(message)
@@ -109,7 +109,7 @@ class Sentinel(SentinelEventLoop):
             case _:
                 self.post(lambda: reply(True))
 
-    def _event(self, event: str, detail: str = "") -> None:
+    def _record_event(self, event: str, detail: str = "") -> None:
         self.cluster.record(self.settings.name, event, self.host, detail)
 
     # sentinelTimer
@@ -118,7 +118,7 @@ class Sentinel(SentinelEventLoop):
         elapsed, self._ticked = self.ms - self._ticked, self.ms
         if not 0 <= elapsed <= TILT_TRIGGER_MS:
             self._tilt_at = self.ms
-            self._event("tilt")
+            self._record_event("tilt")
         if self._tilt_at is not None and self.ms - self._tilt_at >= TILT_MS:
             self._tilt_at = None
         self._handle_primary()
@@ -127,7 +127,7 @@ class Sentinel(SentinelEventLoop):
         for peer in self.peers.values():
             self._handle_peer(peer)
         if self.state == "update":
-            self._switch(self.promoted.host if self.promoted else self.primary)
+            self._switch_primary(self.promoted.host if self.promoted else self.primary)
         hz = DEFAULT_HZ + int(self.uniform() * DEFAULT_HZ)
         self.post(lambda: self.plan_tick((1000 // hz) / 1000.0))
 
@@ -185,14 +185,14 @@ class Sentinel(SentinelEventLoop):
         if is_down and not instance.is_down:
             instance.down_since = self.ms
             if instance is self.master:
-                self._event("subjectively_down", instance.host)
+                self._record_event("subjectively_down", instance.host)
         instance.is_down = is_down
 
     def _check_objectively_down(self) -> None:
         agreeing = 1 + sum(peer.says_down for peer in self.peers.values())
         is_down = self.master.is_down and agreeing >= self.settings.quorum
         if is_down and not self.is_objectively_down:
-            self._event("objectively_down", self.primary)
+            self._record_event("objectively_down", self.primary)
         self.is_objectively_down = is_down
 
     def _ask_others(self, *, forced: bool) -> None:
@@ -214,7 +214,7 @@ class Sentinel(SentinelEventLoop):
         if opinion.leader is not None:
             peer.leader, peer.leader_epoch = opinion.leader, opinion.leader_epoch
 
-    def _opinion(self, ask: IsDown) -> Opinion:
+    def _answer_is_master_down(self, ask: IsDown) -> Opinion:
         """Answer the command `SENTINEL IS-MASTER-DOWN-BY-ADDR`."""
         is_down = self._tilt_at is None and ask.primary == self.primary and self.master.is_down
         if ask.primary != self.primary or ask.candidate is None:
@@ -235,7 +235,7 @@ class Sentinel(SentinelEventLoop):
                 self.failover_start = self.ms + int(self.uniform() * MAX_DESYNC_MS)
         return self.leader, self.leader_epoch
 
-    def _leader(self) -> str | None:
+    def _elected_leader(self) -> str | None:
         """Return the sentinel with both a majority and the quorum of votes, or None (`sentinelGetLeader`)."""
         votes = Counter(
             peer.leader for peer in self.peers.values() if peer.leader is not None and peer.leader_epoch == self.epoch
@@ -255,7 +255,7 @@ class Sentinel(SentinelEventLoop):
             return False
         if self.ms - self.failover_start < 2 * self.settings.failover_timeout_ms:
             return False
-        self._enter("wait_start")
+        self._enter_state("wait_start")
         self.epoch += 1
         self.failover_epoch = self.epoch
         self.failover_start = self.ms + int(self.uniform() * MAX_DESYNC_MS)
@@ -267,24 +267,24 @@ class Sentinel(SentinelEventLoop):
             self._update_time()
             self.epoch += 1
             self.failover_epoch, self.failover_start = self.epoch, self.ms
-            self._enter("select")
+            self._enter_state("select")
 
-    def _enter(self, state: State) -> None:
+    def _enter_state(self, state: State) -> None:
         self.state, self.state_at = state, self.ms
 
-    def _abort(self, why: str) -> None:
-        self._event("aborted", why)
-        self._enter("none")
+    def _abort_failover(self, why: str) -> None:
+        self._record_event("aborted", why)
+        self._enter_state("none")
         if self.promoted is not None:
             self.promoted.is_promoted = False
             self.promoted = None
 
     def _wait_start(self) -> None:
-        if self._leader() == self.host:
-            self._event("elected", f"epoch {self.failover_epoch}")
-            self._enter("select")
+        if self._elected_leader() == self.host:
+            self._record_event("elected", f"epoch {self.failover_epoch}")
+            self._enter_state("select")
         elif self.ms - self.failover_start > min(ELECTION_TIMEOUT_MS, self.settings.failover_timeout_ms):
-            self._abort("not elected")
+            self._abort_failover("not elected")
 
     # Promotion
 
@@ -303,11 +303,11 @@ class Sentinel(SentinelEventLoop):
             and instance.info.link_down_ms <= most_down
         ]
         if not able:
-            self._abort("no good replica")
+            self._abort_failover("no good replica")
             return
         self.promoted = min(able, key=lambda instance: (-instance.info.offset, instance.host))
         self.promoted.is_promoted = True
-        self._enter("send")
+        self._enter_state("send")
 
     def _promote(self) -> None:
         """Promote the selected replica, or time out (`sentinelFailoverSendSlaveOfNoOne`,
@@ -315,9 +315,9 @@ class Sentinel(SentinelEventLoop):
         assert self.promoted is not None
         if self.state == "send" and self.promoted.is_connected:
             self.promoted.command(SlaveOf(None))
-            self._enter("wait_promotion")
+            self._enter_state("wait_promotion")
         elif self.ms - self.state_at > self.settings.failover_timeout_ms:
-            self._abort("replica timeout")
+            self._abort_failover("replica timeout")
 
     def _refresh(self, instance: MonitoredServer, info: Info) -> None:
         """Process a server's INFO reply (`sentinelRefreshInstanceInfo`)."""
@@ -342,7 +342,7 @@ class Sentinel(SentinelEventLoop):
         """Handle a replica that reports being a primary: confirm its promotion, or turn it back into a replica."""
         if instance.is_promoted and self.state == "wait_promotion":
             self.config_epoch = self.failover_epoch
-            self._enter("reconf")
+            self._enter_state("reconf")
             self.save()
             for peer in self.peers.values():
                 peer.last_hello = 0
@@ -382,12 +382,12 @@ class Sentinel(SentinelEventLoop):
                     instance.command(SlaveOf(self.promoted.host))
             missing = []
         if not missing:
-            self._enter("update")
+            self._enter_state("update")
 
-    def _switch(self, primary: str) -> None:
+    def _switch_primary(self, primary: str) -> None:
         """Switch to a new primary (Sentinel's `+switch-master` event)."""
-        self._event("switched", primary)
-        self._watch(primary)
+        self._record_event("switched", primary)
+        self._reset_monitoring(primary)
         self.save()
 
     def _on_hello(self, hello: Hello) -> None:
@@ -397,4 +397,4 @@ class Sentinel(SentinelEventLoop):
         if hello.config_epoch > self.config_epoch:
             self.config_epoch = hello.config_epoch
             if hello.primary != self.primary:
-                self._switch(hello.primary)
+                self._switch_primary(hello.primary)

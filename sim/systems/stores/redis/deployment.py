@@ -101,8 +101,8 @@ class PublishingSentinel(watching.Sentinel):
         super().__init__(running.cluster, host, registry)
         self._running = running
 
-    def _switch(self, primary: str) -> None:
-        super()._switch(primary)
+    def _switch_primary(self, primary: str) -> None:
+        super()._switch_primary(primary)
         for client in self._running.clients.values() if self._running.settings.subscribe else ():
             self.tell(client.address, (self.config_epoch, primary))
 
