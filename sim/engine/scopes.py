@@ -1,4 +1,4 @@
-"""Scopes: the things that are measured, and the rows of the kernel's tables that add up to each."""
+"""Map the kernel's counter rows to the measured scopes (sources, calls, endpoints, services, instances, nodes)."""
 
 from __future__ import annotations
 

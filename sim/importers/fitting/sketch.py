@@ -211,7 +211,7 @@ class MetricsDraft:
         if (plan := self.plans.get(part.name)) and plan.utilization > 0.15:
             return f"The recorded times of {part.name} include queueing, which can only be estimated from metrics."
         if {"cores", "concurrency"} & part.keys.keys():
-            return f"The recorded times of {part.name} include its waits, and its limits make requests wait again."
+            return f"The recorded times of {part.name} already include queueing, which the simulation adds again."
         if self.graph.calls[part.name] and not load.own:
             return "Metrics do not say which requests make which calls, or in which order; traces do."
         return (

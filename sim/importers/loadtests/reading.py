@@ -97,7 +97,7 @@ def distinct_stages(tests: Sequence[Sequence[Stage]]) -> list[Stage]:
 
 
 def _is_same_test(test: Sequence[Stage], other: Sequence[Stage], tolerance: float) -> bool:
-    """Compare the number of requests and their mean latency. Cutting into stages loses the requests at the edges."""
+    """Return whether two files describe one load test: their request counts and mean latencies nearly agree."""
     totals = []
     for stages in (test, other):
         if any(stage.count is None or stage.mean_s is None for stage in stages):

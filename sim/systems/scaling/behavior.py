@@ -51,7 +51,9 @@ class ScalingRules(Settings):
     policies: tuple[ScalingPolicy, ...] | None = setting(
         "list[settings]", "how fast it may change", None, of=ScalingPolicy, left_out="100 % in 15 s; up also 4 pods"
     )
-    select_policy: str = choice("the policy that allows most, or least, or no change at all", "max", "min", "disabled")
+    select_policy: str = choice(
+        "which policy applies: the one that allows the largest change, the smallest, or none", "max", "min", "disabled"
+    )
     tolerance: float | None = setting(
         "ratio",
         "the tolerance in this direction",

@@ -65,7 +65,7 @@ def _check_options(has_two: bool, as_: str | None, is_for_patches: bool, as_json
     if is_for_patches and not as_:
         raise DsimError("--from and --out apply only to patches; add --as kubernetes")
     if as_json and as_:
-        raise DsimError("--json and --as: patches are YAML; give one of them")
+        raise DsimError("--json cannot be combined with --as, which writes YAML patches; give only one")
 
 
 def _output_patches(

@@ -188,7 +188,7 @@ def _insert_own_value(range_: KeyRange, own: str) -> tuple[list[str], int]:
 
 
 def _differing_key_ranges(scenario: Scenario, variant: str) -> Iterator[KeyRange]:
-    """Yield a range for each key in which the variants differ, with their values."""
+    """Yield a slider range for each scenario key whose value differs between the variants."""
     names = list(scenario.forms)
     for path, found in _differing_paths([scenario.forms[name].given for name in names], ()):
         key = ".".join(path)
