@@ -1,4 +1,4 @@
-"""`python -m sim` is `dsim`."""
+"""Entry point for `python -m sim`, which runs the `dsim` command line."""
 
 from sim.ui.cli import main
 

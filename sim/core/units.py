@@ -27,29 +27,30 @@ DURATIONS: dict[str, Decimal] = {
     "h": Decimal(3600),
     "d": Decimal(86400),
 }
-"""Seconds per unit."""
+"""Length of each duration unit, in seconds."""
 PREFIXES: dict[str, Decimal] = {"": Decimal(1), "k": Decimal(1000), "M": Decimal(10) ** 6, "G": Decimal(10) ** 9}
 RATES: dict[str, Decimal] = {
     f"{prefix}/{unit}": factor / DURATIONS[unit]
     for prefix, factor in PREFIXES.items()
     for unit in ("s", "min", "h", "d")
 }
-"""Per second, per unit; `/min` and slower are rounded to 28 digits before the one rounding to a float."""
+"""Value of each rate unit in events per second. `/min` and slower units are rounded to 28 digits before the single
+rounding to a float."""
 SHARES: dict[str, Decimal] = {"%": Decimal("0.01")}
 DRIFTS: dict[str, Decimal] = {"ppm": Decimal(10) ** -6}
-"""Seconds per second, per unit."""
+"""Value of each clock drift unit, in seconds per second."""
 SIZES: dict[str, Decimal] = {
     **{unit: Decimal(1000) ** power for power, unit in enumerate(("B", "kB", "MB", "GB", "TB"))},
     "KB": Decimal(1000),
     **{unit: Decimal(1024) ** power for power, unit in enumerate(("KiB", "MiB", "GiB", "TiB"), 1)},
 }
-"""Bytes per unit. `KB` is 1000 bytes, as in most documents of today; 1024 bytes are a `KiB`."""
+"""Number of bytes in each size unit. `KB` is 1000 bytes, as in most current documents; `KiB` is 1024 bytes."""
 BYTE_RATES: dict[str, Decimal] = {f"{unit}/s": factor for unit, factor in SIZES.items()}
-"""Bytes per second, per unit."""
+"""Value of each data rate unit, in bytes per second."""
 BIT_RATES: dict[str, Decimal] = {
     unit: Decimal(1000) ** power for power, unit in enumerate(("bps", "kbps", "Mbps", "Gbps", "Tbps"))
 }
-"""Bits per second, per unit."""
+"""Value of each bit rate unit, in bits per second."""
 
 _NUMBER = r"[+-]?(?:[0-9][0-9_]*(?:\.[0-9]*)?|\.[0-9]+)(?:[eE][+-]?[0-9]{1,3})?"
 _QUANTITY = re.compile(rf"\s*({_NUMBER})\s*(.*?)\s*", re.DOTALL)

@@ -98,13 +98,13 @@ class _Failed(Exception):
 
 
 class Request:
-    """One task of a behaviour, as its generator sees it."""
+    """The request that a user-written handler (a behaviour) receives. It stands for one task in the kernel."""
 
     def __init__(self, owner: Behaviours, task: int, generation: int, calls: dict[str, int]) -> None:
         tasks = owner.env.tables.tasks
         self.env: simpy.Environment = owner.env
         self.index = tasks["index"].item(task)
-        """The request's number in its source."""
+        """Sequence number of the request within its traffic source."""
         self._owner, self._task, self._generation, self._calls = owner, task, generation, calls
         self._key = tasks["fresh"][task]
         self._operations = OPERATIONS * (tasks["visit"].item(task) % VISITS)
@@ -149,7 +149,7 @@ class Request:
 
     @property
     def clock(self) -> NodeClock:
-        """The clocks of the node that it runs on: `request.clock.wall()`, `request.clock.monotonic()`."""
+        """The clocks of the node that runs this request: `request.clock.wall()` and `request.clock.monotonic()`."""
         tables = self._owner.env.tables
         node = int(tables.state["instance"][int(tables.state["task"][self._task]["instance"])]["node"])
         return self._owner.cluster.clock(tables.model.nodes[node].name)
@@ -217,7 +217,7 @@ class Request:
 
 
 class Behaviours:
-    """Runs the generators of all tasks that are in a behaviour."""
+    """Runs the user-written SimPy generators (behaviours) of all tasks that are executing one."""
 
     def __init__(self, env: Environment, cluster: Cluster) -> None:
         self.env = env
@@ -250,7 +250,7 @@ class Behaviours:
         return calls
 
     def read_signals(self) -> None:
-        """Empty the kernel's outbox."""
+        """Process all signals that the kernel has written to its outbox."""
         tables = self.env.tables
         signals = tables.signals[: tables.signal_count.item()].tolist()
         tables.signal_count[()] = 0

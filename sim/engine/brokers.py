@@ -1,4 +1,4 @@
-"""Brokers with their queues and consumers, and channels between workers, in the kernel's tables."""
+"""Writes brokers, their queues and consumers, and the channels between workers into the kernel's tables."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Caches of calls in the kernel's tables."""
+"""Sets up the kernel's tables for caches of call responses."""
 
 from __future__ import annotations
 

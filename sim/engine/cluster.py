@@ -93,7 +93,7 @@ class Cluster(FaultInjector):
         """Start the control plane: every component creates its daemons, and then all daemons start. From then on the
         journal records every crash and restart."""
         self.spares = Spares(self)
-        """Instances that may be started and stopped."""
+        """The spare instances, which may be started and stopped during the run."""
         self.env.on_life = self._on_lifecycle_change
         for component in self._tables.model.components:
             component.start(self)
@@ -207,7 +207,7 @@ class Cluster(FaultInjector):
         self.spares.start(name)
 
     def stop_instance(self, name: str) -> None:
-        """Stop a spare instance: it is told to end, and does so after its service's `drain`."""
+        """Stop a spare instance gracefully: it is asked to terminate, and exits after its service's `drain` time."""
         self.spares.stop(name)
 
     def route(self, service: str, share: float, labels: int = 0) -> None:

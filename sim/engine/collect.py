@@ -128,7 +128,7 @@ def _delivery_counts(tables: Lowered, queue: str) -> dict[str, int]:
 
 
 def gauges(observer: Observer) -> list[Gauge]:
-    """Time averages of instances and nodes over the measured interval."""
+    """Return the time-averaged metrics of instances and nodes over the measured interval."""
     before, after = observer.at_warmup, observer.at_end
     elapsed = after.time_s - before.time_s
     found = []

@@ -28,8 +28,11 @@ class Checkpoint:
 
 
 class CommandLog:
-    """Committed commands are the same at all members, so they are kept once. Epochs (`sim.kernel.replication.epochs`)
-    tell apart what different leaders have appended."""
+    """The commands in the log of a replicated group.
+
+    Committed commands are the same at all members, so they are stored once. Epochs (`sim.kernel.replication.epochs`)
+    distinguish the entries that different leaders have appended.
+    """
 
     def __init__(self, tables: Any) -> None:
         self._tables = tables

@@ -29,8 +29,8 @@ def peak_open_connections(tables: Lowered) -> dict[str, int]:
 
 
 def add_resolver(tables: Lowered, client: str, service: str, servers: Sequence[str], **rules: float) -> None:
-    """Let a client look a service up before it dials, at some instances of one service. `rules` are the other fields of
-    `sim.kernel.state.transport_tables.RESOLVER`."""
+    """Make a client resolve a service's name before it connects, by querying `servers`, which are instances of one
+    service. `rules` holds the other fields of `sim.kernel.state.transport_tables.RESOLVER`."""
     S = tables.state
     for channel in tables.clients[client][service]:
         if (first := int(S["channel"][channel]["pools"])) != NONE:

@@ -61,7 +61,7 @@ class MessageRoute:
     def __init__(self, env: Environment, network: NetworkFaults, sender: Host, receiver: Host) -> None:
         self.sender, self.receiver, self._env, self._network = sender, receiver, env, network
         self.rank = receiver.rank + sender.number
-        """Orders these messages among events of the same time."""
+        """Tie-breaker that orders these messages among events with the same timestamp."""
         self.places = env.tables.place_row[sender.place], env.tables.place_row[receiver.place]
         self._last = [(-1, 0.0, 0), (-1, 0.0, 0)]
         """The send time and size of the last message, and the number of equal messages sent before it at that time. The

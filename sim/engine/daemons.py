@@ -124,7 +124,7 @@ class Daemon:
         return self._set_timer(self.now + self._at.clock.true_s(max(delay_s, 0.0)), function, arguments)
 
     def at_clock(self, clock_s: float, function: Callable[..., object], *arguments: Any) -> Timer:
-        """Call a function when the node's monotonic clock says at least this."""
+        """Call a function once the node's monotonic clock has reached `clock_s`."""
         return self._set_timer(max(self._at.clock.time_s(clock_s), self.now), function, arguments)
 
     def _set_timer(self, time_s: float, function: Callable[..., object], arguments: tuple[Any, ...]) -> Timer:

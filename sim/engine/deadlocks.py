@@ -23,7 +23,7 @@ def find_deadlock(tables: Lowered) -> list[str]:
     S = tables.state
     calls, flights = S["call"], S["flight"]
     before: dict[int, set[int]] = {}
-    """The leading calls that must end before a leading call can end."""
+    """For each call that leads a group of coalesced calls, the other leading calls that must end before it can end."""
     for leader in np.flatnonzero(flights["role"][: int(S["calls"]["length"])] == LEADS).tolist():
         waiting = int(flights["after"][leader])
         while waiting != leader:

@@ -53,7 +53,7 @@ ZoneAndRegion = tuple[str | None, str | None]
 
 
 class Localities:
-    """Where the instances of services are, as each client sees them."""
+    """The location (zone and region) of each service's instances, as seen by each client."""
 
     def __init__(self, model: Model) -> None:
         nodes = {node.name: node for node in model.nodes}
@@ -117,9 +117,9 @@ class RecordTemplate(NamedTuple):
     words: int
     service: str = ""
     located: str = ""
-    """The field of LOCATED that the servers' records have, if any."""
+    """Name of the field of the server records that holds the server's locality (one of LOCATED), or empty."""
     shares: str = ""
-    """The field of SHARES that the client's record has, if any."""
+    """Name of the field of the client record that holds each zone's share (one of SHARES), or empty."""
 
     @classmethod
     def of(

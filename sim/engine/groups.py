@@ -32,7 +32,7 @@ from sim.model import Model, Service
 
 
 def add_groups(S: Any, model: Model, replication: int) -> None:
-    """Fill the tables of all services that have a log; called once the services' rows are filled."""
+    """Fill the kernel's tables for all services with a replicated log. The services' own rows must be filled first."""
     groups = [service for service in model.services if service.log is not None]
     if not groups:
         return
@@ -181,7 +181,7 @@ class ReplicationGroups:
         self._notify_member(COMMAND, instance, number, size_bytes=size_bytes)
 
     def read(self, instance: str, number: int) -> None:
-        """Wait until a member has applied all that is committed now."""
+        """Start a read at a member. The read waits until the member has applied all entries that are committed now."""
         self._notify_member(READ, instance, number)
 
     def handle_signal(self, kind: int, replica: int, other: int, value: int, outcome: int) -> None:
@@ -227,7 +227,7 @@ class ReplicationGroups:
         return found
 
     def match_of(self, leader: str, follower: str) -> int:
-        """The last entry that a leader knows a follower to have on its disk."""
+        """Return the index of the last log entry that a leader knows to be on a follower's disk."""
         replica = self._replica_row(leader)
         S = self._tables.state
         peer = (
@@ -245,7 +245,7 @@ class ReplicationGroups:
         return index, offset
 
     def confirmed(self, primary: str) -> dict[str, int]:
-        """The standbys that a primary sends its log to, and up to which entry they have confirmed it."""
+        """Return, for each standby that a primary replicates to, the last log entry that the standby has confirmed."""
         S, replica = self._tables.state, self._replica_row(primary)
         group, peers = S.group[self._group[replica]], int(S.replica[replica]["peers"])
         found = {}

@@ -43,7 +43,7 @@ class Histograms:
         self._found: dict[int, tuple[np.ndarray, np.ndarray]] = {}
 
     def add_up(self, rows: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
-        """Occupied bins of the sum of several rows, and their counts."""
+        """Sum the histograms in the given rows, and return the non-empty bins with their counts."""
         parts = [self._occupied_bins(row) for row in rows.tolist()]
         if len(parts) <= 1:
             return parts[0] if parts else NO_BINS

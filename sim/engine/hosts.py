@@ -30,7 +30,7 @@ class SkippingTimer(Protocol):
 
 @dataclass(eq=False)
 class Host:
-    """One process of the model, or one source."""
+    """A place where control-plane code runs: one process of the model, or one traffic source."""
 
     name: str
     place: str
@@ -57,7 +57,8 @@ class Host:
 
     def __post_init__(self) -> None:
         self.rank = self.number * HOSTS_MOST
-        """Orders the timers of this host among events of the same time. Messages to it follow, by their senders."""
+        """Tie-breaker that orders this host's timers among events with the same timestamp. Messages to the host come
+        after its timers, ordered by sender."""
 
     @property
     def is_running(self) -> bool:

@@ -34,7 +34,7 @@ def log_limits(cluster: Cluster) -> None:
 
 
 def _adaptive_limits(tables: Any) -> Iterator[tuple[str, np.ndarray]]:
-    """An instance's name, and a view of its limit in the kernel's tables."""
+    """Yield the name of each instance with an adaptive limit, and a view of that limit in the kernel's tables."""
     S = tables.state
     for service in tables.model.services:
         for number, limit in enumerate(service.limits):

@@ -16,13 +16,14 @@ WORDS = 1 << 25
 
 
 def reserve_table(S: Any, kind: type[Policy], params: Mapping[str, Any], server_count: int) -> None:
-    """Make all tables large enough for this policy: for a mark, its own words, and the list of servers."""
+    """Make the lookup tables large enough for a balancing policy: one marker word, the policy's own words, and the list
+    of servers."""
     if kind.fill is not None:
         S.lookup_words = max(S.lookup_words, 1 + kind.table_words(params, server_count) + server_count)
 
 
 def allocate_lookup_tables(S: Any) -> np.ndarray:
-    """The array of all tables; the caller keeps it alive."""
+    """Allocate and return the array that holds all lookup tables. The caller must keep a reference to it."""
     words = int(S.lookup_words)
     tables = np.zeros(words * max(WORDS // words, ASSOCIATIVITY) if words else 0, np.int64)
     set_array(S, "lookups", tables)

@@ -31,7 +31,7 @@ UNUSED = CallPolicy(Balance("round_robin"))
 
 
 class Lowering(TopologyLowering, SourceLowering, ChannelLowering):
-    """Fills the tables; the methods run in the order in which `lower` calls them."""
+    """Translates a model into the kernel's tables. The methods appear in the order in which `lower` calls them."""
 
     # Tables
 

@@ -79,7 +79,7 @@ class ChannelLowering(LoweringState):
         return self.policy_row[balance.policy]
 
     def _balancer_template(self, service: str, balance: Balance) -> RecordTemplate:
-        """A balancer's initial records."""
+        """Return the template for the initial state records of a load balancer."""
         key = (service, balance.policy, repr(sorted(balance.params.items())))
         if key not in self.templates:
             count = len(self.model.services[self.service_row[service]].all_instances)

@@ -32,7 +32,7 @@ class SourceLowering(LoweringState):
             self.state.branch[row] = (pc, cumulative)
 
     def _lower_source(self, row: int, source: Source, first_user: int) -> int:
-        """Fill one source's row; returns its number of closed users."""
+        """Fill the table row of one traffic source, and return its number of closed-loop users."""
         to = self.state.source[row]
         to.key = stream_key(self.model.run.seed, self.replication, f"source:{source.name}")
         to.scripted = self._lower_trace_targets(source)

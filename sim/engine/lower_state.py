@@ -124,7 +124,8 @@ class LoweringState:
         return self._edge(Edge(edge.caller, mirror.service, mirror.endpoint, mirror.policy, "", NONE), edge.client)
 
     def _channel_ordinal(self, client: str, service: str, policy: CallPolicy, probe: str, view: str) -> int:
-        """The ordinal of a client's balancer and connections towards a service; probes have their own."""
+        """Return the index of the channel (load balancer and connections) from a client to a service. Health probes
+        have separate channels."""
         known = self.channel_of.setdefault(client, {})
         balance, transport = effective_balancer(policy), self._transport(policy.transport)
         params, by_connection = repr(sorted(balance.params.items())), policy.by_connection
@@ -155,6 +156,6 @@ def effective_balancer(policy: CallPolicy) -> Balance:
 
 
 def fill_row(row: Any, **fields: Any) -> None:
-    """Fill a row."""
+    """Set the given fields of a row of a kernel table."""
     for name, value in fields.items():
         row[name] = value

@@ -101,7 +101,8 @@ class TopologyLowering(LoweringState):
         return self.distributions.append(np.interp(np.arange(requests[-1] + 1), requests, times))
 
     def _lower_limits(self, service: Service) -> int:
-        """The ordinal of the cell for the records of a service's first limit; those of the others follow."""
+        """Return the index of the cell that holds the state records of a service's first limit. The cells of its other
+        limits follow."""
         if not service.limits:
             return NONE
         if service.name not in self.limit_cells:

@@ -35,7 +35,7 @@ class Edge:
     slo_s: float = float("inf")
     is_root: bool = False
     client: str = ""
-    """The service or `source:NAME` that calls along it."""
+    """Name of the caller on this edge: a service, or `source:NAME`."""
     counts: str = ""
     """For an edge that only counts and carries no calls: the kind of its scope (`done` or `queue`)."""
     about: int = NONE
@@ -62,7 +62,7 @@ class Lowered:
     state: Any
     """The kernel's state as a record."""
     entry: Any
-    """The state as the kernel's entry points take it."""
+    """The kernel's state, in the form in which it is passed to the compiled entry points."""
     distributions: DistributionTable
     data: np.ndarray
     bins: np.ndarray
@@ -73,20 +73,21 @@ class Lowered:
     sites: dict[str, int]
     edges: list[Edge]
     endpoint_rows: list[tuple[str, str]]
-    """(instance, "service.endpoint") of each server-side stat row, in order; edges' stat rows follow."""
+    """The (instance, "service.endpoint") of each server-side statistics row, in order. The statistics rows of the edges
+    come after these."""
     instance_row: dict[str, int]
     node_row: dict[str, int]
     disk_row: dict[str, int]
-    """Instance row of each node's disk, by the node's name."""
+    """Row of each node's disk in the kernel's instance table, by node name."""
     behaviours: list[tuple[Any, list[int]]]
-    """Generator functions, and the program rows of the calls that each may make."""
+    """The generator function of each user-written handler, with the program rows of the calls that it may make."""
     policies: list[str]
     clients: dict[str, dict[str, list[int]]]
     """By client (an instance, or `source:NAME`) and service, the channels that follow its published view."""
     probe_row: dict[str, int]
-    """Edges of probes, by name."""
+    """Row of each probe in the kernel's edge table, by probe name."""
     queue_row: dict[str, int]
-    """Instance row that counts the messages of each queue, by `broker.queue`."""
+    """Row in the kernel's instance table that counts the messages of each queue, by `broker.queue`."""
     broker_tables: dict[str, Any]
     """Each broker's own tables, by broker name."""
     wires: LinkTables | None = None
@@ -116,7 +117,7 @@ class Lowered:
 
     @cached_property
     def reserve(self) -> frozenset[str]:
-        """Instances that are used only while no other is healthy."""
+        """Names of the reserve instances, which get requests only while no other instance is healthy."""
         nodes = {node.name for node in self.model.nodes if node.reserve}
         return frozenset(i.name for service in self.model.services for i in service.all_instances if i.node in nodes)
 

@@ -104,7 +104,7 @@ class LinkTables:
     distributions: DistributionTable
     rows: dict[tuple[str, str], int] = field(default_factory=dict)
     stations: dict[tuple[str, str], int] = field(default_factory=dict)
-    """Instance rows of the transmitters of links with a bandwidth."""
+    """Rows in the kernel's instance table that model the transmitters of bandwidth-limited links."""
     changes: list[LinkChange] = field(default_factory=list)
 
     def __post_init__(self) -> None:

@@ -17,7 +17,7 @@ from sim.model import Clock
 
 
 class NodeClock:
-    """Both clocks of one node."""
+    """The wall clock and the monotonic clock of one node."""
 
     def __init__(self, env: Environment, clock: Clock | None) -> None:
         self.env = env
@@ -40,12 +40,12 @@ class NodeClock:
         return time_s if time_s * self.rate >= monotonic_s else nextafter(time_s, inf)
 
     def times_s(self, monotonic_s: Any) -> Any:
-        """`time_s` of an array."""
+        """Convert an array of monotonic clock readings to simulated times; the vectorized form of `time_s`."""
         times_s = np.asarray(monotonic_s) / self.rate
         return np.where(times_s * self.rate >= monotonic_s, times_s, np.nextafter(times_s, inf))
 
     def true_s(self, wait_s: float) -> float:
-        """Simulated seconds in which these clocks advance by `wait_s`."""
+        """Return the simulated seconds that pass while this node's clocks advance by `wait_s`."""
         return wait_s / self.rate
 
     def jump(self, by_s: float) -> None:

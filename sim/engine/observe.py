@@ -35,7 +35,8 @@ class Totals:
 
 
 class Observer:
-    """Counts every window as it ends, and reads the totals at the warm-up and at the end."""
+    """Collects the metrics of a run: the counters of each time window when it ends, and the totals at the end of the
+    warm-up and of the run."""
 
     def __init__(self, env: Environment) -> None:
         self.env = env

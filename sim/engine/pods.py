@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
 
 class Pods:
-    """Keeps as many instances of each service running as there should be, if its nodes are drained or added."""
+    """Keeps the desired number of instances (pods) of each service running while nodes are drained or added."""
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster, model = cluster, cluster.env.tables.model
@@ -30,13 +30,13 @@ class Pods:
         self.running = {name: list(service.instances) for name, service in self.services.items()}
         """The pods of each service that are not terminating, oldest first."""
         self.pending: list[Service] = []
-        """An entry for each pod that has no node, the oldest first."""
+        """The service of each pod that is waiting for a node, oldest pod first."""
         self._recorded_pending: Counter[str] = Counter()
         """Number of pending pods of each service that the journal has recorded."""
         self._closed: Counter[str] = Counter()
         """Number of active cordons of each node."""
         self.absent: set[str] = set()
-        """Nodes that an autoscaler would have to add."""
+        """Names of the nodes that do not exist until an autoscaler adds them."""
         self._on_node: dict[str, list[tuple[str, float]]] = {name: [] for name in self._nodes}
         for service in model.services:
             for instance in service.all_instances:
@@ -62,7 +62,7 @@ class Pods:
         self.schedule()
 
     def replace(self, service: str, instance: Instance) -> None:
-        """Stop a pod, and make another."""
+        """Stop a pod and create a replacement."""
         self.running[service].remove(instance)
         self._cluster.stop_instance(instance.name)
         self.pending.append(self.services[service])
@@ -77,7 +77,7 @@ class Pods:
         self.schedule()
 
     def held(self, node: str) -> list[float]:
-        """The cores that each instance on a node requests, until it has ended."""
+        """Return the CPU request of each instance on a node, in cores. An instance counts until it has terminated."""
         return [cores for name, cores in self._on_node[node] if not self._cluster.spares.is_off(name)]
 
     def schedule(self) -> None:

@@ -52,7 +52,8 @@ def _group_by_label(kind: ScopeKind, labels: Iterable[str | None], known: Iterab
 
 
 def stat_groupings(tables: Lowered) -> list[Grouping]:
-    """Groupings of the stat rows: server-side rows (instance × endpoint) first, then edges."""
+    """Return the groupings of the kernel's statistics rows: first the server-side rows (instance × endpoint), then the
+    edges."""
     model, edges, served = tables.model, tables.edges, tables.endpoint_rows
     node_of = {instance.name: instance.node for service in model.services for instance in service.all_instances}
     no_server: list[Any] = [None] * len(served)

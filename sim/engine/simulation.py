@@ -1,4 +1,4 @@
-"""One replication of one model, from the tables to the measurements."""
+"""Runs one replication of one model: builds the kernel's tables, simulates, and collects the measurements."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ from sim.kernel.state.codes import BROKEN, FREE, FULL, LIMIT, NONE
 from sim.model import Fault, Model
 
 Progress = Callable[[float, int], None]
-"""Called now and then with the simulated time in seconds and the events handled so far."""
+"""Progress callback, called periodically with the simulated time in seconds and the number of events handled so far."""
 
 PLACES = {
     "instance": "instance {}",
@@ -220,7 +220,8 @@ def simulate(
     progress: Progress | None = None,
     tracing: Tracing | None = None,
 ) -> Run:
-    """Run one replication. Raises DsimError for what cannot run; one stopped at a limit returns, with `stopped` set."""
+    """Run one replication. Raise DsimError if the model cannot run. A run that hits a limit returns normally, with
+    `stopped` set."""
     simulation = Simulation(model, replication, requests_path=requests_path, progress=progress, tracing=tracing)
     try:
         return simulation.run()

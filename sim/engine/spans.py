@@ -24,15 +24,15 @@ class _SourceCounters(NamedTuple):
     offered: np.ndarray
     good: np.ndarray
     outcome: np.ndarray
-    """Shape (sources, outcomes)."""
+    """Number of requests by source and outcome, shape (sources, outcomes)."""
     latency_s: np.ndarray
     """The summed latency of successful requests."""
     bins: np.ndarray
-    """Shape (sources, BINS)."""
+    """Latency histogram of each source, shape (sources, BINS)."""
 
 
 class Spans:
-    """Copies the counters whenever a span of the plan begins or ends."""
+    """Takes a snapshot of the request counters at the start and end of each time span that the run plan lists."""
 
     def __init__(self, env: Environment, observer: Observer) -> None:
         self.env, self.sources, self.roots = env, observer.stat_groupings[0], observer.roots

@@ -41,7 +41,7 @@ class Spares:
         self._joining: list[str] = []
         """Started instances that clients must learn about once they are up, in start order."""
         self.updates: dict[str, ActiveRollout] = {}
-        """By service, the roll-out that starts and stops its instances now."""
+        """The rollout that currently starts and stops each service's instances, by service name."""
         self._other = {instance.name for service in model.services for instance in service.new_instances}
         """Instances of a version that is not yet or no longer serving; autoscalers ignore them."""
         self.canaries = {i.name for service in model.services for i in service.new_instances[: service.canaries]}
@@ -99,7 +99,8 @@ class Spares:
         self.updates[service] = update
 
     def end_update(self, service: str) -> None:
-        """The new version has replaced the old one, and is scaled from now on. Canaries never are."""
+        """Finish a service's rollout: from now on, scaling applies to the new version. Canary instances are never
+        scaled."""
         del self.updates[service]
         model = next(owner for owner in self._service.values() if owner.name == service)
         scaled = {instance.name for instance in model.new_instances[model.canaries :]}

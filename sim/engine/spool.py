@@ -1,4 +1,4 @@
-"""Recorded requests: from the kernel's buffer to a Parquet file, a row group at a time."""
+"""Writes recorded requests from the kernel's buffer to a Parquet file, one row group at a time."""
 
 from __future__ import annotations
 
@@ -81,7 +81,8 @@ class Spool:
         return pa.table(columns)
 
     def _key_and_size(self, rows: np.ndarray) -> tuple[pa.Array, pa.Array]:
-        """Keys where traffic declares them, sizes of requests of a trace that has them; null elsewhere."""
+        """Return the key and size columns of the recorded requests. A key is null unless the traffic declares keys, and
+        a size is null unless it comes from a trace."""
         import pyarrow as pa
 
         no_key = self.tables.state["source"]["key_count"][rows["source"]] == 0

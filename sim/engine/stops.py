@@ -29,7 +29,8 @@ class Stops:
     """Terminates the instances of services with a `stop` section, and those that fail a probe."""
 
     def __init__(self, cluster: Cluster, restart: Callable[[str], None]) -> None:
-        """`restart` kills an instance, and starts it again after its back-off."""
+        """Store the cluster and the `restart` callback, which kills an instance and starts it again after its
+        back-off."""
         self._cluster, self._env, self._restart = cluster, cluster.env, restart
         self._runs = {
             i.name: runs for service in cluster.env.tables.model.services for runs, i in service.versioned_instances
@@ -48,7 +49,8 @@ class Stops:
         return self._stopping.get(name) == self._process_id(name)
 
     def delete(self, name: str, end: Callable[[], None]) -> None:
-        """Take an instance out of the endpoints, and stop it. `end` has to kill the process, if it has not died."""
+        """Remove an instance from its service's endpoints and stop it. The callback `end` must kill the process if it
+        is still alive."""
         self._announce(name)
         for daemon in self._cluster.hosts.find(name).daemons:
             if daemon.is_of_pod:
@@ -56,7 +58,8 @@ class Stops:
         self._env.process(self._stop(name, lambda _: end()))
 
     def restart(self, name: str) -> None:
-        """Stop the process of an instance, and start another. One that died meanwhile is left to whoever killed it."""
+        """Stop an instance's process and start a new one. If the process dies in the meantime, whatever killed it is
+        responsible for the restart."""
         self._announce(name)
         self._env.process(self._stop(name, lambda lives: self._replace(name) if lives else None))
 

@@ -17,9 +17,9 @@ from sim.engine.clock import Environment
 from sim.kernel.rpc.filters import PEERS_START, SCRATCH
 
 REFERRING = "listing", "listed"
-"""Fields of a channel that refer to a list."""
+"""Names of the fields of a channel row that refer to a list of instances."""
 Key = tuple[int, tuple[int, ...]]
-"""Service row, and ordinals of its instances."""
+"""Identifies a list of instances: the row of their service, and their indexes within the service."""
 
 
 def service_of(view: str) -> str:
@@ -46,7 +46,7 @@ class Views:
         self._known: dict[tuple[str, str], tuple[str, ...]] = {}
 
     def known(self, client: str, service: str) -> tuple[str, ...]:
-        """The instances of a service that a client knows, in its order."""
+        """Return the instances of a service that a client knows, in the order of the client's list."""
         self._channel_rows(client, service)
         return self._known.get((client, service), self._names[service_of(service)])
 

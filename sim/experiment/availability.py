@@ -30,7 +30,8 @@ if TYPE_CHECKING:
 
 
 BURN_WINDOW_S = 300.0
-"""The shortest alerting window of the Site Reliability Workbook (2018), chapter 5."""
+"""Window for burn rates, in seconds: the shortest alerting window of the Site Reliability Workbook (2018), chapter
+5."""
 BURN_PARTS = 12
 """A shorter run uses this fraction of its length: the workbook's short windows are a twelfth of its long ones."""
 NO_OBJECTIVE = "no availability objective is declared: slo: {availability: 99.9%}"

@@ -49,7 +49,7 @@ class Impact:
     variant: str
     replication: int
     fault: str
-    """The episode's name."""
+    """Name of the fault episode."""
     cause: str
     start_s: float
     end_s: float

@@ -49,7 +49,8 @@ class Difference:
     difference: Estimate
     """`other` − `base`, estimated from paired replications."""
     unpaired: Estimate
-    """The interval that as many independent runs would have given, at the same confidence."""
+    """The confidence interval that the same number of independent (unpaired) runs would have given, at the same
+    confidence level."""
     correlation: float
     """The correlation of the two variants across replications; nan where one does not vary."""
     p_value: float
@@ -58,7 +59,7 @@ class Difference:
     """The Holm-adjusted p-value over all primary tests of the comparison; nan for exploratory metrics."""
     verdict: Verdict
     margin: float
-    """Differences up to this size count as equal."""
+    """Equivalence margin: a difference of up to this size counts as no difference."""
     more_replications: int | None
     """Estimated number of additional replications needed for a verdict; None if decided or not estimable."""
     called: str = ""

@@ -54,7 +54,7 @@ NOT_NOTICED = math.inf
 
 @dataclass(frozen=True, slots=True)
 class Termination:
-    """An instance's death, or its stop on request."""
+    """The end of an instance: a crash, or a requested stop."""
 
     service: str
     instance: str

@@ -18,7 +18,7 @@ from sim.engine.observed.run import Run
 from sim.engine.observed.windows import Windows
 
 DOWN_BELOW = 0.9
-"""Share of good requests below which a window is down."""
+"""A time window counts as downtime if its share of good requests is below this value."""
 NO_FAULT = "no fault"
 
 

@@ -22,7 +22,8 @@ from sim.model import Model
 WORTH_PROCESSES_S = 4.0
 """Remaining work, in seconds, above which it pays to start processes (about a second each)."""
 Finish = Callable[[int, list[Run]], None]
-"""Called with the number of a group and its runs, in the order of its models and their replications."""
+"""Callback that receives the index of a finished group of jobs and its runs, ordered by model and then by
+replication."""
 Workers = int | Executor | None
 """The number of concurrent jobs, None to choose automatically, or an executor that runs them."""
 

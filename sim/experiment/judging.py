@@ -36,9 +36,10 @@ class ClaimJudgement:
     status: Status
     runs: int
     value: Estimate
-    """The claim's metric in this variant. Where a claim is undecided, the interval reaches the limit."""
+    """Estimate of the claim's metric in this variant. If the claim is undecided, the confidence interval reaches the
+    claim's threshold."""
     base: Estimate | None = None
-    """The same metric of the variant that this one is compared with."""
+    """Estimate of the same metric in the variant that this variant is compared with, if any."""
     reason: str = ""
     """Why the claim fails regardless of the measurements, or why no interval can decide it."""
 

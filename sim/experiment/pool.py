@@ -30,9 +30,10 @@ Report = Callable[[float, int], None]
 """Called by a running job with the simulated seconds and the events so far."""
 Work = Callable[[Job, Report], Result]
 Take = Callable[[int, Result], None]
-"""Called in this thread with the number of a job and its result, as jobs end."""
+"""Callback that receives the index and the result of each job when the job ends. It runs in the calling thread."""
 Watch = Callable[[int, float, int], None]
-"""Called with the jobs that have ended, and the simulated seconds and events of all jobs together."""
+"""Progress callback that receives the number of finished jobs, and the simulated seconds and events summed over all
+jobs."""
 Waiting = dict[Future[Any], int]
 """The indices of the unfinished jobs, by their futures."""
 ProgressBoard = np.ndarray

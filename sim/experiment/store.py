@@ -42,7 +42,8 @@ REPAIR = "copy the whole folder again, or run the scenario again"
 
 
 def save(results: Results, folder: Path) -> None:
-    """Write everything but the recorded requests, which the runs wrote themselves to `folder`/requests."""
+    """Write the results to `folder`, except for the recorded requests, which the runs have already written to
+    `folder`/requests."""
     for name, table in tidy.tables_of(results.runs).items():
         table.to_parquet(folder / f"{name}.parquet", index=False, compression="zstd")
     text = json.dumps(manifest(results), indent=2, ensure_ascii=False, allow_nan=False)

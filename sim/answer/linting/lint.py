@@ -1,4 +1,4 @@
-"""`sim.lint`: try the suspicions about a scenario within a budget, and rank what was confirmed."""
+"""`sim.lint`: test suspected problems of a scenario by simulation, within a budget, and rank the confirmed ones."""
 
 from __future__ import annotations
 

@@ -59,7 +59,7 @@ class LintSuspicion:
     """A possible weakness found by a rule. Its trials and fixes are tried in order until one of each is confirmed."""
 
     subject: str
-    """A service, or `caller → callee`."""
+    """The part of the scenario that is concerned: a service name, or a call written as `caller → callee`."""
     title: str
     why: str
     place: str

@@ -91,5 +91,5 @@ def prefetch(array: Any, index: Any) -> None:
 
 
 def invoke(hook: Any, state: Any, row: Any, seed: Any, index: Any, seconds: Any, code: Any) -> Any:
-    """Call the function at an address."""
+    """Call the compiled function at the address `hook` with the remaining arguments."""
     return _objects_by_address[int(hook)](state, row, seed, index, seconds, code)

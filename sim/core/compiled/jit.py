@@ -34,7 +34,7 @@ CACHES_KEPT = 32
 
 void, i8, f8, u8, b1 = "void", "int64", "float64", "uint64", "boolean"
 f8s, u4s = "float64[::1]", "uint32[::1]"
-"""Types of arguments and results, by Numba's names; a record's type is its NumPy dtype."""
+"""Numba type names for the arguments and results of compiled functions. A record's type is its NumPy dtype."""
 
 
 def kernel(result: Any = None, *arguments: Any, inline: bool = False) -> Callable[[Any], Any]:
@@ -53,7 +53,7 @@ C_TYPES: dict[str, Any] = {void: None, i8: ctypes.c_int64, f8: ctypes.c_double, 
 
 
 class Unit:
-    """Entry points that are compiled together. Their arguments are numbers."""
+    """A group of entry points that Numba compiles together. The arguments of the entry points are numbers."""
 
     before_compiling: Callable[[], None] = staticmethod(lambda: None)
     """Callback run before compiling. Set it on one unit, or on the class for all units."""
@@ -67,7 +67,8 @@ class Unit:
         self._callables: dict[Callable[..., Any], Callable[..., Any]] = {}
 
     def entry(self, result: Any, *arguments: Any) -> Callable[[Any], Any]:
-        """Decorate an entry point."""
+        """Return a decorator that adds a function to this unit as an entry point, with the given result and argument
+        types."""
 
         def decorate(function: Any) -> Any:
             self._entries[function] = KernelSignature(result, arguments)
@@ -157,7 +158,8 @@ def hooks_key() -> str:
 
 
 def source_key(paths: list[Path] | None = None) -> str:
-    """Hash of the kernel's sources, or of others, and of what else compiled code depends on, such as the processor."""
+    """Return a hash of the source files (by default the kernel's) and of everything else that compiled code depends on,
+    such as the processor model."""
     import llvmlite.binding as llvm
 
     digest = hashlib.sha256()

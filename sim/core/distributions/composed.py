@@ -23,10 +23,10 @@ def _check_shares(where: str, shares: tuple[float, ...]) -> None:
 
 @dataclass(frozen=True)
 class Hyperexponential(Distribution):
-    """One of several exponentials, at random: cv of at least 1.
+    """A random choice among several exponential distributions, with a cv of at least 1.
 
-    From a mean and a cv: two phases with balanced means, p₁m₁ = p₂m₂ (Whitt, Operations Research 30(1), 1982: the usual
-    way to fit two moments above cv 1).
+    Given a mean and a coefficient of variation (cv), it has two phases with balanced means, p₁m₁ = p₂m₂. This is the
+    usual way to fit two moments when cv > 1 (Whitt, Operations Research 30(1), 1982).
     """
 
     name = "hyperexponential"

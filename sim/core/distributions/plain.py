@@ -19,7 +19,7 @@ from sim.core.errors import DsimError
 from sim.core.parameters import Parameter, Parameters, Signature, needed
 
 SHAPE_MIN = 0.1
-"""Smallest shape of a power law: the largest draw stays below minimum · 2^530."""
+"""Smallest allowed shape parameter of a power-law distribution. It keeps the largest draw below minimum · 2^530."""
 
 
 @dataclass(frozen=True)
@@ -175,7 +175,10 @@ class Pareto(Distribution):
 
 @dataclass(frozen=True)
 class Weibull(WithMean):
-    """P(X > x) = exp(-(x/λ)^shape) with λ = mean / Γ(1 + 1/shape). Shape 1 is exponential, below 1 heavier."""
+    """Weibull distribution: shape 1 is exponential, and a shape below 1 has a heavier tail.
+
+    P(X > x) = exp(-(x/λ)^shape) with λ = mean / Γ(1 + 1/shape).
+    """
 
     name = "weibull"
     unclear: ClassVar = {"scale": lambda scale, shape: (scale * math.gamma(1.0 + 1.0 / shape), shape)}

@@ -61,7 +61,10 @@ class Recorded(Distribution):
 
 @dataclass(frozen=True)
 class Empirical(Recorded):
-    """Recorded values, drawn at random. They are sorted, so that a draw is monotone in its uniform."""
+    """Recorded values, drawn at random.
+
+    The values are sorted, so that a larger uniform random number never gives a smaller draw.
+    """
 
     name = "empirical"
     single = "file"
@@ -72,7 +75,7 @@ class Empirical(Recorded):
 
 @dataclass(frozen=True)
 class Replay(Recorded):
-    """Recorded values in order: request number i takes value i, and after the last the first again."""
+    """Recorded values in order: request number i takes value i, and the sequence repeats after the last value."""
 
     name = "replay"
     single = "file"

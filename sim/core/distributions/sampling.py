@@ -45,7 +45,7 @@ def _polynomial(r, c0, c1, c2, c3, c4, c5, c6, c7):
 
 @kernel(f8, f8)
 def _normal_centre(q):
-    """Quantile of 0.5 + q for |q| <= 0.425."""
+    """Return the standard normal quantile at probability 0.5 + q, for |q| <= 0.425."""
     r = 0.180625 - q * q
     above = _polynomial(
         r, 3.3871328727963666080e0, 1.3314166789178437745e2, 1.9715909503065514427e3, 1.3731693765509461125e4,
@@ -60,7 +60,7 @@ def _normal_centre(q):
 
 @kernel(f8, f8)
 def _normal_tail(p):
-    """z > 0 with P(Z > z) = p, for 0 < p < 0.075."""
+    """Return the z > 0 with P(Z > z) = p for a standard normal Z, for 0 < p < 0.075."""
     r = math.sqrt(-math.log(p))
     if r <= 5.0:
         r -= 1.6
@@ -87,9 +87,9 @@ def _normal_tail(p):
 
 @kernel(f8, f8)
 def normal_upper(p):
-    """z with P(Z > z) = p for a standard normal Z, 0 < p <= 1; p = 1 counts as 1 - 2^-54.
+    """Return the z with P(Z > z) = p for a standard normal Z, for 0 < p <= 1. p = 1 is treated as 1 - 2^-54.
 
-    Wichura's PPND16 (AS 241, Applied Statistics 37(3), 1988): relative accuracy about 1e-16.
+    The algorithm is Wichura's PPND16 (AS 241, Applied Statistics 37(3), 1988), with a relative accuracy of about 1e-16.
     """
     q = 0.5 - p
     if abs(q) <= 0.425:
@@ -101,9 +101,10 @@ def normal_upper(p):
 
 @kernel(f8, f8, f8, f8, u8)
 def _sample_gamma(d, c, boost, key):
-    """Gamma of scale 1 (Marsaglia & Tsang, A Simple Method for Generating Gamma Variables, ACM TOMS 26(3), 2000).
+    """Draw a sample from a gamma distribution of scale 1.
 
-    d = shape - 1/3 and c = 1/√(9d); a shape below 1 is drawn as shape + 1 and multiplied by U^(1/shape).
+    d = shape - 1/3 and c = 1/√(9d). A shape below 1 is drawn as shape + 1 and multiplied by U^(1/shape).
+    Source: Marsaglia & Tsang, A Simple Method for Generating Gamma Variables, ACM TOMS 26(3), 2000.
     """
     attempt = 0
     while True:

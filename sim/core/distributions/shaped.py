@@ -69,7 +69,7 @@ class Normal(WithMean):
 
 
 def _truncated_normal_moments(cut: float) -> tuple[float, float]:
-    """Mean and cv of Z - cut given Z > cut, for a standard normal Z."""
+    """Return the mean and the coefficient of variation of Z - cut given Z > cut, for a standard normal Z."""
     from scipy import special
 
     hazard = math.sqrt(2.0 / math.pi) / float(special.erfcx(cut / math.sqrt(2.0)))
@@ -115,7 +115,10 @@ def _compile_gamma(mean: float, shape: float) -> CompiledDistribution:
 
 @dataclass(frozen=True)
 class Gamma(WithCv):
-    """Shape 1/cv², scale mean·cv². Drawn by Marsaglia & Tsang's rejection (ACM TOMS 26(3), 2000)."""
+    """Gamma distribution with shape 1/cv² and scale mean·cv².
+
+    Samples are drawn by Marsaglia & Tsang's rejection method (ACM TOMS 26(3), 2000).
+    """
 
     name = "gamma"
     unclear: ClassVar = {"shape": lambda mean, shape: (mean, max(shape, 1e-4) ** -0.5)}

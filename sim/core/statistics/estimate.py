@@ -27,7 +27,8 @@ class Estimate:
 
     @property
     def half_width(self) -> float:
-        """Distance from the value to the farther end; nan without an interval."""
+        """Return the distance from the estimate to the farther end of its confidence interval, or nan if it has no
+        interval."""
         return max(self.high - self.value, self.value - self.low) if self.has_interval else NAN
 
     def clipped(self, lowest: float = 0.0, highest: float = math.inf) -> Estimate:

@@ -26,7 +26,8 @@ MIN_KEPT_SHARE = 0.25
 
 
 def mser(batch_means: Sequence[float] | np.ndarray) -> np.ndarray:
-    """MSER(d) for d = 0, 1 … 3n/4 batches left out, from n ≥ 1 batch means."""
+    """Return the MSER statistic (marginal standard error rule) of n ≥ 1 batch means, with the first d = 0, 1 … 3n/4
+    batches left out."""
     ordered = np.asarray(batch_means, dtype=float)
     ordered = ordered - ordered.mean()  # the level must not drown the squares
     left = np.arange(len(ordered), 0, -1)

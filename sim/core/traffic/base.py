@@ -13,7 +13,7 @@ from sim.core.distributions import Distribution, DistributionTable
 from sim.core.parameters import Parameterized
 
 POISSON, CONSTANT, RENEWAL, SEGMENTS, MMPP, DIURNAL, TRACE, CLOSED, EVERY = range(9)
-"""Codes of the processes in the kernel; steps, ramps and spikes are all SEGMENTS."""
+"""Kernel codes of the arrival processes. Steps, ramps and spikes all use SEGMENTS."""
 
 ARRIVAL = row(
     ("code", "i8"),

@@ -100,7 +100,10 @@ def _next_mmpp(arrival, data):
 
 @kernel(f8, ARRIVAL)
 def _next_diurnal(arrival):
-    """Solve a·(x + b·c/2π·(cos θ - cos(θ + 2πx/c))) = need for the gap x, by Newton's steps within a bracket."""
+    """Compute the next arrival of a diurnal (sinusoidal) arrival process.
+
+    The gap x solves a·(x + b·c/2π·(cos θ - cos(θ + 2πx/c))) = need. It is found by Newton's method within a bracket.
+    """
     mean, swing, period_s = arrival.a, arrival.b, arrival.c
     turns = arrival.time_s / period_s + arrival.d
     begin = _TWO_PI * (turns - math.floor(turns))

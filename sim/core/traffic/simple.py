@@ -26,7 +26,10 @@ class Steady(Arrivals):
 
 @dataclass(frozen=True)
 class Poisson(Steady):
-    """Many independent users: exponential gaps. Gap i is E_i / rate, so that rates compare draw by draw."""
+    """Poisson arrivals, as from many independent users: the gaps between requests are exponential.
+
+    Gap i is E_i / rate with the same E_i at every rate, so that runs at different rates are comparable draw by draw.
+    """
 
     name = "poisson"
     code = POISSON

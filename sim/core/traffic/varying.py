@@ -22,7 +22,8 @@ from sim.core.parameters import Parameters, needed, setting
 from sim.core.traffic.base import DIURNAL, SEGMENTS, Arrivals, CompiledArrivals
 
 Segment = tuple[float, float, float]
-"""Start in s, rate there per s, slope per s²: linear up to the next segment's start."""
+"""One linear piece of a time-varying arrival rate: (start time in s, rate at the start per s, slope per s²). It lasts
+until the next segment starts."""
 
 
 @dataclass(frozen=True)
@@ -53,7 +54,7 @@ class Piecewise(Arrivals):
 
 @dataclass(frozen=True)
 class Steps(Piecewise):
-    """Each rate holds from its time until the next one's. Before the first there is no traffic."""
+    """A stepwise arrival rate: each rate holds until the next step. There is no traffic before the first step."""
 
     name = "steps"
     parameters: ClassVar[Parameters] = {
@@ -106,7 +107,7 @@ class Ramp(Piecewise):
 
 @dataclass(frozen=True)
 class Spike(Piecewise):
-    """A base rate, with a higher or lower one during [at, at + for)."""
+    """A base arrival rate, replaced by a higher or lower rate during [at, at + for)."""
 
     name = "spike"
 

@@ -19,7 +19,7 @@ RETRYING = 1.5
 
 
 def amplification(run: Run) -> float:
-    """Requests that reached services, for each request of a user."""
+    """Return the number of requests that reached services per user request."""
     sent, reached = (
         sum(scope.cohort.offered for scope in run.scopes if scope.kind == kind) for kind in ("source", "service")
     )

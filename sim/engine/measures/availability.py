@@ -27,7 +27,8 @@ class SuccessShare(Measure):
         return Shares([self.good(scope) for scope in seen.scopes], [scope.wanted for scope in seen.scopes])
 
     def excess(self, run: Run, seen: MeasureInput, limit: float) -> tuple[float, float]:
-        """`availability >= 99.9%` allows 0.1 % of the requests to be bad."""
+        """Measure the bad requests against the error budget: `availability >= 99.9%` allows 0.1 % of the requests to be
+        bad."""
         scope = seen.scope(run)
         return (scope.wanted - self.good(scope)) / (limit if self.is_rest else 1.0 - limit), float(scope.wanted)
 
@@ -83,7 +84,7 @@ def windows_met(run: Run, kind: str, name: str, target: float = WINDOW_TARGET) -
 
 
 def good_share(runs: Sequence[Run], source: str | None = None) -> float:
-    """The availability of one source, or of all, without an interval."""
+    """Return the availability of one traffic source, or of all sources, without a confidence interval."""
     scopes = [scope for run in runs for scope in run.scopes if scope.kind == "source" and source in (None, scope.name)]
     offered = sum(scope.wanted for scope in scopes)
     return sum(scope.cohort.good for scope in scopes) / offered if offered else math.nan

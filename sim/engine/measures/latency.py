@@ -41,7 +41,8 @@ class LatencyQuantile(Measure):
         return Latencies(seen.histograms, [scope.not_ok * self.counts_failures for scope in seen.scopes], self.q)
 
     def excess(self, run: Run, seen: MeasureInput, limit: float) -> tuple[float, float]:
-        """`p99 < 300ms` allows 1 % of the requests to take longer or to fail."""
+        """Measure the slow requests against the error budget: `p99 < 300ms` allows 1 % of the requests to take longer
+        or to fail."""
         scope = seen.scope(run)
         slow = scope.latency.count - count_below(scope.latency.histogram, limit)
         failed = float(scope.not_ok * self.counts_failures)

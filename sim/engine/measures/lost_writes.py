@@ -1,4 +1,5 @@
-"""Writes that a database had acknowledged, and that its next primary did not have."""
+"""The lost-writes measure: writes that a database acknowledged, but that are missing on the new primary after a
+failover."""
 
 from __future__ import annotations
 

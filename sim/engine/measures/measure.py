@@ -19,7 +19,7 @@ from sim.engine.observed.outline import ServiceOutline
 from sim.engine.observed.run import Run, Scope, ScopeKind, combine_scopes, span_name
 
 MARGIN = 0.05
-"""Differences up to this share of the baseline count as equal."""
+"""Equivalence margin: a difference of up to this fraction of the baseline value counts as no difference."""
 WINDOW_TARGET = 0.999
 """The share of good requests that a window needs to meet its objective, unless another is declared."""
 LIMITS: dict[Kind, Parameter] = {
@@ -102,7 +102,7 @@ class Measure:
     limits_load: bool = False
     """Whether it worsens with load, so that `dsim capacity` can search by it."""
     infinite: str = "infinite"
-    """What an infinite value means."""
+    """Text that tells the user what an infinite value of this measure means."""
 
     # Computation -------------------------------------------------------------------------------------------------
 
@@ -155,7 +155,7 @@ class Measure:
         return {"share": format_share, "rate": format_rate, "time": format_duration}[self.unit](value, digits)
 
     def unit_of(self, values: Iterable[float]) -> DisplayUnit:
-        """The unit in which to write all these values."""
+        """Return one display unit that suits all the given values."""
         return unit_of(self.unit, min((abs(value) for value in values if 0.0 < abs(value) < np.inf), default=0.0))
 
     # For extra measures ------------------------------------------------------------------------------------------

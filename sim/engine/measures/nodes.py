@@ -44,7 +44,8 @@ class DrainTime(Measure):
 
 @register
 class PendingTime(Measure):
-    """The longest wait of an instance for a node; one that still waits counts up to the end of the run."""
+    """The longest time that an instance waited to be scheduled on a node. For an instance that is still pending, the
+    wait counts until the end of the run."""
 
     name, claim, label, heading = "pending_s", "pending", "wait for a node", "Pending"
     unit, better, place, whole_run_only = "time", "less", 64, True

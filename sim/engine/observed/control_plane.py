@@ -28,10 +28,10 @@ class InstanceHistory:
     down: list[Span] = field(default_factory=list)
     paused: list[Span] = field(default_factory=list)
     stopping: list[Span] = field(default_factory=list)
-    """From the request to stop until it was down (or up again)."""
+    """Periods from a stop request until the process was down (or up again)."""
 
     def is_live(self, at_s: float) -> bool:
-        """Up, and neither paused nor about to stop."""
+        """Return whether the process is up at `at_s`, and neither paused nor stopping."""
         return not any(start <= at_s < end for spans in (self.down, self.paused, self.stopping) for start, end in spans)
 
 
@@ -123,7 +123,7 @@ def length_s(spans: Iterable[Span]) -> float:
 
 
 def _client_service_pairs(run: Run, instances: Mapping[str, Sequence[str]]) -> list[tuple[str, str]]:
-    """Clients and the services that they call, from the names of what was measured."""
+    """Return the (client, called service) pairs of a run, derived from the names of its measured scopes."""
     found: dict[tuple[str, str], None] = {}
     for scope in run.scopes:
         if scope.kind in CALLS and not (caller := scope.call.caller).probe:

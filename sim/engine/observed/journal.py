@@ -54,11 +54,12 @@ class JournalEntry(NamedTuple):
 
     @property
     def view(self) -> tuple[str, list[str]]:
-        """Service and instances of a view's line: `cart: cart-1 cart-2`."""
+        """Parse a journal entry about a client's view, such as `cart: cart-1 cart-2`, into the service and its
+        instances."""
         service, _, members = self.detail.partition(":")
         return service.strip(), members.split()
 
     @property
     def decided_by(self) -> str:
-        """The server of the registry that the detail names, or else the registry."""
+        """Return the registry server that this entry's `detail` names, or else the name of the registry itself."""
         return self.detail if self.detail.startswith(f"{self.component}-") else self.component

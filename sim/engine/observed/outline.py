@@ -133,11 +133,11 @@ class FaultOutline:
     cause: str
     condition: str
     target: tuple[str, str]
-    """(kind, name)"""
+    """The target of the fault, as (kind, name)."""
     takes_down: tuple[tuple[str, str], ...]
     at_random: bool
     kind: str = ""
-    """`crash`, `slow` …; empty in results of older versions."""
+    """Kind of fault, such as `crash` or `slow`. Empty in results saved by older versions."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -54,7 +54,8 @@ class Counts:
 
 @dataclass
 class LatencyStats:
-    """Latencies of the cohort's ok requests: exact moments, and a histogram for quantiles (its occupied bins)."""
+    """Latency statistics of the successful requests of the measured cohort: exact moments, and the non-empty bins of a
+    histogram for quantiles."""
 
     count: int
     mean_s: float
@@ -95,7 +96,8 @@ class Scope:
     total: Counts
     latency: LatencyStats
     throughput_per_s: float
-    """ok completions in [warm-up, end] per second, whichever cohort they belong to."""
+    """Successful completions per second between the end of the warm-up and the end of the run, regardless of when the
+    requests were sent."""
     goodput_per_s: float
     attempts: dict[str, int] = field(default_factory=dict)
     """For calls, requests and sources: the attempts of the whole run by outcome, plus `unfinished` and `started`. For a
@@ -119,12 +121,13 @@ class Scope:
 
     @property
     def not_ok(self) -> int:
-        """Requests of the cohort that failed, had no answer when the run ended, or were not sent because of that."""
+        """Number of measured requests that failed, were unanswered when the run ended, or were never sent because of an
+        unanswered request."""
         return self.wanted - self.cohort.outcomes.get("ok", 0)
 
 
 def span_name(source: str, span: tuple[float, float]) -> str:
-    """The scope of a source in a part of the run, [from, to) in seconds."""
+    """Return the name of the scope that holds a traffic source's metrics for the time span [from, to), in seconds."""
     return f"{source} from {span[0]:.12g} s to {span[1]:.12g} s"
 
 
@@ -239,19 +242,19 @@ class Run:
 
     @cached_property
     def control(self) -> pd.DataFrame:
-        """The journal as a table."""
+        """The journal of control-plane events, as a data frame."""
         import pandas as pd
 
         return pd.DataFrame(self.journal, columns=list(JournalEntry._fields))
 
     @cached_property
     def scope_of(self) -> dict[tuple[str, str], Scope]:
-        """The scopes by kind and name."""
+        """The measured scopes of this run, indexed by (kind, name)."""
         return {(scope.kind, scope.name): scope for scope in reversed(self.scopes)}
 
     @cached_property
     def gauge_of(self) -> dict[tuple[str, str], Gauge]:
-        """The gauges by kind and name."""
+        """The gauges (time averages) of this run, indexed by (kind, name)."""
         return {(gauge.kind, gauge.name): gauge for gauge in self.gauges}
 
     def logged(self, event: str, component: str | None = None) -> list[JournalEntry]:
@@ -288,7 +291,8 @@ def _sum_counts(parts: Sequence[Counts]) -> Counts:
 
 
 def _pool_latencies(parts: Sequence[LatencyStats]) -> LatencyStats:
-    """The moments of all requests together (Chan, Golub & LeVeque 1983), and the occupied bins of all histograms."""
+    """Merge latency statistics: combine their moments (Chan, Golub & LeVeque 1983) and the non-empty bins of their
+    histograms."""
     if not parts:
         return LatencyStats(0, np.nan, np.nan, np.nan, np.nan, np.empty(0, np.int32), np.empty(0, np.int64))
     counts = np.array([part.count for part in parts])

@@ -25,7 +25,8 @@ class SeriesBlock:
 
 @dataclass(frozen=True)
 class Series:
-    """The windows of one run. Window i is [start i, start i+1), the last one ends with the run."""
+    """The time series of one run, in time windows. Window i is [start i, start i+1), and the last window ends with the
+    run."""
 
     start_s: np.ndarray
     blocks: list[SeriesBlock]
@@ -74,7 +75,7 @@ class Series:
 
 
 def series_of(frame: pd.DataFrame) -> Series:
-    """The inverse of `Series.frame`."""
+    """Build a `Series` from a data frame; the inverse of `Series.frame`."""
     if not len(frame):
         return Series(np.empty(0), [])
     start_s = np.unique(frame["window_start_s"].to_numpy(float))

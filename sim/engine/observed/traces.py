@@ -60,7 +60,7 @@ class Traced:
 
     tracing: Tracing
     end_s: float
-    """When the run ended."""
+    """Simulated time at which the run ended, in seconds."""
     notes: np.ndarray = field(repr=False)
     instances: list[str] = field(repr=False)
     sources: list[str] = field(repr=False)
@@ -70,7 +70,7 @@ class Traced:
     faults: list[tuple[str, float, float]] = field(default_factory=list)
     """(name, start_s, end_s) of each fault episode."""
     halved_s: list[float] = field(default_factory=list)
-    """When the sample was halved."""
+    """Times at which the sample of traced requests was halved, in seconds."""
 
     @property
     def weights(self) -> np.ndarray:
@@ -209,10 +209,11 @@ class _TracedCalls:
         self.outcome[over["mark"] - 1] = over["what"]
         self.attempts[over["mark"] - 1] = over["where"]
         self.request = self._root_requests(records.of(traces.SENT)["mark"] - 1)
-        """The number of the request that caused it."""
+        """For each traced call, the number of the user request that caused it."""
 
     def _root_requests(self, call_of: np.ndarray) -> np.ndarray:
-        """Follow all calls up to those that sources made, two generations at a time."""
+        """Return the root request of each call, by following parent calls up to the traffic source, two levels at a
+        time."""
         top = np.where(self.made_by == NONE, np.arange(len(self.begun)), np.append(call_of, NONE)[self.made_by])
         while not np.array_equal(above := top[top], top):
             top = above
@@ -246,7 +247,8 @@ class _TracedAttempts:
         return time_s, value
 
     def _waiting_times(self, until_s: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
-        """When each attempt's work began, and how long it waited in all. Its branches may wait at the same time."""
+        """Return the time at which each attempt's work began, and its total waiting time. Parallel branches of an
+        attempt may wait at the same time."""
         records = self.notes.of(traces.WAITS, traces.GOES_ON)
         begun_s, waited_s = self.arrived_s.copy(), np.zeros(self.count)
         if not len(records):

@@ -32,13 +32,13 @@ class Windows:
     good: np.ndarray
     """Requests that succeeded, within the class's latency objective if it has one."""
     ended: np.ndarray
-    """ok, failed, or never ended; what was cancelled is neither."""
+    """Number of requests that succeeded, failed or never ended. Cancelled requests are not counted."""
     waiting: np.ndarray
-    """Requests sent by then that never ended."""
+    """Number of requests that were sent up to each window and never ended."""
     measured: np.ndarray
     """Whether each window begins after the warm-up."""
     slack_s: float
-    """Times that differ by less are equal."""
+    """Tolerance in seconds: times that differ by less count as equal."""
 
     @property
     def length_s(self) -> np.ndarray:

@@ -48,7 +48,7 @@ class TrafficBuilder:
         self.name, self.measured, self.flows, self.is_given = name, measured, measured.flows, is_given
         self.files: dict[str, bytes] = {}
         self.peak = 1.0
-        """The highest rate, as a factor on the mean."""
+        """The peak arrival rate, as a multiple of the mean rate."""
         basis, self.visits_per_s = self.flows.basis, sum(self.flows.rates.values())
         self.profiles = {entry: series for entry, load in basis.items() if (series := rate_profile(load.rate_series))}
         self.logged_s = max((self._times_s(entry).max() for entry in basis if self._is_logged(entry)), default=0.0)

@@ -13,7 +13,7 @@ from sim.core.units import ascii_duration
 
 SHORTEST_S = 1e-6
 MAX_CONSTANT_CV = 0.04
-"""Coefficient of variation up to which a time is constant."""
+"""Largest coefficient of variation at which measured durations are fitted as a constant."""
 BODY_TOLERANCE = 0.03
 """Largest mean deviation of a fitted distribution's quantiles, as a share of the mean, in addition to sampling
 error."""

@@ -234,7 +234,7 @@ class _RecordingBuilder:
     def _by_route(
         self, unknown: dict[EndpointKey, list[np.ndarray]], calls: np.ndarray
     ) -> dict[EndpointKey, list[np.ndarray]]:
-        """Join the paths of services without spans, in place."""
+        """Merge the URL paths of untraced services into routes. `unknown` is modified in place and returned."""
         lengths = np.log(self.spans.end_s[calls] - self.spans.start_s[calls] + 1e-5)
         for service, role, method in sorted({key[:3] for key in unknown if key[2]}):
             by_path = {key[3]: unknown.pop(key) for key in list(unknown) if key[:3] == (service, role, method)}

@@ -28,7 +28,8 @@ class RecordedEndpoint(NamedTuple):
 
 @dataclass
 class SpanColumns:
-    """Arrays of one length. Times are in seconds, on the clock of the host that wrote the span."""
+    """Trace spans as parallel arrays of equal length. Times are in seconds, on the clock of the host that wrote the
+    span."""
 
     start_s: np.ndarray
     end_s: np.ndarray
@@ -66,7 +67,7 @@ class Visits(SpanColumns):
 
 @dataclass
 class Attempts(SpanColumns):
-    """Calls as their clients saw them, and messages."""
+    """The spans of calls, as recorded by the clients, and the spans of messages."""
 
     visit: np.ndarray
     """Index of the visit that makes the attempt, or -1 for an external client."""

@@ -22,7 +22,8 @@ PAUSE_FACTOR = 50.0
 """A gap of this many typical gaps, and at least `MIN_PAUSE_S`, separates two recordings."""
 MIN_PAUSE_S = 30.0
 EVEN, BURSTY = 0.3, 1.5
-"""Coefficients of variation of the gaps between requests."""
+"""Thresholds for the coefficient of variation of inter-arrival times: traffic is fitted as constant below EVEN, and as
+bursty above BURSTY."""
 ROUND_S = np.outer(10.0 ** np.arange(-3, 2), [1, 1.5, 2, 2.5, 3, 4, 5, 6, 7, 7.5, 8, 9]).ravel()
 """Round latency thresholds that are commonly configured in tail samplers."""
 PARTS = 10

@@ -44,7 +44,7 @@ def time_outside_server_s(recording: Recording) -> np.ndarray:
 
 
 class _ConnectionPool(NamedTuple):
-    """A pool that a caller waits for within its spans."""
+    """A connection pool whose waiting time is included in the caller's spans."""
 
     caller: int
     calls: np.ndarray

@@ -17,7 +17,7 @@ Path = tuple[str | int, ...]
 
 @dataclass(frozen=True)
 class Commented:
-    """A value with a comment. Two are equal if their values are."""
+    """A YAML value with a comment. Equality compares only the values."""
 
     value: Any
     comment: str = ""

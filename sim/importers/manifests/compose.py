@@ -21,7 +21,7 @@ from sim.importers.manifests.variables import interpolate, read_variables
 
 Value = TypeVar("Value")
 SWARM_KEYS = ("placement", "update_config", "endpoint_mode", "rollback_config", "mode")
-"""Keys of `deploy` that only a Swarm reads."""
+"""Keys of a Compose file's `deploy` section that only Docker Swarm reads."""
 RUNS_ONCE = re.compile(r"(.*[-_])?(init|migrate|migrations?|seed|seeder|setup|tests?)|(init|migrate|seed)[-_].*")
 IS_NOT_CALLED = re.compile(r"(.*[-_])?(consumer|worker)s?")
 """Names of services that pull their work. A `depends_on` on one only orders the startup, and implies no call."""

@@ -73,7 +73,7 @@ _REQUESTS = re.compile(r"(^|_)(https?|grpc|rpc|requests?|req|response|spanmetric
 _TIMES = re.compile(r"duration|latency|seconds|_time(_|$)|_ms$")
 _COUNTS = re.compile(r"(^|_)(requests?|responses?|handled|calls)(_total|_count)?(_by_\w+)?$")
 _SPAN_METRICS = ("calls", "duration_milliseconds", "duration_seconds")
-"""Span metrics of a collector that gives them no namespace."""
+"""Names of the span metrics that an OpenTelemetry collector exports when it has no namespace prefix."""
 _ENVOY_UNITS = {"envoy_cluster_upstream_rq_time": 1e-3, "envoy_cluster_upstream_rq_xx": 0.0}
 _ENVOY_INTERNAL_CLUSTERS = re.compile(r"xds.*|sds-grpc|agent|prometheus_stats|zipkin|.*admin.*|contour")
 _OTHER = re.compile(

@@ -20,7 +20,8 @@ from sim.importers.monitoring.spelling import intended_label
 
 _USERS = re.compile(r"load-?gen|locust|fortio|^k6\b|traffic-?gen", re.IGNORECASE)
 _THIRD_PARTY_FAMILIES = ("nginx_ingress", "traces_", "envoy_", "traefik_", "kong_", "calls", "duration_")
-"""Families that a proxy or a collector writes: their instances are not those of the service."""
+"""Prefixes of the metric families that a proxy or a collector exports. Their instance labels do not identify instances
+of the service."""
 _PROXIES = re.compile(r"gateway|ingress|proxy|nginx|envoy|traefik|balancer|(^|-)lb$", re.IGNORECASE)
 _HAS_UNIT = re.compile(r"seconds|millis|_ms(_|$)|^traces_|^envoy_|^(http|rpc)_server_duration$")
 UNLIKELY_S = 2.0

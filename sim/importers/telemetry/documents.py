@@ -39,7 +39,7 @@ _parse = json.JSONDecoder().raw_decode
 
 
 class TruncatedFileError(DsimError):
-    """A file ends in the middle of a document, as one does that is still being written."""
+    """Raised when a file ends in the middle of a document, for example because it is still being written."""
 
 
 def first_bytes(file: Path, most: int) -> bytes:

@@ -22,7 +22,7 @@ from sim.model import Model
 from sim.systems.stores import Store
 
 EPOCH_NS = 1_767_225_600 * 10**9
-"""Time 0: the beginning of 2026."""
+"""The Unix time, in nanoseconds, that exported traces use for simulated time 0: the start of 2026."""
 BATCH = 512
 """Number of spans per batch, as in the batch processor's default."""
 _dense = json.JSONEncoder(separators=(",", ":")).encode

@@ -56,7 +56,7 @@ _NAMES = {
     "tail": ("tailsampling.policy",),
 }
 READ_ATTRIBUTES = frozenset(name for names in _NAMES.values() for name in names)
-"""Attributes of spans that are read."""
+"""Names of the span attributes that the importer reads."""
 INSTANCE = ("service.instance.id", "k8s.pod.name", "container.id", "host.name", "hostname", "client-uuid", "ip")
 """Resource attributes that identify the instance of a service, the best first."""
 _MEANING = {
@@ -107,7 +107,7 @@ class SpanLabel(NamedTuple):
     method: str
     """The HTTP method."""
     operation: str
-    """A path such as `/rooms/*`, a method of RPC, a query, or the span's name."""
+    """The operation of the span: a URL path such as `/rooms/*`, an RPC method, a query, or the span's name."""
     is_route: bool
     """Whether the program itself named the operation, so that no part of it is a parameter value."""
     peer: str

@@ -11,7 +11,7 @@ from sim.kernel.state.rows import signal_control
 from sim.kernel.state.tables import STATE
 
 MAX_INFLIGHT = 512
-"""Messages with entries that may be unanswered (etcd's maxInflightMsgs)."""
+"""Maximum number of unacknowledged messages with log entries (etcd's maxInflightMsgs)."""
 
 
 # Commits ------------------------------------------------------------------------------------------------------------

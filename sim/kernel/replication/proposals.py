@@ -118,7 +118,7 @@ def request_append(S, r, row):
 
 @kernel(void, STATE, i8)
 def request_probe_appends(S, r):
-    """Send a leader's new entries also to peers that it only probes."""
+    """Send a leader's new log entries also to the followers that are in the probe state."""
     replica = S.replica[r]
     for row in range(replica.peers, replica.peers + S.group[replica.group].count):
         if S.peer[row].probing:

@@ -22,7 +22,8 @@ from sim.kernel.state.tables import STATE
 from sim.kernel.state.traces import GOES_ON, WAITS, trace_event
 
 TOLERANCE = 1e-12
-"""Relative slack below which a node's demand counts as within its cores (sums of fractional caps)."""
+"""Relative tolerance when a node's CPU demand is compared with its cores, to allow for rounding in sums of fractional
+CPU limits."""
 PREEMPTION_SLACK_S = 1e-9
 """Time in seconds. A burst that ends this soon after its quota or time slice expires is not interrupted."""
 GOLDEN_STEP = 0.6180339887498949
@@ -313,7 +314,7 @@ def update_speed(S, row):
 
 @kernel(void, STATE, i8, i8, inline=True)
 def enqueue_task(S, row, task_row):
-    """Append a task to a settled instance's queue."""
+    """Append a task to an instance's queue. The instance's CPU accounting must be up to date (settled)."""
     if S.task[task_row].state == CPU_WAIT and S.instance[row].workers > 0:
         add_to_loop(S.instance[row], S.task, task_row)
         S.instance[row].held_back += S.instance[row].model != THREADS
@@ -362,7 +363,8 @@ def time_slice(S, row):
 
 @kernel(void, STATE, i8, inline=True)
 def join_processor(S, row):
-    """Add a burst to its instance's running set; task.finish holds its work."""
+    """Add a CPU burst to the set that is running on its instance. On entry, `task.finish` holds the burst's amount of
+    work."""
     task = S.task[row]
     instance = S.instance[task.instance]
     update_accounting(S, task.instance)

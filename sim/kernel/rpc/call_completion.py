@@ -197,7 +197,8 @@ def end_attempt(S, call_row, row, failure):
 
 @kernel(void, STATE, i8, i8)
 def cancel_call(S, call_row, notify):
-    """End a call because its caller was cancelled (notify 1: cancel messages follow its attempts) or died (0)."""
+    """End a call whose caller was cancelled (`notify` = 1) or died (`notify` = 0). With 1, cancel messages are sent for
+    the call's attempts."""
     call = S.call[call_row]
     edge = S.edge[call.edge]
     cancel_attempts(S, call_row, notify)

@@ -17,7 +17,7 @@ _ZERO = np.uint64(0)
 
 @kernel(void, STATE, i8)
 def reset_channel(S, row):
-    """Give a channel its balancer's initial records (on first use, and when its client restarts)."""
+    """Reset a channel's load balancer to its initial state. This happens on first use, and when the client restarts."""
     channel = S.channel[row]
     if channel.client == 0:
         channel.client = S.arena_used

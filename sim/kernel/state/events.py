@@ -81,10 +81,10 @@ def sift_up(S, hole, bits, order, slot, generation):
 
 @kernel(void, STATE)
 def pop_heap(S):
-    """Remove the first event (read its fields before).
+    """Remove the earliest event from the heap. The caller must read the event's fields first.
 
-    The hole goes down to a leaf along the earlier children, and the last event rises from there: it belongs near the
-    bottom, so this saves a comparison a level (Wegener, Theoretical Computer Science 118, 1993).
+    The hole moves down to a leaf along the earliest children, and the last event is sifted up from there. That event
+    belongs near the bottom, so this saves one comparison per level (Wegener, Theoretical Computer Science 118, 1993).
     """
     heap = S.heap
     length = S.heap_length - 1

@@ -39,7 +39,7 @@ WINDOW_S, ALPHA, MESSAGE_BYTES = 1.0, 0.1, 100.0
 
 @kernel(void, STATE, i8)
 def begin_window(S, host):
-    """Close an instance's window if it is long enough, and begin the next."""
+    """Close an instance's load-reporting window if it has lasted long enough, and start the next window."""
     stats, instance = load_stats_of(S)[host], S.instance[host]
     elapsed = S.now - stats.since
     if elapsed < WINDOW_S:

@@ -91,11 +91,14 @@ def rebuild_schedule(client, view, servers, now):
 
 @register
 class EnvoyLeastRequest(CountsOutstanding):
-    """Envoy, early 2026: source/extensions/load_balancing_policies/least_request, common/load_balancer_impl.cc.
+    """Envoy's least-request load balancer.
 
-    With equal weights, the servers are drawn with replacement, and the first with the fewest requests is taken. With
-    `choices: all` it compares all, and takes one of the least loaded at random. If weights differ or servers are new,
-    servers take turns instead, by weight ÷ (requests + 1)^bias. Envoy needs O(log n) for a turn, this model O(n).
+    With equal weights, candidate servers are drawn with replacement, and the first with the fewest requests is picked.
+    With `choices: all`, all servers are compared, and one of the least loaded is picked at random. If weights differ or
+    servers are new, it uses weighted round robin instead, with weight ÷ (requests + 1)^bias. Such a pick takes O(log n)
+    in Envoy and O(n) in this model.
+
+    Source: Envoy, early 2026, source/extensions/load_balancing_policies/least_request, common/load_balancer_impl.cc.
     """
 
     name = "envoy_least_request"
@@ -129,8 +132,11 @@ class EnvoyLeastRequest(CountsOutstanding):
 
 @register
 class EnvoyRoundRobin(EnvoyLeastRequest):
-    """Envoy, early 2026: source/extensions/load_balancing_policies/round_robin. Each client begins with another server.
-    If weights differ or servers are new, their turns go by weight."""
+    """Envoy's round-robin load balancer. Each client starts at a different server. If weights differ or servers are
+    new, the rotation is weighted.
+
+    Source: Envoy, early 2026, source/extensions/load_balancing_policies/round_robin.
+    """
 
     name = "envoy_round_robin"
     parameters = {"weights": WEIGHTS, **SLOW_START}

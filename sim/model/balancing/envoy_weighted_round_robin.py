@@ -21,11 +21,13 @@ from sim.model.balancing.policy import register
 
 @register
 class EnvoyWeightedRoundRobin(EnvoyRoundRobin):
-    """Source: Envoy, early 2026, source/extensions/load_balancing_policies/client_side_weighted_round_robin.
+    """Envoy's client-side weighted round robin, which derives the weights from the servers' load reports.
 
-    As `grpc_weighted_round_robin`, but weights are whole numbers, a server without one gets the median, and servers
-    take turns as in `envoy_round_robin`. Failures count only with an `error_penalty`: Envoy's documentation says 1, its
-    code takes 0.
+    It works like `grpc_weighted_round_robin`, but weights are integers, a server without a weight gets the median, and
+    servers rotate as in `envoy_round_robin`. Failures count only if `error_penalty` is set: Envoy's documentation gives
+    a default of 1, but its code uses 0.
+
+    Source: Envoy, early 2026, source/extensions/load_balancing_policies/client_side_weighted_round_robin.
     """
 
     name = "envoy_weighted_round_robin"

@@ -9,12 +9,14 @@ from sim.model.balancing.shared import WEIGHTS
 
 @register
 class FewestConnections(Policy):
-    """HAProxy 2.8, `balance leastconn` in `mode tcp`; Envoy 1.29, `exact_balance` of a listener. All clients connect
-    through one balancer, which counts their connections, idle ones too. Servers without any come first; then those
-    with the least (connections + 1) ÷ weight. Ties are broken at random.
+    """Picks the server with the fewest open connections, counted over all clients.
 
-    It is for `balance_by: connection`, where it stands in for the policies that count requests. Without connections
-    each request that a server has counts as one.
+    All clients connect through one balancer, which also counts idle connections. Servers without connections come
+    first, then those with the lowest (connections + 1) ÷ weight. Ties are broken at random. The policy is meant for
+    `balance_by: connection`, where it replaces the policies that count requests. If connections are not modelled, each
+    request at a server counts as one connection.
+
+    Source: HAProxy 2.8, `balance leastconn` in `mode tcp`; Envoy 1.29, `exact_balance` of a listener.
     """
 
     name = "fewest_connections"

@@ -50,13 +50,16 @@ def scale_weights(client, view, servers, now):
 
 @register
 class GrpcWeightedRoundRobin(Policy):
-    """Source: gRFC A58 and grpc-go 1.85 (`balancer/weightedroundrobin`), with load reports in each answer.
+    """gRPC's weighted round robin, which derives the weights from the load report in each response.
 
-    A server's weight is its requests per second ÷ (CPU use + failures ÷ requests · penalty). It counts once its reports
-    have come for `blackout`, and no more when the last is older than `expiration`. A server without a weight gets the
-    mean, and with fewer than two weights all servers take turns. Each `update` scales the weights, so that the heaviest
-    is 65,535. A *static stride scheduler* goes round and round, and picks a server in as many of 65,535 rounds as its
-    weight says. A server whose connection was lost, or that was missing in the view, begins anew.
+    A server's weight is its requests per second ÷ (CPU utilization + failures ÷ requests · penalty). The weight is used
+    once reports have been arriving for `blackout`, and until the last report is older than `expiration`. A server
+    without a weight gets the mean; with fewer than two weights, plain round robin is used. Each `update` scales the
+    weights so that the largest is 65,535. A *static stride scheduler* cycles through the servers, and picks a server of
+    weight w in w of 65,535 rounds. A server starts afresh after a lost connection, or after it was missing from the
+    client's view.
+
+    Source: gRFC A58 and grpc-go 1.85 (`balancer/weightedroundrobin`).
     """
 
     name = "grpc_weighted_round_robin"

@@ -74,13 +74,15 @@ def requeue_server(client, server, more):
 
 @register
 class HaproxyRandom(CountsOutstanding):
-    """HAProxy 3.5-dev5 (August 2026), `balance random`: `get_server_rnd` in src/backend.c, src/lb_chash.c.
+    """HAProxy's `balance random`: draws servers at random and picks the least loaded of them.
 
-    A server is drawn as the nearest to a random place on a ring of hashes, where a weight of 1 is only 16 points. So
-    servers of equal weight are not drawn equally often: of four, the first is drawn for 29 % and the second for 19 %.
-    Of the servers drawn, the one with the fewest requests for its weight is taken; if they have equally many, the one
-    that got fewer requests in the last second. When a server leaves, this model shares out its part of the ring among
-    all others, and HAProxy among its neighbours.
+    Each draw takes the server nearest to a random position on a hash ring, where a weight of 1 gives only 16 points. So
+    servers of equal weight are not drawn equally often: of four, the first gets 29 % of the draws and the second 19 %.
+    The drawn server with the fewest requests relative to its weight is picked; a tie goes to the server that got fewer
+    requests in the last second. When a server leaves, this model distributes its part of the ring among all other
+    servers, whereas HAProxy gives it to the neighbours.
+
+    Source: HAProxy 3.5-dev5 (August 2026), `get_server_rnd` in src/backend.c, src/lb_chash.c.
     """
 
     name = "haproxy_random@3.5"
@@ -135,7 +137,8 @@ class HaproxyRandom(CountsOutstanding):
 
 @register
 class HaproxyRandom2(HaproxyRandom):
-    """HAProxy 2.0 to 3.3: of servers with equally many requests, the one drawn last is taken."""
+    """`balance random` as in HAProxy 2.0 to 3.3, where a tie in the number of requests goes to the server drawn
+    last."""
 
     name = "haproxy_random@2.6"
 
@@ -145,11 +148,13 @@ class HaproxyRandom2(HaproxyRandom):
 
 @register
 class HaproxyLeastconn(Policy):
-    """HAProxy, `balance leastconn`: `fwlc_queue_srv` in src/lb_fwlc.c of 2.6 to 3.5.
+    """HAProxy's `balance leastconn`: picks the server with the fewest requests relative to its weight.
 
-    Idle servers come first, whatever their weight; then those with the least (requests + 1) · 256 ÷ weight. Of equal
-    servers, the one whose number of requests changed longest ago is taken. Since version 3.2, HAProxy keeps equal
-    servers in four such queues and takes one of them at random. HAProxy needs O(log n) for a pick, this model O(n).
+    Idle servers come first, whatever their weight, then those with the lowest (requests + 1) · 256 ÷ weight. A tie goes
+    to the server whose request count changed longest ago. Since version 3.2, HAProxy keeps tied servers in four such
+    queues and picks one queue at random. A pick takes O(log n) in HAProxy and O(n) in this model.
+
+    Source: HAProxy 2.6 to 3.5, `fwlc_queue_srv` in src/lb_fwlc.c.
     """
 
     name = "haproxy_leastconn"

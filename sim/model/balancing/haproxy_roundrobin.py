@@ -54,11 +54,13 @@ def next_in_round(client, view, servers):
 
 @register
 class HaproxyRoundRobin(Policy):
-    """HAProxy 2.6, `balance roundrobin`: `fwrr_get_next_server` in src/lb_fwrr.c.
+    """HAProxy's `balance roundrobin`, a weighted round robin.
 
-    A round has as many places as the weights have in sum, times 16. Each server is due again after sum ÷ weight places.
-    Weights 4, 3, 2, 1 give a b a c b a d a b c. When a server leaves, returns or gets more weight, this model begins a
-    new round.
+    A round has 16 times as many positions as the sum of the weights. Each server is due again after sum ÷ weight
+    positions. Weights 4, 3, 2, 1 give the order a b a c b a d a b c. When a server leaves, returns or gains weight,
+    this model starts a new round.
+
+    Source: HAProxy 2.6, `fwrr_get_next_server` in src/lb_fwrr.c.
     """
 
     name = "haproxy_roundrobin"

@@ -10,9 +10,14 @@ SLOTS = 16384
 
 @register
 class HashSlots(Policy):
-    """Source: the Redis cluster specification (7.4), "Key distribution model", with the even ranges that `redis-cli
-    --cluster create` gives. A server's range follows from its place among those that a client knows. Departure: another
-    hash than CRC16."""
+    """Routes each key to the server that owns the key's hash slot, as Redis Cluster does.
+
+    A server's slot range follows from its position in the client's list of servers. Unlike Redis, the hash is not
+    CRC16.
+
+    Source: the Redis cluster specification (7.4), "Key distribution model", with the even ranges that `redis-cli
+    --cluster create` assigns.
+    """
 
     name = "hash_slots"
 

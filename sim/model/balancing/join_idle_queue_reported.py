@@ -9,10 +9,12 @@ from sim.model.balancing.shared import is_in_view
 
 @register
 class JoinIdleQueueReported(Policy):
-    """Source: Lu et al., "Join-Idle-Queue", Performance Evaluation 68, 2011.
+    """Join-Idle-Queue, in which servers report to clients when they become idle.
 
-    A server that has nothing left to do tells one of its clients, drawn at random. That client keeps a queue of such
-    servers, and takes the first. With an empty queue it takes any server at random, which it may well find busy.
+    A server that becomes idle notifies one of its clients, chosen at random. Each client keeps a queue of the servers
+    that notified it, and picks the first. If the queue is empty, the client picks a random server, which may be busy.
+
+    Source: Lu et al., "Join-Idle-Queue", Performance Evaluation 68, 2011.
     """
 
     name = "join_idle_queue_reported"

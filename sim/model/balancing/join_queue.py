@@ -12,8 +12,11 @@ fewest_present = make_least_picker("in_system")
 
 @register
 class JoinShortestQueue(Policy):
-    """Source: Winston, "Optimality of the Shortest Line Discipline", Journal of Applied Probability 14(1), 1977. Ties
-    are broken at random. With perfect knowledge: no real client has it, so this is a bound for others."""
+    """Picks the server with the shortest queue, and breaks ties at random. It assumes perfect knowledge of all queues,
+    which no real client has, so it is a bound for other policies.
+
+    Source: Winston, "Optimality of the Shortest Line Discipline", Journal of Applied Probability 14(1), 1977.
+    """
 
     name = "join_shortest_queue"
     by_connection = "fewest_connections"
@@ -27,8 +30,11 @@ class JoinShortestQueue(Policy):
 
 @register
 class JoinIdleQueue(Policy):
-    """Source: Lu et al., "Join-Idle-Queue", Performance Evaluation 68(11), 2011, with perfect knowledge: a random idle
-    server; if none is idle, any."""
+    """Picks a random idle server, or any server if none is idle. It assumes perfect knowledge of which servers are
+    idle.
+
+    Source: Lu et al., "Join-Idle-Queue", Performance Evaluation 68(11), 2011.
+    """
 
     name = "join_idle_queue"
     perfect_knowledge = True

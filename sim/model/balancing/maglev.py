@@ -32,11 +32,13 @@ def next_prime(number: int) -> int:
 
 @register
 class Maglev(HashPolicy):
-    """Eisenbud et al., "Maglev: A Fast and Reliable Software Network Load Balancer" (NSDI 2016), section 3.4 and
-    listing 1, with weights and the size of the table as Envoy has them (maglev_lb.cc, 2026).
+    """Maglev consistent hashing, which maps keys to servers through a lookup table.
 
-    Each server goes through the table in an order of its own. In turn, they take the next entry there that is free.
-    When a server is lost, its keys move, and a few others too. `balance_factor` as with `ring_hash`.
+    To fill the table, the servers take turns, each claiming the next free entry in its own permutation of the table.
+    When a server is lost, its keys move, and so do a few others. `balance_factor` works as in `ring_hash`.
+
+    Source: Eisenbud et al., "Maglev: A Fast and Reliable Software Network Load Balancer" (NSDI 2016), section 3.4 and
+    listing 1. Weights and table size follow Envoy (maglev_lb.cc, 2026).
     """
 
     name = "maglev"

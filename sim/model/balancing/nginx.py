@@ -34,12 +34,14 @@ def record_pick(client, server, total, now):
 
 @register
 class NginxRoundRobin(CountsOutstanding):
-    """nginx 1.31.4, `ngx_http_upstream_get_peer` and `…_free_round_robin_peer` in ngx_http_upstream_round_robin.c.
+    """nginx's smooth weighted round robin, with its passive health checks.
 
-    Weights 5, 1, 1 give a a b a c a a. A failure costs a server weight ÷ `max_fails` of its weight. After `max_fails`
-    failures it gets no request for `fail_timeout`, then a single one: only its success ends the pause. While all
-    servers pause, calls fail at once. A client that knows only one server never pauses it. With `retry: nginx` a
-    request tries each server once.
+    Weights 5, 1, 1 give the order a a b a c a a. A failure lowers a server's weight by weight ÷ `max_fails`. After
+    `max_fails` failures, the server is suspended for `fail_timeout`. It then gets a single request, which must succeed
+    to end the suspension. While all servers are suspended, calls fail immediately. A client that knows only one server
+    never suspends it. With `retry: nginx`, a request tries each server once.
+
+    Source: nginx 1.31.4, `ngx_http_upstream_get_peer` and `…_free_round_robin_peer` in ngx_http_upstream_round_robin.c.
     """
 
     name = "nginx_round_robin"
@@ -87,8 +89,11 @@ class NginxRoundRobin(CountsOutstanding):
 
 @register
 class NginxLeastConn(NginxRoundRobin):
-    """nginx 1.31.4, `ngx_http_upstream_get_least_conn_peer`: the fewest requests for its weight. Equal servers take
-    turns by weight, as in `nginx_round_robin`."""
+    """Picks the server with the fewest requests relative to its weight. Ties are broken by weighted round robin, as in
+    `nginx_round_robin`.
+
+    Source: nginx 1.31.4, `ngx_http_upstream_get_least_conn_peer`.
+    """
 
     name = "nginx_least_conn"
     by_connection = "fewest_connections"

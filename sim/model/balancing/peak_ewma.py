@@ -12,7 +12,7 @@ from sim.model.balancing.policy import register
 from sim.model.balancing.shared import CountsOutstanding, is_new_server
 
 PENALTY = (2**47 - 1) * 1e-9
-"""Load of a server that has not answered yet, s (`Long.MaxValue >> 16` ns)."""
+"""Load, in seconds, assumed for a server that has not responded yet (Finagle's `Long.MaxValue >> 16` ns)."""
 
 
 @kernel()
@@ -35,11 +35,13 @@ def load(client, server, now):
 
 @register
 class FinaglePeakEwma(CountsOutstanding):
-    """Finagle 24.5: PeakEwma.scala, Ema.scala and P2CPick.scala in finagle-core.
+    """Finagle's peak-EWMA load balancer, which prefers servers with low latency.
 
-    Two different servers are drawn, and the one with the lower load is taken: its average latency × (its requests under
-    way + 1). Failures and timeouts count by how long they took: a server that fails fast gets more requests. Finagle
-    prevents that by its failure accrual (`eject: finagle`).
+    It draws two different servers and picks the one with the lower load: average latency × (outstanding requests + 1).
+    Failures and timeouts count with their duration, so a server that fails fast gets more requests. Finagle prevents
+    that with failure accrual (`eject: finagle`).
+
+    Source: Finagle 24.5, PeakEwma.scala, Ema.scala and P2CPick.scala in finagle-core.
     """
 
     name = "finagle_peak_ewma"
@@ -69,8 +71,11 @@ class FinaglePeakEwma(CountsOutstanding):
 
 @register
 class LinkerdPeakEwma(FinaglePeakEwma):
-    """Linkerd, August 2026: linkerd2-proxy's balancer, over tower/src/load/peak_ewma.rs. The same, but for new servers:
-    they count as if they had answered in 30 ms."""
+    """Linkerd's peak-EWMA load balancer. It works like Finagle's, except that a new server starts with an assumed
+    latency of 30 ms.
+
+    Source: linkerd2-proxy's balancer, August 2026, built on tower/src/load/peak_ewma.rs.
+    """
 
     name = "linkerd_peak_ewma"
     also = ("ewma", "peak ewma")

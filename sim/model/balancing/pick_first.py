@@ -21,11 +21,14 @@ def disconnect_server(client, server):
 
 @register
 class PickFirst(Policy):
-    """gRPC's default (grpc-go 1.85, balancer/pickfirst; gRFC A62): the first address that connects gets all requests.
+    """gRPC's default policy: the first address that accepts a connection gets all requests.
 
-    A connection breaks when its process dies. If the host dies, nobody says so: requests time out until the operating
-    system gives the connection up, with Linux's defaults after 15 minutes. gRPC's keepalive shortens that. In gRPC,
-    requests wait while it connects; here a request finds out that a server can't be reached, and fails.
+    A connection breaks when the server process dies. If the host dies, the client is not notified: requests time out
+    until the operating system drops the connection, after 15 minutes with Linux's defaults. gRPC's keepalive shortens
+    that time. In gRPC, requests wait while the client connects; here a request discovers that a server is unreachable,
+    and fails.
+
+    Source: grpc-go 1.85, balancer/pickfirst; gRFC A62.
     """
 
     name = "pick_first"

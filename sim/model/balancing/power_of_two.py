@@ -9,10 +9,11 @@ from sim.model.balancing.shared import CountsOutstanding, draw_without_replaceme
 
 @register
 class PowerOfTwo(CountsOutstanding):
-    """Source: Mitzenmacher, "The Power of Two Choices in Randomized Load Balancing", IEEE TPDS 12(10), 2001.
+    """Draws d distinct servers at random and picks the one with the fewest outstanding attempts from this client.
 
-    The d candidates are distinct (drawn by a partial Fisher–Yates shuffle whose swaps are replayed, not stored); ties
-    go to the first drawn. The load is the client's own outstanding attempts.
+    Ties go to the server drawn first. The draw is a partial Fisher–Yates shuffle whose swaps are replayed, not stored.
+
+    Source: Mitzenmacher, "The Power of Two Choices in Randomized Load Balancing", IEEE TPDS 12(10), 2001.
     """
 
     name = "power_of_two"

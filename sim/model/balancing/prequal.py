@@ -12,15 +12,19 @@ RECENT, MOST_USES = 64, 16.0
 
 @register
 class Prequal(Policy):
-    """Source: Wydrowski et al., "Load is not what you should balance: Introducing Prequal", NSDI 2024, section 4.
+    """Prequal, a load balancer that picks servers by probing their latency and their requests in flight.
 
-    After each request the client probes some random servers, and keeps their answers in a pool, one a server. A server
-    is hot if it has more requests than the quantile `hot` of recent answers. The best server is the cold one with the
-    least latency, or, if all are hot, the one with the fewest requests. Its entry then counts one request more. With
-    fewer than two entries the server is random. Each request also removes `evict` entries, in turn the oldest and the
-    worst. An entry serves (1 + reuse) ÷ ((1 − pool ÷ servers) · probes − evict) requests, at least 1. It never serves
-    more than 16, nor fewer where the paper leaves this undefined, as in the crate prequal-core. A failure removes the
-    server's entry: a server that fails at once looks idle.
+    After each request, the client probes some random servers and keeps the responses in a pool, one entry per server. A
+    server is hot if its request count exceeds the `hot` quantile of recent probe responses. The client picks the cold
+    server with the lowest latency or, if all are hot, the server with the fewest requests, and adds one request to that
+    entry. With fewer than two entries, it picks a random server.
+
+    Each request also removes `evict` entries, alternating between the oldest and the worst. An entry is used for (1 +
+    reuse) ÷ ((1 − pool ÷ servers) · probes − evict) requests, at least 1 and at most 16. Where the paper leaves this
+    number undefined it is 16, as in the crate prequal-core. A failure removes the server's entry, because a server that
+    fails immediately looks idle.
+
+    Source: Wydrowski et al., "Load is not what you should balance: Introducing Prequal", NSDI 2024, section 4.
     """
 
     name = "prequal"

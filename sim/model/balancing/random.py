@@ -14,7 +14,11 @@ from sim.model.balancing.shared import WEIGHTS, draw_by_weight
 
 @register
 class Random(Policy):
-    """Source: the Poisson split; n servers at random are n independent M/G/1 queues."""
+    """Picks a server at random for each request.
+
+    Source: the splitting property of Poisson processes, by which n randomly picked servers are n independent M/G/1
+    queues.
+    """
 
     name = "random"
     parameters = {"weights": WEIGHTS}

@@ -8,10 +8,12 @@ from sim.model.balancing.policy import Policy, register
 
 @register
 class RendezvousHash(Policy):
-    """Source: Thaler & Ravishankar, "Using Name-Based Mappings to Increase Hit Rates", IEEE/ACM ToN 6(1), 1998.
+    """Rendezvous (highest random weight) hashing, which maps each key to a server.
 
-    Each pair of a key and a server has a weight, the same for all clients; the heaviest server that a client knows gets
-    the request. When a server leaves, only its own keys move, and evenly so.
+    Each (key, server) pair has a weight that is the same for all clients. The request goes to the known server with the
+    highest weight. When a server leaves, only its own keys move, and they spread evenly over the other servers.
+
+    Source: Thaler & Ravishankar, "Using Name-Based Mappings to Increase Hit Rates", IEEE/ACM ToN 6(1), 1998.
     """
 
     name = "rendezvous_hash"

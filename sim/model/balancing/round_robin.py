@@ -8,9 +8,13 @@ from sim.model.balancing.policy import Policy, register
 
 @register
 class RoundRobin(Policy):
-    """Source: grpc-go's `roundrobin`, which begins at a random server. If all clients began at the first one and got
-    requests in turn, they would all send to the same server, then all to the next. Here the first instance of a service
-    begins at the first server, as clients of traffic do; the other instances begin at random ones.
+    """Sends each client's requests to the servers in rotation.
+
+    The first instance of a calling service and the clients of traffic sources start at the first server; other
+    instances start at a random server. If all clients started at the first server and received requests in turn, they
+    would all send to the same server, then all to the next.
+
+    Source: grpc-go's `roundrobin`, which starts at a random server.
     """
 
     name = "round_robin"

@@ -1,5 +1,6 @@
-"""Retries in several layers multiply: three layers of 3 attempts send 27 to a service that is already in trouble.
+"""Lint rule for retries in several layers of a call chain.
 
+Such retries multiply: three layers of 3 attempts each send 27 requests to a service that is already in trouble.
 Source: Beyer et al., Site Reliability Engineering, 2016, chapter 22 ("Addressing Cascading Failures").
 """
 

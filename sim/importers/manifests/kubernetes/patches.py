@@ -26,10 +26,10 @@ from sim.scenario.changes import ComparedVariant, KeyChange, changes
 from sim.scenario.tree import locate
 
 Edge = tuple[str, str, str]
-"""The caller's section and name, and the service that it calls."""
+"""Identifies a call: the caller's scenario section, the caller's name, and the called service."""
 NO_PATCH = "dsim has no patch for this"
 BUILT_IN = ("apps", "extensions", "autoscaling", "policy", "v1")
-"""Groups whose lists `kubectl patch` merges by name."""
+"""Kubernetes API groups whose lists `kubectl patch` merges by name."""
 
 
 def origins_of(*sides: ComparedVariant) -> dict[str, ServiceOrigin]:

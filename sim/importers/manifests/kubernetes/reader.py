@@ -25,7 +25,8 @@ NOT_READ = re.compile(
     r".*(TrafficPolicy|Cluster)|Canary|EnvoyFilter|HTTPProxy|IngressRoute|LimitRange|Middleware|ScaledJob"
     rf"|ServiceProfile|TCPRoute|TrafficSplit|VerticalPodAutoscaler|(?i:{_PRODUCTS})(Replication|Failover)?"
 )
-"""Kinds that run servers, or that change calls or limits."""
+"""Pattern of the Kubernetes object kinds that run servers or affect calls or limits, but that the importer only reports
+as not read."""
 
 
 def read_kubernetes(documents: Sequence[ManifestMap]) -> SystemFacts:

@@ -47,7 +47,7 @@ UNREAD_NGINX_ANNOTATIONS = (
     "limit-rpm",
     "limit-connections",
 )
-"""Annotations that change calls, and are not read."""
+"""nginx ingress annotations that affect calls, but that the importer does not read."""
 UNLIMITED = 1_000_000
 """Represents "no limit", which is Istio's default for pools. Envoy's own defaults are limited."""
 
