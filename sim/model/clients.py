@@ -27,7 +27,7 @@ class Ideal(Settings):
 
 @dataclass(frozen=True)
 class Udp(Settings):
-    """A message is sent as datagrams, and is lost if any of them is."""
+    """UDP transport: a message is sent as datagrams, and is lost if any of its datagrams is lost."""
 
     datagram_bytes: float = setting("size", "largest size of a datagram", 1472.0, **SIZE)
 
@@ -172,7 +172,7 @@ class Tcp(Settings):
 
     @property
     def unacknowledged_s(self) -> float | None:
-        """The socket's `TCP_USER_TIMEOUT`."""
+        """The socket's `TCP_USER_TIMEOUT`: how long sent data may remain unacknowledged, in seconds."""
         return self.user_timeout_s or (self.ping_timeout_s if self.ping_s and self.pings_set_user_timeout else None)
 
     def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:

@@ -302,7 +302,8 @@ class Threads(Settings):
 
 @dataclass(frozen=True, slots=True)
 class EventLoop:
-    """One core; CPU bursts run one at a time in the order in which they became ready; waits overlap."""
+    """Execution model of a single-threaded event loop: CPU bursts run one at a time on one core, in the order in which
+    they became ready, while waits overlap."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -312,7 +313,8 @@ class LimitedLoop(Threads, EventLoop):
 
 @dataclass(frozen=True, slots=True)
 class Goroutines:
-    """Unbounded tasks that share the instance's cores; waits cost nothing."""
+    """Execution model of goroutines: any number of tasks share the instance's cores, and a waiting task uses no
+    resources."""
 
 
 Concurrency = Threads | EventLoop | Goroutines

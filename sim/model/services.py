@@ -50,8 +50,8 @@ class Log(ABC):
 
     @abstractmethod
     def lower(self, group: Any) -> None:
-        """Write the settings into a row of the kernel's groups, and as `rules` the address of the compiled function
-        that the members run."""
+        """Write these settings into a row of the kernel's table of replicated groups. The row's `rules` field gets the
+        address of the compiled function that the group's members run."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -52,7 +52,7 @@ MISSING = "the key services is missing"
 EVIDENCE = ("unknowns", "origins")
 """Sections that say how well the file's values are known. Overrides may change them; variants may not."""
 FILE_ONLY = ("variants", "baseline", "expect", "play", "include", *EVIDENCE)
-"""Sections about the file as a whole; the document of a variant has none of them."""
+"""Top-level sections that apply to the scenario file as a whole. A variant's document contains none of them."""
 TEXTS = ("title", "description", "question", "predict", "look_at")
 PLAY_SCHEMA = {
     "type": "object",
@@ -194,18 +194,19 @@ _STEADY = {
         }
     }
 }
-"""JSON schema of traffic that `warmup: auto` suits."""
+"""JSON schema that matches the steady kinds of traffic, for which `warmup: auto` is valid."""
 
 
 _ON_A_GRAPH = {
     "if": {"required": ["network"], "properties": {"network": {"required": ["topology"]}}},
     "else": _no_entry_has("traffic", "from", {"properties": {"vertex": False}}),
 }
-"""JSON schema of clients that need a graph."""
+"""JSON schema that matches client settings that require a network graph."""
 
 
 class ScenarioForm(Form):
-    """The whole file, or one variant of it with the patch applied (then without the sections of `FILE_ONLY`)."""
+    """The form of a whole scenario file, or of one variant with its patch applied. A variant lacks the sections in
+    `FILE_ONLY`."""
 
     later = frozenset({"sweep", "operators"})
     rules = (

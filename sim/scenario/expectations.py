@@ -66,7 +66,7 @@ class ExpectForm(Form):
 
 
 def claim_schema() -> dict[str, Any]:
-    """JSON schema of claims joined by `and`."""
+    """Return the JSON schema of an expectation: one claim, or several joined by `and`."""
     claimed = dict(sorted(CLAIMED.items()))
     quantities = [rf"{name}\s*[<>]=?\s*{quantity_pattern(measure.limit)}" for name, measure in claimed.items()]
     share = rf"(?:{'|'.join(claimed)})\s*[<>]=?\s*{quantity_pattern(_FACTOR)}\s+of\s+{IDENTIFIER.pattern}"

@@ -1,4 +1,4 @@
-"""`judge_by`: the measure that a scenario's question is about."""
+"""The scenario key `judge_by`, which selects the measure by which variants are judged."""
 
 from __future__ import annotations
 

@@ -23,7 +23,8 @@ from sim.scenario.document import ScenarioForm
 from sim.scenario.services import ServiceForm
 
 Schema = Mapping[str, Any]
-"""JSON schema, with `x-form` where a form declares the keys, and `x-schema-of` where it refers to a part."""
+"""A JSON schema with two extensions: `x-form` where a form class declares the keys, and `x-schema-of` where the schema
+refers to another part."""
 
 
 class SchemaNode:

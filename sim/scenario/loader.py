@@ -70,8 +70,8 @@ class Scenario:
     texts: Mapping[str, str]
     """The file's descriptive texts: whichever of title, description, question, predict and look_at it has."""
     files: Mapping[str, str]
-    """The scenario file and those that it includes as they were read, by their paths relative to its folder; the
-    scenario file is the first. Overrides are not applied."""
+    """The text of the scenario file (first) and of the files that it includes, by path relative to the scenario's
+    folder. Overrides are not applied."""
     variants: tuple[str, ...]
     """The names of the variants: the baseline first, the others in the order of the file."""
     forms: Mapping[str, ScenarioForm]

@@ -162,7 +162,8 @@ def _is_merged(node: SchemaNode, there: Any, value: Any) -> bool:
 
 
 def apply_override(tree: Map, key: str, value: Any, mark: Mark) -> PatchProblems:
-    """Set one dotted key of `tree`, in place; null deletes. Names with dots and list positions are understood."""
+    """Set the value at a dotted key of `tree`, in place; null deletes the key. The key may contain list indexes, and
+    names that themselves contain dots."""
     problems = PatchProblems()
     rest = key
     path: Path = ()

@@ -25,7 +25,7 @@ NOWHERE = Node("nowhere", DEFAULT_ZONE, 1e9)
 
 
 class NodesByName(dict[str, Node]):
-    """All nodes by their names, and `NOWHERE` under its own."""
+    """All nodes by name, including the placeholder node `NOWHERE`."""
 
     def __missing__(self, name: str) -> Node:
         if name != NOWHERE.name:

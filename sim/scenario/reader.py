@@ -115,7 +115,7 @@ def parse(
 
 
 class _TreeBuilder:
-    """Turns one document's events into a tree."""
+    """Builds a tree from the parser events of one YAML document."""
 
     def __init__(self, text: str, name: str, origin: str, included_from: Folder | None) -> None:
         self.name = name

@@ -8,10 +8,12 @@ from sim.model.balancing.policy import Policy, register
 
 @register
 class StaleLeastLoaded(Policy):
-    """Source: the periodic update model of Mitzenmacher, "How Useful Is Old Information?", IEEE TPDS 11(1), 2000.
+    """Picks the least loaded server according to load reports that are refreshed only periodically.
 
-    A new period begins `every` so often, and the client asks all servers at its first request in each. Ties go to the
-    first server, as with the usual `min(servers, key=load)`: until the next reports all requests go to it.
+    A period lasts `every`, and the client queries all servers at its first request in each period. Ties go to the first
+    server, as with the usual `min(servers, key=load)`, which then gets all requests until the next reports.
+
+    Source: the periodic update model of Mitzenmacher, "How Useful Is Old Information?", IEEE TPDS 11(1), 2000.
     """
 
     name = "stale_least_loaded"

@@ -8,8 +8,11 @@ from sim.model.balancing.policy import Policy, register
 
 @register
 class WeightedRoundRobin(Policy):
-    """Source: nginx's `ngx_http_upstream_get_peer`: every endpoint gains its weight, the largest is picked and pays the
-    total. Weights 5, 1, 1 give a a b a c a a."""
+    """Smooth weighted round robin. At each pick, every server's score grows by its weight; the server with the highest
+    score is picked, and its score drops by the total weight. Weights 5, 1, 1 give the order a a b a c a a.
+
+    Source: nginx's `ngx_http_upstream_get_peer`.
+    """
 
     name = "weighted_round_robin"
     also = ("wrr",)

@@ -114,7 +114,8 @@ class MembershipState(NamedTuple):
     observer: str
     member: str
     state: str
-    """alive, suspect, dead, left, or forgotten (reaped from the observer's list)."""
+    """The member's state as the observer sees it: alive, suspect, dead, left, or forgotten (reaped from the observer's
+    list)."""
     incarnation: int
 
 

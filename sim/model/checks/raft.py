@@ -27,7 +27,7 @@ class _Member:
     commit_index: int = 0
     applied: int = 0
     start: int = 0
-    """Index of the first of `terms`, minus one."""
+    """Log index just before the first entry of `terms`."""
     start_term: int | None = 0
     """Term of the entry at `start`, or None if it has been dropped."""
     terms: list[int] = field(default_factory=list)

@@ -76,11 +76,14 @@ def record_outcome(client, now, started, outcome):
 
 @register
 class Resilience4j(CircuitBreaker):
-    """resilience4j 2.4 (`CircuitBreakerStateMachine`, `CircuitBreakerMetrics`, defaults of `CircuitBreakerConfig`).
+    """resilience4j's circuit breaker.
 
-    An answer counts in the window of the state in which it arrives. So an answer to a call from before the breaker
-    opened counts as one of the trials. A cancelled call does not count and gives its permission back. Not modelled:
-    waits that grow.
+    A response counts in the window of the state that the breaker is in when the response arrives. So the response to a
+    call made before the breaker opened counts as one of the trial calls. A cancelled call does not count, and returns
+    its permit. Not modelled: growing wait durations.
+
+    Source: resilience4j 2.4 (`CircuitBreakerStateMachine`, `CircuitBreakerMetrics`, defaults of
+    `CircuitBreakerConfig`).
     """
 
     name = "resilience4j@2.4"

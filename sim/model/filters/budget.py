@@ -14,12 +14,13 @@ def is_within_budget(client, active, retrying):
 
 @register
 class RetryBudget(Filter):
-    """Envoy's retry budget (`RetryBudget` in envoy/config/cluster/v3/circuit_breaker.proto, and `RetryBudgetImpl`).
+    """Envoy's retry budget, which limits concurrent retries to a share of the active attempts.
 
-    When an attempt has failed, its retry is allowed if fewer retries than `share` of all active attempts, rounded
-    down, or fewer than `at_least`, are in back-off or active. Otherwise the call fails at once. Copies of requests that
-    are still under way count as retries too. Envoy counts for each proxy and cluster; here each client counts what it
-    sends to a service.
+    A retry is allowed if the number of retries that are active or in back-off is below `share` of all active attempts
+    (rounded down), or below `at_least`. Otherwise the call fails immediately. Hedged requests in flight count as
+    retries too. Envoy counts per proxy and cluster; here each client counts what it sends to a service.
+
+    Source: `RetryBudget` in envoy/config/cluster/v3/circuit_breaker.proto, and `RetryBudgetImpl`.
     """
 
     name, stage = "envoy", "budget"

@@ -37,12 +37,14 @@ def try_withdraw(client, now):
 
 @register
 class FinagleBudget(Filter):
-    """Finagle's `RetryBudget` (finagle-core, service/RetryBudget.scala) over util's leaky `TokenBucket`.
+    """Finagle's retry budget: a leaky token bucket that calls fill and retries drain.
 
-    A call pays when its first attempt leaves, and each retry or copy costs as much as `1 / share` calls pay. Payments
-    and costs are forgotten after `live_for`, in steps of a tenth of it. The reserve is there in each such time. In
-    Finagle's `RetryFilter`, calls that a breaker refuses pay too. In clients without a policy for retries, only calls
-    that succeed pay.
+    Each call makes a deposit when its first attempt is sent, and each retry or hedged request withdraws the deposits of
+    `1 / share` calls. Deposits and withdrawals expire after `live_for`, in steps of a tenth of that time. The reserve
+    is available in each such period. In Finagle's `RetryFilter`, calls that a circuit breaker rejects also make a
+    deposit. In clients without a retry policy, only successful calls do.
+
+    Source: `RetryBudget` (finagle-core, service/RetryBudget.scala), built on util's leaky `TokenBucket`.
     """
 
     name, stage = "finagle", "budget"

@@ -7,15 +7,17 @@ from sim.kernel.state.codes import OK
 from sim.model.filters.filter import NO_OTHER, SEND, UNDER_WAY, Filter, register
 
 TOKEN = 1000
-"""Tokens are counted in thousandths, as in gRPC's implementations."""
+"""One retry token in fixed-point units: tokens are counted in thousandths, as in gRPC's implementations."""
 
 
 @register
 class GrpcThrottle(Filter):
-    """gRPC's retry throttling (gRFC A6, "Throttling Retry Attempts and Hedged RPCs", with the values of its example).
+    """gRPC's retry throttling, a token bucket that stops retries when many attempts fail.
 
-    An attempt that fails takes a token, if it failed in a way that is retried; one that succeeds gives back `ratio`
-    tokens. With half of the tokens or fewer, nothing is retried and no copy leaves.
+    An attempt that fails with a retryable error takes one token, and a successful attempt returns `ratio` tokens. While
+    at most half of the tokens remain, no retries or hedged requests are sent.
+
+    Source: gRFC A6, "Throttling Retry Attempts and Hedged RPCs", with the values of its example.
     """
 
     name, stage = "grpc", "budget"

@@ -17,8 +17,11 @@ QUEUE = Parameter("integer", "maximum queued calls", default=0, at_least=0, exam
 
 @register
 class FixedBulkhead(Filter):
-    """A bulkhead: a service that has become slow holds only so many requests of a caller (Nygard, Release It!, 2nd
-    edition 2018, "Bulkheads"). Calls that wait go first come, first served."""
+    """A bulkhead: limits a caller's concurrent calls to a service, so that a slow service ties up only a bounded number
+    of the caller's requests. Waiting calls are served first come, first served.
+
+    Source: Nygard, Release It!, 2nd edition 2018, "Bulkheads".
+    """
 
     name, stage = "fixed", "limit"
     queues = is_shared = True
@@ -52,8 +55,10 @@ class FixedBulkhead(Filter):
 
 @register
 class Resilience4jBulkhead(FixedBulkhead):
-    """resilience4j 2.4 (`SemaphoreBulkhead`, defaults of `BulkheadConfig`): a fair semaphore. Any number of calls may
-    wait for it, each for so long."""
+    """resilience4j's bulkhead: a fair semaphore. Any number of calls may wait for a permit, each for a limited time.
+
+    Source: resilience4j 2.4 (`SemaphoreBulkhead`, defaults of `BulkheadConfig`).
+    """
 
     name = "resilience4j@2.4"
     parameters = {
@@ -69,11 +74,13 @@ class Resilience4jBulkhead(FixedBulkhead):
 
 @register
 class HystrixPool(FixedBulkhead):
-    """Hystrix 1.5 (`HystrixThreadPool`, defaults of `HystrixThreadPoolProperties`): 10 threads make the calls.
+    """Hystrix's thread pool, a bulkhead in which 10 threads make the calls.
 
-    By default there is no queue, and the 11th call fails at once. The often quoted `queueSizeRejectionThreshold` of 5
-    only counts where `maxQueueSize` is set; `queue` is the smaller of the two. Isolation by semaphores also means 10
-    calls and no queue.
+    By default there is no queue, and the 11th concurrent call fails immediately. The often quoted
+    `queueSizeRejectionThreshold` of 5 applies only if `maxQueueSize` is set; `queue` is the smaller of the two.
+    Semaphore isolation also allows 10 calls and has no queue.
+
+    Source: Hystrix 1.5 (`HystrixThreadPool`, defaults of `HystrixThreadPoolProperties`).
     """
 
     name = "hystrix@1.5"
@@ -82,7 +89,10 @@ class HystrixPool(FixedBulkhead):
 
 @register
 class PollyBulkhead(FixedBulkhead):
-    """Polly 8.7 (`AddConcurrencyLimiter`, `RateLimiterConstants`): .NET's `ConcurrencyLimiter`, oldest first."""
+    """Polly's bulkhead, which is .NET's `ConcurrencyLimiter` with waiting calls served oldest first.
+
+    Source: Polly 8.7 (`AddConcurrencyLimiter`, `RateLimiterConstants`).
+    """
 
     name = "polly@8.7"
     parameters = {"concurrent": replace(CONCURRENT, default=1000), "queue": QUEUE}

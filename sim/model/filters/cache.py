@@ -10,12 +10,12 @@ from sim.model.filters.filter import Filter, register
 
 @register
 class LocalCache(Filter):
-    """A cache in the memory of the calling process, as Go's groupcache or Java's Caffeine are used.
+    """A response cache in the memory of the calling process, like Go's groupcache or Java's Caffeine.
 
-    It keeps one answer for each key. Calls that miss the same key at the same time share one call to the servers and
-    its outcome, also where it fails (`golang.org/x/sync/singleflight`). An answer whose time to live is over stays
-    until its key is asked for again, or it is evicted (npm's `lru-cache` by default). With `memory` it takes the bytes
-    that the trace (`size`) or the endpoint (`response`) says. See `sim.kernel.rpc.caches`.
+    The cache keeps one response per key. Concurrent misses of the same key share one call to the servers and its
+    outcome, even a failure (`golang.org/x/sync/singleflight`). An expired entry stays until its key is requested again
+    or it is evicted (the default of npm's `lru-cache`). With `memory`, an entry takes the number of bytes given by the
+    trace (`size`) or the endpoint (`response`). See `sim.kernel.rpc.caches`.
     """
 
     name, stage = "local", "cache"

@@ -14,13 +14,15 @@ from sim.model.filters.filter import NO_OTHER, SEND, UNDER_WAY, Bound, Filter, r
 
 @register
 class EnvoyLimits(Filter):
-    """Envoy's circuit breakers (`Thresholds` in envoy/config/cluster/v3/circuit_breaker.proto; `newStreamImpl` and
-    `attachStreamToClient` in source/common/conn_pool/conn_pool_base.cc; `RetryStateImpl`, January 2026).
+    """Envoy's circuit breakers: limits on connections, pending requests, active requests and retries.
 
-    A request that finds all connections busy waits for one, and fails if too many wait already. One that gets a
-    connection fails if too many requests are under way. Neither is retried. When too many calls are being retried, a
-    failed attempt is not repeated, nor a slow one copied; a retry budget replaces this limit. Simplified: a waiting
-    request takes the first connection that becomes free, to whichever server.
+    A request that finds all connections busy waits for one, and fails if too many requests are already waiting. A
+    request that gets a connection fails if too many requests are in flight. Neither failure is retried. When too many
+    calls are being retried, a failed attempt is not retried and a slow attempt is not hedged; a retry budget replaces
+    this limit. Simplification: a waiting request takes the first connection that becomes free, to any server.
+
+    Source: `Thresholds` in envoy/config/cluster/v3/circuit_breaker.proto; `newStreamImpl` and `attachStreamToClient` in
+    source/common/conn_pool/conn_pool_base.cc; `RetryStateImpl`, January 2026.
     """
 
     name, stage = "envoy", "limit"

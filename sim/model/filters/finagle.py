@@ -37,10 +37,13 @@ def ejection_duration(client, times, draw):
 
 @register
 class FinagleFailureAccrual(EjectionFilter):
-    """Finagle's failure accrual 24.5 (`FailureAccrualFactory`, `FailureAccrualPolicy`), with its default policy.
+    """Finagle's failure accrual with its default policy, which stops sending requests to failing servers.
 
-    A server is dead after 5 failures in a row, or when less than 80 % of its requests succeed, by a moving average over
-    30 s. After some time one request tries it. If all servers are dead, requests go to dead ones.
+    A server is marked dead after 5 consecutive failures, or when its success rate, a moving average over 30 s, falls
+    below 80 %. After a delay, one trial request is sent to the server. If all servers are marked dead, requests go to
+    dead servers.
+
+    Source: Finagle 24.5 (`FailureAccrualFactory`, `FailureAccrualPolicy`).
     """
 
     name = "finagle"

@@ -31,10 +31,12 @@ def record_outcome(client, now, started, outcome):
 
 @register
 class Gobreaker(CircuitBreaker):
-    """sony/gobreaker 2.4 (`v2/gobreaker.go`), with its default `ReadyToTrip` and without an `Interval`.
+    """The circuit breaker of sony/gobreaker, with its default `ReadyToTrip` and without an `Interval`.
 
-    Each change of its state begins a new generation, and answers to calls of an older one are ignored. A cancelled call
-    has failed, since Go reports it as an error.
+    Each state change starts a new generation, and responses to calls of an older generation are ignored. A cancelled
+    call counts as failed, since Go reports it as an error.
+
+    Source: sony/gobreaker 2.4 (`v2/gobreaker.go`).
     """
 
     name = "gobreaker@2.4"

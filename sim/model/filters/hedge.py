@@ -17,15 +17,18 @@ COUNT_DECAY = 0.96
 
 @register
 class Hedge(Filter):
-    """gRPC's hedging (gRFC A6, "Hedging Policy", with the values of its example).
+    """gRPC's hedging, which sends extra copies of a request that has not been answered yet.
 
-    A copy leaves `after` the one before it, and at once when an attempt fails. The first good answer, and a failure
-    that is not in `on`, end the call and cancel the other attempts. When all have failed, the last failure counts.
+    Each copy is sent `after` the previous one, or immediately when an attempt fails. The first success, or a failure
+    that is not listed in `on`, ends the call and cancels the other attempts. If all attempts fail, the call returns the
+    last failure.
 
-    `after: p98` is the time within which 98 % of the client's recent first attempts were answered, so 2 % of the calls
-    send a copy. Like Finagle (`BackupRequestFilter`), a client counts the attempts that it cancelled or that timed out,
-    but not those that failed otherwise, which may have failed fast. It looks again each second (Finagle: 3 s). Finagle
-    takes the time of 98 % of all attempts, copies too, which is a little shorter, and has a budget against that.
+    `after: p98` means the 98th percentile of the latency of the client's recent first attempts, so 2 % of the calls
+    send a copy. As in Finagle (`BackupRequestFilter`), the percentile includes cancelled and timed-out attempts, but
+    not other failures, which may have been fast. It is updated every second (Finagle: every 3 s). Finagle takes the
+    percentile of all attempts, including copies, which is slightly lower, and compensates with a budget.
+
+    Source: gRFC A6, "Hedging Policy", with the values of its example.
     """
 
     name = stage = "hedge"

@@ -19,13 +19,15 @@ def jittered_backoff(sent, seed):
 
 @register
 class EnvoyHedge(Filter):
-    """Envoy's `hedge_on_per_try_timeout` (HedgePolicy in route_components.proto; `onSoftPerTryTimeout` in router.cc).
+    """Envoy's hedging (`hedge_on_per_try_timeout`), which retries a slow attempt without cancelling it.
 
-    An attempt without an answer `after` its start is retried, but not cancelled. One that fails sooner is retried too;
-    one that fails later is ignored while the call waits for others. The first good answer, and a failure that is not in
-    `on`, end the call and cancel the others. Each retry waits as Envoy's do. Without a `budget`, Envoy's clusters allow
-    3 retries at one time; here they do with `limit: envoy`. Envoy may choose the same server again, if it has no
-    `previous_hosts` predicate; here it does not.
+    An attempt is retried if it has no response `after` its start, or if it fails before then. A later failure is
+    ignored while the call waits for other attempts. The first success, or a failure that is not listed in `on`, ends
+    the call and cancels the other attempts. Each retry uses Envoy's back-off. Without a `budget`, an Envoy cluster
+    allows 3 concurrent retries; here that requires `limit: envoy`. Envoy may pick the same server again unless it has a
+    `previous_hosts` predicate; this model does not.
+
+    Source: HedgePolicy in route_components.proto; `onSoftPerTryTimeout` in router.cc.
     """
 
     name, stage = "envoy", "hedge"

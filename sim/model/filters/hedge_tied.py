@@ -12,12 +12,15 @@ MAX_ATTEMPTS = 4
 
 @register
 class TiedRequests(Filter):
-    """Tied requests (Dean & Barroso, "The Tail at Scale", CACM 2013): against queues, not against slow servers.
+    """Tied requests: a request is queued at two servers, and the first to start it cancels the other copy. This helps
+    against queueing, not against slow servers.
 
-    The second copy leaves `after` the first, by default the paper's 1 ms: twice the time of a message, so that two idle
-    servers do not both begin. The server that begins a copy tells the other one, which then drops its copy, or never
-    takes it, and answers `cancelled`. A request begins when a worker takes it, or when it arrives where a service has
-    no workers (`threads`). If the copy that had begun fails, the client sends the request again.
+    The second copy is sent `after` the first. The default is the paper's 1 ms, twice a message's latency, so that two
+    idle servers do not both start. The server that starts a copy notifies the other server, which drops or never
+    accepts its copy and responds `cancelled`. A request starts when a worker takes it, or on arrival if the service has
+    no workers (`threads`). If the started copy fails, the client sends the request again.
+
+    Source: Dean & Barroso, "The Tail at Scale", CACM 2013.
     """
 
     name, stage = "tied", "hedge"

@@ -49,11 +49,13 @@ def record_outcome(client, now, outcome):
 
 @register
 class Hystrix(CircuitBreaker):
-    """Hystrix 1.5 (`HystrixCircuitBreaker`, `HealthCountsStream`, defaults of `HystrixCommandProperties`).
+    """Hystrix's circuit breaker.
 
-    It judges whole parts of its window only, so the newest calls count from the next look on. After `open_for` one call
-    may pass. Answers to older calls decide then too. A cancelled call counts neither as failed nor as answered, but it
-    ends the trial, and the breaker opens again.
+    The breaker evaluates only completed buckets of its rolling window, so the newest calls count from the next
+    evaluation. After `open_for`, one trial call may pass, but responses to older calls can also decide the trial. A
+    cancelled call counts as neither a failure nor a success, but it ends the trial, and the breaker opens again.
+
+    Source: Hystrix 1.5 (`HystrixCircuitBreaker`, `HealthCountsStream`, defaults of `HystrixCommandProperties`).
     """
 
     name = "hystrix@1.5"

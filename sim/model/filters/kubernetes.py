@@ -16,10 +16,10 @@ OVERLOAD = 0.2
 
 @register
 class PreferClose(Filter):
-    """`trafficDistribution: PreferClose`, now also called PreferSameZone (Kubernetes 1.34, trafficdist.go and
-    pkg/proxy/topology.go).
+    """Restricts a client to the servers in its own zone as long as there is one, however few and busy they are.
 
-    A client uses the servers of its own zone as long as there is one, however few and busy they are.
+    Source: `trafficDistribution: PreferClose`, now also called PreferSameZone (Kubernetes 1.34, trafficdist.go and
+    pkg/proxy/topology.go).
     """
 
     name, stage = "prefer_close", "locality"
@@ -88,13 +88,14 @@ def assign_zone_hints(client, servers, listed):
 
 @register
 class TopologyAwareRouting(Filter):
-    """Topology-aware routing, `service.kubernetes.io/topology-mode: Auto` (Kubernetes 1.34, topologycache.go and
-    pkg/proxy/topology.go).
+    """Kubernetes' topology-aware routing (`service.kubernetes.io/topology-mode: Auto`).
 
-    The control plane shares the servers out among the zones by the CPU of their nodes, and gives some of them to other
-    zones if it has to. A client uses those for its zone. All clients use all servers if there are fewer servers than
-    zones, or if some server would get more than 20 % above its share. All nodes of the scenario count as nodes of the
-    cluster, dead ones too.
+    The control plane assigns servers to zones in proportion to the CPU of each zone's nodes, if necessary to a zone
+    other than their own. A client uses the servers assigned to its zone. All clients use all servers if there are fewer
+    servers than zones, or if some server would get more than 20 % above its share of the load. All nodes of the
+    scenario count as cluster nodes, including dead ones.
+
+    Source: Kubernetes 1.34, topologycache.go and pkg/proxy/topology.go.
     """
 
     name, stage = "kubernetes", "locality"

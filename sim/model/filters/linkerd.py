@@ -13,12 +13,15 @@ PROBING = 2
 
 @register
 class LinkerdFailureAccrual(EjectionFilter):
-    """Linkerd's failure accrual (`consecutive_failures.rs` of linkerd2-proxy, August 2026), with the defaults of its
-    annotations `balancer.linkerd.io/failure-accrual-consecutive-…`.
+    """Linkerd's failure accrual, which ejects a server after consecutive failures.
 
-    While a server is shut out, answers from it are ignored. Then one request may try it: the next answer opens it, or
-    shuts it out for twice as long. Two things differ: a cancelled trial is followed by another, where Linkerd waits for
-    ever; and without any server left a call fails at once, where Linkerd lets it wait for up to 3 s.
+    Responses from an ejected server are ignored. After the ejection, one trial request is allowed: the next response
+    either restores the server or ejects it for twice as long. Differences from Linkerd: a cancelled trial is followed
+    by another, whereas Linkerd waits forever; and if no server is left, a call fails immediately, whereas Linkerd lets
+    it wait for up to 3 s.
+
+    Source: `consecutive_failures.rs` of linkerd2-proxy, August 2026, with the defaults of the annotations
+    `balancer.linkerd.io/failure-accrual-consecutive-…`.
     """
 
     name = "linkerd"

@@ -41,15 +41,19 @@ def distribute_priority_load(client):
 
 @register
 class EnvoyPriorityLevels(Filter):
-    """Envoy's priority levels (`LoadBalancerBase` in load_balancer_impl.cc, January 2026, and "Priority levels", "Panic
-    threshold" in its documentation), filled as Istio's locality failover does it: the client's own zone is level 0, the
-    rest of its region level 1, all others level 2, and instances in reserve level 3.
+    """Envoy's priority levels, which fail over to more distant servers as nearby servers become unhealthy.
 
-    A level's health is the share of its servers that the client believes to be healthy, times 1.4, and at most 100 %.
-    Each level takes as much of the load as its health, and the next ones take the rest. If all healths together are
-    below 100 %, a level with less than half of its servers healthy panics: it uses all of them, healthy or not. If all
-    levels panic, the load goes by their numbers of servers. What the client believes comes from its health checks.
-    Servers that its registry no longer lists do not count, as with Istio on Kubernetes.
+    Levels are assigned as in Istio's locality failover: the client's own zone is level 0, the rest of its region level
+    1, all other servers level 2, and reserve instances level 3.
+
+    A level's health is 1.4 times the share of its servers that pass the client's health checks, capped at 100 %. Each
+    level takes a share of the load equal to its health, and the following levels take the rest. If the total health is
+    below 100 %, a level with fewer than half of its servers healthy enters panic mode: it uses all its servers, healthy
+    or not. If all levels panic, the load is split by their numbers of servers. Servers that the client's registry no
+    longer lists do not count, as with Istio on Kubernetes.
+
+    Source: `LoadBalancerBase` in load_balancer_impl.cc, January 2026; "Priority levels" and "Panic threshold" in
+    Envoy's documentation.
     """
 
     name, stage = "envoy", "locality"

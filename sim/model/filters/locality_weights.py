@@ -11,12 +11,14 @@ ZONES = 32
 
 @register
 class EnvoyWeighted(Filter):
-    """Envoy's locality weighted load balancing ("Locality weighted load balancing" in its documentation, January 2026).
+    """Envoy's locality-weighted load balancing, which splits requests among zones by weight.
 
     A zone's effective weight is its weight times min(100 %, 1.4 × the share of its servers that are healthy). Zones are
-    taken in turn by these weights; the balancer then picks a server in the zone. If less than half of all servers are
-    healthy, as far as the client knows, it panics: it uses all of them, whatever the zones. Envoy takes zones by
-    earliest deadline first, this model by smooth weighted round robin; the shares are the same.
+    picked in rotation by these weights, and the balancer then picks a server in the zone. If the client considers fewer
+    than half of all servers healthy, it enters panic mode and uses all servers, regardless of zone. Envoy picks zones
+    by earliest deadline first, this model by smooth weighted round robin; the shares are the same.
+
+    Source: "Locality weighted load balancing" in Envoy's documentation, January 2026.
     """
 
     name, stage = "envoy_weighted", "locality"

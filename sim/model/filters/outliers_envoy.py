@@ -65,14 +65,18 @@ def run_due_sweeps(client, servers, now, seed):
 
 @register
 class EnvoyOutlierDetection(OutlierDetection):
-    """Envoy's outlier detection (`outlier_detection_impl.cc`, January 2026; defaults of `outlier_detection.proto`).
+    """Envoy's outlier detection, which temporarily ejects failing servers.
 
-    Five errors in a row eject a server at once, and sweeps eject those that succeed too rarely. A server returns at the
-    first sweep after its time. No more than 10 % may be out, so of fewer than 10 servers none is ever ejected; older
-    versions always ejected one, as with `at_least_one`. If less than half of all servers are healthy and not ejected,
-    Envoy panics: it uses all of them. With `locality` that filter decides about panic, and while a service has canaries
-    there is none. Not modelled: separate counts for errors of gateways and connections, ejections that are enforced
-    only sometimes, and that a good health check ends an ejection.
+    Five consecutive errors eject a server immediately, and periodic sweeps eject servers with a low success rate. A
+    server returns at the first sweep after its ejection time. At most 10 % of the servers may be ejected, so with fewer
+    than 10 servers none ever is; older versions always allowed one, as `at_least_one` does. If fewer than half of all
+    servers are healthy and not ejected, Envoy enters panic mode and uses all servers. With `locality`, that filter
+    decides about panic mode, and a service with canaries never panics.
+
+    Not modelled: separate counts for gateway and connection errors, ejections that are enforced only sometimes, and
+    ending an ejection on a successful health check.
+
+    Source: `outlier_detection_impl.cc`, January 2026; defaults of `outlier_detection.proto`.
     """
 
     name = "envoy"

@@ -56,11 +56,13 @@ def run_due_sweeps(client, servers, now):
 
 @register
 class GrpcOutlierDetection(OutlierDetection):
-    """gRPC's outlier detection (gRFC A50; grpc-go 1.85, `outlierdetection/balancer.go`), with the defaults of xDS.
+    """gRPC's outlier detection, which ejects failing servers only at periodic sweeps.
 
-    It ejects at sweeps only. While less than 10 % of the servers are out, one more may go, so one always may. A
-    cancelled call counts as failed. If all servers are out, calls fail at once. A server that is ejected again while it
-    is out counts once, as in the proposal; grpc-go counts it twice.
+    Another server may be ejected while fewer than 10 % of the servers are, so one ejection is always allowed. A
+    cancelled call counts as failed. If all servers are ejected, calls fail immediately. A server that is ejected again
+    during its ejection counts once, as in the proposal; grpc-go counts it twice.
+
+    Source: gRFC A50; grpc-go 1.85, `outlierdetection/balancer.go`, with the defaults of xDS.
     """
 
     name = "grpc"

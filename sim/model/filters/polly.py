@@ -15,7 +15,8 @@ SLICES = 10
 
 
 def count_call(client, now, is_failed):
-    """Count a call, as `RollingHealthMetrics` does: a slice begins with the first call after the one before it."""
+    """Count a call in the breaker's rolling window. As in Polly's `RollingHealthMetrics`, a time slice starts with the
+    first call after the previous slice has ended."""
     if client.slices == 0 or now - client.began[client.slices % SLICES] >= client.window / SLICES:
         client.slices += 1
         client.began[client.slices % SLICES] = now
@@ -47,11 +48,13 @@ def record_outcome(client, now, outcome):
 
 @register
 class PollyBreaker(CircuitBreaker):
-    """Polly 8.7 (`CircuitStateController`, `AdvancedCircuitBehavior`, `RollingHealthMetrics`), with its defaults.
+    """Polly's circuit breaker, with its default settings.
 
-    After `open_for` one call may pass, and all others wait for its outcome, for ever if need be. Answers to older calls
-    decide too: a late success closes the breaker. A cancelled call counts as a success, since Polly's usual predicate
-    does not handle it.
+    After `open_for`, one trial call may pass, and no other call passes until its outcome is known, however long that
+    takes. Responses to older calls can also decide the trial: a late success closes the breaker. A cancelled call
+    counts as a success, since Polly's default predicate does not handle it.
+
+    Source: Polly 8.7 (`CircuitStateController`, `AdvancedCircuitBehavior`, `RollingHealthMetrics`).
     """
 
     name = "polly@8.7"

@@ -16,12 +16,14 @@ TINY = 1e-6
 
 @register
 class Resilience4jRateLimiter(Filter):
-    """resilience4j 2.4 (`AtomicRateLimiter`, defaults of `RateLimiterConfig`).
+    """resilience4j's rate limiter, which grants a fixed number of permits in each period.
 
-    Time is cut into periods, each with as many permissions. Calls wait for theirs in the order of their arrival. One
-    that would wait for too long still waits for the whole of `wait`, and then fails. The defaults, 50 calls every
-    500 ns, limit nothing. Periods begin with the limiter: here with the run for the first instance of a service and for
-    clients of traffic, and at times of their own for the other instances.
+    Calls wait for a permit in order of arrival. A call that would have to wait too long still waits for the whole of
+    `wait`, and then fails. The defaults, 50 calls every 500 ns, limit nothing. Periods count from the creation of the
+    limiter: here the start of the run for a service's first instance and for the clients of traffic sources, and a
+    different time for each other instance.
+
+    Source: resilience4j 2.4 (`AtomicRateLimiter`, defaults of `RateLimiterConfig`).
     """
 
     name, stage = "resilience4j_rate@2.4", "limit"

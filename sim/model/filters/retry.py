@@ -28,8 +28,11 @@ def decorrelated_wait(client, sent, call_seed):
 
 @register
 class RetryFilter(Filter):
-    """Back-off b = min(max, initial · factor^(n-1)) before retry n, times a number that the jitter draws; or
-    decorrelated jitter (Brooker, "Exponential Backoff and Jitter", AWS Architecture Blog, 2015)."""
+    """Retries failed calls with exponential back-off.
+
+    The delay before retry n is min(max, initial · factor^(n-1)), multiplied by a random jitter factor. Alternatively,
+    the delay uses decorrelated jitter (Brooker, "Exponential Backoff and Jitter", AWS Architecture Blog, 2015).
+    """
 
     name = stage = "retry"
     client_state = {

@@ -8,11 +8,11 @@ from sim.model.filters.filter import Filter, register
 
 @register
 class SharedCache(Filter):
-    """A cache such as Redis, which is one of the `stores`, used as applications do (cache-aside).
+    """Caches responses in a shared store such as Redis (one of the `stores`), with the cache-aside pattern.
 
-    The caller asks the store first. On a miss, and where the store fails or does not answer in time, it calls the
-    service, stores a good answer, and only then goes on (Rails' `Rails.cache.fetch` does the same). The calls to the
-    store follow the caller's policy towards it. See `sim.model.steps.cached`.
+    The caller queries the store first. On a miss, a store failure or a timeout, it calls the service, stores a
+    successful response, and only then continues (as Rails' `Rails.cache.fetch` does). Calls to the store use the
+    caller's call policy for that store. See `sim.model.steps.cached`.
     """
 
     name, stage = "shared", "cache"

@@ -43,9 +43,13 @@ class Sticky(Filter):
 
 @register
 class HaproxyStickTable(Sticky):
-    """HAProxy's `stick-table` with `stick on` (sticking_rule_find_target and process_store_rules in stream.c, version
-    3.5): each client has a table in its memory, and loses it when it dies. A full table forgets the session that has
-    been quiet for the longest time."""
+    """Sticky sessions through HAProxy's `stick-table` with `stick on`.
+
+    Each client keeps a table from sessions to servers in memory, and loses the table when it dies. A full table evicts
+    the session that has been idle longest.
+
+    Source: HAProxy 3.5, sticking_rule_find_target and process_store_rules in stream.c.
+    """
 
     name = "haproxy"
     parameters = {
@@ -56,8 +60,11 @@ class HaproxyStickTable(Sticky):
 
 @register
 class Cookie(Sticky):
-    """HAProxy's `cookie … insert`: the user's browser keeps the server's name and sends it along. So all instances of a
-    client send a session to the same server, also after they have died. There is room for a million sessions."""
+    """Sticky sessions through a cookie, as with HAProxy's `cookie … insert`.
+
+    The user's browser stores the server's name and sends it with each request. So all instances of a client send a
+    session to the same server, even after they restart. The model has room for a million sessions.
+    """
 
     name = "cookie"
     parameters = {"expire": EXPIRE}

@@ -95,10 +95,10 @@ class Subset(Filter):
 
 @register
 class RandomSubset(Subset):
-    """gRPC's `random_subsetting` (gRFC A68).
+    """gRPC's `random_subsetting` (gRFC A68), in which each client uses a random subset of the servers.
 
-    Each client shuffles all servers that its registry lists, and uses the first ones. It shuffles by a hash with a salt
-    of its own, so that it replaces at most one server when one comes or goes.
+    Each client shuffles all servers that its registry lists, and uses the first ones. The order comes from a hash with
+    a per-client salt, so a client replaces at most one server when a server joins or leaves.
     """
 
     name = "random"
@@ -114,11 +114,14 @@ class RandomSubset(Subset):
 
 @register
 class DeterministicSubset(Subset):
-    """Deterministic subsetting (Beyer et al., "Site Reliability Engineering", 2016, chapter 20).
+    """Deterministic subsetting, which gives each client a subset of the servers so that all servers get equally many
+    clients.
 
-    Clients have numbers: instances those in their names. With n servers, each round of n ÷ size clients shuffles them
-    in the same way and shares them out, so that all servers get equally many clients. If a server comes or goes, most
-    clients change most of theirs.
+    Clients are numbered; an instance uses the number in its name. With n servers, each round of n ÷ size clients
+    shuffles the servers in the same way and divides them up. If a server joins or leaves, most clients replace most of
+    their servers.
+
+    Source: Beyer et al., "Site Reliability Engineering", 2016, chapter 20.
     """
 
     name = "deterministic"

@@ -33,12 +33,14 @@ def add_to_window(client, now, requests, accepts):
 
 @register
 class AdaptiveThrottle(Filter):
-    """Client-side throttling (Site Reliability Engineering, 2016, chapter 21, "Client-Side Throttling").
+    """Adaptive client-side throttling: the client rejects requests itself while the service rejects many.
 
-    It refuses a request with probability (requests - K · accepts) / (requests + 1), if that is above 0. Both are
-    counted over the window; `requests` includes those that it refused itself. So a service that is overloaded gets K
-    requests for each that it accepts. A request counts when it has ended, as in go-kratos; otherwise those under way
-    would look refused after a start.
+    A request is rejected with probability max(0, (requests - K · accepts) / (requests + 1)). Both counts cover the
+    window, and `requests` includes those that the client rejected itself. So an overloaded service receives K requests
+    for each one that it accepts. As in go-kratos, a request is counted when it ends; otherwise requests in flight would
+    look rejected just after a start.
+
+    Source: Site Reliability Engineering, 2016, chapter 21, "Client-Side Throttling".
     """
 
     name, stage = "adaptive_throttle", "limit"

@@ -75,7 +75,7 @@ class Form(BaseModel):
     `sim.model.forms.fields.declare`."""
 
     model_config = ConfigDict(extra="forbid", frozen=True, arbitrary_types_allowed=True, defer_build=True)
-    """Validators are built when first used: most files use few of the forms."""
+    """Pydantic settings. Validators are built on first use, because most scenario files use few of the forms."""
 
     shape: ClassVar[str] = "a mapping"
     """Description of the expected value, for the error about a value that is not a mapping."""

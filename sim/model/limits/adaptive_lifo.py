@@ -8,11 +8,13 @@ from sim.model.limits.limit import TAKE, TAKE_NEWEST, Limit, register
 
 @register
 class AdaptiveLifo(Limit):
-    """Under overload, callers of the oldest requests have often given up, while the newest can still be answered in
-    time (Maurer, Fail at Scale, ACM Queue 13(8), 2015). As in HHVM (hphp/util/job-queue.h, `lifoSwitchThreshold`): the
-    newest is next if at least `threshold` others then still wait. HHVM has no usual value: it is off by default.
+    """Serves the newest waiting request first while the queue is long, and the oldest otherwise.
 
-    Facebook uses it with a short limit of the wait: `[folly_codel, adaptive_lifo]`.
+    Under overload, the callers of the oldest requests have often given up, while the newest requests can still be
+    answered in time (Maurer, Fail at Scale, ACM Queue 13(8), 2015). As in HHVM (hphp/util/job-queue.h,
+    `lifoSwitchThreshold`), the newest request is next if at least `threshold` others would still be waiting. HHVM has
+    no default threshold: the feature is off by default. Facebook combines it with a short limit on the waiting time:
+    `[folly_codel, adaptive_lifo]`.
     """
 
     name = "adaptive_lifo"

@@ -9,9 +9,10 @@ from sim.model.limits.samples import LIMIT, SAMPLE_FIELDS, WINDOW, add_latency_s
 
 @register
 class AIMD(Limit):
-    """Additive increase, multiplicative decrease: `AIMDLimit` of Netflix' concurrency-limits 0.5.4.
+    """An adaptive concurrency limit with additive increase and multiplicative decrease. The limit shrinks only when a
+    request is cancelled or takes longer than `timeout`.
 
-    Only cancelled requests and those that take longer than `timeout` make it shrink.
+    Source: `AIMDLimit` of Netflix' concurrency-limits 0.5.4.
     """
 
     name = "aimd"

@@ -10,11 +10,13 @@ from sim.model.limits.limit import DROP_OLDEST, TAKE, Limit, register
 
 @register
 class CoDel(Limit):
-    """Controlled delay (Nichols & Jacobson, ACM Queue 10(5), 2012), as Linux has it (include/net/codel_impl.h).
+    """Controlled delay (CoDel), which drops requests while the queueing delay stays above a target.
 
-    When the requests that workers take have waited `target` or more for a whole `interval`, one is dropped. The next
-    one is dropped after interval/√2, then interval/√3, … until a wait falls below the target. Linux leaves a queue of
-    one packet alone; here, one of one request.
+    When dequeued requests have waited at least `target` for a whole `interval`, one request is dropped. The next drops
+    follow after interval/√2, interval/√3, … until a waiting time falls below the target. Linux never drops from a queue
+    of one packet; this model never drops from a queue of one request.
+
+    Source: Nichols & Jacobson, ACM Queue 10(5), 2012, as implemented in Linux (include/net/codel_impl.h).
     """
 
     name = "codel"

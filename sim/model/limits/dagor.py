@@ -22,16 +22,18 @@ def admission_level(priority, key, now):
 
 @register
 class Dagor(Limit):
-    """WeChat's DAGOR (Zhou et al., Overload Control for Scaling WeChat Microservices, SoCC 2018, section 4).
+    """WeChat's DAGOR overload control, which sheds low-priority requests when the queueing delay is high.
 
-    Each second, or after 2,000 requests, the server looks at how long requests waited for a worker. If the mean is
-    above `target`, it takes 5 % fewer from then on. Otherwise it takes more: another 1 % of all that arrive. It counts
-    the requests of each priority, and so finds the least priority that it still takes.
+    Every second, or after 2,000 requests, the server checks how long requests waited for a worker. If the mean is above
+    `target`, it admits 5 % fewer requests from then on. Otherwise it admits a further 1 % of all arrivals. From the
+    request count of each priority, it derives the lowest priority that it still admits.
 
-    Priorities go from 0 to 31. Each has 128 levels, and the request's `key` (at WeChat, the user) decides about the
-    level, anew each hour. So all servers decide alike about the calls of one request, and it does not fail at the last.
+    Priorities range from 0 to 31. Each has 128 levels, and the request's `key` (at WeChat, the user) determines the
+    level, which changes every hour. So all servers decide alike about the calls of one request, and the request does
+    not fail at its last call. Not modelled: callers that know their servers' admission levels and do not send requests
+    that would be rejected.
 
-    Not modelled: callers that know the levels of their servers, and do not even send what would be refused.
+    Source: Zhou et al., Overload Control for Scaling WeChat Microservices, SoCC 2018, section 4.
     """
 
     name = "dagor"

@@ -8,9 +8,13 @@ from sim.model.limits.limit import DROP_OLDEST, REFUSE, TAKE, Limit, register
 
 @register
 class Deadline(Limit):
-    """A server should not work for callers that have given up (Beyer et al., Site Reliability Engineering, 2016,
-    chapter 22, "Missing deadlines"). The deadline is that of the call, or of the request that caused it. The `timeout`
-    of an attempt is none: the server does not hear of it.
+    """Drops requests that can no longer meet their deadline, so that the server does not work for callers that have
+    given up.
+
+    The deadline is that of the call, or of the request that caused the call. An attempt's `timeout` is not a deadline,
+    because it is not sent to the server.
+
+    Source: Beyer et al., Site Reliability Engineering, 2016, chapter 22, "Missing deadlines".
     """
 
     name = "deadline"

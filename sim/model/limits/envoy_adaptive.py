@@ -69,12 +69,15 @@ def run_due_timers(client, now):
 
 @register
 class EnvoyAdaptive(Limit):
-    """Envoy's adaptive concurrency (source/extensions/filters/http/adaptive_concurrency, gradient_controller.cc).
+    """Envoy's adaptive concurrency limit, which compares the current latency with a measured minimum latency.
 
-    Now and then it lets only `min` requests in until `requests` have ended: what they took is the shortest time. Then
-    every `interval` L becomes gL + √(gL), where g is that time, plus `buffer`, over the present one, from 0.5 to 2.
-    After five intervals at `min` it measures the shortest time anew. Envoy has no default for `interval` and `measure`;
-    these are its documentation's. `measure` becomes up to 15 % longer, by chance.
+    To measure the minimum latency, the server periodically admits only `min` concurrent requests until `requests` have
+    ended. Then, every `interval`, the limit L becomes gL + √(gL). The gradient g is the minimum latency plus `buffer`,
+    divided by the current latency, and clamped to [0.5, 2]. After five intervals at `min`, the minimum latency is
+    measured again. Envoy has no defaults for `interval` and `measure`, so these come from its documentation. Random
+    jitter lengthens `measure` by up to 15 %.
+
+    Source: Envoy, source/extensions/filters/http/adaptive_concurrency, gradient_controller.cc.
     """
 
     name = "envoy_adaptive"

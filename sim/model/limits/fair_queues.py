@@ -34,14 +34,17 @@ def shortest_queue_in_hand(client, caller, key):
 
 @register
 class FairQueues(Limit):
-    """Kubernetes' API Priority and Fairness (apiserver/pkg/util/flowcontrol/fairqueuing/queueset/queueset.go, 1.35), of
-    one priority level. A client may use only some of the queues, `hand` of them, drawn by its name: shuffle sharding.
-    Its request goes to the shortest of these, and is refused if that is full. A free worker takes turns between the
-    queues that hold requests.
+    """Fair queueing among clients, as in one priority level of Kubernetes' API Priority and Fairness.
 
-    Clients are instances, or users of one source who know the same; with `by_key`, they are told apart by the requests'
-    keys, such as a tenant's. Not modelled: Kubernetes counts how long each request takes, and several seats for large
-    ones; here all requests count alike. It looks at the oldest request again at each turn.
+    Each client may use only `hand` of the queues, chosen by its name (shuffle sharding). A request joins the shortest
+    of these queues, and is rejected if that queue is full. Free workers serve the non-empty queues in rotation.
+
+    A client is an instance, or a group of a source's users with the same view of the servers. With `by_key`, clients
+    are distinguished by the request's key, such as a tenant. Not modelled: Kubernetes accounts for the duration of each
+    request, gives large requests several seats, and re-examines the oldest request at each turn; here all requests
+    count the same.
+
+    Source: Kubernetes 1.35, apiserver/pkg/util/flowcontrol/fairqueuing/queueset/queueset.go.
     """
 
     name = "fair_queues"

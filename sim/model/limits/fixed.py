@@ -12,8 +12,10 @@ from sim.model.machines import Concurrency, EventLoop, LimitedLoop, Threads
 
 @register
 class FixedLimit(Limit):
-    """A semaphore with a bounded queue. Each request holds its place until it is answered, also while it waits for
-    others. So this is a pool of `concurrent` workers, whatever else serves the requests (M/M/c/K).
+    """A fixed concurrency limit: a semaphore with a bounded queue.
+
+    Each request holds its slot until it is answered, even while it waits for other services. So the limit acts as a
+    pool of `concurrent` workers (M/M/c/K), however the service executes requests.
     """
 
     name = "fixed"

@@ -21,10 +21,12 @@ def is_too_old(client, now, waited_s):
 
 @register
 class FollyCoDel(Limit):
-    """Facebook's form of controlled delay, for requests instead of packets (folly/executors/Codel.cpp, 2025).
+    """Facebook's variant of controlled delay (CoDel), for requests instead of packets.
 
-    If even the shortest wait of the last `interval` was above `target`, the server is overloaded. Until the next
-    interval ends, it drops every request that has waited for more than twice the target.
+    The server is overloaded if even the shortest waiting time of the last `interval` was above `target`. Until the next
+    interval ends, it then drops every request that has waited for more than twice the target.
+
+    Source: folly/executors/Codel.cpp, 2025.
     """
 
     name = "folly_codel"

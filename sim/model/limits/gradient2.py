@@ -11,14 +11,17 @@ from sim.model.limits.samples import LIMIT, SAMPLE_FIELDS, WINDOW, add_latency_s
 WARMUP_SAMPLES, LONG_WINDOW = 10, 600
 """Number of samples whose plain mean initializes the long-term average, and the length of that average in samples."""
 SMOOTHING = 0.2
-"""Share of each new estimate in the limit."""
+"""Smoothing factor: the weight of each new estimate when the concurrency limit is updated."""
 
 
 @register
 class Gradient2(Limit):
-    """`Gradient2Limit` in a `WindowedLimit`, as the documentation of Netflix' concurrency-limits 0.5.4 has it.
+    """An adaptive concurrency limit that shrinks while the latency is above its long-term average.
 
-    "Usually" is an exponential average of 600 windows. It follows the load, and so does the limit.
+    The long-term latency is an exponential average over 600 windows. That average drifts with the load, and so does the
+    limit.
+
+    Source: `Gradient2Limit` in a `WindowedLimit`, as in the documentation of Netflix' concurrency-limits 0.5.4.
     """
 
     name = "gradient2"

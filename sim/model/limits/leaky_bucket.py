@@ -17,9 +17,12 @@ ALL = 10**9
 
 @register
 class LeakyBucket(Limit):
-    """nginx 1.31's `limit_req` (src/http/modules/ngx_http_limit_req_module.c). Its clock has whole milliseconds, so
-    without a `burst` it takes at most one request a millisecond, whatever the rate. Each instance has one bucket for
-    all callers.
+    """A leaky-bucket rate limit, with one bucket per instance for all callers.
+
+    The clock has a resolution of one millisecond, so without a `burst` at most one request per millisecond is admitted,
+    whatever the rate.
+
+    Source: nginx 1.31's `limit_req` (src/http/modules/ngx_http_limit_req_module.c).
     """
 
     name = "leaky_bucket"

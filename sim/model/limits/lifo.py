@@ -7,8 +7,10 @@ from sim.model.limits.limit import TAKE_NEWEST, Limit, register
 
 @register
 class Lifo(Limit):
-    """Last come, first served; nobody is interrupted (Kleinrock, Queueing Systems, volume 1, 1975). The mean wait is
-    that of a queue in order of arrival. But most requests wait for a shorter time, and a few for very long.
+    """Serves the newest waiting request first (last come, first served), without preemption.
+
+    The mean waiting time equals that of a FIFO queue, but most requests wait less, and a few wait very long (Kleinrock,
+    Queueing Systems, volume 1, 1975).
     """
 
     name = "lifo"

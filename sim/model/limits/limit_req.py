@@ -13,9 +13,12 @@ SETS, WAYS = 1021, 8
 
 @register
 class LimitReq(Limit):
-    """nginx 1.31's `limit_req` with the key of `limit_req_zone` (src/http/modules/ngx_http_limit_req_module.c), so that
-    one who asks too often gets only its own requests refused. A full zone forgets the bucket that was used least
-    recently: here of those in the same set.
+    """A leaky-bucket rate limit per key, so that a caller who sends too much has only its own requests rejected.
+
+    When nginx's table of buckets (the zone) is full, it evicts the least recently used bucket; this model evicts the
+    least recently used bucket of the same set.
+
+    Source: nginx 1.31's `limit_req` with the key of `limit_req_zone` (src/http/modules/ngx_http_limit_req_module.c).
     """
 
     name = "limit_req"

@@ -8,12 +8,14 @@ from sim.model.limits.limit import Limit, register
 
 @register
 class Priorities(Limit):
-    """Requests of higher priority are served first, those of equal priority as they came (the head-of-the-line
-    discipline: Cobham, Priority Assignment in Waiting Line Problems, Operations Research 2, 1954).
+    """Serves requests of higher priority first, and requests of equal priority in order of arrival.
 
-    With `preempt`, a request that finds no free worker takes that of the least important request on the CPU, if it is
-    more important. The other one waits, and later goes on where it stopped (preemptive resume). Requests that have a
+    With `preempt`, a request that finds no free worker takes the worker of the lowest-priority request on the CPU, if
+    its own priority is higher. The preempted request waits, and later resumes where it stopped. Requests that have a
     worker share the CPU equally, whatever their priority.
+
+    Source: the head-of-the-line discipline of Cobham, Priority Assignment in Waiting Line Problems, Operations Research
+    2, 1954.
     """
 
     name = "priorities"

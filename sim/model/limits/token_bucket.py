@@ -14,9 +14,12 @@ ROUNDING = 1e-9
 
 @register
 class TokenBucket(Limit):
-    """Each request takes a token out of the bucket, which is full at first and fills steadily. An empty bucket refuses
-    all. So works Envoy's local rate limit (source/common/common/token_bucket_impl.h, AtomicTokenBucketImpl).
-    Each instance has one bucket for all callers.
+    """A token-bucket rate limit, with one bucket per instance for all callers.
+
+    The bucket starts full and refills at a steady rate. Each request takes one token, and is rejected if the bucket is
+    empty.
+
+    Source: Envoy's local rate limit (source/common/common/token_bucket_impl.h, AtomicTokenBucketImpl).
     """
 
     name = "token_bucket"

@@ -14,9 +14,12 @@ PROBES = 30
 
 @register
 class Vegas(Limit):
-    """`VegasLimit` of Netflix' concurrency-limits 0.5.4, after TCP Vegas (Brakmo & Peterson, IEEE JSAC 13(8), 1995).
+    """An adaptive concurrency limit that estimates the queue length from latency, as TCP Vegas does.
 
-    Of a limit L, L·(1 − shortest/now) requests queue. Every 15·L to 30·L samples it forgets the shortest time.
+    With a limit L, the estimated queue is L·(1 − minimum latency ÷ current latency) requests. The minimum latency is
+    reset every 15·L to 30·L samples.
+
+    Source: `VegasLimit` of Netflix' concurrency-limits 0.5.4, after Brakmo & Peterson, IEEE JSAC 13(8), 1995.
     """
 
     name = "vegas"

@@ -21,7 +21,7 @@ EDGE_KEYS = ("latency", "jitter", "loss", "bandwidth", "sharing")
 VERTEX_KEYS = ("zone", "rack")
 SUFFIXES = (".graphml", ".gml", ".edgelist")
 _ENDS = frozenset((("from", "to"), ("source", "target"), ("src", "dst"), ("source", "destination")))
-"""Names of the first two columns of an edge list."""
+"""Accepted pairs of names for the first two columns (the two ends of an edge) of an edge list."""
 
 
 class GraphError(DsimError):

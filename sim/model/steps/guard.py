@@ -49,7 +49,7 @@ class Guard(Step):
 
 @dataclass(slots=True)
 class HighestToken:
-    """The highest token that a resource has seen."""
+    """The highest fencing token that a protected resource has received."""
 
     order: int = 0
 

@@ -1,9 +1,9 @@
 """`lock`: runs steps while the process holds a lock.
 
-The task waits for the lock (in `IN_BEHAVIOUR`: its worker is held, no core is) and its steps run when the store says
-that it has it. The process keeps the lock's lease alive meanwhile, but nothing stops the steps when the lease is lost:
-a process that stood still does not know (Kleppmann 2016, "How to do distributed locking"). What the steps call carries
-the lock's fencing token (`guard`).
+The task waits for the lock (in state `IN_BEHAVIOUR`, holding its worker but no core), and its steps run once the store
+grants the lock. The process renews the lock's lease meanwhile, but nothing stops the steps if the lease is lost: a
+paused process does not notice (Kleppmann 2016, "How to do distributed locking"). Calls made by the steps carry the
+lock's fencing token (see `guard`).
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ from sim.model.steps.step import (
 )
 
 LEASE_S = 60.0
-"""The time to live of a session in etcd's concurrency package."""
+"""Default lease of a lock, in seconds: the time to live of a session in etcd's concurrency package."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -69,16 +69,17 @@ class Program:
         self._later: list[Callable[[], None]] = []
 
     def emit(self, kind: int, path: str = "", **fields: Any) -> int:
-        """Append a row; returns its number. `path` names the step and so its draws."""
+        """Append an instruction row to the program and return its index. `path` names the step, and so determines its
+        random draws."""
         self.rows.append({"kind": kind, "salt": name_hash(path), **fields})
         return len(self.rows) - 1
 
     def later(self, work: Callable[[], None]) -> None:
-        """Run `work` once the present sequence is closed."""
+        """Defer `work` until the current sequence of steps has been emitted completely."""
         self._later.append(work)
 
     def handler(self, endpoint: str, steps: Sequence[Any]) -> int:
-        """Emit an endpoint's program; returns its entry row."""
+        """Emit the instruction rows of an endpoint's handler, and return the index of the first row."""
         self.endpoint = endpoint
         entry = self.closed_sequence(steps, endpoint, 0)
         while self._later:
@@ -86,7 +87,8 @@ class Program:
         return entry
 
     def sequence(self, steps: Sequence[Any], path: str, level: int) -> int:
-        """Emit steps one after the other; `level` is the number of repeats around them in this task."""
+        """Emit the instruction rows of consecutive steps. `level` is the number of `repeat` steps that enclose them in
+        this task."""
         entry, number = len(self.rows), -1
         for step in steps:
             if not step.shares_draw:  # a step's draws are keyed by its path
@@ -117,5 +119,5 @@ class Program:
 
 
 def lower_step(step: Any, program: Program, path: str, level: int) -> None:
-    """Emit the rows of one step."""
+    """Translate one handler step into instruction rows of the kernel's program."""
     KINDS[type(step)].lower(step, program, path, level)

@@ -33,7 +33,7 @@ class SourceLoad:
     """Share of the requests, by endpoint."""
     rate_per_s: float
     peak_per_s: float
-    """The highest expected rate during the run; the mean where it is steady."""
+    """The highest expected request rate during the run, per second. For steady traffic, this is the mean rate."""
     what_peaks: str
     latency_s: float
     """Mean latency without contention; NaN if requests recurse endlessly."""

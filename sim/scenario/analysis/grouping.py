@@ -34,7 +34,8 @@ class ServiceGroup:
 class Folding:
     groups: tuple[ServiceGroup, ...]
     group_of: Mapping[str, int]
-    """The innermost group of each service that is in one."""
+    """Index of the innermost group that contains each service, by service name. Services outside all groups are
+    omitted."""
     depth_of: Mapping[str, int]
     """The call depth of every service."""
 

@@ -29,7 +29,7 @@ MAX_ROUNDS = 10_000
 Hits = Mapping[tuple[str, EndpointName], float]
 """The hit ratio of callers' caches, by caller and callee. A missing entry is 0."""
 CONVERGENCE_TOLERANCE = 1e-13
-"""A fixed point is reached when no probability moves by more than this."""
+"""The fixed-point iteration stops when no probability changes by more than this value."""
 
 
 @dataclass(slots=True)
@@ -58,9 +58,9 @@ class HandlerDemand:
     name: EndpointName
     failing: FailureRate
     cpu_s: float = 0.0
-    """Core-seconds at speed 1."""
+    """CPU demand in core-seconds, on a node of speed 1."""
     disk: list[tuple[float, DiskOperation]] = field(default_factory=list)
-    """How often each operation of the disk is reached."""
+    """Each disk operation of the handler, as (expected number of executions, operation)."""
     work: list[tuple[float, Case]] = field(default_factory=list)
     """The number of sends into each channel per execution."""
     edges: list[CallEdge] = field(default_factory=list)

@@ -20,7 +20,8 @@ FLAT = 1e-12
 
 @dataclass(frozen=True, slots=True)
 class Moments:
-    """First and second moment, float64 arrays of one shape; inf where they are infinite."""
+    """The first and second moments of random variables, as float64 arrays of the same shape. An infinite moment is
+    inf."""
 
     mean: np.ndarray
     second: np.ndarray

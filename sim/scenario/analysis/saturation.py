@@ -19,7 +19,7 @@ from sim.scenario.analysis.stations import ROUNDING, Channel, Stations, are_all_
 MAX_SUBSET_SIZES = 16
 """Maximum number of subset sizes k that are constrained. More would hardly bind."""
 SATURATED_SLACK = 1e-6
-"""Slack, relative to its capacity, below which a station limits the load."""
+"""A station counts as a bottleneck when its spare capacity, as a fraction of its capacity, is below this value."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -85,7 +85,7 @@ def _load_aware_saturation(stations: Stations, rates: np.ndarray, steering: list
 
 
 Row = dict[int, float]
-"""Coefficients by column."""
+"""One sparse row of the linear program's constraint matrix: coefficients by column index."""
 
 
 class _LinearProgram:
@@ -101,7 +101,7 @@ class _LinearProgram:
         self.at_most: list[tuple[Row, float]] = [({}, float(capacity)) for capacity in stations.capacity]
         self.equal: list[tuple[Row, float]] = []
         self.loads: dict[int, range] = {}
-        """The columns y of each channel."""
+        """For each channel, the columns of the linear program that hold its load y on each instance."""
         self.fixed = _utilization_of(stations.fixed, rates)
         for number, channel in enumerate(stations.channels):
             if number in steering:

@@ -50,9 +50,10 @@ class Channel:
     attempts: np.ndarray
     """Attempts per request, with shape (sources,)."""
     core_s: np.ndarray
-    """Core-seconds at speed 1, shape (sources,)."""
+    """CPU demand per request of each traffic source, in core-seconds at speed 1, with shape (sources,)."""
     held_s: np.ndarray
-    """Worker-seconds on each instance if all went there, shape (sources, instances)."""
+    """Worker-seconds per request on each instance, if all calls went to that instance, with shape (sources,
+    instances)."""
     disk_s: np.ndarray
     """Disk-seconds on each instance's node if all went there, shape (sources, instances)."""
     routing: np.ndarray | None = None
@@ -85,7 +86,7 @@ class InstanceStations:
 
 @dataclass(slots=True)
 class Stations:
-    """All stations of a model, and the channels that lead to them."""
+    """All queueing stations of a model, and the channels over which clients send requests to them."""
 
     places: list[Station]
     channels: list[Channel]

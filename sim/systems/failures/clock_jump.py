@@ -1,9 +1,9 @@
 """`clock_jump`: a node's wall clock jumps forward or back, and is corrected at the end.
 
-As by a step of NTP (RFC 5905, section 11.3: offsets above 128 ms are stepped, not slewed), a leap second, or a virtual
-machine that was moved. Monotonic clocks do not jump, so timeouts stay what they are: only processes that read the wall
-clock see it: behaviours (through `request.clock.wall()`), and the servers of the registries `eureka` and `redis` and of
-`redlock`, whose leases and keys lapse by it.
+Real causes are an NTP step (RFC 5905, section 11.3: offsets above 128 ms are stepped, not slewed), a leap second, or
+the migration of a virtual machine. Monotonic clocks do not jump, so timeouts are unaffected. Only code that reads the
+wall clock sees the jump: behaviours (through `request.clock.wall()`), and the servers of `eureka`, `redis` and
+`redlock`, whose leases and keys expire by the wall clock.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ if TYPE_CHECKING:
 @fault("clock_jump", NodesForm, "its wall clock jumps, and jumps back at the end", "app-2")
 @dataclass(frozen=True, slots=True)
 class ClockJump(Fault):
-    """A node's wall clock is `by_s` ahead of what it was (below 0: behind); several add up."""
+    """Shifts a node's wall clock forward by `by_s` seconds (backward if negative). Overlapping jumps add up."""
 
     by_s: float = needed("offset", "how far ahead")
 

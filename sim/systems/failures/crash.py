@@ -1,8 +1,8 @@
 """`crash`: a host or a process dies.
 
-As in the crash-stop model with recovery (Cachin, Guerraoui & Rodrigues, Reliable and Secure Distributed Programming,
-2011, section 2.2): what was in memory is gone. A process that is back starts at once, and warm, unless its service says
-how it starts.
+All state in memory is lost, as in the crash-stop model with recovery (Cachin, Guerraoui & Rodrigues, Reliable and
+Secure Distributed Programming, 2011, section 2.2). A restarted process is ready and warm immediately, unless its
+service specifies how it starts.
 """
 
 from __future__ import annotations

@@ -21,7 +21,7 @@ from sim.systems.failures.random_draws import Dice, Places
 @fault("loss", ImpairmentForm)
 @dataclass(frozen=True, slots=True)
 class Loss(Impairment):
-    """Each message is lost with `probability`, in (0, 1]."""
+    """A network fault that drops each message with `probability`, in (0, 1]."""
 
     probability: float = needed(
         "percentage", "each is lost with this probability", key="loss", above=0.0, at_most=1.0, example="5%"

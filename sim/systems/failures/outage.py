@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True, slots=True)
 class Outage(Fault):
-    """All hosts of a zone, a rack or a region are down."""
+    """A fault that takes down all hosts of a zone, a rack or a region."""
 
     hosts: tuple[str, ...]
 

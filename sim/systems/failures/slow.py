@@ -1,9 +1,9 @@
 """`slow`: a node's CPU, or a whole service, is slow, without any error message.
 
-A gray failure (Huang et al., Gray Failure: The Achilles' Heel of Cloud-Scale Systems, HotOS 2017; Gunawi et al.,
-Fail-Slow at Scale, FAST 2018): thermal throttling, a noisy neighbour, a failing fan. Of a slow node only core time is
-slower: `io` waits and messages take what they took. A slow service or instance does everything more slowly, as a
-provider that answers late.
+This is a gray failure, as caused by thermal throttling, a noisy neighbour or a failing fan (Huang et al., Gray Failure:
+The Achilles' Heel of Cloud-Scale Systems, HotOS 2017; Gunawi et al., Fail-Slow at Scale, FAST 2018). On a slow node,
+only CPU work is slower; `io` waits and messages are unaffected. A slow service or instance does everything more slowly,
+like an external provider that responds late.
 """
 
 from __future__ import annotations
@@ -38,8 +38,8 @@ class MachinesOrServicesForm(MachinesForm):
 @fault("slow", MachinesOrServicesForm, "its cores are slow: a gray failure", "app-2")
 @dataclass(frozen=True, slots=True)
 class Slow(Slowness):
-    """A node, an instance or all of a service runs at `factor` times its speed, in (0, 1); factors of faults that
-    overlap multiply."""
+    """Slows a node, an instance or a whole service to `factor` times its speed, with `factor` in (0, 1). The factors of
+    overlapping faults multiply."""
 
     @property
     def condition(self) -> str:

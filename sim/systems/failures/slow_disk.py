@@ -1,7 +1,8 @@
 """`slow_disk`: a node's disk works at a fraction of its speed.
 
-Fail-slow storage (Gunawi et al., Fail-Slow at Scale, FAST 2018, section 3: disks that retry, firmware that collects
-garbage; Hao et al., The Tail at Store, FAST 2016): what waits for the disk waits longer, cores and messages do not.
+Disk operations take longer, while CPU work and messages are unaffected. This models fail-slow storage (Gunawi et al.,
+Fail-Slow at Scale, FAST 2018, section 3: disks that retry, firmware that collects garbage; Hao et al., The Tail at
+Store, FAST 2016).
 """
 
 from __future__ import annotations

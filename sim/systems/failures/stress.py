@@ -1,8 +1,8 @@
 """`stress`: another program takes cores from the node's instances.
 
-As `stress-ng --cpu` beside a service, or another tenant's load (Leitner & Cito, Patterns in the Chaos, ACM Transactions
-on Internet Technology 16(3), 2016): the node divides its cores fairly over its instances and the neighbour, which
-always wants as many as it says.
+This models `stress-ng --cpu` running next to a service, or another tenant's load (Leitner & Cito, Patterns in the
+Chaos, ACM Transactions on Internet Technology 16(3), 2016). The node divides its cores fairly among its instances and
+the other program, which always demands the configured number of cores.
 """
 
 from __future__ import annotations

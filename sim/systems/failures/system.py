@@ -53,7 +53,8 @@ Group = tuple[GroupName, ...]
 
 
 class System:
-    """One variant's nodes, instances, sources and links, by the names that a fault may give them."""
+    """The nodes, instances, sources and links of one variant, indexed by the names that a fault can use as its
+    target."""
 
     def __init__(
         self,

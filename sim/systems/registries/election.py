@@ -13,7 +13,7 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True)
 class Election(Component):
-    """All instances of `service` campaign for the lock of its name in `store`, and so elect a leader."""
+    """Leader election: all instances of `service` compete for a lock in `store` that is named after the service."""
 
     name: str
     service: str

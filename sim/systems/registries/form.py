@@ -68,7 +68,7 @@ class RegistryUser(NamedTuple):
     service: str | None
     """The service that it is registered as, or None."""
     wanted: dict[str, tuple[str, ...]]
-    """The instances of each service that it calls."""
+    """The instances of each service that this process calls, by service name."""
 
 
 @dataclass(frozen=True)
@@ -81,7 +81,7 @@ class Registry(Settings, Component):
     registered: tuple[str, ...] = ()
     """Services that are discovered through this registry; empty for a store."""
     hosts: tuple[str, ...] = ()
-    """The instances of the first service that it adds: its servers."""
+    """The registry's server instances: the instances of the first service that the registry adds to the model."""
     agents: tuple[str, ...] = ()
     """The instances of the second service that it adds: its agents."""
     members: int = 1

@@ -20,7 +20,7 @@ from sim.systems.protocols.swim.messages import Ack, Ping, PushPull, PushPullRep
 from sim.systems.protocols.swim.roster import MembershipDigest
 
 TCP_TIMEOUT_S = 10.0
-"""memberlist 0.5, `DefaultLANConfig`."""
+"""Timeout of a request over TCP, in seconds, from `DefaultLANConfig` of memberlist 0.5."""
 RETRY_JOIN_S = 30.0
 """Consul's `retry_interval`: the delay before a failed join is retried."""
 

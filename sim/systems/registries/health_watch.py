@@ -11,7 +11,8 @@ NAME = "health"
 
 @dataclass(frozen=True, slots=True)
 class HealthCheckTarget:
-    """The clients at `client` (a service, or `source:NAME`) probe the instances of `service`."""
+    """A health-check relation: the clients at `client` (a service, or `source:NAME`) probe the instances of
+    `service`."""
 
     client: str
     service: str

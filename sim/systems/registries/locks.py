@@ -25,10 +25,10 @@ Steps = Generator[Any, Any, Any]
 
 @dataclass(slots=True)
 class Holding(ABC):
-    """A lock that a process has taken. The process may have lost it without knowing.
+    """A lock that a process has acquired. The process may have lost the lock without knowing.
 
-    `order` numbers the holders of a key, in the order in which the store gave them the lock. It is the `token` if the
-    store gives fencing tokens. If not (`token` is None), `order` is only for the journal.
+    `order` numbers the holders of a key in the order in which the store granted the lock. If the store issues fencing
+    tokens, `order` equals `token`. Otherwise `token` is None, and `order` is used only in the journal.
     """
 
     holder: str
@@ -92,7 +92,8 @@ class SessionLocks(Locks):
 
 
 class Attempt(ABC):
-    """An attempt of one process to take the lock `name`, with a session of its own. `done` gets a Holding, or None."""
+    """One process's attempt to acquire the lock `name`, in a session of its own. The callback `done` receives a
+    Holding, or None on failure."""
 
     def __init__(self, locks: SessionLocks, host: Daemon, name: str) -> None:
         self.name = name
@@ -105,7 +106,7 @@ class Attempt(ABC):
 
     @abstractmethod
     def open(self) -> None:
-        """Begin the session."""
+        """Open the session with the lock store that this attempt uses."""
 
     @abstractmethod
     def close(self) -> None:
@@ -134,7 +135,8 @@ class Attempt(ABC):
             self.give_up()
 
     def give_up(self) -> None:
-        """End the attempt: it took too long, or its task was cancelled, or died with its process."""
+        """Abandon the attempt to acquire the lock, because it timed out, or its task was cancelled or died with its
+        process."""
         self._end(None)
         self.close()
 

@@ -29,10 +29,11 @@ EJECTS_AT_FIRST_FAILURE = ("haproxy",)
 
 @dataclass(slots=True)
 class HealthState:
-    """Whether a server is healthy: `rise` successes in a row make it so, `fall` failures in a row end that.
+    """Tracks whether a server is healthy. `rise` consecutive successful checks mark it healthy, and `fall` consecutive
+    failures mark it unhealthy.
 
-    The same rule in HAProxy 2.6 (`process_chk_conn` in check.c: a counter between 0 and rise + fall - 1), in kubelets
-    1.31 (`worker.doProbe` in `pkg/kubelet/prober`) and in Consul 1.17 (`StatusHandler` in `agent/checks`).
+    The same rule is used by HAProxy 2.6 (`process_chk_conn` in check.c: a counter between 0 and rise + fall - 1), the
+    kubelet 1.31 (`worker.doProbe` in `pkg/kubelet/prober`) and Consul 1.17 (`StatusHandler` in `agent/checks`).
     """
 
     rise: int
@@ -107,7 +108,7 @@ class HealthProber(Daemon, ABC):
             self.issue(self.request, lambda outcome, _: self._on_result(server, outcome), server)
 
     def _connect(self, server: str, then: Callable[[str], None]) -> None:
-        """Open a connection and close it."""
+        """Check a server's health by opening a connection and closing it again."""
         host, messages = self.cluster.hosts.find(server), self.cluster.messages
         incarnation, is_open = self._at.incarnation, True
 

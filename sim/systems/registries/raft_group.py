@@ -119,7 +119,7 @@ class RaftTicker:
     """
 
     def __init__(self, start_s: float, tick_s: float, first: int = 0) -> None:
-        """The tick at `start_s` is number `first`."""
+        """Define ticks that are `tick_s` apart, where the tick at time `start_s` has the number `first`."""
         self._start_s, self._tick_s, self._first = start_s, tick_s, first
         self._pauses_seen = 0
 

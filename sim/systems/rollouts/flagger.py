@@ -33,7 +33,7 @@ COMPARISONS = {"<": operator.lt, "<=": operator.le, ">": operator.gt, ">=": oper
 
 @register
 class Flagger(Strategy):
-    """Progressive traffic shifting, or an A/B test."""
+    """Flagger's rollout strategy: progressive shifting of traffic to canaries, or an A/B test."""
 
     name = "flagger@1.44"
     has_canaries = True
@@ -109,7 +109,8 @@ class Flagger(Strategy):
         return ""
 
     def _promote(self) -> Process:
-        """Bring the new version to the old pods, then send all requests there."""
+        """Promote the new version: roll it out to the pods that ran the old version, then route all requests back to
+        those pods."""
         self.record("promoting")
         update = RollingUpdate(self, SURGE, UNAVAILABLE)
         self.cluster.env.process(update.run())

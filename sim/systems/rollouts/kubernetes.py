@@ -28,11 +28,12 @@ def fenceposts(surge: int | float, unavailable: int | float, pods: int) -> tuple
 
 
 class RollingUpdate:
-    """The Deployment controller of Kubernetes 1.35 (`pkg/controller/deployment/rolling.go`).
+    """A rolling update, as performed by the Deployment controller of Kubernetes 1.35
+    (`pkg/controller/deployment/rolling.go`).
 
-    An autoscaler only says how many pods there should be (`resize`); the controller starts and stops them.
-    Pods that were told to end no longer count. Without `registry: kubernetes` there are no readiness probes: a pod is
-    ready when its process is up.
+    An autoscaler only sets the desired number of pods (`resize`); this controller starts and stops them. Terminating
+    pods do not count. Without `registry: kubernetes` there are no readiness probes, so a pod is ready as soon as its
+    process is up.
     """
 
     def __init__(self, strategy: Strategy, surge: int | float, unavailable: int | float) -> None:

@@ -47,7 +47,7 @@ class Strategy(Hooked):
         """Replace the old version by the new one."""
 
     def record(self, event: str, detail: str = "") -> None:
-        """Add a line to the journal."""
+        """Add an event of this rollout to the control-plane journal."""
         self.cluster.record(ROLLOUTS, event, self.service, detail)
 
     def are_ready(self, instances: list[str]) -> bool:
@@ -64,7 +64,7 @@ def register(kind: type[Strategy]) -> type[Strategy]:
 
 @dataclass(frozen=True)
 class Rollout(Component):
-    """An entry of `rollouts`, as a part of a model."""
+    """The model component for one entry of a scenario's `rollouts`."""
 
     name: str
     service: str

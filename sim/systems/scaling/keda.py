@@ -25,7 +25,7 @@ _HPA_PARAMETERS = HorizontalPodAutoscaler.parameters
 
 @register
 class Keda(HorizontalPodAutoscaler):
-    """Scales consumers by the length of their queues, down to none."""
+    """KEDA's autoscaler, which scales consumers by the length of their queues, down to zero instances."""
 
     name = "keda@2.17"
     parameters = {

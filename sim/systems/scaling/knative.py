@@ -41,7 +41,8 @@ WAKE_S = 0.1
 
 @register
 class Knative(Scaler):
-    """Every 2 s it compares the requests in flight with the target. After a sudden rise it panics, and only grows."""
+    """Knative's autoscaler, which compares the requests in flight with the target every 2 s. After a sudden rise, it
+    enters panic mode, in which it only scales up."""
 
     name = "knative@1.18"
     also = ("kpa",)

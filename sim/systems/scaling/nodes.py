@@ -38,7 +38,7 @@ def nodes_for(requests: Iterable[float], cores: float) -> int:
 
 @dataclass(frozen=True)
 class NodeScaling(Component):
-    """The autoscaler of all groups of nodes, as a part of a model."""
+    """The model component that autoscales all node groups."""
 
     name: str
     groups: tuple[ScalableNodeGroup, ...]

@@ -127,7 +127,7 @@ def register(kind: type[Scaler]) -> type[Scaler]:
 
 @dataclass(frozen=True)
 class Autoscaling(Component):
-    """The autoscaler of a service, as a part of a model."""
+    """The model component that autoscales one service."""
 
     name: str
     service: str

@@ -8,8 +8,8 @@ from sim.model.filters.eviction.eviction import Eviction, register
 
 @register
 class Lru(Eviction):
-    """Least recently used. For independent requests its hit ratio is known: Che, Tung & Wang, Hierarchical Web Caching
-    Systems (IEEE JSAC 20(7), 2002)."""
+    """Evicts the least recently used cache entry. For independent requests, the hit ratio is given by Che, Tung & Wang,
+    Hierarchical Web Caching Systems (IEEE JSAC 20(7), 2002)."""
 
     name = "lru"
 

@@ -7,10 +7,12 @@ from sim.model.filters.eviction.eviction import Eviction, register
 
 @register
 class Sieve(Eviction):
-    """SIEVE (Zhang et al., SIEVE is Simpler than LRU, NSDI 2024, algorithm 1).
+    """The SIEVE cache eviction policy.
 
-    A hit only marks an entry. The hand passes over marked entries and clears their marks. It stays where it evicted,
-    while new entries enter at the other end.
+    A hit only marks the entry as visited. To evict, a pointer (the hand) skips marked entries and clears their marks.
+    The hand stays where it last evicted, while new entries enter at the other end of the queue.
+
+    Source: Zhang et al., SIEVE is Simpler than LRU, NSDI 2024, algorithm 1.
     """
 
     name = "sieve"

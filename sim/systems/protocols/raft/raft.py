@@ -48,10 +48,10 @@ class FollowerProgress:
 
 
 class Raft:
-    """One member of a group.
+    """The Raft state machine of one member of a group.
 
-    Its host calls `tick` when time has passed, `step` for each message that arrives, and `transfer_leadership` before
-    it stops; then it does what `ready` says, and calls `advance`.
+    The host calls `tick` when time has passed, `step` for each incoming message, and `transfer_leadership` before it
+    stops. After each call, the host carries out the actions that `ready` returns, and calls `advance`.
     """
 
     def __init__(self, config: Config, on_disk: HardState, random: Callable[[int], int], entries: Entries) -> None:
@@ -161,7 +161,8 @@ class Raft:
             progress.heard_tick = progress.acknowledged_tick = now
 
     def stand_for_election(self) -> None:
-        """The timeout has passed. With PreVote a member first asks whether it would win, and keeps its term (T9.6)."""
+        """Start an election after the election timeout. With PreVote, the member first asks whether it would win,
+        without incrementing its term (T9.6)."""
         self.ask_for_votes(pre=self.config.pre_vote)
 
     def ask_for_votes(self, pre: bool = False, transfer: bool = False) -> None:

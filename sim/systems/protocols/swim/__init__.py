@@ -1,4 +1,4 @@
-"""SWIM, with memberlist's and Lifeguard's extensions."""
+"""The SWIM gossip membership protocol, with the extensions of HashiCorp's memberlist and Lifeguard."""
 
 from sim.systems.protocols.swim.config import LAN, SERF, Config
 from sim.systems.protocols.swim.member import Member

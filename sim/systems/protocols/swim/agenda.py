@@ -8,7 +8,7 @@ from math import ceil, inf
 from typing import Any
 
 Entry = list[Any]
-"""[due, count, action or None when cancelled]"""
+"""A scheduled action, as [due time, sequence number, action]. The action is None once it is cancelled."""
 
 
 class TimerQueue:
@@ -30,7 +30,7 @@ class TimerQueue:
 
     @property
     def due_s(self) -> float:
-        """When the next action is due; infinite without one."""
+        """The time at which the next action is due, in seconds, or infinity if none is scheduled."""
         heap = self._heap
         while heap and heap[0][2] is None:
             heappop(heap)

@@ -16,7 +16,8 @@ from sim.systems.protocols.swim.roster import Roster
 
 
 class Suspicion:
-    """A suspect's timer, shortened by independent confirmations (Lifeguard; memberlist's `suspicion.go`, 0.5)."""
+    """The timer after which a suspected member is declared dead. Independent confirmations shorten it (Lifeguard;
+    memberlist's `suspicion.go`, 0.5)."""
 
     def __init__(
         self, agenda: TimerQueue, first: str, wanted: int, min_s: float, max_s: float, expired: Callable[[], None]

@@ -14,10 +14,10 @@ PUSH_PULL_SCALE_THRESHOLD = 32
 
 @dataclass(frozen=True, slots=True)
 class Config:
-    """Times are in seconds. The defaults are `DefaultLANConfig` of memberlist 0.5.
+    """Settings of the SWIM protocol, with times in seconds. The defaults are `DefaultLANConfig` of memberlist 0.5.
 
-    `reconnect_interval_s`: how often Serf tries a failed member again, so that the halves of a healed partition meet;
-    0: never, as memberlist by itself.
+    `reconnect_interval_s` is the interval at which Serf retries a failed member, so that the two sides of a healed
+    partition find each other. 0 means never, as in plain memberlist.
     """
 
     probe_interval_s: float = 1.0
@@ -62,8 +62,11 @@ def scaled_interval_s(interval_s: float, size: int, threshold: int = PUSH_PULL_S
 
 
 def suspicion_total_s(confirmations: int, wanted: int, min_s: float, max_s: float) -> float:
-    """Lifeguard's timeout since the suspicion began (Dadgar, Phillips, Currey 2018, §IV.B): from the maximum to the
-    minimum by the logarithm of the independent confirmations; cut to milliseconds, as memberlist does."""
+    """Return Lifeguard's suspicion timeout, measured from the start of the suspicion.
+
+    The timeout falls from `max_s` to `min_s` with the logarithm of the number of independent confirmations (Dadgar,
+    Phillips, Currey 2018, §IV.B). It is truncated to milliseconds, as in memberlist.
+    """
     if wanted < 1:
         return min_s
     share = log(confirmations + 1) / log(wanted + 1)

@@ -72,7 +72,7 @@ class PushPullReply(NamedTuple):
 
 
 class StreamPing(NamedTuple):
-    """The ping that is also tried over a stream when datagrams fail."""
+    """A fallback ping, sent over a stream (TCP) when datagram pings get no response."""
 
     sequence: int
 
@@ -86,7 +86,7 @@ Packet = tuple[Any, ...]
 
 
 class Outgoing(NamedTuple):
-    """A packet to send; over a stream where it is `reliable`, else as a datagram."""
+    """A packet to send: over a stream if `reliable` is set, otherwise as a datagram."""
 
     to: str
     packet: Packet
@@ -115,12 +115,11 @@ RECORD_BYTES = 130
 
 
 class Broadcasts:
-    """Gossip that waits to be passed on: memberlist's `TransmitLimitedQueue` (0.5).
+    """The queue of gossip messages to pass on, like `TransmitLimitedQueue` of memberlist 0.5.
 
-    The least often sent first, then the longest, then the newest. A claim about a node replaces the one before.
-
-    Departs from memberlist in one point: where the next claim does not fit into what is left of a datagram, the
-    datagram is full; memberlist looks for a shorter one.
+    The least often sent message goes first, then the longest, then the newest. A message about a node replaces the
+    previous message about that node. One difference from memberlist: if the next message does not fit into the rest of
+    a datagram, the datagram counts as full, whereas memberlist looks for a shorter message.
     """
 
     def __init__(self, retransmit_mult: int) -> None:

@@ -18,7 +18,7 @@ from sim.core.compiled.draws import word
 from sim.systems.protocols.swim.messages import Record
 
 ATTEMPTS = 3
-"""`kRandomNodes` gives up after three tries for each member of the list."""
+"""Tries per list member when picking random members, after which memberlist's `kRandomNodes` gives up."""
 DRAWS_PER_ROUND = 1 << 32
 """Number of random draws reserved for each probe round."""
 

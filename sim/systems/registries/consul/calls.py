@@ -16,7 +16,7 @@ Then = Callable[[Any], None]
 RPC_HOLD_S = 7.0
 """How long a request waits for a leader before it fails (`RPCHoldTimeout`)."""
 JITTER_FRACTION = 16
-"""Waits and holds are jittered by a sixteenth of themselves."""
+"""Consul's waiting and hold times get random jitter of up to 1/JITTER_FRACTION of their length."""
 KEEPALIVE_INTERVAL_S = 30.0
 KEEPALIVE_TIMEOUT_S = 10.0
 """Keep-alive timeout of yamux, which carries an agent's RPCs. A silent server is dropped after interval plus

@@ -60,9 +60,10 @@ Command = Register | Deregister | NodeHealth | CreateSession | DestroySession | 
 class Key(NamedTuple):
     holder: str | None
     lock_index: int
-    """Counts acquisitions: the fencing token that Consul's documentation asks clients to send along."""
+    """Number of times that the lock was acquired. Consul's documentation tells clients to send it as a fencing
+    token."""
     changed: int = 0
-    """The index of its last change."""
+    """The Raft index at which this entry last changed."""
 
 
 class ReleasedLock(NamedTuple):

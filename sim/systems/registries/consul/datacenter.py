@@ -1,7 +1,8 @@
-"""A Consul datacenter as it runs: servers, an agent on each node, and a client in each process.
+"""A running Consul datacenter: servers, an agent on each node, and a client in each process.
 
-Source: Consul 1.17, `api/watch/plan.go`: a query that ended is made again at once, with the index of the last; one
-that failed after 5 s times the square of the failures in a row, 180 s at most. Until then the last answer stays valid.
+A client repeats a completed blocking query immediately, with the index of the last response. It repeats a failed query
+after 5 s times the square of the number of consecutive failures, at most 180 s, and keeps using the last response
+meanwhile. Source: Consul 1.17, `api/watch/plan.go`.
 """
 
 from __future__ import annotations
@@ -155,7 +156,8 @@ class ConsulClient(Daemon):
         return session.startswith(self._session_prefix)
 
     def request(self, message: Any, then: Then, wait_s: float = 0.0) -> None:
-        """Ask the servers, through the agent of the node if there is one. `then` gets the answer, or Failed."""
+        """Send a request to the Consul servers, through the node's agent if there is one. The callback `then` receives
+        the response, or Failed."""
         if self._agent is None:
             self._servers.call(message, then, wait_s)
             return

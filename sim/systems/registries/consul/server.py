@@ -37,7 +37,7 @@ if TYPE_CHECKING:
 
 Reply = Callable[[Any], None]
 SESSION_TTL_MULTIPLIER = 2
-"""A session is destroyed after twice its TTL."""
+"""Consul destroys a session after this multiple of its TTL."""
 RECONCILE_S = 60.0
 """Interval at which the leader reconciles the catalog with gossip (`ReconcileInterval`)."""
 

@@ -225,7 +225,7 @@ class DnsServer(DnsDaemon):
         super().__init__(cluster, host, settings.name)
         self.settings, self.regions = settings, regions
         self.others: list[str] = []
-        """Addresses of servers to which changes are passed on."""
+        """Addresses of the other DNS servers, to which record changes are propagated."""
         for service in settings.registered:
             self.kept[service] = tuple(cluster.instances_of(service, spare=False))
 
@@ -240,7 +240,7 @@ class DnsServer(DnsDaemon):
             self.kept[message.service] = message.members
 
     def edit(self, service: str, members: tuple[str, ...]) -> None:
-        """Replace the records of a service, here and at the other servers."""
+        """Replace the DNS records of a service, on this server and on the other servers."""
         before, self.kept[service] = self.kept[service], members
         for member in (*before, *(member for member in members if member not in before)):
             if (member in members) != (member in before):
@@ -258,7 +258,7 @@ class ZoneHealthMonitor(HealthProber):
         super().__init__(cluster, server.host, name, service, settings.health, settings.probe_name(service))
         self.server, self.settings = server, settings
         self.entered = set(server.kept[service])
-        """Instances that have a record and a check."""
+        """The instances that have a DNS record and a health check."""
 
     def knows(self, server: str) -> bool:
         return server in self.entered

@@ -137,7 +137,7 @@ class EtcdClient(Daemon):
     # Watches
 
     def watch(self, prefix: str, revision: int, heard: Callable[[tuple[Event, ...]], None]) -> ClientWatch:
-        """Call `heard` with all changes of keys that begin with `prefix`, from a revision on."""
+        """Watch the keys that start with `prefix`, and call `heard` with every change from `revision` onward."""
         watched = ClientWatch(prefix, revision, heard)
         self._watched.append(watched)
         if self._watching.on is not None:

@@ -20,7 +20,8 @@ if TYPE_CHECKING:
     from sim.systems.registries.etcd.client import EtcdClient
 
 DIAL_TIMEOUT_S, BACKOFF_S, BACKOFF_FACTOR, MAX_BACKOFF_S, BACKOFF_JITTER = 20.0, 1.0, 1.6, 120.0, 0.2
-"""grpc-go's connection backoff."""
+"""grpc-go's connection settings: the dial timeout, and the initial value, growth factor, maximum and jitter of the
+reconnect back-off."""
 TCP_KEEP_ALIVE_S, TCP_KEEP_ALIVE_PROBES = 15.0, 9
 """TCP keep-alive interval of Go's `net.Dialer`, and the number of unanswered probes after which Linux gives up."""
 PROBE_BYTES = 40.0
@@ -28,7 +29,7 @@ PING_BYTES = 17.0
 
 
 class Connection:
-    """A connection to one member. The functions in `streams` are called when it breaks."""
+    """A client's connection to one etcd member. The callbacks in `streams` are called when the connection breaks."""
 
     def __init__(self, owner: Daemon, address: str, settings: Etcd, ready: Callable[[], None]) -> None:
         self.address = address
@@ -150,9 +151,10 @@ class Connection:
 
 
 class MemberStream:
-    """A client's stream to one member, over a connection that is ready. When it ends, another is opened a little later.
+    """A client's stream to one etcd member, over a ready connection. When the stream ends, it is reopened after a short
+    delay.
 
-    `opened` and `ended` are called each time.
+    The callbacks `opened` and `ended` are called each time that the stream opens or ends.
     """
 
     def __init__(

@@ -64,7 +64,7 @@ class EtcdCluster:
         return f"{host}/{self.etcd.name}#0"
 
     def _first_commands(self) -> list[Command]:
-        """The commands that have registered all instances before time 0."""
+        """Return the log commands by which all instances are already registered at time 0."""
         commands: list[Command] = []
         for host, service in self._service_of.items():
             if not self.cluster.is_up(host):

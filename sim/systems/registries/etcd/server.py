@@ -100,7 +100,7 @@ class Changed(NamedTuple):
 
 
 class Stop(NamedTuple):
-    """End a watch."""
+    """A client's request to cancel a watch."""
 
     number: int
 
@@ -110,7 +110,7 @@ class Hello(NamedTuple):
 
 
 class Failed(NamedTuple):
-    """A request failed: `timed out`, `no leader`."""
+    """The response to a failed request, with a reason such as `timed out` or `no leader`."""
 
     why: str
 

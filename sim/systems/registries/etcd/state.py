@@ -93,7 +93,8 @@ class Result(NamedTuple):
 
 @dataclass(slots=True)
 class KeyValueStore:
-    """The state of one member. The same log gives the same state and the same results everywhere."""
+    """The key-value state machine of one etcd member. It is deterministic: the same log gives the same state and
+    results on every member."""
 
     revision: int = 1
     keys: dict[str, KeyValue] = field(default_factory=dict)

@@ -31,7 +31,8 @@ SPRING = {"register_after_s": 0.0, "balancer_refresh_s": 35.0, "wait_when_empty_
 
 @dataclass(frozen=True)
 class Eureka(Registry):
-    """Servers, and a client in each instance of a registered service and in each of their callers."""
+    """The Eureka registry: its servers, and a Eureka client in each instance of a registered service and in each caller
+    of such a service."""
 
     kind = "eureka"
     versions: ClassVar = {"1.10": {}, "spring-4.1": SPRING}
@@ -60,7 +61,7 @@ class Eureka(Registry):
         "duration", "how long a server that started alone answers no fetch", 300.0, at_least=0
     )
     open_for: int = 0
-    """How many clients a server that starts alone and empty expects."""
+    """Number of clients that a Eureka server expects when it starts without peers and with an empty registry."""
 
     def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
         yield from check_outlasts_renewal("lease", self.lease_s, "renew", self.renew_s)

@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 
 
 REGISTRY, CLIENT = "registry", "go-micro"
-"""Names of daemons."""
+"""Names of the go-micro registry daemon and client daemon, as used in their addresses."""
 PRUNE_S = 1.0
 WATCH_JITTER_S = 0.1
 WATCH_TRIES = 3

@@ -39,7 +39,7 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True)
 class Kubernetes(Registry):
-    """API servers on etcd, and on each node a kubelet and a proxy."""
+    """Kubernetes as a service registry: API servers backed by etcd, and a kubelet and a proxy on each node."""
 
     kind = "kubernetes"
     also = ("k8s",)

@@ -37,7 +37,7 @@ if TYPE_CHECKING:
 Reply = Callable[[Any], None]
 PendingWatch = tuple[int, Reply]
 API = "api"
-"""The name of the daemon."""
+"""Name of the API server daemon, as used in its address."""
 WATCH_BEHIND_S = 3.0
 """Time that a server waits for a version newer than its own (the watch cache's `blockTimeout`) before it refuses with
 "Too large resource version"."""
@@ -46,7 +46,8 @@ RELIST_FIRST_S = 0.8
 CONFLICT_RETRY_S = 1.0
 """Delay before the endpoint slice controller retries after an error (`defaultSyncBackOff`)."""
 LEADER_LEASE_S, LEADER_DEADLINE_S, LEADER_RETRY_S = 15.0, 10.0, 2.0
-"""`--leader-elect-lease-duration`, `-renew-deadline`, `-retry-period`."""
+"""Leader election timing in seconds: the values of `--leader-elect-lease-duration`, `--leader-elect-renew-deadline` and
+`--leader-elect-retry-period`."""
 
 
 class Watch(NamedTuple):

@@ -1,4 +1,4 @@
-"""Liveness and startup probes as a part of a model; `sim.systems.registries.kubernetes.probes` has their rules."""
+"""The model component for liveness and startup probes. Their logic is in `sim.systems.registries.kubernetes.probes`."""
 
 from __future__ import annotations
 

@@ -27,12 +27,12 @@ if TYPE_CHECKING:
 
 
 KUBELET, POD = "kubelet", "pod"
-"""Names of daemons."""
+"""Names of the kubelet daemon and the pod daemon, as used in their addresses."""
 REQUEST_TIMEOUT_S = 10.0
 """Timeout of a request to an API server (a quarter of the node lease's 40 s)."""
 WATCH_IDLE_S, WATCH_PING_S = 30.0, 15.0
-"""A watch on which nothing came for 30 s is pinged, and given up 15 s later (`http2.Transport` in client-go:
-ReadIdleTimeout, PingTimeout)."""
+"""A watch connection that has been idle for 30 s is pinged, and closed if there is no reply within 15 s
+(ReadIdleTimeout and PingTimeout of `http2.Transport` in client-go)."""
 MAX_RELIST_BACKOFF_S = 30.0
 """Maximum backoff of a reflector. The backoff doubles each time the watch breaks, and is multiplied by U(1, 2)."""
 SYNC_BURST = 2
@@ -47,7 +47,7 @@ class Life(NamedTuple):
     instance: str
     begins: bool
     age_s: float = 0.0
-    """How long its container has run."""
+    """Time for which the pod's container has been running, in seconds."""
 
 
 class ApiClient(Daemon):
@@ -69,7 +69,7 @@ class ApiClient(Daemon):
 
 
 class Kubelet(ApiClient):
-    """Probes the pods of its node and reports them."""
+    """The kubelet of one node, which probes the node's pods and reports their status to the API server."""
 
     def __init__(
         self,
@@ -249,7 +249,7 @@ class Proxy(ApiClient):
             self._sync_rules()
 
     def _sync_rules(self) -> None:
-        """Write the rules now, or when there is a token again."""
+        """Update the proxy's routing rules now or, if the rate limiter has no token, as soon as it has one."""
         if self._is_due:
             return
         if self._sync_s > 0.0:

@@ -1,10 +1,12 @@
-"""A kubelet's liveness and startup probes, which restart a container that does not answer.
+"""A kubelet's liveness and startup probes, which restart a container that does not respond.
 
-Kubernetes 1.35: `worker.doProbe` in `pkg/kubelet/prober`, `computePodActions` in `pkg/kubelet/kuberuntime`. Each probe
-has a ticker of its own, which goes on across restarts. A container runs from the beginning of its boot, so one that
-boots for too long is killed too. It is stopped as a pod is, but stays in the endpoints until it is no longer ready.
+Each probe has its own periodic timer, which continues across restarts. A container counts as running from the start of
+its boot, so a container that boots too slowly is also killed. It is stopped like a pod, but stays in the endpoints
+until it is no longer ready.
 
-Departures: a new container's failures count from 0; a probe has no grace period of its own.
+Differences from Kubernetes: a new container's failure count starts at 0, and a probe has no grace period of its own.
+
+Source: Kubernetes 1.35, `worker.doProbe` in `pkg/kubelet/prober`, `computePodActions` in `pkg/kubelet/kuberuntime`.
 """
 
 from __future__ import annotations

@@ -29,7 +29,7 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True)
 class Redis(Registry):
-    """Servers, of which the first is the primary at time 0, sentinels, and clients."""
+    """Redis as a service registry: servers, sentinels and clients. The first server is the primary at time 0."""
 
     kind = "redis"
     versions: ClassVar = {"7.0": {}}

@@ -50,7 +50,7 @@ class SentinelEventLoop(Daemon, ABC):
         self._writes = 0
         self._is_busy = False
         self._due_s = 0.0
-        """When the timer runs, by the monotonic clock."""
+        """Time at which the timer next fires, in seconds on the node's monotonic clock."""
         self._update_time()
 
     def _update_time(self) -> None:

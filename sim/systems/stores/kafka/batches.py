@@ -16,7 +16,8 @@ from sim.systems.stores.kafka.environment import next_stamp, record_in_journal, 
 from sim.systems.stores.kafka.tables import KAFKA, UNSENT
 
 BACKOFF_S, MOST_BACKOFF_S = 0.1, 1.0
-"""`retry.backoff.ms`, which doubles up to `retry.backoff.max.ms` (KIP-580)."""
+"""Initial and maximum retry back-off in seconds: `retry.backoff.ms`, which doubles up to `retry.backoff.max.ms`
+(KIP-580)."""
 ORPHANS = tables.TABLES["orphan"][1]
 append_batch, take_batch = fifo_list("first", "last", "next")
 

@@ -26,7 +26,7 @@ KINDS = 32
 STAMPS = 1 << 26
 NEVER = np.inf
 CONTROL_MESSAGE_BYTES = 100.0
-"""Bytes of a message without records."""
+"""Size in bytes of a Kafka protocol message that carries no records."""
 RESEND_S, RESENDS = 0.2, 12
 """Minimum TCP retransmission timeout of Linux, which doubles with each loss, and the number of attempts."""
 
