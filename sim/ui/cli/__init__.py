@@ -1,4 +1,4 @@
-"""The command line."""
+"""The `dsim` command-line interface."""
 
 from __future__ import annotations
 

@@ -28,9 +28,9 @@ class ExitStatus(IntEnum):
     """A claim under `expect:` failed, an invariant was violated, or `upgrade --check` found an outdated name."""
     BAD_INPUT = 2
     STOPPED = 3
-    """A run stopped at a limit; what was measured up to there is kept."""
+    """A run stopped early because it hit a limit. The measurements up to that point are kept."""
     UNDECIDED = 4
-    """The allowed replications and time were not enough for a decision."""
+    """The result is undecided: the allowed number of replications or the time budget ran out first."""
     BUG = 70
     INTERRUPTED = INTERRUPTED
 

@@ -14,7 +14,7 @@ if TYPE_CHECKING:
     from rich.text import Text
 
 PIPED_WIDTH = 140
-"""Columns where the output is not a terminal."""
+"""Output width in columns when the output is not a terminal."""
 _CONTROL = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f]")
 
 

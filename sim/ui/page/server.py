@@ -186,7 +186,7 @@ class PageRequest:
     name: str
     tab: str
     file: LinkContent | None
-    """The scenario of a link, if the tab shows one."""
+    """The scenario carried by a shared link, if this browser tab shows one."""
 
     @property
     def state(self) -> State:

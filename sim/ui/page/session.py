@@ -85,7 +85,7 @@ class PageSession:
         self._ahead = state, asyncio.create_task(self._prefetch(state))
 
     async def _prefetch(self, state: State) -> None:
-        """Simulate what the first tab is likely to ask for, while the browser opens."""
+        """Run the simulations that the first browser tab is likely to request, while the browser is starting."""
         with suppress(Exception):  # a tab gets the same error when it asks for this state
             await self._run_first_replication(await self._known.find(state), lambda line: None)
 
@@ -177,11 +177,12 @@ class PageSession:
         return {"text": await asyncio.to_thread(patch_text, self.opened.scenario, state)}
 
     async def save(self, state: State, name: str) -> Line:
-        """Write the state into the file, as a variant. Raises: DsimError where nothing was written."""
+        """Save the page's state to the scenario file as a variant called `name`. Raise DsimError if nothing was
+        written."""
         return {"variant": await self._write(lambda scenario: save(scenario, state, name))}
 
     async def save_faults(self, state: State) -> Line:
-        """Write the faults of the state into the file. Raises: DsimError where nothing was written."""
+        """Save the faults of the page's state to the scenario file. Raise DsimError if nothing was written."""
         return {"faults": await self._write(lambda scenario: save_faults(scenario, state))}
 
     async def _write(self, write: Callable[[Scenario], object]) -> object:

@@ -1,4 +1,7 @@
-"""Start the processes that simulate for the page. Nothing slow is imported here, so they can start before the rest."""
+"""Starts the worker processes that run simulations for the web page.
+
+This module imports nothing slow, so that the workers can start before the rest of the program has loaded.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The secret part of a page's address: 128 random bits."""
+"""The access token in the web page's URL: 128 random bits."""
 
 from __future__ import annotations
 

@@ -28,7 +28,7 @@ ROW_IN, CLOSE_ROW_IN, AROUND_IN, ABOVE_IN = 0.5, 0.34, 1.5, 0.35
 BROKEN = 0.65
 """Where a truncated bar ends, as a share of the panel's width."""
 BAR = 0.66
-"""Height of a bar, in rows."""
+"""Height of a bar in a bar chart, as a fraction of the row height."""
 NAME_CHARS, NARROW_NAME_CHARS = 20, 30
 """Characters per line of a variant's name: in normal rows, and in narrow rows that fit only one line."""
 FEW = 0.25

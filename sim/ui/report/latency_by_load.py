@@ -1,4 +1,4 @@
-"""Latency against load, for scenarios whose variants differ in nothing else."""
+"""Reports latency as a function of load, for scenarios whose variants differ only in their load."""
 
 from __future__ import annotations
 

@@ -30,7 +30,7 @@ MOST_LABELS, MAX_LINK_KINDS = 24, len(style.COLOURS) - 1
 MOST_NAMED = 90
 """Maximum number of vertices whose names are drawn."""
 LEAST_SHOWN = 0.005
-"""Utilizations below this are not written."""
+"""A link's label omits its utilization if it is below this value."""
 COLOURS = tuple(colour for colour in style.COLOURS if colour != style.VERMILLION)
 
 

@@ -29,7 +29,8 @@ BLUE, VERMILLION, GREEN, PURPLE, ORANGE, SKY, BLACK = (
     "#0072B2", "#D55E00", "#009E73", "#CC79A7", "#E69F00", "#56B4E9", "#000000",
 )  # fmt: skip
 COLOURS = (BLUE, VERMILLION, GREEN, PURPLE, ORANGE, SKY, BLACK)
-"""Okabe & Ito, Color Universal Design, 2008; without their yellow, which is too pale for lines on white."""
+"""Colour-blind-safe palette from Okabe & Ito, Color Universal Design, 2008, without its yellow, which is too pale for
+lines on white."""
 DASHES = ("solid", (0, (6, 2)), (0, (3, 1.5)), (0, (7, 1.5, 1.5, 1.5)), (0, (1.5, 1.5)))
 """Line styles in order of use: where curves coincide, the lower one shows through the gaps of the upper one."""
 GREY, PALE, FAULT = "#5F6368", "#ECEDEF", "#F6D9D5"

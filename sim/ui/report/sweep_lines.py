@@ -19,7 +19,7 @@ MOST_TICKS = 12
 BESIDE = 0.08
 """Horizontal offset between points at the same categorical value."""
 TALL = 20.0
-"""Ratio of the largest to the smallest time from which the axis is logarithmic."""
+"""A time axis becomes logarithmic when the ratio of its largest to its smallest value exceeds this number."""
 
 
 @style.styled

@@ -1,16 +1,17 @@
-"""Consumer groups: who is a member, who reads which partition, and how that changes.
+"""Kafka consumer groups: membership, partition assignment and rebalancing.
 
-`range` is eager: in a rebalance every member gives up all its partitions at its next poll, and nobody gets any before
-the last one has (`ConsumerCoordinator.onJoinPrepare`; `GroupMetadataManager.maybeCompleteJoinPhase`). `cooperative`
-members read on meanwhile. They give up only the partitions that move, and a second rebalance hands those over
-(KIP-429). With `consumer` the broker assigns, and each partition moves as soon as its two members have heard of it
-(KIP-848). Members hear of a rebalance by their heartbeats, and act when they poll.
+The `range` protocol is eager: in a rebalance, every member gives up all its partitions at its next poll, and no
+partition is assigned until the last member has done so (`ConsumerCoordinator.onJoinPrepare`;
+`GroupMetadataManager.maybeCompleteJoinPhase`). With `cooperative`, members keep reading. They give up only the
+partitions that move, and a second rebalance hands those over (KIP-429). With `consumer`, the broker assigns the
+partitions, and each one moves as soon as its old and new owners have been notified (KIP-848). Members learn of a
+rebalance through their heartbeats, and act when they poll.
 
 A member that dies stays in its group until its session expires, and a classic rebalance waits for it. Its successor is
-a new member, unless it is static (KIP-345).
+a new member, unless membership is static (KIP-345).
 
-Departures: a group reads one topic; heartbeats are not sent, but taken to pass where messages can; what a member says
-to its coordinator arrives at once.
+Differences from Kafka: a group reads one topic; heartbeats are not simulated, but assumed to arrive wherever messages
+can; a member's messages reach its coordinator instantly.
 """
 
 from __future__ import annotations
@@ -35,7 +36,8 @@ from sim.systems.stores.kafka.records import drop_before
 from sim.systems.stores.kafka.tables import AUTO, BY_BROKER, COOPERATIVE, IDLE, KAFKA, RANGE
 
 INITIAL_DELAY_S = 3.0
-"""`group.initial.rebalance.delay.ms`: the first member of an empty group waits for others, and again if some came."""
+"""Kafka's `group.initial.rebalance.delay.ms`, in seconds: how long the first member of an empty group waits for other
+members. The wait repeats if any have joined."""
 append_cursor, remove_cursor = doubly_linked_list("first", "last", "after", "before")
 
 # Partitions of a member -----------------------------------------------------------------------------------------------

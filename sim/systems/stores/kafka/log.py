@@ -196,7 +196,8 @@ def shrink_isr(S, K, p):
 
 @kernel(void, STATE, KAFKA, i8, i8)
 def append(S, K, p, b):
-    """Write a batch, into a new segment if the last one is too old or too large (`LogSegment.shouldRoll`)."""
+    """Append a batch to a partition's log. A new segment is started if the last one is too old or too large
+    (`LogSegment.shouldRoll`)."""
     partition, topic, m = K.partition[p], K.topic[K.partition[p].topic], b
     records = partition.end - partition.segment
     if records <= 0 or records + K.batch[b].count > topic.segment_records or S.now > partition.rolled + topic.segment:

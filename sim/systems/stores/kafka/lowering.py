@@ -32,7 +32,8 @@ if TYPE_CHECKING:
 SOCKET_BYTES = 128 * 1024
 """Socket buffer size (`send.buffer.bytes`): with `acks: 0`, the most bytes sent but not yet read by the broker."""
 OFFSETS_REPLICAS = 3
-"""`offsets.topic.replication.factor`."""
+"""Number of replicas of the partition that stores a consumer group's offsets (Kafka's
+`offsets.topic.replication.factor`)."""
 EVENTS = (
     *("lost_writes", "partition_leader", "out_of_sync", "in_sync"),
     *("rebalancing", "rebalanced", "member_silent", "member_slow", "member_left"),

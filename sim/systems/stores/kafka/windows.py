@@ -1,11 +1,12 @@
-"""Windows of event time over all topics that a service reads with `window`, and the watermark that closes them.
+"""Event-time windows over all topics that a service reads with `window`, and the watermark that closes the windows.
 
-As in Apache Flink 1.20 (docs/dev/datastream/event-time; `BoundedOutOfOrdernessWatermarks`): each partition's watermark
-is its newest event time less `grace`, the join's is the least of them, and it is brought up to date every 200 ms. A
-window closes when the watermark passes its end. Then the work of its records is done; those that come later are
-dropped. A record's event time is the arrival of its request.
+A record's event time is the arrival time of its request. As in Apache Flink 1.20 (docs/dev/datastream/event-time;
+`BoundedOutOfOrdernessWatermarks`), each partition's watermark is its newest event time minus `grace`. The join's
+watermark is the minimum of these, updated every 200 ms. A window closes when the watermark passes its end. Its records
+are then processed, and records that arrive later are dropped.
 
-Departures: the state of windows survives every crash, as with checkpoints; which records match is not looked at.
+Differences from Flink: window state survives every crash, as with checkpoints; the model does not determine which
+records match in a join.
 """
 
 from __future__ import annotations

@@ -25,7 +25,7 @@ HOT_SHARE, WARM_SHARE = 0.2, 0.4
 QUEUES = SEGMENTS * MAX_SLAB_CLASSES
 """Number of LRU queues. A queue's index is SEGMENTS × its slab class + its segment."""
 QUEUE, FETCHED, ACTIVE = 255, 256, 512
-"""The bits of an entry's field `visited`: the number of its queue, and two flags."""
+"""Bit masks for a cache entry's `visited` field: the number of its LRU queue, and the flags FETCHED and ACTIVE."""
 
 MEMORY = {
     "chunks": f"{MAX_SLAB_CLASSES}f8",  # bytes, by class
@@ -70,7 +70,7 @@ def unlink_item(memory, entries, entry):
 
 @kernel()
 def delete_item(S, row, memory, entry):
-    """Delete an item. Its chunk stays with its class."""
+    """Delete a cache item. Its memory chunk stays assigned to its slab class."""
     item = entries_of(S)[entry]
     memory.free[(item.visited & QUEUE) // SEGMENTS] += allocated_bytes(memory.chunks, item.size + ITEM_BYTES)
     unlink_item(memory, entries_of(S), entry)

@@ -1,11 +1,12 @@
-"""PgBouncer 1.18 in front of each server, with the keys and defaults of its pgbouncer.ini.
+"""A model of the PgBouncer 1.18 connection pooler in front of each server, with the keys and defaults of pgbouncer.ini.
 
-It takes `max_client_conn` connections, and has `default_pool_size` to its server. In `transaction` mode a request holds
-one of these, and further requests wait in their order. In `session` mode a client's connection holds one until it
-closes, and further connections wait, for at most `query_wait_timeout`.
+PgBouncer accepts `max_client_conn` client connections, and keeps `default_pool_size` server connections. In
+`transaction` mode, each request holds a server connection, and further requests wait in order of arrival. In `session`
+mode, a client connection holds a server connection until it closes, and further client connections wait for at most
+`query_wait_timeout`.
 
-Departures: each request is one transaction; PgBouncer takes no time and no CPU, and dies with its server; requests
-wait without a limit of time in `transaction` mode.
+Differences from PgBouncer: each request is one transaction; the pooler takes no time and no CPU, and dies with its
+server; in `transaction` mode, requests wait without a timeout.
 """
 
 from __future__ import annotations

@@ -58,7 +58,7 @@ from sim.systems.stores.postgres.wal_writer import (  # noqa: F401 (re-exported)
 STATUS, CONNECT = 1, 2
 """Kinds of standby messages: a position report, and a request to restart streaming from that position."""
 PHASE = np.uint64(0x57414C)
-"""Salt of the phase that a WAL writer has at time 0."""
+"""Salt for the random draw of a WAL writer's timer phase at time 0."""
 STATUS_INTERVAL_S = 5.0
 """Seconds between a standby's status reports or reconnects (`wal_retrieve_retry_interval`)."""
 SENDER_TIMEOUT_S = 60.0

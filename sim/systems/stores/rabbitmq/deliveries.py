@@ -101,7 +101,7 @@ def next_consumer(S, q):
 
 @kernel(void, STATE, i8, i8)
 def deliver(S, m, c):
-    """Send a message to a consumer. The outcome of the call is its acknowledgement."""
+    """Deliver a message to a consumer as a call. The call's outcome serves as the message's acknowledgement."""
     message, consumer = S.message[m], S.consumer[c]
     queue = S.queue[message.queue]
     consumer.room -= 1
