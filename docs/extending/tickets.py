@@ -29,7 +29,11 @@ class Tickets(Store):
     kind = "tickets"
     versions = {"2.0": {}, "1.0": {"batch": 1}}  # tickets@1.0 reserves each number by itself
     keeps = "numbers"
-    nodes: tuple[str, ...] | None = setting("names", "groups of nodes that it runs on", None)
+    nodes: tuple[str, ...] | None = setting(
+        "names",
+        "the store's placement: groups of nodes that it runs on",
+        None,
+    )
     batch: int = setting("integer", "numbers that it reserves at a time", 1000, at_least=1)
 
     def services(self, scope):

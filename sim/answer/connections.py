@@ -37,7 +37,7 @@ def connection_hazards(outline: Outline, runs: Sequence[Run]) -> Iterator[Observ
         elif hazard.kind == "few":
             yield ObservedHazard(f"{hazard.fact}; {hazard.cure}", False)
         elif hazard.kind == "uneven" and (count := sum(_is_uneven(hazard, service, run) for run in runs)):
-            observation = f"In {count} of {len(runs)} runs one got far more than its share"
+            observation = f"In {count} of {len(runs)} runs, one instance got far more than its share"
             yield ObservedHazard(f"{hazard.fact}. {observation}; {hazard.cure}", True)
         elif hazard.kind == "dead_end" and _failed_attempts(hazard, runs, "dead_end"):
             yield ObservedHazard(f"{hazard.fact}. {hazard.cure}", True)
@@ -60,10 +60,10 @@ def _connection_limit_hazard(hazard: Hazard, service: ServiceOutline, runs: Sequ
         return ObservedHazard(f"{hazard.fact}. {hazard.cure}", True)
     names = set(service.all_instances)
     most = max((line.number for run in runs for line in run.logged(MOST_OPEN) if line.subject in names), default=0)
-    observation = f"At most {most:,} were open in these runs"
+    observation = f"At most {most:,} connections were open in these runs"
     if hazard.opens_on_demand:
         observation += (
-            f", as pools open one only when all theirs are busy; a slow moment of {service.name} fills them. "
+            f", as a pool grows only when all its connections are busy; a slowdown of {service.name} fills it. "
             f"{AT_THE_START}"
         )
     return ObservedHazard(f"{hazard.fact}. {observation}. {hazard.cure}", False)

@@ -288,7 +288,7 @@ def _parse_single_variant_claims(text: str) -> Sequence[Claim]:
     except MistakeError as error:
         raise DsimError(f"claim: {error.text}") from None
     if any(claim.of for claim in claims):
-        raise DsimError(f"claim: got {text!r}, which compares variants; must be about one, such as p99 < 300ms")
+        raise DsimError(f"claim: got {text!r}, which compares variants; must be about one variant, such as p99 < 300ms")
     return claims
 
 

@@ -138,7 +138,7 @@ def hanging_calls_sentence(results: Results, variant: str) -> str:
     caller = call.caller._replace(handler="")
     return (
         f"{round(count / len(runs)):,} calls{' a run' if len(runs) > 1 else ''} from {caller} to "
-        f"{call.to.service} wait forever: a dead host never responds, and they have no timeout. Give them one"
+        f"{call.to.service} wait forever: a dead host never responds, and the calls have no timeout. Add one"
     )
 
 

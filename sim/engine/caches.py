@@ -103,7 +103,7 @@ def _add_caches(S: Any, service: Any, params: Mapping[str, Any], first: int, roo
     check_room("cache", int(S.caches) + count)
     if first + count * room > MOST_ENTRIES:
         text = f"caches have room for {first - 1 + count * room:,} entries together; must be at most {MOST_ENTRIES:,}"
-        raise DsimError(f"{text}; make them smaller, or have fewer instances")
+        raise DsimError(f"{text}; make the caches smaller, or use fewer instances")
     for number in range(count):
         to = S.cache[S.caches]
         to.client = NONE if service is None else service.first_instance + number

@@ -196,7 +196,7 @@ class Environment(simpy.Environment):
         if self._still >= STANDSTILL_EVENTS:
             why = (
                 f"time stands still, {self._still:,} events without progress; a loop takes no time "
-                "(users who do not think, a service without cpu, io or latency); give it some"
+                "(users without think time, a service without cpu, io or latency); add a delay to the loop"
             )
             self.standstill = str(EarlyStop(f"at {self._now:.9g} s", why))
             raise StopSimulation(SLICE)

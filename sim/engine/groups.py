@@ -126,7 +126,7 @@ class ReplicationGroups:
     def leads(self, instance: str, term: int) -> None:
         """Make a member the leader of a term, after an election or a promotion."""
         if int(self._tables.state.epochs) >= CAPACITY["epoch"]:
-            raise DsimError(f"more than {CAPACITY['epoch']:,} elections; let leaders change less often")
+            raise DsimError(f"more than {CAPACITY['epoch']:,} elections; reduce the number of leader changes")
         self._notify_member(LEAD, instance, term)
 
     def follows(self, instance: str, leader: str | None, term: int) -> None:

@@ -31,7 +31,7 @@ def new_bins(histograms: int, instances: int) -> np.ndarray:
     except (MemoryError, OSError):
         raise DsimError(
             f"services: {instances:,} instances need {size / 1e9:.1f} GB of memory for their latencies, which this "
-            "system does not give; write fewer instances, each with more cores, or give dsim more memory"
+            "system cannot allocate; write fewer instances, each with more cores, or give dsim more memory"
         ) from None
 
 

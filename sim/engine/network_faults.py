@@ -47,7 +47,9 @@ class NetworkFaults:
         S = self._tables.state
         free = np.flatnonzero(S.impairment["used"] == 0)
         if not len(free):
-            raise DsimError(f"more than {CAPACITY['impairment']} network faults at once; let them overlap less")
+            raise DsimError(
+                f"more than {CAPACITY['impairment']} network faults at once; schedule fewer overlapping faults"
+            )
         slot = int(free[0])
         S.side[slot] = 0
         for places, bit in ((senders, SENDS), (receivers, RECEIVES)):

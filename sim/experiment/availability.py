@@ -274,7 +274,7 @@ def _report_notes(runs: Sequence[Run], subject: ScopeId, histories: Sequence[Upt
     mean = float(np.mean(np.concatenate(busy))) if any(len(history) for history in busy) else 0.0
     if any(history.episodes for history in histories) and mean < SMALL_WINDOW:
         yield (
-            f"a window holds {mean:.3g} requests on average, so that one or two failures are downtime; "
+            f"a window holds {mean:.3g} requests on average, so one or two failures count as downtime; "
             "make run.window longer"
         )
     if subject[0] == "source":

@@ -286,7 +286,7 @@ class _CapacitySearch:
         excess = [sums[0].sum() / max(sums[1].sum(), 1.0) for sums in trial.excess[: len(self.goals)]]
         number = int(np.argmax(excess))
         goal, value = self.goals[number], self.points[trial.load].values[number]
-        reason = "the work alone takes that long" if goal.is_latency else "it is not the load that breaks it"
+        reason = "the work alone takes that long" if goal.is_latency else "the load is not the cause"
         if goal.is_latency and math.isinf(value.value):
             reason = "too many requests fail whatever the load; ask for errors, or for a lower percentile"
         if self.model.faults:

@@ -46,7 +46,7 @@ class CapacityRange:
         return self._with_causes(f"carries between {low} and {high}{unit}{likely} with {claim}")
 
     def _with_causes(self, text: str) -> str:
-        unmet = "with the pessimistic values no load meets it" if self.low == 0.0 else ""
+        unmet = "with the pessimistic values no load meets the claim" if self.low == 0.0 else ""
         return "; ".join(filter(None, (text, unmet, dependence(self.depends_on))))
 
 

@@ -16,7 +16,7 @@ CONNECT_S = 5.0
 OPTION = "--cluster"
 
 
-RESTART_HINT = "finished runs are stored: start the cluster again, and give the same command"
+RESTART_HINT = "finished runs are stored: restart the cluster and rerun the same command"
 
 
 @contextmanager
@@ -39,7 +39,7 @@ def executor_of(address: str | None) -> Iterator[Executor | None]:
             if not isinstance(error.__cause__ or error, ImportError):
                 raise
             raise DsimError(
-                f"{where}: its scheduler or a worker lacks this version of dsim; install dsim there as it is here"
+                f"{where}: its scheduler or a worker lacks this version of dsim; install the same version there"
             ) from error
 
 

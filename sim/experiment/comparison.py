@@ -99,7 +99,9 @@ class Comparison(NotebookDisplay):
         known = {key: dict.fromkeys(getattr(d, key) for d in self.differences) for key in KEYS}
         allowed = "; ".join(f"{key}: {', '.join(names) or 'none'}" for key, names in known.items())
         why = "".join(f"; {note}" for note in self.notes)
-        raise DsimError(f"comparison: got {variant}, {source}, {metric}; must be compared here ({allowed}){why}")
+        raise DsimError(
+            f"comparison: got {variant}, {source}, {metric}; must be part of this comparison ({allowed}){why}"
+        )
 
     def to_frame(self) -> pd.DataFrame:
         """Return one row per variant, traffic class and metric. Each estimate has value, `_low` and `_high` columns."""

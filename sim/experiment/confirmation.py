@@ -59,7 +59,10 @@ class Confirmation:
         runs = f"{self.runs} fresh runs of {declared_time(self.duration_s)}"
         chance = f"{math.ceil(100.0 * self.collapse_probability_high - 1e-6)} % per run (95 % confidence)"
         if self.collapsed:
-            return f"The claim held over {runs}, but {self.collapsed} collapsed; the risk may be up to {chance}"
+            return (
+                f"The claim held over {runs}, but {self.collapsed} collapsed; the risk of a collapse may be up to "
+                f"{chance}"
+            )
         return f"Confirmed on {runs}: none collapsed, so the risk of a collapse is below {chance}"
 
     def document(self) -> dict[str, float]:

@@ -77,5 +77,5 @@ def _gauge_mean(gauges: Sequence[Gauge], metric: str) -> Estimate:
 def with_caveats(estimate: Estimate, caveat: str, stopped: str) -> Estimate:
     """Add the caveats to an estimate's reason, and remove its interval if a run stopped at a limit."""
     if stopped and not math.isnan(estimate.value):
-        estimate = Estimate(estimate.value, reason=f"{stopped}, so there is no interval; measured up to there")
+        estimate = Estimate(estimate.value, reason=f"{stopped}, so there is no interval; measured until then")
     return replace(estimate, reason="; ".join(text for text in (caveat, estimate.reason) if text))

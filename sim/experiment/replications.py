@@ -97,7 +97,9 @@ class Replications:
         """Return one replication of a variant, counted from 0. Raises: DsimError if it was not run."""
         runs = {run.replication: run for run in self.of(variant)}
         if replication not in runs:
-            raise DsimError(f"replication: got {replication}; must be one of 0 to {max(runs)}, as they were run")
+            raise DsimError(
+                f"replication: got {replication}; must be one of 0 to {max(runs)}, the replications that were run"
+            )
         return runs[replication]
 
     def only(self, variants: Sequence[str]) -> Self:

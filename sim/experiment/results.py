@@ -230,7 +230,9 @@ def run_more(results: Results, replications: int) -> Results:
     scenario, before = results.scenario, len(results.of(results.variants[0]))
     if scenario is None or any(run.requests for run in results.runs):
         what = "from a folder, not from a run" if scenario is None else "with recorded requests"
-        raise DsimError(f"more: got results {what}; run the scenario again, with `replications` as many as you need")
+        raise DsimError(
+            f"more: got results {what}; run the scenario again, and set `replications` to as many as you need"
+        )
     _check_number("replications", replications, 1)
     check_plan(before + replications, None)
     start = time.perf_counter()

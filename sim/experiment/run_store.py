@@ -73,7 +73,7 @@ class RunStore:
             self._broken = True
             warnings.warn(
                 f"{self._folder}: cannot store runs: {error.strerror}; the results are right, but the next command "
-                f"computes them again; make room, or set {VARIABLE} to another folder",
+                f"computes them again; free disk space, or set {VARIABLE} to another folder",
                 stacklevel=2,
             )
 

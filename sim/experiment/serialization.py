@@ -54,7 +54,7 @@ def unpack_run(content: bytes | memoryview) -> Run:
             wide, narrow, shape = given[ARRAY]
             kind = np.dtype(narrow)
             if {kind.kind, np.dtype(wide).kind} - set("biuf"):
-                raise ValueError("an array of something else than numbers")
+                raise ValueError("an array that is not numeric")
             count = int(np.prod(shape))
             values = np.frombuffer(content, kind, count, offset).reshape(shape)
             offset += values.nbytes

@@ -129,14 +129,14 @@ def _state_notes(states: States, chosen: Sequence[FailureState]) -> list[str]:
     left_out = 1.0 - sum(state.probability.value for state in chosen)
     if len(chosen) < len(states.states) and left_out > 1.0 - COVERED:
         found.append(
-            f"{len(states.states) - len(chosen)} states were not run, in which the system is for {left_out:.2g} of the "
-            "time; the intervals are wider by that."
+            f"{len(states.states) - len(chosen)} states were not simulated; they cover {left_out:.2g} of the "
+            "time, and the intervals are widened by that share."
         )
     patience_s = outline(plain(states.model)).patience_s
     shortest = min(chosen, key=lambda state: state.mean_duration_s.value)
     if shortest.mean_duration_s.value < SLOW_ENOUGH * patience_s:
         found.append(
             f"The state {shortest.label} lasts {shortest.mean_duration_s.value:.3g} s on average and callers wait up "
-            f"to {patience_s:.3g} s: what happens between states counts, and is left out here; simulate directly."
+            f"to {patience_s:.3g} s: transitions between states matter, but are ignored here; simulate directly."
         )
     return found

@@ -101,7 +101,7 @@ class States(NotebookDisplay):
         """Return the fraction of time with at least k instances of a service up: its k-out-of-n availability."""
         self._check(service, k)
         if service not in self.instances:
-            return Estimate(1.0, 1.0, 1.0, "no fault at random takes any of its instances down")
+            return Estimate(1.0, 1.0, 1.0, "no random fault takes any of its instances down")
         seconds = [float(counts.up[service][:k].sum()) for counts in self.seen]
         below = self._estimate_time_share(seconds, sum(int(counts.falls[service][k]) for counts in self.seen))
         return Estimate(1.0 - below.value, 1.0 - below.high, 1.0 - below.low, below.reason)

@@ -93,7 +93,7 @@ class Tcp(Settings):
     connect_timeout_s: float | None = setting(
         "duration", "the timeout for opening a connection", None, above=0, words=NEVER, example="1s"
     )
-    tls: bool = setting("flag", "one more round trip to connect (TLS 1.3)", False)
+    tls: bool = setting("flag", "add one round trip to connection setup (TLS 1.3)", False)
     segment_bytes: float = setting("size", "the maximum segment size", 1460.0, **SIZE)
     initial_window: int = setting("integer", "the initial congestion window, in segments", 10, at_least=1)
     receive_window_bytes: float = setting("size", "the maximum bytes in flight", 6291456.0, **SIZE)
@@ -118,7 +118,7 @@ class Tcp(Settings):
     )
     max_connection_age_s: float | None = setting(
         "duration",
-        "a connection takes no requests after this time",
+        "age after which a connection takes no new requests",
         None,
         above=0,
         words=NEVER,
@@ -127,7 +127,7 @@ class Tcp(Settings):
     )
     max_requests_per_connection: int | None = setting(
         "integer",
-        "a connection is retired after this many requests",
+        "number of requests after which a connection is retired",
         None,
         at_least=1,
         at_most=MAX_COUNT,
@@ -153,7 +153,7 @@ class Tcp(Settings):
     )
     ping_timeout_s: float = setting(
         "duration",
-        "an unanswered ping closes the connection after this time",
+        "time after which an unanswered ping closes the connection",
         15.0,
         above=0,
         needs="ping",
@@ -161,7 +161,7 @@ class Tcp(Settings):
     )
     user_timeout_s: float | None = setting(
         "duration",
-        "unacknowledged data closes the connection after this time",
+        "time after which unacknowledged data closes the connection",
         None,
         above=0,
         words=NEVER,
@@ -236,7 +236,7 @@ class HealthCheck(Settings):
     interval_s: float = setting("duration", "the time from the end of one probe to the next", 2.0, above=0)
     fast_interval_s: float = setting(
         "duration",
-        "the interval while a server is changing state",
+        "the probe interval while a server is changing state",
         None,
         above=0,
         example="500ms",

@@ -41,11 +41,15 @@ class Cgroup(Settings):
     (`sim.kernel.resources.scheduler`)."""
 
     limit: float | None = setting(
-        "cores", "cores that it may use on average in each period", None, at_least=0.001, example="500m"
+        "cores",
+        "an instance's CPU limit: cores that it may use on average in each period",
+        None,
+        at_least=0.001,
+        example="500m",
     )
     request: float | None = setting(
         "cores",
-        "its weight on a saturated node, and 100 % utilization for an autoscaler; by default the limit",
+        "the CPU request: the weight on a saturated node, and an autoscaler's 100 % utilization; by default the limit",
         None,
         at_least=0.001,
         example="100m",
@@ -74,11 +78,15 @@ class Scheduler(Settings):
     """Time slicing: up to `at_once` CPU bursts run for one slice each, while the others wait in a single queue."""
 
     slice_s: float = setting(
-        "duration", "how long a burst runs before one that waits gets its turn", 0.003, at_least=1e-5, example="5ms"
+        "duration",
+        "time slice: how long a CPU burst runs before a waiting one preempts it",
+        0.003,
+        at_least=1e-5,
+        example="5ms",
     )
     at_once: int | None = setting(
         "integer",
-        "bursts that run at one time, as GOMAXPROCS says; by default one a core",
+        "CPU bursts that run in parallel, like GOMAXPROCS; by default one per core",
         None,
         at_least=1,
         at_most=100_000,
@@ -109,7 +117,7 @@ class Memory(Settings):
     limit_bytes: float | None = setting(
         "size", "the limit above which the process is killed", None, example="512MB", **SIZE
     )
-    base_bytes: float = setting("size", "the memory that it uses when idle", 0.0, example="200MB", **SIZE)
+    base_bytes: float = setting("size", "the memory use of an idle process", 0.0, example="200MB", **SIZE)
     task_bytes: float = setting(
         "size", "the memory for each queued or running request", 0.0, key="per_request", example="2MB", **SIZE
     )
@@ -148,7 +156,12 @@ class WarmUp(Settings):
     )
     speed: float = setting("number", "share of the full speed during the warm-up", 1.0, above=0, below=1, example="0.3")
     requests: int | None = setting(
-        "integer", "how many requests it must serve to be warm", None, at_least=1, at_most=10**12, example="5000"
+        "integer",
+        "how many requests an instance must serve to be warm",
+        None,
+        at_least=1,
+        at_most=10**12,
+        example="5000",
     )
 
     some_of = ("for", "requests")
@@ -163,11 +176,11 @@ class Start(Settings):
     """How an instance starts: it is unavailable while it boots, and slow while it warms up. All are warm at time 0."""
 
     boot: Distribution | None = setting(
-        "distribution", "the time from the start until it accepts requests", None, above=0, example="5s"
+        "distribution", "the time from the start until an instance accepts requests", None, above=0, example="5s"
     )
     warm_up: WarmUp | None = setting("settings", "how slow it is at first", None, of=WarmUp)
     boot_cpu: Distribution | None = setting(
-        "distribution", "CPU time that the boot needs; it lasts at least `boot`", None, above=0, example="20s"
+        "distribution", "CPU time needed to boot; booting still takes at least `boot`", None, above=0, example="20s"
     )
     boot_threads: int = setting("integer", "threads that share `boot_cpu`", 1, at_least=1, at_most=100_000, example="4")
 
@@ -225,7 +238,7 @@ class DisruptionBudget(Settings):
 class Growth(Settings):
     """Autoscaling settings of a node group (`sim.systems.scaling.nodes`)."""
 
-    max: int = needed("integer", "how many nodes there are at most", at_least=1, at_most=100_000, example="8")
+    max: int = needed("integer", "the maximum number of nodes", at_least=1, at_most=100_000, example="8")
     provision: Distribution = needed(
         "distribution", "the time from requesting a node until it accepts instances", above=0, example="3min"
     )
@@ -244,7 +257,9 @@ class ContainerProbe(Settings):
     """A liveness or startup probe of a kubelet (`sim.systems.registries.kubernetes.probes`)."""
 
     period_s: float = setting("duration", "the interval between probes", 10.0, at_least=0.01, also=("period seconds",))
-    timeout_s: float = setting("duration", "how long it waits for an answer", 1.0, above=0, also=("timeout seconds",))
+    timeout_s: float = setting(
+        "duration", "the probe's timeout: how long it waits for an answer", 1.0, above=0, also=("timeout seconds",)
+    )
     failures: int = setting(
         "integer", "failures in a row that restart the instance", 3, at_least=1, also=("failure threshold",)
     )
@@ -266,12 +281,14 @@ class ReadinessProbe(Settings):
     """A service's readiness probe, for `registry: kubernetes` (`sim.systems.registries.kubernetes.node`)."""
 
     period_s: float = setting("duration", "the interval between probes", 10.0, at_least=0.01, also=("period seconds",))
-    timeout_s: float = setting("duration", "how long it waits for an answer", 1.0, above=0, also=("timeout seconds",))
+    timeout_s: float = setting(
+        "duration", "the probe's timeout: how long it waits for an answer", 1.0, above=0, also=("timeout seconds",)
+    )
     failures: int = setting(
         "integer", "failures in a row that make the instance unready", 3, at_least=1, also=("failure threshold",)
     )
     successes: int = setting(
-        "integer", "successes in a row that make it ready", 1, at_least=1, also=("success threshold",)
+        "integer", "successes in a row that make the instance ready", 1, at_least=1, also=("success threshold",)
     )
     initial_delay_s: float = setting(
         "duration", "the delay from a start to the first probe", 0.0, at_least=0, also=("initial delay seconds",)

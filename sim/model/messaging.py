@@ -43,7 +43,7 @@ class Consume(Consuming):
         at_most=MOST_PREFETCH,
         example="20",
     )
-    failed: Literal["requeue", "discard"] = choice("what becomes of a message that fails", "requeue", "discard")
+    failed: Literal["requeue", "discard"] = choice("the handling of a message that fails", "requeue", "discard")
 
     @property
     def at_once(self) -> int:

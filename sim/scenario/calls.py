@@ -154,7 +154,7 @@ class CallPolicyResolver:
         narrowest = max((rank for rank, _, _ in found), default=0)
         holding = [check for rank, _, check in found if rank == narrowest]
         for _, layer, check in found:
-            text = f"another call from {caller} to {service} sets how its instances are checked"
+            text = f"another call from {caller} to {service} already sets the health check of its instances"
             self.findings.weigh(layer, ("health",), check in holding, text)
         return holding
 
@@ -287,7 +287,7 @@ class CallPolicyResolver:
         if health is None or health.endpoint is None or health.endpoint in endpoints:
             return ""
         text = f"got {health.endpoint}, but {service} has no such endpoint; must be {listed(endpoints, 'or')}"
-        return f"{text}; remove it to probe by a connection"
+        return f"{text}; remove it to probe by only opening a connection"
 
     def _for_all_instances(self, balance: Balance, service: str) -> Balance:
         """Repeat per-instance weights cyclically for instances that start later or belong to a new version."""
@@ -352,7 +352,9 @@ class CallerScope:
         if not set(stores) & set(self.policies.caches):
             return step
         if not isinstance(step, Call):
-            raise MistakeError("calls with a shared cache, which only the step call can use; write cache: none there")
+            raise MistakeError(
+                "makes calls with a shared cache, which only a call step can use; write cache: none there"
+            )
         store, ttl_s = stores[0], step.policy.filters["cache"][0].params["ttl"]
         ask, keep = (
             Call(store, operation, self._policy_without_cache(store, operation), True) for operation in ("get", "set")

@@ -60,7 +60,7 @@ class ChannelResolver:
                     text = unknown("channel", channel, self.form.channels, f"add channels: {{{channel}: {{}}}}")
                     add(self.form, ("workers", name, "range"), text)
                 elif channel in over:
-                    text = f"got {channel}, over which {over[channel]} range already; must be a channel of their own"
+                    text = f"got {channel}, which the workers {over[channel]} already read; must be a separate channel"
                     add(self.form, ("workers", name, "range"), f"{text}; or give {over[channel]} a higher count")
                 over.setdefault(channel, name)
         senders = [("services", self.service, part) for part in ("steps", "endpoints", "workers")]
@@ -88,7 +88,8 @@ def report_deadlock(form: ScenarioForm, cycle: Sequence[EndpointName], findings:
     names = [name.removeprefix("channel ") for _, name in cycle]
     chain = " → ".join([*names, names[0]])
     text = (
-        f"these channels can only deadlock: {chain}; the workers of {listed(names)} always send on, no work ever ends, "
+        f"these channels can only deadlock: {chain}; the workers of {listed(names)} always forward items, "
+        "no work ever ends, "
         "and once the buffers are full all wait for each other; remove one of these sends, or put it into a select "
         "with else:"
     )

@@ -87,7 +87,7 @@ INCLUDE_SCHEMA = one_or_several({"type": "string", "pattern": r"^[^/\s]"})
 class RecordForm(Form):
     shape = "none | sample | all | {sample: 1%}"
 
-    sample: Probability = require("the share of requests that get a row", "1%")
+    sample: Probability = require("the share of requests that are recorded", "1%")
 
     rules = ({"properties": {"sample": {"pattern": "[1-9]"}}},)
 
@@ -101,7 +101,7 @@ def _read_record(value: Any, info: ValidationInfo) -> tuple[Literal["none", "sam
     share = read_as(RecordForm, value, info.context).sample
     if share == 0:
         with inside("sample"):
-            raise MistakeError("got 0%; must be above 0%; write record: none for no requests")
+            raise MistakeError("got 0%; must be above 0%; write record: none to record nothing")
     return "sample", share
 
 
@@ -120,12 +120,12 @@ class RunForm(Form):
         "10s",
         left_out="a tenth of `duration`",
     )
-    load: Load = declare("a factor on all arrivals, with the same random draws", "150%", "100%")
+    load: Load = declare("multiplies all arrival rates, with the same random draws", "150%", "100%")
     drain: DurationOrZero = declare("the longest wait at the end for requests that are still open", "30s", "30s")
     window: Duration | None = declare("interval of the time series", "1s", left_out="`1s`, longer for long runs")
     seed: Seed = declare("the seed of all random draws", 1, 1)
     replications: Annotated[int, *count_field(1, MAX_REPLICATIONS)] = declare("independent repetitions", 5, 5)
-    record: Record = declare("which requests get a row in the results", "sample", "none")
+    record: Record = declare("which requests are recorded individually in the results", "sample", "none")
     max_in_flight: Annotated[int, *count_field(1, 10**6)] = declare(
         "more requests than this in the system stop the run; at most `1M`", "100k", "100k"
     )

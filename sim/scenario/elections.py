@@ -41,6 +41,8 @@ def elections(form: ScenarioForm, services: Iterable[Service], findings: Finding
     found = {step.key: step for _, step in needed if isinstance(step, Leads)}
     for service, step in needed:
         if isinstance(step, Lock) and step.key in found and step.store == found[step.key].store:
-            text = f"got {step.key} as the key of a lock in {step.store}, by which {step.key} elects its leader"
+            text = (
+                f"got {step.key} as the key of a lock in {step.store}, but {step.key} uses that key to elect its leader"
+            )
             findings.add(form, ("services", service.name), f"{text}; give the lock another key")
     return tuple(Election(step.election, name, step.store, step.lease_s) for name, step in found.items())

@@ -57,10 +57,10 @@ class ExpectForm(Form):
     variant: Identifier | None = declare("the variant that it is about", "two_zones", left_out="all")
     that: Annotated[str, *read_by(_read_that, schema_of("Claim"))] = require("the claim", "availability >= 99.5%")
     after: DurationOrZero | None = declare(
-        "only requests that ended in this part of the run count", "70s", left_out="the whole measured time"
+        "the start of the part of the run in which ended requests count", "70s", left_out="the whole measured time"
     )
     before: Duration | None = declare(
-        "only requests that ended in this part of the run count", "90s", left_out="the whole measured time"
+        "the end of the part of the run in which ended requests count", "90s", left_out="the whole measured time"
     )
     title: Text = declare("what the claim means, in your words", "A second zone halves the latency", "")
 
@@ -179,7 +179,7 @@ def _time_range_errors(form: ExpectForm, variants: Mapping[str, ClaimContext]) -
             continue
         start, end, length = (format_duration(time_s) for time_s in (*span, run.duration_s))
         if run.warmup_auto:
-            yield given, "got a time beside run.warmup: auto, which looks for one steady state; write e.g. warmup: 10s"
+            yield given, "got a time, but run.warmup: auto assumes a single steady state; write e.g. warmup: 10s"
         elif span[1] > run.duration_s:
             yield "before", f"got {end}, but the run ends at {length}; must not be later"
         elif span[0] >= span[1] and given == "after":

@@ -118,9 +118,9 @@ def _draw_chaos(
         findings.weigh(chaos, ("mix", kind), False, NO_TARGET.format(kind))
     twice = next((one.name for one in drawn if one.name in form.failures), None)
     if twice is not None:
-        text = f"draws a fault called {twice}, but failures has one of that name; remove chaos, or rename that one"
+        text = f"generates a fault called {twice}, but failures already uses that name; remove chaos, or rename it"
         findings.add(form, ("chaos",), text)
-    text = f"no fault is drawn in {format_duration(run.duration_s)}; give it a shorter every, or remove it"
+    text = f"no fault is generated in {format_duration(run.duration_s)}; shorten every:, or remove it"
     findings.weigh(form, ("chaos",), bool(drawn), text)
     return drawn
 

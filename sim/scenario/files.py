@@ -31,7 +31,7 @@ def read_scenario(path: str | Path) -> str:
         with file.open("rb") as stream:
             data = stream.read(MAX_FILE_BYTES + 1)
     except OSError as error:
-        raise ScenarioErrors([f"{path}: cannot be read: {error.strerror}; give a file that can"]) from None
+        raise ScenarioErrors([f"{path}: cannot be read: {error.strerror}; give a file that can be read"]) from None
     if len(data) > MAX_FILE_BYTES:
         size = os.path.getsize(file)
         raise ScenarioErrors(

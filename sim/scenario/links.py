@@ -91,7 +91,7 @@ def link_of(*layers: LinkKeys) -> Link:
 
     latency, bandwidth, sharing = narrowest("latency"), narrowest("bandwidth"), narrowest("sharing")
     if latency is None:
-        raise MistakeError("has no latency; give it one, or one for all links that have none")
+        raise MistakeError("has no latency; set one here, or set a default for all links")
     if sharing is not None and bandwidth is None:
         raise MistakeError("has a sharing mode, but no bandwidth; remove it, or give it a bandwidth")
     return Link(latency, narrowest("jitter"), narrowest("loss") or 0.0, bandwidth, sharing or "first_come")

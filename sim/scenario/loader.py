@@ -248,7 +248,7 @@ def scenario_of(given: Scenario | str | Path) -> Scenario:
     if isinstance(given, str | Path):
         return load(given)
     if not hasattr(given, "resolve"):
-        expected = "must be a scenario, the path of its file, or a name of the gallery"
+        expected = "must be a scenario, the path of its file, or the name of a gallery scenario"
         raise DsimError(f"scenario: got {type(given).__name__}; {expected}")
     return given
 

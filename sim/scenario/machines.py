@@ -69,7 +69,7 @@ class NetworkForm(Form):
 
     transport: TransportField | None = declare("the transport protocol of all calls", "tcp", left_out="`ideal`")
     same_node: SameNodeForm | None = declare(
-        "between instances of one node; only a `latency`",
+        "the link between instances on the same node; only a `latency`",
         "{latency: 20us}",
         left_out="as between nodes of the rack or the zone",
     )

@@ -75,7 +75,7 @@ class ZoneSites(Sites):
                     "got a vertex, but the network has no topology; write zone: a, or add network: {topology: …}"
                 )
         if where.zone not in self.of_nodes | self.linked and self.can_judge:
-            outside = "clients outside all nodes need their zone in network.between"
+            outside = "clients that run on no node need their zone listed in network.between"
             with inside("zone"):
                 raise MistakeError(f"{unknown('zone', where.zone, self.of_nodes)}; {outside}")
         return where.zone
@@ -153,7 +153,7 @@ class ZoneSites(Sites):
                 if zone not in declared.union(self.all):
                     self.findings.add(self.form, ("network", "regions", region, i), unknown("zone", zone, self.all))
         if regions:
-            text = "there are neither links between regions nor faults; add across_regions: {latency: 40ms}, or"
+            text = "no cross-region link or fault uses the regions; add across_regions: {latency: 40ms}, or"
             useful = self.form.network.across_regions is not None or bool(self.form.failures or self.clients_in_regions)
             self.findings.weigh(self.form, ("network", "regions"), useful, f"{text} remove them")
         for zone in sorted(used - set(self.region_of) - {DEFAULT_ZONE}) if regions else ():

@@ -27,7 +27,7 @@ FIXED: dict[Path, str] = {
     ("variants",): "variants are not nested",
     ("baseline",): "there is one baseline",
     ("expect",): "a claim names its variant",
-    ("play",): "the page offers the same controls for every variant",
+    ("play",): "the interactive page has the same controls for every variant",
     ("unknowns",): "a variant pins an unknown by setting its key",
     ("origins",): "it is about the file's own values",
     ("recorded",): "there is one recording",
@@ -35,7 +35,7 @@ FIXED: dict[Path, str] = {
     **dict.fromkeys(
         (("description",), ("question",), ("predict",), ("look_at",), ("judge_by",)), "it is about the whole scenario"
     ),
-    ("run", "seed"): "variants are compared on the same draws",
+    ("run", "seed"): "variants are compared on the same random numbers",
     ("run", "replications"): "variants are compared replication by replication",
 }
 """The keys that a variant may not change, each with the reason."""
@@ -45,7 +45,7 @@ UNREACHABLE = {
     **dict.fromkeys(
         ("variants", "baseline"), "an override applies to every variant; must name a key outside variants:"
     ),
-    **dict.fromkeys(("expect", "play"), "cannot be changed from outside; change the file"),
+    **dict.fromkeys(("expect", "play"), "cannot be overridden; change the file"),
     "include": "files are included before anything is changed; change the file",
 }
 """The sections that an override may not change, each with the reason."""
@@ -217,7 +217,7 @@ def read_overrides(changes: Iterable[str]) -> list[tuple[str, Any, Mark]]:
             continue
         if more := re.fullmatch(r"([^,{\[(]*),\s*([\w-]+(?:\.[\w-]+)+=.*)", text):
             example = f"{OPTION} {name}={more[1]} {OPTION} {more[2]}"
-            messages.append(f"{OPTION} {name}: got several changes; must be one each; write {example}")
+            messages.append(f"{OPTION} {name}: got several changes; must be one change per option; write {example}")
             continue
         if path[0] in UNREACHABLE:
             messages.append(f"{OPTION} {name}: {UNREACHABLE[str(path[0])]}")

@@ -183,7 +183,7 @@ class Placement:
         cores = min(1.0, host.cores) if is_loop else host.cores
         if most is not None:
             place = ("cores", "limit") if isinstance(form.cores, Cgroup) else ("cores",)
-            text = f"{host.name} has only {host.cores:g}; remove it, or give the nodes more"
+            text = f"{host.name} has only {host.cores:g}; remove it, or give the nodes more cores"
             self.findings.weigh(form, place, most <= host.cores, text)
             cores = min(most, host.cores)
         at_once = cores if cgroup is None else host.cores

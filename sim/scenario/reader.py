@@ -56,7 +56,7 @@ _ADVICE = (
     ("unexpected end of stream", "the text in quotes is never closed; add the closing quote"),
     ("expected <block end>", "the indentation does not match the lines above; indent keys of one mapping alike"),
     ("could not find expected ':'", "a key without a colon; write key: value"),
-    ("sequence entries are not allowed", "a list item `- ` cannot stand here; put it on a line of its own"),
+    ("sequence entries are not allowed", "a list item `- ` is not allowed here; put it on a line of its own"),
     ("unknown escape character", "an unknown \\ escape in double quotes; use single quotes"),
     ("undefined alias", "an alias without an anchor"),
 )  # fmt: skip

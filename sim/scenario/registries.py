@@ -63,13 +63,13 @@ class RegistryContext:
     def _check_unused(self, name: str) -> str:
         """Return the name if no service of the file has it. Raises: MistakeError otherwise."""
         if name in self.described:
-            raise MistakeError(f"adds a service called {name}, but the scenario has one of that name; rename that one")
+            raise MistakeError(f"adds a service called {name}, but that name is taken; rename the existing service")
         return name
 
     def _new_service(self, name: str, instances: tuple[Instance, ...]) -> Service:
         others = {i.name for other, group in self.placement.instances.items() if other != name for i in group}
         if twice := next((i.name for i in instances if i.name in others), None):
-            raise MistakeError(f"adds an instance called {twice}, but there is one of that name; rename its service")
+            raise MistakeError(f"adds an instance called {twice}, but that name is taken; rename the other service")
         return Service(name, Goroutines(), instances, ())
 
 
@@ -238,7 +238,7 @@ def health_checks(
         check, *others = policies.checks(client, service) or [policy.health]
         watches[client, service] = check
         if any(other != check for other in others):
-            text = f"calls {service} with different health checks, but has one list of its instances; make them alike"
+            text = f"calls {service} with different health checks, but has one list of its instances; use one check"
             findings.add(form, (section, caller), text)
     found = tuple(HealthCheckTarget(*pair, check) for pair, check in watches.items() if check is not None)
     return (HealthChecks(found),) if found else ()

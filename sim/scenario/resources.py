@@ -74,7 +74,7 @@ def check_memory(
     for service in services:
         if service.memory is not None and service.memory.limit_bytes is None:
             hosts = [nodes.get(instance.node, NOWHERE) for instance in service.instances]
-            text = "nothing limits it; write limit: 512MB, or memory: 8GB in its nodes"
+            text = "the memory has no limit; write limit: 512MB, or memory: 8GB in its nodes"
             limited = any(host.memory_bytes is not None or host is NOWHERE for host in hosts)
             findings.weigh(form, ("services", service.name, "memory"), limited, text)
     holding = {group for s in services if s.memory for group in form.services[s.name].nodes or ()}
@@ -126,5 +126,5 @@ def check_clocks(form: ScenarioForm, services: Sequence[Service], placement: Pla
             text = f"no service on {group} has a timeout, a deadline or a retry for its calls, or a behaviour"
             findings.weigh(form, ("nodes", group, "clock", "drift"), group in timed | reading, text)
         if pool.clock is not None and pool.clock.offset_s:
-            text = f"no service on {group} is a behaviour, which could read a wall clock"
+            text = f"no service on {group} has a behaviour, so nothing reads the wall clock"
             findings.weigh(form, ("nodes", group, "clock", "offset"), group in reading, text)

@@ -154,12 +154,12 @@ INLINE = ("cpu", "io", "fail")
 MAX_SLOWDOWN_REQUESTS = 100_000
 _SLOWDOWN = Parameter(
     "list[record]",
-    "how much longer work takes with more requests at the instance",
+    "how service time grows with the number of requests at the instance",
     item={
         "requests": Parameter(
             "integer", "requests at the instance, waiting or in service", at_least=1, at_most=MAX_SLOWDOWN_REQUESTS
         ),
-        "times": Parameter("number", "how many times as long work then takes", at_least=1, example="3"),
+        "times": Parameter("number", "slowdown factor: how many times as long the work takes", at_least=1, example="3"),
     },
 )
 
@@ -178,14 +178,14 @@ def _read_slowdown(value: Any) -> tuple[tuple[int, float], ...]:
 class ChannelForm(Form):
     shape = "a mapping such as {buffer: 100}"
 
-    buffer: Whole = declare("the number of items that it can buffer", "100", 0)
+    buffer: Whole = declare("the channel's capacity: the number of items that it can buffer", "100", 0)
 
 
 class WorkersForm(Form):
     shape = "a mapping such as {count: 4, range: jobs, steps: [{cpu: 5ms}]}"
 
     count: Count = declare("the number of workers in each instance", 4, 1)
-    range: Names = require("the channels that they take work from", "jobs")
+    range: Names = require("the channels that these workers read from", "jobs")
     steps: Steps = require("the steps that process each item", "[{cpu: 5ms}]")
 
 
@@ -242,16 +242,18 @@ class ServiceForm(Form):
         return value
 
     nodes: Names | None = declare(
-        "the node group that it runs on, or a list of groups", "app", left_out="hosts of its own"
+        "the service's placement: the node group that it runs on, or a list of groups",
+        "app",
+        left_out="hosts of its own",
     )
     zone: Identifier | None = declare(
-        "the zone of its dedicated hosts; not together with `nodes`", "a", left_out="`default`"
+        "the zone of the service's dedicated hosts; cannot be combined with `nodes`", "a", left_out="`default`"
     )
     instances: Annotated[int, *count_field(1, MAX_NODES)] = declare(
         "the number of instances, named `api-1`, `api-2` …", 3, 1
     )
     spare: Annotated[int, *count_field(0, MAX_NODES)] = declare(
-        "additional instances that are off until an autoscaler starts them, if it has no `max`", 4, 0
+        "additional instances that are off until an autoscaler without `max` starts them", 4, 0
     )
     autoscale: Annotated[Use | None, *use_field(SCALERS, "scaler")] = declare(
         "the autoscaler that starts and stops instances", "{kubernetes: {min: 2, max: 8, cpu: 60%}}"
@@ -262,7 +264,7 @@ class ServiceForm(Form):
         left_out="those of the node; 1 for `event_loop`",
     )
     scheduler: SchedulerField | None = declare(
-        "time slicing of CPU bursts, as in `go`, `linux` or `cpython`; `none`: they share the cores evenly",
+        "time slicing of CPU bursts, as in `go`, `linux` or `cpython`; `none`: bursts share the cores evenly",
         "go",
         left_out="`linux` if all bursts are short or regular, else `none`",
     )
@@ -277,7 +279,7 @@ class ServiceForm(Form):
     cpu_scale: Scale = declare("a factor on all its `cpu` steps", "150%", "100%")
     io_scale: Scale = declare("a factor on all its `io` steps", "150%", "100%")
     cpu_share: Probability | None = declare(
-        "splits every `cpu` and `io` step, after the scales: this share needs a core, and the rest is a wait",
+        "the share of every `cpu` and `io` step (after scaling) that needs a core; the rest is a wait",
         "60%",
         left_out="steps are as written",
     )
@@ -297,10 +299,10 @@ class ServiceForm(Form):
         "how an instance shuts down when it is told to stop", "{pre_stop: 5s, grace: 30s}", left_out="with its `drain`"
     )
     disruption_budget: Annotated[DisruptionBudget | None, *settings_field(DisruptionBudget)] = declare(
-        "how many instances a `drain` of nodes has to leave ready", "{max_unavailable: 1}"
+        "how many instances must stay ready during a node `drain`", "{max_unavailable: 1}"
     )
     readiness_probe: ReadinessField = declare(
-        "with `registry: kubernetes`: an instance that fails it gets no requests",
+        "with `registry: kubernetes`: an instance that fails this probe gets no requests",
         "{period: 5s, failures: 2}",
         left_out="the registry's",
     )
@@ -310,21 +312,25 @@ class ServiceForm(Form):
         "which requests an instance accepts, and which waiting request it serves next", "codel", ()
     )
     slowdown: Annotated[tuple[tuple[int, float], ...], *read_by(_read_slowdown, value_schema(_SLOWDOWN))] = declare(
-        "work that takes longer with more requests at the instance",
+        "how service time grows with the number of requests at the instance",
         "[{requests: 50, times: 1}, {requests: 200, times: 3}]",
         (),
     )
     drain: Duration | None = declare("how long an instance keeps serving after it is told to stop", "10s")
     max_connections: Counted | None = declare(
-        "the maximum open connections of an instance, including idle ones; it refuses more", 100, left_out="unlimited"
+        "the maximum open connections of an instance, including idle ones; more are refused", 100, left_out="unlimited"
     )
-    keep_alive: TimeoutField = declare("the idle timeout after which it closes a connection", "5s")
-    max_connection_age: TimeoutField = declare("it closes a connection gracefully after this time, ±10 %", "1min")
+    keep_alive: TimeoutField = declare("the idle timeout after which the server closes a connection", "5s")
+    max_connection_age: TimeoutField = declare(
+        "the server closes a connection gracefully after this time, ±10 %", "1min"
+    )
     max_requests_per_connection: Counted | None = declare(
-        "it closes a connection after this many requests", 1000, left_out="unlimited"
+        "the server closes a connection after this many requests", 1000, left_out="unlimited"
     )
     registry: OwnRegistry | None = declare(
-        "`static`: its clients know all its instances, whatever the registry says", "static", left_out="the scenario's"
+        "`static`: clients know all instances of the service and ignore the registry",
+        "static",
+        left_out="the scenario's",
     )
     leader_elected: ElectedForm | None = declare(
         "the instances elect a leader, which does the work", "{store: locks, lease: 10s}"
@@ -384,7 +390,7 @@ class ServiceForm(Form):
             yield InputProblem(("endpoints",), text)
         if self.zone is not None and self.nodes is not None:
             yield InputProblem(
-                ("zone",), f"got a zone beside nodes: {', '.join(self.nodes)}, which have their own; remove it"
+                ("zone",), f"got a zone together with nodes: {', '.join(self.nodes)}, which set the zones; remove zone"
             )
         yield from self._limit_problems()
         if isinstance(self.concurrency, EventLoop) and isinstance(self.cores, float) and self.cores > 1:

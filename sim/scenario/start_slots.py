@@ -86,7 +86,7 @@ class StartSlots:
         for name, service in form.services.items():
             if service.disruption_budget is not None:
                 text = (
-                    f"no node of {name} is drained, and only drains consult a budget; write e.g. drain: app in failures"
+                    f"no node of {name} is drained, and a budget only limits drains; write e.g. drain: app in failures"
                 )
                 findings.weigh(form, ("services", name, "disruption_budget"), self.is_drained(service), text)
             if standby.get(name, 0) + service.bounds[1] >= MAX_SLOTS and name in standby:
@@ -109,7 +109,7 @@ class StartSlots:
                 for service in self._form.services.values()
                 if any(n.name in hosts for n in self.nodes_of(service))
             ]
-            text = "no service there has a disruption_budget; remove it"
+            text = "no service on these nodes has a disruption_budget; remove force_after"
             findings.weigh(drain, ("force_after",), any(service.disruption_budget for service in there), text)
         if drain.at_once > 1:
             findings.weigh(drain, ("at_once",), len(hosts) != 1, "there is only one node; remove it")

@@ -101,7 +101,9 @@ class FatTreeForm(GeneratedForm):
     def problems(self) -> Iterator[InputProblem]:
         yield from super().problems()
         if self.k % 2:
-            yield InputProblem(("k",), f"got {self.k}; must be even: half of a switch's ports lead up; write e.g. k: 4")
+            yield InputProblem(
+                ("k",), f"got {self.k}; must be even: half of a switch's ports are uplinks; write e.g. k: 4"
+            )
 
 
 class LeafSpineForm(GeneratedForm):

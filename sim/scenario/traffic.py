@@ -49,7 +49,7 @@ class FromForm(Form):
     def problems(self) -> Iterator[InputProblem]:
         if len(self.given) != 1:
             given = listed(self.given) or "no location"
-            text = f"got {given}; must have one of zone: a, region: eu, or in a network that is a graph vertex: host-1"
+            text = f"got {given}; must have one of zone: a, region: eu, or (in a graph network) vertex: host-1"
             yield InputProblem((), text, "{zone: a}")
 
 
@@ -63,7 +63,7 @@ class SloForm(Form):
     known_as: ClassVar = {f"p{share}": f"latency: 300ms and availability: {share}%" for share in (50, 90, 95, 99)}
 
     latency: Duration | None = declare("a slower response counts as bad", "300ms")
-    availability: Probability | None = declare("the share of requests that must be good", "99.9%")
+    availability: Probability | None = declare("the share of requests that must succeed within the objective", "99.9%")
 
     def problems(self) -> Iterator[InputProblem]:
         if self.latency is None and self.availability is None:

@@ -144,7 +144,7 @@ def _check_message_sizes(
         sizes_matter or bool(form.failures or form.chaos) or not all(isinstance(p.transport, Ideal) for p in policies)
     )
     text = "no link has a bandwidth or loses packets, and no transport is tcp or udp; give a link a bandwidth"
-    external_only = "only traffic without from calls it, which crosses no network; write from: {zone: …} in traffic"
+    external_only = "only traffic without from: calls it, and that uses no network; write from: {zone: …} in traffic"
     reached = {call.service for service in services for call in calls_in(service.steps)}
     reached |= {target.service for source in sources if source.sites for target in source.targets}
     kept = {step.call.service for service in services for step in walk_steps(service.steps) if isinstance(step, Cached)}
@@ -215,10 +215,10 @@ def _check_timeouts(
     ]
     for place, policy in places:
         if policy.on_timeout is not None:
-            text = "every call waits forever; remove it, or add timeout: 250ms"
+            text = "no call ever times out; remove it, or add timeout: 250ms"
             findings.weigh(form, (*place, "on_timeout"), ends, text)
         for below in _retry_condition_paths(policy.given, CONNECT_TIMEOUT):
-            text = "no call waits for a connection; remove it, or write transport: tcp"
+            text = "this condition never occurs: no call waits for a connection; remove it, or write transport: tcp"
             findings.weigh(form, (*place, *below), dials, text)
 
 
@@ -253,7 +253,7 @@ def _keys_for(callees: Collection[tuple[str, str]]) -> set[str]:
 
 def _check_defaults(form: ScenarioForm, called: Mapping[str, frozenset[tuple[str, str]]], findings: Findings) -> None:
     if form.defaults.calls.model_fields_set:
-        text = "no service calls another, and traffic does not use them; put them beside traffic's to:, or remove it"
+        text = "no service calls another, and traffic ignores these defaults; move them into traffic, or remove them"
         findings.weigh(form, ("defaults", "calls"), any(called.values()), text)
 
 
@@ -283,7 +283,7 @@ def _check_network(
             or len(placement.instances) > len(form.services)
             or any(source.from_ for source in form.traffic.values())
         )
-        text = "no service calls another, and no traffic has from; write from: {zone: …} in traffic, or remove it"
+        text = "no service calls another, and no traffic sets from:; write from: {zone: …} in traffic, or remove it"
         findings.weigh(form, ("network",), crossed, text)
 
 
@@ -293,7 +293,7 @@ def _check_zone_links(form: ScenarioForm, placement: Placement, findings: Findin
     inhabited |= {source.from_.zone for source in form.traffic.values() if source.from_ and source.from_.zone}
     for i, between in enumerate(form.network.between):
         for zone in dict.fromkeys(zone for pair in between.pairs() for zone in pair):
-            text = f"zone {zone} has no instance and no client; remove it, or put something there"
+            text = f"zone {zone} has no instance and no client; remove it, or place an instance or a client there"
             findings.weigh(form, ("network", "between", i, *between.location_of(zone)), zone in inhabited, text)
 
 

@@ -57,7 +57,7 @@ class GraphSites(Sites):
         if vertex is None:
             return NodePosition(zone, site)
         if pool is not None and vertex.zone not in (None, zone) and "zones" in pool.given:
-            text = f"got zone {zone} for a node at {site}, which is in zone {vertex.zone} by the graph; remove zones"
+            text = f"got zone {zone} for a node at {site}, which is in zone {vertex.zone} in the graph; remove zones"
             self.findings.add(self.form, ("nodes", str(name), "zones"), text, ("network",))
         zone = vertex.zone or zone
         return NodePosition(zone, site, vertex.rack, self.region_of.get(zone))

@@ -101,7 +101,7 @@ def _decimal_sign(numbers: Sequence[str], separator: str, are_whole: bool) -> st
     if votes[","] is not None and votes["."] is not None:
         raise CellError(
             max(votes.values(), key=lambda index: index or 0) or 0,
-            "must have the same decimal sign as the other cells of the column",
+            "must have the same decimal separator as the other cells of the column",
         )
     if votes[","] is not None or votes["."] is not None:
         return "," if votes["."] is None else "."

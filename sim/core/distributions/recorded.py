@@ -20,10 +20,10 @@ class Recorded(Distribution):
     hash."""
 
     parameters: ClassVar[Parameters] = {
-        "file": Parameter("file", "CSV or Parquet file with one value a row"),
+        "file": Parameter("file", "CSV or Parquet file with one value per row"),
         "column": Parameter("text", "the column's name; not needed where the file has one column"),
         "unit": Parameter(
-            "unit", "unit of the file's numbers; without it, what the column says, or seconds", above=0.0
+            "unit", "unit of the file's numbers; by default the column's own unit, or seconds", above=0.0
         ),
         "values": Parameter("list[quantity]", "the values themselves, instead of a file", at_least=0.0),
     }

@@ -42,7 +42,7 @@ class Normal(WithMean):
         if self.sd > limit:
             raise DsimError(
                 f"normal.sd: got {self.sd} with mean {self.mean_value}; must be at most {limit:.6g}, since a normal "
-                "cut off at 0 has a standard deviation below its mean; take lognormal or gamma for a wider spread"
+                "cut off at 0 has a standard deviation below its mean; use lognormal or gamma for a wider spread"
             )
 
     def variance(self) -> float:

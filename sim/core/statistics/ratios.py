@@ -34,7 +34,7 @@ def ratio_estimate(
         return Estimate(value, reason=ONE_REPLICATION)
     rest = pair.sum(axis=1, keepdims=True) - pair
     if (rest[1] <= 0.0).any():
-        return Estimate(value, reason="only one replication saw any, so there is no interval")
+        return Estimate(value, reason="only one replication had samples, so there is no interval")
     half_width = student_factor(n - 1, confidence) * jackknife_error(rest[0] / rest[1])
     return Estimate(value, max(value - half_width, 0.0), value + half_width)
 

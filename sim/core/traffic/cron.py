@@ -94,7 +94,7 @@ def firing_times(schedule: str, clock_s: float) -> tuple[np.ndarray, float]:
         and both([day.day in of_month, day.isoweekday() % 7 in {weekday % 7 for weekday in of_week}])
     ]
     if not days:
-        raise DsimError(f"cron.schedule: no day of 2024 fits {schedule!r}; write another day or month")
+        raise DsimError(f"cron.schedule: no day of 2024 matches {schedule!r}; write another day or month")
     cycle_s, in_day_s = DAY_S * length, [3600.0 * hour + 60.0 * minute for hour in hours for minute in minutes]
     times_s = np.add.outer(DAY_S * np.array(days), in_day_s).ravel()
     return np.sort(cycle_s - (clock_s - times_s) % cycle_s), cycle_s

@@ -57,7 +57,7 @@ class HotKeys(Keys):
 
     few: int = needed("integer", "the number of hot keys, counted from key 0", at_least=1, example="100")
     share: float = needed("ratio", "the share of requests that use a hot key", at_least=0, at_most=1, example="90%")
-    moves_after: int = setting("integer", "requests after which the next keys become hot; 0: never", 0, at_least=0)
+    moves_after: int = setting("integer", "number of requests after which the hot keys change; 0: never", 0, at_least=0)
 
     def validate(self) -> None:
         if self.few >= self.keys:

@@ -90,7 +90,7 @@ class Mmpp(Arrivals):
     parameters: ClassVar[Parameters] = {
         "states": Parameter(
             "list[record]",
-            "the states, in the order of their visits",
+            "the states, in the order in which they are visited",
             example="[{rate: 100/s, for: 9s}, {rate: 400/s, for: 1s}]",
             item={
                 "rate": Parameter("rate", "arrivals per second in this state", at_least=0.0),

@@ -32,8 +32,8 @@ class Trace(Arrivals):
     code = TRACE
     parameters: ClassVar[Parameters] = {
         "file": Parameter("file", "CSV or Parquet file with one request a row"),
-        "column": Parameter("text", "column of the times; not needed where the file has one column"),
-        "unit": Parameter("unit", "unit of the times; without it, what the column says, or seconds", above=0.0),
+        "column": Parameter("text", "column with the arrival times; optional if the file has one column"),
+        "unit": Parameter("unit", "unit of the times; by default the column's own unit, or seconds", above=0.0),
         "from_zero": Parameter("flag", "count times from the first request, which then arrives at 0", default=True),
         "endpoint": Parameter("text", "column of the endpoints' names"),
         "key": Parameter("text", "column of the requests' keys"),
@@ -137,7 +137,7 @@ def _read_keys(frame: pd.DataFrame, path: Path, column: str | None) -> np.ndarra
     if given.dtype.kind == "f" and (given.dropna() % 1 == 0).all():  # some were missing, or written as 42.0
         if given.abs().max() >= 2**53:  # no longer exact
             at = int(np.argmax(given.isna()))
-            raise cell_error(frame, path, column, at, "must be a whole number in each row, where keys are this large")
+            raise cell_error(frame, path, column, at, "must be a whole number in each row when keys are this large")
         keys = given.fillna(0).to_numpy().astype(np.int64).astype(np.uint64)
         keys[given.isna().to_numpy()] = name_hash("nan")
         return keys

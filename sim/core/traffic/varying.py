@@ -132,7 +132,7 @@ class Diurnal(Arrivals):
     code = DIURNAL
 
     mean_per_s: float = needed("rate", "the rate over a whole period", above=0.0)
-    amplitude: float = needed("ratio", "swing around the mean, as a share of it", at_least=0.0, at_most=1.0)
+    amplitude: float = needed("ratio", "peak deviation, as a share of the mean rate", at_least=0.0, at_most=1.0)
     period_s: float = needed("duration", "how long a day is", above=0.0, example="1h")
     phase: float = setting("ratio", "where in the period time 0 lies", 0.0, at_least=0.0, at_most=1.0)
 

@@ -40,7 +40,7 @@ def _has_layers_of_retries(run: Run) -> bool:
 class Amplification(Measure):
     name = claim = label = "amplification"
     unit, better, limit = "count", "less", Parameter("number", at_least=0.0)
-    shared, whole_run_only = "services do not tell whose requests they get", True
+    shared, whole_run_only = "services do not count requests by traffic source", True
 
     def of_run(self, run: Run, seen: MeasureInput) -> float:
         return amplification(run)

@@ -18,7 +18,7 @@ EVENT = "lost_writes"
 class LostWrites(Measure):
     name, claim, label, heading = "lost_writes", "lost", "lost writes", "Lost"
     unit, better, place = "count", "less", 60
-    shared = "a database loses writes of all traffic"
+    shared = "lost writes are not counted by traffic source"
 
     def of_run(self, run: Run, seen: MeasureInput) -> float:
         return float(lost_writes(run, seen.span or (0.0, math.inf)))

@@ -65,7 +65,7 @@ class PendingTime(Measure):
         parts = [f"instances waited up to {self.text(estimate, spread=False)} for a node with room"]
         parts += [f"nodes added: {round(added, 1):g}"] if added else []
         left = next((waiting for run in seen.runs if (waiting := _pending_waits(run)[1])), {})
-        return "; ".join([*parts, *(f"{len(since)} of {name} had none at the end" for name, since in left.items())])
+        return "; ".join([*parts, *(f"{len(since)} of {name} had no node at the end" for name, since in left.items())])
 
 
 def _events_before_end(run: Run, event: str) -> list[journal.JournalEntry]:

@@ -15,7 +15,7 @@ from sim.engine.observed.pools import Steps, clients_calls
 from sim.model.balancing import POLICIES
 
 BY_COUNT = "fewest_connections"
-AT_THE_START = "For pools that open all at the start, write min_connections equal to max_connections"
+AT_THE_START = "For pools that open all connections at startup, write min_connections equal to max_connections"
 
 
 @dataclass(frozen=True, slots=True)
@@ -106,7 +106,7 @@ def _imbalance_hazards(service: Mapping[str, Any], clients: list[_Client]) -> It
     policies = [POLICIES.get(client.balance) for client in clients]
     is_counted = all(policy and BY_COUNT in (policy.name, policy.by_connection) for policy in policies)
     if count > 1 and not is_counted:
-        fact = f"Several of the {count:,} connections to {name} may meet at one instance"
+        fact = f"Several of the {count:,} connections to {name} may go to the same instance"
         yield Hazard("uneven", name, fact, f"balance: {BY_COUNT} spreads them evenly", _names(clients), count)
 
 

@@ -33,7 +33,9 @@ def calibrate_file(
     """
     loaded = scenario_of(scenario)
     if loaded.file is None or loaded.overrides:
-        raise DsimError(f"{loaded.name}: was changed after it was loaded; calibration edits the file, so change that")
+        raise DsimError(
+            f"{loaded.name}: was changed after it was loaded; calibration edits the file, so make changes there"
+        )
     given = [
         item for entry in load_tests for item in ([entry] if isinstance(entry, str | os.PathLike | Stage) else entry)
     ]

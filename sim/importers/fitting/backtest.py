@@ -59,7 +59,10 @@ class Backtest:
     def sentence(self) -> str:
         rates = write(self.quiet_per_s, "rate"), write(self.busy_per_s, "rate")
         figures = ", and ".join(prediction.text for prediction in self.predictions)
-        return f"Backtest: fitted to the quiet periods ({rates[0]}), the busiest ({rates[1]}) comes out with {figures}."
+        return (
+            f"Backtest: fitted to the quiet periods ({rates[0]}), "
+            f"the model predicts for the busiest ({rates[1]}): {figures}."
+        )
 
 
 def backtest_traces(

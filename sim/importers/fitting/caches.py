@@ -34,7 +34,7 @@ def warm_cache_questions(recording: Recording, described: SystemFacts) -> Iterat
         if callers:
             assumed = (
                 f"None of {int(reads.sum()):,} reads was followed by a write, so the scenario holds for a warm cache "
-                "only. Record while it is cold, or scale the work."
+                "only. Record with a cold cache, or scale the work."
             )
             path = "services", callers[0].name
             yield Assumption(math.inf, f"What does a miss of {cache} cost?", assumed, "cpu_scale: 250%", path)

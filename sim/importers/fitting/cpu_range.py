@@ -72,7 +72,7 @@ def _add_assumed_range(workload: ServiceWorkload, plan: CpuPlan, headroom: float
     """Add an assumed CPU share with its range, and return the pessimistic factor on the demand."""
     name, evidence = workload.part.name, workload.contention and workload.contention.evidence
     worst = evidence.fit(1).bound(2.5) if evidence and not workload.is_store and plan.share < 1.0 else 1.0
-    why = "assumed: nothing shows how much of it is CPU"
+    why = "assumed: the data does not show how much of the time is CPU time"
     plan.keys["cpu_share"] = Fact(percentage(plan.share), why, Basis.ASSUMED)
     pessimistic = percentage(worst) if plan.share < worst else None
     plan.unknowns["cpu_share"] = UncertainRange(

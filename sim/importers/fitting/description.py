@@ -176,7 +176,9 @@ def _add_recorded_load(system: SystemFacts, per_s: float, peak_per_s: float) -> 
     rates = {"rate": rate_text(per_s)}
     if math.isfinite(peak_per_s) and peak_per_s > 1.2 * per_s:
         rates["peak"] = rate_text(peak_per_s)
-    system.sections[("recorded",)] = Fact(rates, "results report how far they extrapolate from this", Basis.OBSERVED)
+    system.sections[("recorded",)] = Fact(
+        rates, "results state how far they extrapolate from this load", Basis.OBSERVED
+    )
 
 
 def _recording_warnings(recording: Recording, traffic: TracedTraffic) -> list[str]:

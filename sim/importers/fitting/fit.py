@@ -123,7 +123,7 @@ def fit_traces(
     """
     share, per_s = _parse_option("sampled", sampled, parse_share, 1.0), _parse_option("rate", rate, parse_rate, 1e7)
     if share is not None and per_s is not None:
-        raise DsimError("--sampled and --rate: both say how many requests there were; give one of them")
+        raise DsimError("--sampled and --rate: both say how many requests there were; give only one of them")
     locations = [
         location
         for argument in traces

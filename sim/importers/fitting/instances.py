@@ -56,7 +56,7 @@ def split_slow_instances(recording: Recording) -> None:
         moved, times = is_mine & np.isin(visits.instance, slow_ones), np.exp(slow.mean() - quick.mean())
         said = f"{len(slow_ones)} of {len(parts)} instances of {names[service]} took {times:.1f} times as long"
         if _retries_cross_groups(recording, moved, is_mine):
-            recording.notes.append(f"{said}. The scenario has their mean, since retries go from one to another.")
+            recording.notes.append(f"{said}. The scenario uses their mean, since retries move between instances.")
             continue
         for (endpoint,), part in group_rows(visits.endpoint, among=moved):
             visits.endpoint[part] = len(recording.endpoints)

@@ -194,7 +194,7 @@ class MetricsHandlerFitter:
             lost = call.errors * call.each if call.each < 1.0 else 1.0 - (1.0 - call.errors) ** call.each
             left = kept - lost if is_one else kept * (1.0 - lost)
             if errors is not None and 1.0 - left > 1.5 * errors + 1e-3:
-                why = "it fails more often than its caller"
+                why = "this call fails more often than its caller"
                 calls[number] = replace(
                     call, steps=[Commented(step.value | {"optional": True}, why) for step in call.steps]
                 )

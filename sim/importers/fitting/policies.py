@@ -130,7 +130,9 @@ def _infer_retry(recording: Recording, rows: np.ndarray, policy: InferredPolicy,
         policy.retry["on"] = on
     policy.why["retry"] = f"seen in {count_with_noun(len(waits_s[1]), 'call')}"
     if allowed > most:
-        policy.why["retry"] += f"; none needed more than {most} attempts, and {allowed} are assumed so that as few fail"
+        policy.why["retry"] += (
+            f"; none needed more than {most} attempts, and {allowed} are assumed to match the failure rate"
+        )
     elif not gave_up:
         policy.why["retry"] += "; more attempts may be allowed"
 

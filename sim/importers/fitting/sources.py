@@ -25,7 +25,7 @@ from sim.importers.monitoring.server import ADDRESS
 from sim.importers.telemetry.documents import STANDARD_INPUT, TRACE_FILE_NAME, first_bytes, standard_input
 from sim.importers.telemetry.protobuf import is_protobuf
 
-NEEDED = "must be traces, Compose files, manifests of Kubernetes, metrics of Prometheus, access logs, or load tests"
+NEEDED = "must be traces, Compose files, Kubernetes manifests, Prometheus metrics, access logs, or load tests"
 HEAD_BYTES = 1 << 16
 """Number of leading bytes from which a file's kind is detected."""
 IN_FOLDERS = re.compile(r"\.(ya?ml|prom|metrics|txt|log|csv|tsv|jtl|pb|binpb|proto)(\.|$)", re.IGNORECASE)

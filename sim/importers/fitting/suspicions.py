@@ -29,10 +29,10 @@ def likely_mismatch_cause(handlers: HandlerFitter, traffic: TracedTraffic, plan:
     if plan.utilization > 0.15 and plan.share:
         return f"The CPU demand of {service} is only assumed, and so is the wait for its CPU."
     if plan.utilization > 0.15:
-        return f"Requests compete for the CPU of {service}, and the real scheduler shares it less evenly than this one."
+        return f"Requests compete for the CPU of {service}, and the real scheduler is less fair than the simulated one."
     if handlers.called.get(number):
         return (
-            "Its calls may be slow together, as for large requests or during a stall, or depend on the caller; the "
+            "Its call latencies may be correlated (large requests, stalls) or depend on the caller; the "
             "simulation draws each independently."
         )
     return "Its requests may come in bursts, or have been slow for a part of the recording only."

@@ -90,7 +90,7 @@ def estimate_traffic(
     if rate_per_s is not None:
         length_s = length_s if length_s and len(rows) >= MIN_REQUESTS else len(rows) / rate_per_s
         weight, how = weight * rate_per_s * length_s / weight.sum(), f"by {by}"
-    tail = "they name a policy of tail sampling" if is_tail else _tail_sampling_evidence(visits.length_s[rows])
+    tail = "they name a tail-sampling policy" if is_tail else _tail_sampling_evidence(visits.length_s[rows])
     entries = []
     for (number,), part in group_rows(endpoint):
         if len(part) < 3 and len(rows) >= MIN_REQUESTS and recording.endpoints[number].role == "job":

@@ -118,7 +118,9 @@ class ScenarioWriter:
             for origin in _value_origins(value, (key,))
         )
         found = {
-            "unknowns": Commented(ranges, "what the data cannot decide; delete a line once you know", is_block=True)
+            "unknowns": Commented(
+                ranges, "values that the data does not determine; delete a line once known", is_block=True
+            )
         }
         return (found if ranges else {}) | {
             "origins": Commented(dict(sections), "how each value is known", is_block=True)

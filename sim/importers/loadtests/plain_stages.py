@@ -209,6 +209,6 @@ class _Columns:
             if p50_s:  # the mean is usually above the median, so only a clear difference is think time
                 think_s = think_time_s(users, requests_per_s, 1.1 * p50_s)
                 return think_s if think_s > 0.5 * p50_s else 0.0
-        note = "users are taken to send without a pause; add a column named think_s if they pause."
+        note = "users are assumed to have no think time; add a column named think_s if they do."
         self.notes += [] if note in self.notes else [note]
         return 0.0

@@ -113,7 +113,7 @@ class _ComposeReader:
                 count = sum(
                     broker.keys["instances"].value if "instances" in broker.keys else 1 for broker in (first, part)
                 )
-                first.keys["instances"] = Fact(count, f"{first.origin} and the brokers of its name")
+                first.keys["instances"] = Fact(count, f"{first.origin} and the similarly named brokers")
                 first.also += [part.name, *part.also]
                 names[self.known.parts.pop(part.name).name] = first.name
         return names
@@ -245,7 +245,9 @@ class _ComposeReader:
                 )
                 part.keys["liveness_probe"] = Fact(probe, why)
             else:
-                part.remarks.append(f"its health check every {probe['period']} restarts nothing: only a Swarm would")
+                part.remarks.append(
+                    f"its health check every {probe['period']} triggers no restart: only Docker Swarm restarts"
+                )
         update = service.map("deploy", "update_config")
         if step := (self._count(update, "parallelism") or 1) if update else 0:
             surge, unavailable = (step, 0) if update.text("order") == "start-first" else (0, step)

@@ -63,7 +63,7 @@ def _label_warnings(rows: Rows, known: SystemFacts) -> Iterator[str]:
         yield f"{row.where}: the label {key} is not read. If it names the service, call it {intended_label(key)}."
     if "" in known.parts and len(known.parts) > 1:
         why = known.parts[""].origin
-        yield f"{why} has series that name no service. They became one more; give them a label such as service or job."
+        yield f"{why} has series that name no service. They form an extra service; add a service or job label."
     mixed = []
     for name, own in _group_by(rows, _callee_name).items():
         spaces = sorted({families.first_label(row.labels, families.NAMESPACE) for row in own if row.amount} - {""})

@@ -67,7 +67,7 @@ class MonitoringReader:
             self.logs.add(file, where)
         elif _LIKE_A_LOG.search(f"{file.name}\n{head[:2000]}") and not (is_yaml or _OTHER_FORMATS.search(head)):
             raise DsimError(
-                f"{where}: has no line of an access log that dsim knows; must be nginx's combined, that of "
+                f"{where}: has no access log line in a known format; must be nginx's combined format, that of "
                 "ingress-nginx, Envoy or Istio, or HAProxy's option httplog"
             )
         else:
@@ -115,5 +115,5 @@ def _is_log(lines: list[str]) -> bool:
 def _no_requests_message(scrape: Scrape) -> str:
     names = list(dict.fromkeys(series.name for series in scrape.series))
     if any((metric := classify_metric(name)) and metric.kind != "cpu" for name in names):
-        return f"{scrape.where}: counted no request; must have counts above 0 that rise, in …_count or …_total"
+        return f"{scrape.where}: counted no request; must have increasing counters above 0, in …_count or …_total"
     return f"{scrape.where}: has {'only ' + listed(first_few(names, 3)) if names else 'no series'}; {NEEDED}"

@@ -14,10 +14,10 @@ from sim.model.balancing.shared import WEIGHTS, CountsOutstanding, fewest_outsta
 
 MIN_WEIGHT_SHARE = 0.1
 """Minimum share of its weight that a new server gets during slow start (`min_weight_percent`)."""
-AGGRESSION = "above 1, a new server gets its share sooner; below 1, later"
+AGGRESSION = "slow-start curve: above 1, a new server reaches its full weight sooner; below 1, later"
 SLOW_START = {
     "slow_start": Parameter(
-        "duration", "time in which a new server's weight grows", default=0.0, above=0.0, words={"none": 0.0}
+        "duration", "ramp-up time of a new server's weight", default=0.0, above=0.0, words={"none": 0.0}
     ),
     "aggression": Parameter("number", AGGRESSION, default=1.0, above=0.0, needs="slow_start"),
 }
@@ -106,7 +106,7 @@ class EnvoyLeastRequest(CountsOutstanding):
     parameters = {
         "choices": Parameter("integer", "servers compared", default=2, at_least=2, words={"all": 0}),
         "weights": WEIGHTS,
-        "bias": Parameter("number", "exponent of the active requests, if weights differ", default=1.0, at_least=0),
+        "bias": Parameter("number", "exponent on active requests, if weights differ", default=1.0, at_least=0),
         **SLOW_START,
     }
     client_state = EDF_CLIENT_FIELDS

@@ -12,7 +12,7 @@ MAX_WEIGHT = 256
 SLOW_START = {
     "slow_start": Parameter(
         "duration",
-        "time in which the weight of a server that returns grows (`slowstart`)",
+        "ramp-up time of a recovered server's weight (`slowstart`)",
         default=0.0,
         above=0.0,
         words={"none": 0.0},

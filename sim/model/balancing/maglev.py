@@ -45,7 +45,11 @@ class Maglev(HashPolicy):
     also = ("consistent hash", "consistent hashing")
     parameters = {
         "table_size": Parameter(
-            "integer", "entries of the table, or the next prime number", 65_537, at_least=2, at_most=5_000_011
+            "integer",
+            "the size of the lookup table, or the next prime number above it",
+            65_537,
+            at_least=2,
+            at_most=5_000_011,
         ),
         **HashPolicy.parameters,
     }

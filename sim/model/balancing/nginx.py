@@ -47,7 +47,7 @@ class NginxRoundRobin(CountsOutstanding):
     name = "nginx_round_robin"
     parameters = {
         "weights": WEIGHTS,
-        "max_fails": Parameter("integer", "failures until a server pauses; 0: it never does", default=1, at_least=0),
+        "max_fails": Parameter("integer", "failures that mark a server down; 0: never", default=1, at_least=0),
         "fail_timeout": Parameter("duration", "how long the pause lasts", default=10.0, at_least=0.0),
         "on": Parameter("outcomes", "what counts as a failure", default=("timeout", "refused", "reset")),
     }

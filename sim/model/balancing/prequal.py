@@ -33,7 +33,9 @@ class Prequal(Policy):
         "pool": Parameter("integer", "probe responses that a client keeps", default=16, at_least=2, at_most=64),
         "age": Parameter("duration", "age at which a probe response is dropped", default=1.0, above=0),
         "evict": Parameter("integer", "probe responses that each request removes", default=1, at_least=0, at_most=64),
-        "hot": Parameter("ratio", "quantile of requests at a server above which it is hot", default=0.84, at_most=1.0),
+        "hot": Parameter(
+            "ratio", "quantile of in-flight requests at a server that marks it hot", default=0.84, at_most=1.0
+        ),
         "reuse": Parameter("ratio", "higher values reuse a probe response for more requests", default=1.0, at_least=0),
     }
     client_state = {"size": "i8", "entries": "64i8", "uses": "f8", "evicted": "i8"}

@@ -88,15 +88,25 @@ class Resilience4j(CircuitBreaker):
 
     name = "resilience4j@2.4"
     parameters = {
-        "failures": Parameter("percentage", "share of failed calls that opens it", default=0.5, above=0.0, at_most=1.0),
-        "slow_calls": Parameter("percentage", "share of slow calls that opens it", default=1.0, above=0.0, at_most=1.0),
-        "slow_after": Parameter("duration", "a call that takes longer is slow", default=60.0, above=0.0),
+        "failures": Parameter("percentage", "failure rate that opens the breaker", default=0.5, above=0.0, at_most=1.0),
+        "slow_calls": Parameter(
+            "percentage", "slow-call rate that opens the breaker", default=1.0, above=0.0, at_most=1.0
+        ),
+        "slow_after": Parameter(
+            "duration", "a call that takes longer than this counts as slow", default=60.0, above=0.0
+        ),
         "window": Parameter("integer", "size of the sliding window, in calls", default=100, at_least=1, at_most=SLOTS),
         "seconds": Parameter(
-            "integer", "size of a time-based window instead, if above 0", default=0, at_least=0, at_most=SLOTS
+            "integer",
+            "if above 0, the size of a time-based window to use instead",
+            default=0,
+            at_least=0,
+            at_most=SLOTS,
         ),
-        "minimum": Parameter("integer", "minimum calls in the window before it can open", default=100, at_least=1),
-        "open_for": Parameter("duration", "time for which it rejects all calls", default=60.0, above=0.0),
+        "minimum": Parameter(
+            "integer", "minimum calls in the window before the breaker can open", default=100, at_least=1
+        ),
+        "open_for": Parameter("duration", "how long the open breaker rejects all calls", default=60.0, above=0.0),
         "trials": Parameter("integer", "calls permitted while it is half-open", default=10, at_least=1, at_most=SLOTS),
         "trials_for": Parameter("duration", "maximum time in the half-open state", 0.0, above=0.0, words={"none": 0.0}),
     }
@@ -119,7 +129,7 @@ class Resilience4j(CircuitBreaker):
         if given.get("seconds") or minimum <= window:
             return ""
         text = f"got minimum: {minimum} with window: {window}; a window of {window} calls never holds {minimum}"
-        return f"{text}, so it could never open; write minimum: {window}, or a larger window"
+        return f"{text}, so the breaker could never open; write minimum: {window}, or a larger window"
 
     def admit(client, now):
         expire_half_open(client, now)

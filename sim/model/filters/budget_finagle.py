@@ -53,7 +53,7 @@ class FinagleBudget(Filter):
         "share": Parameter("percentage", "retries, as a share of the calls", default=0.2, at_least=0.0, at_most=10.0),
         "a_second": Parameter("integer", "retries per second that are always allowed", default=10, at_least=0),
         "live_for": Parameter(
-            "duration", "how long a deposit stays in the bucket", default=10.0, at_least=1.0, at_most=60.0
+            "duration", "how long a call counts towards the retry budget", default=10.0, at_least=1.0, at_most=60.0
         ),
     }
     client_state = {"newest": "i8", "paid": f"{SLICES}i8"}

@@ -25,7 +25,7 @@ class EjectionFilter(Filter):
             text = f"got longest: {format_duration(longest)} with out_for: {format_duration(out_for)}"
             return f"{text}; longest must be at least out_for"
         if given.get("share") == 0.0 and not given.get("at_least_one"):
-            return "got share: 0%, with which it can never eject a server; write a higher share, or eject: none"
+            return "got share: 0%, so it can never eject a server; write a higher share, or eject: none"
         return ""
 
     client_state: ClassVar[dict[str, str]] = {

@@ -30,7 +30,7 @@ class EnvoyLimits(Filter):
     parameters = {
         "connections": Parameter("integer", "maximum connections", default=1024, at_least=1),
         "streams": Parameter(
-            "integer", "requests that a connection carries at one time; more than 1 with HTTP/2", default=1, at_least=1
+            "integer", "concurrent requests that a connection carries; more than 1 with HTTP/2", default=1, at_least=1
         ),
         "pending": Parameter("integer", "maximum requests that wait for a connection", default=1024, at_least=0),
         "requests": Parameter("integer", "maximum requests in flight", default=1024, at_least=1),

@@ -48,18 +48,22 @@ class FinagleFailureAccrual(EjectionFilter):
 
     name = "finagle"
     parameters = {
-        "failures": Parameter("integer", "failures in a row that make a server dead", default=5, at_least=1),
+        "failures": Parameter("integer", "consecutive failures that mark a server dead", default=5, at_least=1),
         "successes": Parameter(
             "percentage",
-            "a server with a smaller share of successes is dead too",
+            "success rate below which a server is also marked dead",
             default=0.8,
             at_least=0.0,
             at_most=1.0,
         ),
-        "window": Parameter("duration", "time over which this share is averaged", default=30.0, above=0.0),
-        "minimum": Parameter("integer", "requests in this time before the share counts", default=5, at_least=0),
-        "out_for": Parameter("duration", "for how long it is dead; grows with each time", default=5.0, above=0.0),
-        "longest": Parameter("duration", "longest time for which it is dead", default=300.0, above=0.0),
+        "window": Parameter("duration", "window over which the success rate is averaged", default=30.0, above=0.0),
+        "minimum": Parameter(
+            "integer", "minimum requests in the window to use the success rate", default=5, at_least=0
+        ),
+        "out_for": Parameter(
+            "duration", "how long a server is marked dead; grows on each repeat", default=5.0, above=0.0
+        ),
+        "longest": Parameter("duration", "maximum time for which a server is marked dead", default=300.0, above=0.0),
     }
     server_state = EjectionFilter.server_state | {
         "rare": "i8",  # times that it was dead for too few successes

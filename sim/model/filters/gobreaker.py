@@ -42,9 +42,9 @@ class Gobreaker(CircuitBreaker):
     name = "gobreaker@2.4"
     parameters = {
         "failures": Parameter(
-            "integer", "consecutive failures that it tolerates; one more opens it", default=5, at_least=0
+            "integer", "consecutive failures tolerated; one more opens the breaker", default=5, at_least=0
         ),
-        "open_for": Parameter("duration", "time for which it rejects all calls", default=60.0, above=0.0),
+        "open_for": Parameter("duration", "how long the open breaker rejects all calls", default=60.0, above=0.0),
         "trials": Parameter("integer", "calls permitted while half-open; all must succeed", 1, at_least=1),
     }
     client_state = CircuitBreaker.client_state | {

@@ -41,7 +41,12 @@ class HAProxyMaxconn(Filter):
     parameters = {
         "maxconn": Parameter("integer", "maximum concurrent requests per server", at_least=1, example="100"),
         "minconn": Parameter(
-            "integer", "the limit while the proxy has few requests", 0, at_least=1, words={"none": 0}, needs="fullconn"
+            "integer",
+            "the per-server limit when the proxy is lightly loaded",
+            0,
+            at_least=1,
+            words={"none": 0},
+            needs="fullconn",
         ),
         "fullconn": Parameter(
             "integer",
@@ -53,7 +58,7 @@ class HAProxyMaxconn(Filter):
         ),
         "wait": Parameter(
             "duration",
-            "longest wait, after which a request fails (`timeout queue`); connect_timeout: as the transport's",
+            "queue wait after which a request fails (`timeout queue`); connect_timeout: use the transport's value",
             AS_CONNECT,
             above=0.0,
             words={"none": FOR_EVER, "connect_timeout": AS_CONNECT},

@@ -36,11 +36,14 @@ class Hedge(Filter):
     hedges = True
     parameters = {
         "after": Parameter(
-            "delay", "wait for an answer before the next copy; p98: as long as 98 % of them take", 0.5, at_least=0.0
+            "delay",
+            "how long to wait for an answer before hedging; p98: as long as 98 % of them take",
+            0.5,
+            at_least=0.0,
         ),
         "attempts": Parameter("integer", "maximum attempts, including the first", default=4, at_least=2, at_most=5),
-        "on": Parameter("failures", "failures that send the next copy at once", default=RETRIED),
-        "budget": Parameter("budget", "how many copies the client may send", default=(), words={"none": ()}),
+        "on": Parameter("failures", "failures that trigger the next hedged request immediately", default=RETRIED),
+        "budget": Parameter("budget", "how many hedged requests the client may send", default=(), words={"none": ()}),
     }
     client_state = {
         "measured": "f8",  # s; 0: not known yet

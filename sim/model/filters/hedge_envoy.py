@@ -34,7 +34,7 @@ class EnvoyHedge(Filter):
     excludes = "retry"
     hedges = True
     parameters = {
-        "after": Parameter("duration", "time without an answer before the next (`per_try_timeout`)", above=0.0),
+        "after": Parameter("duration", "delay before the next hedged attempt (`per_try_timeout`)", above=0.0),
         "attempts": Parameter("integer", "maximum attempts, including the first", default=2, at_least=2, at_most=1000),
         "on": Parameter(
             "failures", "failures that are retried", default=("error", "timeout", "refused", "reset", "shed")

@@ -60,11 +60,13 @@ class Hystrix(CircuitBreaker):
 
     name = "hystrix@1.5"
     parameters = {
-        "failures": Parameter("percentage", "share of failed calls that opens it", default=0.5, above=0.0, at_most=1.0),
+        "failures": Parameter("percentage", "failure rate that opens the breaker", default=0.5, above=0.0, at_most=1.0),
         "window": Parameter("duration", "length of the sliding window", 10.0, above=0.0, at_most=60.0),
         "every": Parameter("duration", "interval between health snapshots", default=0.5, at_least=0.1, at_most=60.0),
-        "minimum": Parameter("integer", "minimum calls in the window before it can open", default=20, at_least=0),
-        "open_for": Parameter("duration", "time for which it rejects all calls", default=5.0, at_least=0.0),
+        "minimum": Parameter(
+            "integer", "minimum calls in the window before the breaker can open", default=20, at_least=0
+        ),
+        "open_for": Parameter("duration", "how long the open breaker rejects all calls", default=5.0, at_least=0.0),
     }
     client_state = CircuitBreaker.client_state | {
         "open_until": "f8",

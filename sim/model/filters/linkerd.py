@@ -27,10 +27,12 @@ class LinkerdFailureAccrual(EjectionFilter):
     name = "linkerd"
     parameters = {
         "failures": Parameter("integer", "consecutive failures that eject a server", default=7, at_least=1),
-        "out_for": Parameter("duration", "how long it is out; doubles with each failed trial", default=1.0, above=0.0),
-        "longest": Parameter("duration", "longest time for which it is out", default=60.0, above=0.0),
+        "out_for": Parameter(
+            "duration", "how long a server is ejected; doubles with each failed probe", default=1.0, above=0.0
+        ),
+        "longest": Parameter("duration", "maximum ejection time of a server", default=60.0, above=0.0),
         "jitter": Parameter(
-            "ratio", "random addition, as a share of the ejection time", default=0.5, at_least=0, at_most=100
+            "ratio", "random jitter, as a share of the ejection time", default=0.5, at_least=0, at_most=100
         ),
     }
 

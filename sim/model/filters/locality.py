@@ -59,11 +59,14 @@ class EnvoyPriorityLevels(Filter):
     name, stage = "envoy", "locality"
     parameters = {
         "overprovisioning": Parameter(
-            "number", "how many times its healthy share a level can carry", default=1.4, at_least=1.0
+            "number",
+            "overprovisioning factor: multiplies the healthy share of a priority level",
+            default=1.4,
+            at_least=1.0,
         ),
         "panic": Parameter(
             "percentage",
-            "healthy share below which it uses dead servers too",
+            "panic threshold: healthy share below which unhealthy servers get calls too",
             default=0.5,
             at_least=0.0,
             at_most=1.0,

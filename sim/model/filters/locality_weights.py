@@ -27,10 +27,14 @@ class EnvoyWeighted(Filter):
             "list[ratio]", "weight of each zone, in the order of the service's instances", above=0, example="[3, 1]"
         ),
         "overprovisioning": Parameter(
-            "number", "how many times its healthy share a zone can carry", default=1.4, at_least=1.0
+            "number", "overprovisioning factor: multiplies the healthy share of a zone", default=1.4, at_least=1.0
         ),
         "panic": Parameter(
-            "percentage", "healthy share below which it uses dead servers too", default=0.5, at_least=0.0, at_most=1.0
+            "percentage",
+            "panic threshold: healthy share below which unhealthy servers get calls too",
+            default=0.5,
+            at_least=0.0,
+            at_most=1.0,
         ),
     }
     client_state = {

@@ -22,11 +22,13 @@ OUTLIER_PARAMETERS = {
         default=1.9,
         at_least=0.0,
     ),
-    "servers": Parameter("integer", "servers with enough `requests` that this comparison needs", default=5, at_least=1),
+    "servers": Parameter(
+        "integer", "minimum servers with enough `requests` to compare success rates", default=5, at_least=1
+    ),
     "requests": Parameter("integer", "minimum requests to a server since the last sweep", default=100, at_least=1),
     "failures": Parameter(
         "percentage",
-        "a server with a larger share of failures is ejected too",
+        "failure rate above which a server is also ejected",
         default=0.0,
         above=0.0,
         at_most=1.0,

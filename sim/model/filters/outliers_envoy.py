@@ -88,7 +88,11 @@ class EnvoyOutlierDetection(OutlierDetection):
         "jitter": Parameter("duration", "maximum random addition to the ejection time", default=0.0, at_least=0.0),
         "at_least_one": Parameter("flag", "always allow one server to be ejected", default=False),
         "panic": Parameter(
-            "percentage", "healthy share below which it uses all servers", default=0.5, at_least=0.0, at_most=1.0
+            "percentage",
+            "panic threshold: healthy share below which all servers get calls",
+            default=0.5,
+            at_least=0.0,
+            at_most=1.0,
         ),
     }
 

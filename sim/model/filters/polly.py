@@ -59,10 +59,14 @@ class PollyBreaker(CircuitBreaker):
 
     name = "polly@8.7"
     parameters = {
-        "failures": Parameter("percentage", "share of failed calls that opens it", default=0.1, above=0.0, at_most=1.0),
+        "failures": Parameter("percentage", "failure rate that opens the breaker", default=0.1, above=0.0, at_most=1.0),
         "window": Parameter("duration", "length of the sliding window", 30.0, at_least=0.5, at_most=86400.0),
-        "minimum": Parameter("integer", "minimum calls in the window before it can open", default=100, at_least=2),
-        "open_for": Parameter("duration", "time for which it rejects all calls", 5.0, at_least=0.5, at_most=86400.0),
+        "minimum": Parameter(
+            "integer", "minimum calls in the window before the breaker can open", default=100, at_least=2
+        ),
+        "open_for": Parameter(
+            "duration", "how long the open breaker rejects all calls", 5.0, at_least=0.5, at_most=86400.0
+        ),
     }
     client_state = CircuitBreaker.client_state | {
         "open_until": "f8",

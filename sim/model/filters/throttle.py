@@ -46,7 +46,7 @@ class AdaptiveThrottle(Filter):
     name, stage = "adaptive_throttle", "limit"
     is_shared = True
     parameters = {
-        "k": Parameter("number", "requests that it sends for each that is accepted", default=2.0, at_least=1.0),
+        "k": Parameter("number", "requests that the client may send per accepted request", default=2.0, at_least=1.0),
         "window": Parameter("duration", "length of the sliding window", default=120.0, above=0.0),
         "on": Parameter(
             "outcomes",

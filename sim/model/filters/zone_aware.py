@@ -25,7 +25,11 @@ class ZoneAware(Filter):
     parameters = {
         "servers": Parameter("integer", "minimum number of healthy servers", default=6, at_least=1),
         "panic": Parameter(
-            "percentage", "healthy share below which it uses dead servers too", default=0.5, at_least=0.0, at_most=1.0
+            "percentage",
+            "panic threshold: healthy share below which unhealthy servers get calls too",
+            default=0.5,
+            at_least=0.0,
+            at_most=1.0,
         ),
     }
     client_state = {

@@ -193,7 +193,7 @@ def _similar_names(given: str, names: Sequence[str], most: int, least: float) ->
 def unknown(kind: str, given: str, known: Iterable[str], otherwise: str = "") -> str:
     """Return the error message for an unknown name, with the known names and a suggestion."""
     if isinstance(known, Mapping) and len(found := matching_names(given, aliases_of(known))) > 1:
-        return f"got {show(given)}, which several systems have, each in its own way; write {listed(found, 'or')}"
+        return f"got {show(given)}, which several systems implement differently; write {listed(found, 'or')}"
     names = sorted(known)
     one_of = "one of " if len(names) > 1 else ""
     hint = suggestion(given, names) or (f"; {otherwise}" if otherwise else "")

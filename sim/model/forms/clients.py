@@ -36,7 +36,7 @@ def _read_health(rule: Parameter, value: Any, folder: Path | None) -> HealthChec
     if isinstance(value, Mapping) and (keys := [key for key in value if key in HealthCheck.parameters]):
         example = f"{{{next(iter(HealthCheck.versions))}: {{{keys[0]}: {show(value[keys[0]])}}}}}"
         raise MistakeError(f"got settings without the name of a health check; write e.g. {example}")
-    return read_named(value, "none, or one system that probes, such as haproxy@2.6", _read_health_check)
+    return read_named(value, "none, or one kind of health check, such as haproxy@2.6", _read_health_check)
 
 
 def _read_health_check(name: str, given: Mapping[str, Any]) -> HealthCheck:
@@ -47,7 +47,9 @@ def _read_health_check(name: str, given: Mapping[str, Any]) -> HealthCheck:
     for key in ("fast_interval", "down_interval"):
         if name not in HAS_VARIABLE_INTERVAL and key in given:
             with inside(key):
-                raise MistakeError(f"got {show(given[key])}, but {name} has one interval for all; write interval: 2s")
+                raise MistakeError(
+                    f"got {show(given[key])}, but {name} has a single probe interval; write interval: 2s"
+                )
     return HealthCheck.made(name, values, system=name)
 
 

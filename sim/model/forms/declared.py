@@ -116,7 +116,7 @@ def _find_percentiles(value: Any) -> Mapping[str, Any] | None:
         return None
     if mean := next((key for key in value if normalize_name(str(key)) in ("mean", "avg", "average")), None):
         raise MistakeError(
-            f"got {mean} beside percentiles, from which the mean follows; write p50 instead, or remove it"
+            f"got {mean} together with percentiles, which determine the mean; write p50 instead, or remove it"
         )
     return value
 

@@ -65,7 +65,7 @@ class EndsForm(Form):
         yield from super().problems()
         pair, given = getattr(self, self.both), [key for key in self.given if key in (self.both, "from", "to")]
         if set(given) not in ({self.both}, {"from", "to"}):
-            ways = f"{self.both}: [a, b] for both ways, or from: a and to: b for one way"
+            ways = f"{self.both}: [a, b] for both directions, or from: a and to: b for one direction"
             yield InputProblem((), f"got {listed(given) or f'no {self.ends_are}'}; must have {ways}")
         if pair is not None and len(pair) != 2:
             text = f"got {listed(pair)}; must be two {self.ends_are}; write e.g. {self.both}: [a, b]"

@@ -84,7 +84,7 @@ def read_parameters(
             found.append(InputProblem((name,), f"unknown key {show(name)}; allowed here: {allowed}{hint}"))
             continue
         if (needs := parameters[name].needs) and needs not in given:
-            text = f"there is no {needs}; add it, or remove this"
+            text = f"there is no {needs}; add it, or remove this key"
             found.append(InputProblem((name,), text, is_idle=True))
         try:
             values[name] = read_value(parameters[name], value, folder)
@@ -338,7 +338,7 @@ def _read_word(rule: Parameter, value: Any, folder: Path | None) -> Any:
 
 def _read_name(rule: Parameter, value: Any, folder: Path | None) -> str:
     if not isinstance(value, str):
-        raise MistakeError(f"got {show(value)}; must be a name that has a letter")
+        raise MistakeError(f"got {show(value)}; must be a name with at least one letter")
     if (near := as_identifier(value)) != value or not value:
         text = f"got {show(value)}; must be a name of at most 64 letters, digits, - and _ that has a letter"
         raise MistakeError(text + (f"; write e.g. {near}" if near and len(value) <= 64 else ""))

@@ -59,7 +59,7 @@ DEFAULT_BALANCE = "round_robin"
 BACKOFF = {key: Retry.parameters[key] for key in ("initial", "factor", "max", "jitter")}
 RETRY = {
     "attempts": replace(Retry.parameters["attempts"], also=("max attempts", "tries")),
-    "backoff": Parameter("backoff", "how long it waits before each retry", item=BACKOFF),
+    "backoff": Parameter("backoff", "the delay before each retry", item=BACKOFF),
     "on": replace(Retry.parameters["on"], also=("retry on",)),
     "server": Retry.parameters["server"],
     "budget": Parameter("budget", "how many retries the client may make", words={"none": ()}),
@@ -177,12 +177,12 @@ NOUNS = {"eject": "server ejection", "stick": "kind of sticky session"}
 """Nouns used in error messages for stages whose key is a verb."""
 MEANINGS = {
     "cache": "caches responses, so that calls need not be made",
-    "hedge": "sends copies of a slow request; not together with `retry`",
+    "hedge": "sends copies of a slow request; cannot be combined with `retry`",
     "breaker": "fails calls at once after too many have failed",
     "eject": "ejects individual servers that fail",
     "locality": "prefers instances that are near",
     "subset": "the caller uses only some of the instances",
-    "stick": "requests with the same `key` stay at one instance",
+    "stick": "routes requests with the same `key` to the same instance",
     "limit": "limits the caller's concurrency or request rate",
 }
 """Description of each filter stage's key, for editors and the reference."""
@@ -264,7 +264,7 @@ class MirrorForm(Form):
     shape = "a mapping such as {to: next_api, share: 10%}"
 
     to: Reference = require("the endpoint that gets the copies", "next_api")
-    share: Probability = declare("the share of calls that are copied", "10%", "100%")
+    share: Probability = declare("the share of calls that are copied to the mirror", "10%", "100%")
 
 
 def _read_mirror(value: Any, info: ValidationInfo) -> MirrorForm | None:
@@ -293,7 +293,7 @@ class CallPolicyForm(create_model("StagesForm", __base__=Form, **{stage: _stage_
     timeout: TimeoutField = declare("the timeout of each attempt", "250ms")
     deadline: TimeoutField = declare("the time limit of the whole call, including all nested calls", "1s")
     on_timeout: Annotated[str | None, *choice_field("abandon", "cancel")] = declare(
-        "what follows a timeout or a passed deadline", "cancel", left_out="`abandon`"
+        "what happens to a call after its timeout or deadline", "cancel", left_out="`abandon`"
     )
     retry: RetryField = declare("repeats attempts that failed", "{attempts: 3}")
     transport: TransportField | None = declare("how messages travel", "tcp", left_out="the network's")

@@ -81,7 +81,7 @@ def read_step(value: Any, info: ValidationInfo) -> StepForm:
             raise MistakeError(f"the step {key} is not supported yet; must be one of {listed(kinds, 'or')}; remove it")
         raise MistakeError(unknown("step", key, kinds, "write e.g. {cpu: 5ms}"))
     if len(named) > 1:
-        raise MistakeError(f"got {listed(named)} in one step; must be one kind a step; put a - in front of each")
+        raise MistakeError(f"got {listed(named)} in one step; must be one kind per step; put a - in front of each")
     form = STEP_FORMS[named[0]]
     if form.is_handler:
         example = f"endpoints: {{read: {{{named[0]}: {example_of(form, named[0])}}}}}"

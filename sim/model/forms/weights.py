@@ -41,7 +41,7 @@ def shares(weights: Sequence[Weight]) -> tuple[float, ...]:
     total = math.fsum(weight.value for weight in weights)
     percentages = sum(weight.is_percentage for weight in weights)
     if 0 < percentages < len(weights):
-        raise MistakeError("got percentages and plain numbers side by side; must be all of one kind")
+        raise MistakeError("got a mix of percentages and plain numbers; must be all of one kind")
     if percentages and abs(total - 1) > SUM_TOLERANCE:
         text = format_share(total, 6)
         hint = f"give the remaining {format_share(1 - total, 4)} to one of them" if total < 1 else "lower some of them"

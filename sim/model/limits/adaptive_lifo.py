@@ -19,7 +19,7 @@ class AdaptiveLifo(Limit):
 
     name = "adaptive_lifo"
     parameters = {
-        "threshold": Parameter("integer", "queue length at which it switches to LIFO", default=10, at_least=1)
+        "threshold": Parameter("integer", "queue length at which the queue switches to LIFO", default=10, at_least=1)
     }
 
     def next(client, waiting):

@@ -21,7 +21,7 @@ class AIMD(Limit):
         "min": Parameter("integer", "smallest limit", default=20, at_least=1),
         "max": Parameter("integer", "largest limit", default=200, at_least=1),
         "backoff": Parameter("ratio", "the factor by which the limit shrinks", default=0.9, at_least=0.5, at_most=0.99),
-        "timeout": Parameter("duration", "a slower request makes the limit shrink", default=5.0, above=0.0),
+        "timeout": Parameter("duration", "latency above which a request shrinks the limit", default=5.0, above=0.0),
         "window": WINDOW,
     }
     rising = ("min", "limit", "max")

@@ -51,7 +51,7 @@ class FairQueues(Limit):
     parameters = {
         "queues": Parameter("integer", "the number of queues", default=64, at_least=1, at_most=MAX_QUEUES),
         "hand": Parameter("integer", "queues that each client may use", default=8, at_least=1, at_most=MAX_HAND_SIZE),
-        "length": Parameter("integer", "waiting requests in a queue at most", default=50, at_least=1),
+        "length": Parameter("integer", "maximum waiting requests in a queue", default=50, at_least=1),
         "by_key": Parameter("flag", "treat each request key as a client", default=False),
     }
     client_state = {

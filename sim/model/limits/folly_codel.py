@@ -32,7 +32,9 @@ class FollyCoDel(Limit):
     name = "folly_codel"
     parameters = {
         "target": Parameter("duration", "acceptable wait", default=0.005, above=0.0),
-        "interval": Parameter("duration", "time over which the shortest wait is taken", default=0.1, above=0.0),
+        "interval": Parameter(
+            "duration", "window over which the minimum queue delay is measured", default=0.1, above=0.0
+        ),
     }
     client_state = {
         "ends": "f8",  # time at which the present interval ends

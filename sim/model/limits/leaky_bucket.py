@@ -27,11 +27,13 @@ class LeakyBucket(Limit):
 
     name = "leaky_bucket"
     parameters = {
-        "rate": Parameter("rate", "requests a second that it lets through", at_least=0.001, example="100/s"),
+        "rate": Parameter(
+            "rate", "the limiter's rate: requests a second that it lets through", at_least=0.001, example="100/s"
+        ),
         "burst": Parameter("integer", "requests above the rate that it does not refuse", default=0, at_least=0),
         "at_once": Parameter(
             "integer",
-            "how many of these do not wait (delay=, nodelay)",
+            "how many burst requests do not wait (delay=, nodelay)",
             0,
             at_least=0,
             words={"all": ALL},

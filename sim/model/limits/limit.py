@@ -107,5 +107,7 @@ def bounded(concurrency: Concurrency, limits: Iterable[Use]) -> Concurrency:
 def register(kind: type[Limit]) -> type[Limit]:
     """Register a limit under its name. Raise PluginError if the class is invalid."""
     if kind.rank and kind.next:
-        raise PluginError(f"limit {kind.__name__}: has both rank and next, which both choose; remove one of them")
+        raise PluginError(
+            f"limit {kind.__name__}: has both rank and next, which both pick a request; remove one of them"
+        )
     return register_hooked(kind, LIMITS)

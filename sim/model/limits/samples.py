@@ -12,7 +12,7 @@ MIN_SAMPLES = 10
 LIMIT = Parameter("integer", "the initial limit", default=20, at_least=1)
 WINDOW = Parameter(
     "duration",
-    "time over which it averages; none: it decides by each single request",
+    "window over which samples are averaged; none: update the limit after each request",
     0.0,
     above=0.0,
     words={"none": 0.0},

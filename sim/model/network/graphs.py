@@ -97,10 +97,10 @@ def check_simple(graph: nx.Graph) -> None:
     if graph.is_multigraph():
         for a, b, _ in graph.edges(keys=True):
             if graph.number_of_edges(a, b) > 1:
-                raise GraphError(f"the edge from {a} to {b} is there {graph.number_of_edges(a, b)} times; keep one")
+                raise GraphError(f"the edge from {a} to {b} appears {graph.number_of_edges(a, b)} times; keep one")
     loop = next((a for a, b in graph.edges() if a == b), None)
     if loop is not None:
-        raise GraphError(f"an edge leads from {loop} to itself; remove it: what stays at a vertex takes no time")
+        raise GraphError(f"an edge leads from {loop} to itself; remove it: messages within a vertex have no latency")
 
 
 def edges_of(graph: nx.Graph) -> Iterator[tuple[str, str, dict[str, Any]]]:

@@ -46,9 +46,7 @@ class Cached(Step):
     def demand(self, to: DemandCollector, reached: float) -> None:
         store, called, missed = self.ask.service, ".".join(self.call.callee), to.missed(self.call)
         if missed == 1.0:
-            to.note(
-                f"how often {store} has the answer of {called} is not known; all calls are counted as if it never had"
-            )
+            to.note(f"the hit ratio of {store} for {called} is not known; all calls are counted as misses")
         to.steps((self.ask, self.call), reached)
         to.steps((self.keep,), reached * missed)
 

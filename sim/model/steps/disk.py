@@ -61,7 +61,7 @@ class OperationForm(Form):
     def problems(self) -> Iterator[InputProblem]:
         if self.bytes is None and not self.sync:
             yield InputProblem(
-                (), "nothing is done; must have bytes, or sync: true; write e.g. {bytes: 4kB, sync: true}"
+                (), "the step does nothing; must have bytes, or sync: true; write e.g. {bytes: 4kB, sync: true}"
             )
 
 

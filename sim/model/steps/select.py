@@ -28,9 +28,7 @@ class SelectingForm(Form):
 
     def problems(self) -> Iterator[InputProblem]:
         if len(self.send) == 1 and self.timeout is None and self.else_ is None:
-            text = (
-                "got one channel and nothing else to do, which is the step send; must have timeout:, else: or several"
-            )
+            text = "got one channel and no alternative, which is just a send step; must have timeout:, else: or several"
             yield InputProblem((), f"{text}; write {{send: {self.send[0]}}}")
 
 

@@ -172,7 +172,7 @@ class _DemandAccumulator:
 
     def _checked_mean(self, distribution: Distribution, kind: str) -> float:
         if math.isinf(distribution.mean()):
-            self.note(f"a {kind} step has an infinite mean; the longer a run, the more of it shows")
+            self.note(f"a {kind} step has an infinite mean; the longer the run, the higher the measured mean")
         return distribution.mean()
 
     def _call_edge(self, step: Call) -> CallEdge:

@@ -73,7 +73,7 @@ def _read_mix(value: Any) -> FaultMix:
         return FaultMix(value, MIXES[value])
     if not isinstance(value, Mapping) or not value:
         raise MistakeError(
-            f"got {show(value)}; must be a mix by name ({', '.join(MIXES)}), or weights of kinds of faults"
+            f"got {show(value)}; must be a named mix ({', '.join(MIXES)}), or a weight for each kind of fault"
         )
     weights = {}
     for kind, weight in value.items():
@@ -98,14 +98,18 @@ MixField = Annotated[FaultMix, *read_by(_read_mix, _MIX)]
 class ChaosForm(Form):
     shape = "a mapping such as {mix: everything, every: exponential(30s), lasting: exponential(5s), seed: 7}"
 
-    mix: MixField = declare("which kinds of faults, and how often each", "{crash: 3, pause: 1}", "everything")
+    mix: MixField = declare(
+        "which kinds of faults occur, and how often each does", "{crash: 3, pause: 1}", "everything"
+    )
     every: PositiveDistribution = require(
-        "a distribution: from the start of one fault to the start of the next", "exponential(30s)"
+        "the distribution of the time from the start of one fault to the start of the next", "exponential(30s)"
     )
     lasting: PositiveDistribution = require("a distribution: how long each lasts", "exponential(5s)")
     seed: Seed | None = declare("the seed of the random faults", 7, left_out="`run.seed`")
     targets: GroupField | None = declare(
-        "a group of places: faults target only its nodes and what runs on them", "{nodes: app}", left_out="everywhere"
+        "a group of nodes or locations; faults target only those nodes and what runs on them",
+        "{nodes: app}",
+        left_out="everywhere",
     )
 
     def draw(self, seed: int, duration_s: float, system: System, before: DowntimeSchedule) -> list[GeneratedFault]:
@@ -152,7 +156,7 @@ def _target_nodes(group: Group, system: System) -> frozenset[str]:
     with inside("targets"):
         nodes = system.members(group) & frozenset(system.nodes)
         if not nodes & system.occupied:
-            raise MistakeError("got places in which nothing runs; must have nodes with instances")
+            raise MistakeError("got locations where nothing runs; must have nodes with instances")
     return nodes
 
 

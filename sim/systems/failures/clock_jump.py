@@ -25,7 +25,7 @@ if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
 
 
-@fault("clock_jump", NodesForm, "its wall clock jumps, and jumps back at the end", "app-2")
+@fault("clock_jump", NodesForm, "the node's wall clock jumps, and jumps back at the end", "app-2")
 @dataclass(frozen=True, slots=True)
 class ClockJump(Fault):
     """Shifts a node's wall clock forward by `by_s` seconds (backward if negative). Overlapping jumps add up."""
@@ -60,7 +60,7 @@ class ClockJump(Fault):
         if _reads_wall_clock(self.target, system):
             return ""
         readers = f"behaviours and servers of {listed(system.clock_readers)}"
-        return f"nothing on {self.target} reads a wall clock, as {readers} do; name another, or remove it"
+        return f"nothing on {self.target} reads a wall clock, as {readers} do; name another node, or remove the fault"
 
 
 def _reads_wall_clock(node: str, system: System) -> bool:

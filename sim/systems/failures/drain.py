@@ -129,7 +129,7 @@ class DrainForm(FaultForm):
     example = "{at: 40s, drain: app, at_once: 1, for: 2min}"
     also: ClassVar = {**FaultForm.also, "parallel": "at_once"}
 
-    drain: Names = require("their instances are evicted node by node, and replaced on others", "app")
+    drain: Names = require("the nodes to drain, one by one; their instances move to other nodes", "app")
     at_once: Count = declare("nodes at one time", 1, 1)
     force_after: Duration | None = declare(
         "the longest time that disruption budgets may block a node's drain", "1h", left_out="for ever"
@@ -153,7 +153,9 @@ class DrainForm(FaultForm):
         is_felt = any(self.for_ is not None or service.standby is not None for service in affected)
         return [
             ResolvedFault(
-                (self.kind,), drain, "" if is_felt else f"no service runs on {target}; name others, or remove it"
+                (self.kind,),
+                drain,
+                "" if is_felt else f"no service runs on {target}; name other nodes, or remove the fault",
             )
         ]
 

@@ -40,7 +40,7 @@ FAULT_FORMS: dict[str, type[FaultForm]] = {}
 """Form class of each kind of fault, by the scenario key that names the kind."""
 ON_THE_NETWORK = (("nodes",), ("services",), ("traffic",), ("network",))
 """Scenario sections that network faults refer to (their `needs`)."""
-SCHEDULES = "keep at and for on a schedule, or mtbf and mttr at random"
+SCHEDULES = "use at: and for: to put the fault on a schedule, or mtbf: and mttr: for a random one"
 SHAPE = "a mapping such as {at: 40s, crash: app-2, for: 20s}"
 _Kind = TypeVar("_Kind", bound=type[Fault])
 
@@ -106,7 +106,7 @@ class RandomFaultForm(FaultForm):
     rules: ClassVar[Rules] = (one_key_set_of((("at",), ("for",)), (("mtbf", "mttr"), ())),)
 
     mtbf: PositiveDistribution | None = declare(
-        "a distribution: from the end of one episode to the next", "exponential(10min)"
+        "the distribution of the time from the end of one episode to the next", "exponential(10min)"
     )
     mttr: PositiveDistribution | None = declare("a distribution: how long an episode lasts", "exponential(30s)")
 
@@ -114,12 +114,10 @@ class RandomFaultForm(FaultForm):
         random = listed(key for key in ("mtbf", "mttr") if key in self.model_fields_set)
         if not random and self.at is None:
             distributions = "mtbf: exponential(10min) and mttr: exponential(30s)"
-            yield InputProblem(
-                (), f"the key at is missing; write e.g. at: 40s, or for a fault at random {distributions}"
-            )
+            yield InputProblem((), f"the key at is missing; write e.g. at: 40s, or for a random fault {distributions}")
         for key, value in (("at", self.at), ("for", self.for_)):
             if random and value is not None:
-                yield InputProblem((key,), f"got {key} beside {random}; must be one of both; {SCHEDULES}")
+                yield InputProblem((key,), f"got {key} with {random}; must be one of the two; {SCHEDULES}")
         if random in ("mtbf", "mttr"):
             key = "mttr" if random == "mtbf" else "mtbf"
             yield InputProblem(
@@ -158,7 +156,7 @@ class TargetsForm(RandomFaultForm):
         if self.common_cause == 0.0:
             text = "the targets fail independently at 0%; remove it, or write e.g. common_cause: 10%"
         elif self.mtbf is None and self.at is not None:
-            text = "at hits all targets together anyway; remove it, or write mtbf and mttr instead"
+            text = "at: already affects all targets together; remove it, or write mtbf and mttr instead"
         elif len(self.targets) < 2:
             text = f"there is only one target; write {self.kind}: as a list, or remove it"
         if text:
@@ -177,7 +175,7 @@ class TargetsForm(RandomFaultForm):
                     fault = self.fault(target, system, cause)
                     if (fault.target_kind, fault.target) in seen:
                         label = fault.target if fault.target_kind in ("node", "instance") else fault.subject
-                        raise MistakeError(f"got {label} a second time; must be different ones; remove one")
+                        raise MistakeError(f"got {label} a second time; must be distinct targets; remove one")
             except MistakesError as error:
                 errors += error.found
                 continue

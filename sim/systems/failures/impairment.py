@@ -58,7 +58,7 @@ class Impairment(Fault):
         crossed = any(
             system.exchange(frozenset(direction.senders), frozenset(direction.receivers)) for direction in self.ways
         )
-        return "" if crossed else f"no message goes {self.target}; name other places, or remove it"
+        return "" if crossed else f"no message goes {self.target}; name other locations, or remove the fault"
 
 
 def between(groups: Sequence[Group], system: System, key: str) -> tuple[str, tuple[TrafficDirection, ...]]:
@@ -134,7 +134,7 @@ class ImpairmentForm(RandomFaultForm):
         yield from super().problems()
         if self.between is not None and (self.from_ is not None or self.to is not None):
             one_way = listed(key for key, end in (("from", self.from_), ("to", self.to)) if end is not None)
-            text = f"got between, which is both ways, beside {one_way}; must be one of the two; remove between"
+            text = f"got between (both directions) together with {one_way}; must be one of the two; remove between"
             yield InputProblem(("between",), f"{text}, or {one_way}")
 
     def strikes(self, cause: str, system: System) -> list[ResolvedFault]:

@@ -60,7 +60,7 @@ class LinkSlow(LinkFault):
         if slower or narrower:
             return ""
         missing = "latency to lengthen" if self.latency_factor != 1.0 else "bandwidth to take from"
-        return f"the link {self.target} has no {missing}; give it one in network, or remove this"
+        return f"the link {self.target} has no {missing}; give it one in network, or remove this key"
 
 
 def _has_delay(link: Link) -> bool:

@@ -47,7 +47,7 @@ class OutageForm(TargetsForm):
     kind = "outage"
     example = "{at: 40s, outage: {zone: a}, for: 20s}"
 
-    outage: AreasField = require("all hosts there are dead at once", "{zone: a}")
+    outage: AreasField = require("the zones, racks or regions in which all hosts go down together", "{zone: a}")
 
     @classmethod
     def drawn(cls, dice: Dice, places: Places) -> dict[str, Any] | None:

@@ -106,4 +106,4 @@ def _already_down_message(target: tuple[str, ...], death: _Downtime) -> str:
     name = f"the link {target[1]} → {target[2]}" if target[0] == "link" else target[1]
     until = "on" if death.end_s == float("inf") else f"to {format_duration(death.end_s)}"
     since = f"{death.fault.name}, from {format_duration(death.start_s)} {until}"
-    return f"{name} is down then ({since}); give it another time, or remove it"
+    return f"{name} is down at that time ({since}); give this fault another time, or remove it"

@@ -26,7 +26,7 @@ class RollingRestartForm(FaultForm):
     kind = "rolling_restart"
     example = "{at: 40s, rolling_restart: api, every: 30s, for: 5s}"
 
-    rolling_restart: Identifier = require("its instances restart one after the other", "api")
+    rolling_restart: Identifier = require("the service whose instances restart one after the other", "api")
     every: Duration = require("time from one to the next", "30s")
     graceful: Flag = declare("each instance is told to stop first", "true", False)
 

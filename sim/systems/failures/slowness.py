@@ -15,7 +15,9 @@ from sim.systems.failures.targets import NodesForm
 class Slowness(Fault):
     """A fault that runs a resource at `factor` times its speed, in (0, 1). Factors of overlapping faults multiply."""
 
-    factor: float = needed("number", "the fraction of its speed that is left", above=0.0, below=1.0, example="0.2")
+    factor: float = needed(
+        "number", "the target runs at this fraction of its speed", above=0.0, below=1.0, example="0.2"
+    )
 
 
 SlownessForm = form_with(fields_of(Slowness), "SlownessForm", NodesForm, {"__module__": __name__})

@@ -50,7 +50,7 @@ class Flagger(Strategy):
         ),
         "max": Parameter("percentage", "the highest share that is checked", default=1.0, above=0.0, at_most=1.0),
         "interval": Parameter("duration", "time between two checks", default=60.0, at_least=10.0),
-        "threshold": Parameter("integer", "failed checks after which it rolls back", default=1, at_least=1),
+        "threshold": Parameter("integer", "failed checks that trigger a rollback", default=1, at_least=1),
         "window": Parameter("duration", "how far back a check looks", default=60.0, at_least=10.0),
         "match": Parameter("label", "requests with this label go to the canaries", default=0, above=0, example="beta"),
         "iterations": Parameter(

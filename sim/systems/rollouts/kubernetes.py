@@ -112,7 +112,7 @@ class Kubernetes(Strategy):
     @classmethod
     def mistake(cls, params: Mapping[str, Any]) -> str:
         if params["surge"] == params["unavailable"] == 0:
-            return "got surge: 0 and unavailable: 0, so no pod could ever be replaced; give one of them more"
+            return "got surge: 0 and unavailable: 0, so no pod could ever be replaced; give one of them a value above 0"
         return ""
 
     def run(self) -> Process:

@@ -40,7 +40,7 @@ class ScalingRules(Settings):
 
     window_s: float | None = setting(
         "duration",
-        "a change must have been called for during all this time",
+        "stabilization window: a change must have been recommended for this long",
         None,
         at_least=0,
         at_most=MAX_WINDOW_S,

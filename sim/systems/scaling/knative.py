@@ -54,7 +54,7 @@ class Knative(Scaler):
             "word", "requests in flight, or requests per second", "concurrency", words=words(*DEFAULT_TARGETS)
         ),
         "target": target_parameter(
-            "number", "for each instance; 100 requests in flight, or 200 a second, if left out", "10"
+            "number", "the target per instance; by default 100 requests in flight, or 200 a second", "10"
         ),
         "utilization": Parameter(
             "percentage",

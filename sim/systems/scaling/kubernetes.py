@@ -56,7 +56,7 @@ class HorizontalPodAutoscaler(Scaler):
             "percentage", "the share of busy workers", "70%", at_most=MAX_TARGET, also=("threads", "busy workers")
         ),
         "queue": target_parameter(
-            "number", "messages in its queues, or waiting requests, for each instance", "30", also=("queue length",)
+            "number", "the target number of queued messages or requests per instance", "30", also=("queue length",)
         ),
         "tolerance": Parameter("ratio", "how far a metric may be from its target", TOLERANCE, at_least=0, at_most=10),
         "behavior": Parameter(
@@ -80,7 +80,7 @@ class HorizontalPodAutoscaler(Scaler):
         first = service.instances[0]
         most = MAX_TARGET * (max(first.cores / first.cgroup.requested, 1.0) if first.cgroup else 1.0)
         if params["cpu"] > most + 1e-9:
-            text = f"got cpu: {100 * params['cpu']:g}%, which an instance never exceeds by a tenth; must be at most"
+            text = f"got cpu: {100 * params['cpu']:g}%, which an instance can never exceed by 10 %; must be at most"
             return f"{text} {100 * most:.4g}%; lower it, or request less than it may use: cores: {{request: 100m}}"
         has_pool = isinstance(service.concurrency, Threads)
         if not has_pool and (params["workers"] or (params["queue"] and not service.consumes)):

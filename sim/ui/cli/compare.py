@@ -172,5 +172,5 @@ def _option_hints(comparison: Comparison, full: bool) -> list[str]:
     is_open = any(difference.primary and difference.more_replications for difference in comparison.differences)
     return [
         *([] if full else ["--full shows more"]),
-        *(["--until-known adds runs until all is decided"] if is_open else []),
+        *(["--until-known adds runs until every verdict is decided"] if is_open else []),
     ]

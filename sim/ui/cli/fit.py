@@ -22,9 +22,9 @@ def fit(
     traces: Annotated[
         list[str],
         typer.Argument(
-            help="Files or folders, in any mix: traces (OTLP/JSON, Jaeger, Zipkin, Tempo), Compose files, manifests of "
-            "Kubernetes, metrics of Prometheus, access logs, load tests (k6, Locust, JMeter, wrk, vegeta, CSV). "
-            "Or a scenario and load tests, to calibrate it. - is standard input, http://HOST:9090 a Prometheus.",
+            help="Files or folders, in any mix: traces (OTLP/JSON, Jaeger, Zipkin, Tempo), Compose files, Kubernetes "
+            "manifests, Prometheus metrics, access logs, load tests (k6, Locust, JMeter, wrk, vegeta, CSV). "
+            "Or a scenario and load tests, to calibrate it. - is standard input, http://HOST:9090 a Prometheus server.",
             show_default=False,
             metavar="FILES…",
         ),

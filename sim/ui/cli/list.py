@@ -58,7 +58,7 @@ def list_(
     what: Annotated[
         str | None,
         typer.Argument(
-            help="A folder with scenarios of yours; or one of policies, filters, limits, scalers, strategies, steps, "
+            help="A folder with your own scenarios; or one of policies, filters, limits, scalers, strategies, steps, "
             "faults, registries, stores, transports, distributions, arrivals, keys.",
             show_default=False,
             metavar="[FOLDER|KIND]",

@@ -47,7 +47,7 @@ def new(
         command = " --plugin ".join(map(str, [file, *(path for path in copies if path.suffix == ".py")]))
         print(f"{file} is written. Open it in an editor, then:")
         print(f"  dsim run {command}        simulate it")
-        print(f"  dsim play {command}       change it in the browser, which follows the file")
+        print(f"  dsim play {command}       explore it in the browser; the page reloads when the file changes")
         print(f"  dsim explain {command}    find its bottleneck without simulating")
         print("For completion and checks in the editor, once in each folder: dsim schema --out schema.json")
 

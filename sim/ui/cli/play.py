@@ -62,7 +62,7 @@ def _read(file: Path, changes: Sequence[str], plugins: Sequence[Path]) -> tuple[
     if MARK not in str(file):
         return WatchedFile(file, changes, plugins), ""
     if changes or plugins:
-        raise DsimError(f"{'--set' if changes else '--plugin'}: a link opens as it is; leave this option out")
+        raise DsimError(f"{'--set' if changes else '--plugin'}: cannot be used with a link; leave this option out")
     carried, fragment = read_link(str(file))
     return LinkedSource(carried), fragment
 

@@ -140,4 +140,4 @@ class Forecast:
         if 1 / FORECAST_TOLERANCE < self._announced_s / all_s < FORECAST_TOLERANCE:
             return ""
         self._announced_s = all_s
-        return f"{done:,} of {self.positions:,} are done. All together take about {format_duration(all_s, 2)}."
+        return f"{done:,} of {self.positions:,} are done. Estimated total time: {format_duration(all_s, 2)}."

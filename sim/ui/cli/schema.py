@@ -15,7 +15,7 @@ from sim.ui.cli.output import print_json
 
 def schema(
     out: Annotated[
-        Path | None, typer.Option(help="Write it to this file instead of printing it.", metavar="FILE")
+        Path | None, typer.Option(help="Write the schema to this file instead of printing it.", metavar="FILE")
     ] = None,
     plugins: options.Plugins = None,
 ) -> None:

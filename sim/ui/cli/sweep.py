@@ -25,7 +25,7 @@ def sweep(
         list[str],
         typer.Option(
             help="A key and its range: 2..10, 100/s..1000/s:10, {log: 1ms..1s}, \\[random, round_robin]. "
-            "Several make a grid.",
+            "Repeat the option to sweep a grid.",
             metavar="KEY=RANGE",
             show_default=False,
         ),

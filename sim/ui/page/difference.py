@@ -41,7 +41,7 @@ ORDER: tuple[Judgement, ...] = ("differs", "undecided", "equal")
 SAME_LOAD = 0.01
 """If the loads differ by more than this share, a higher throughput does not count as better."""
 MAX_LISTED_CHANGES = 3
-BOTH_STOP = "Both stop at a limit, so they cannot be compared"
+BOTH_STOP = "Both runs stop at a limit, so they cannot be compared"
 NOTHING_COMMON = "The two have no traffic in common"
 
 State = Mapping[str, Any]

@@ -66,7 +66,9 @@ class LinkedSource:
     def __init__(self, carried: LinkContent) -> None:
         """Load the link's scenario. Raises: DsimError."""
         if loaded_plugins():  # the scenario could name what they define
-            raise DsimError("A link runs no plugin, and this dsim has loaded one. Open it with: dsim play 'LINK'")
+            raise DsimError(
+                "A link runs no plugin, but this dsim process has loaded one. Open it with: dsim play 'LINK'"
+            )
         try:
             self.scenario = load_foreign(carried.text, carried.name, carried.changes)
         except ScenarioErrors as error:
@@ -91,7 +93,7 @@ def read_link(link: str) -> tuple[LinkContent, str]:
             raise DsimError("This link was made by a newer dsim. Install that version to open it.")
         if "text" not in given["file"]:
             raise DsimError(
-                "The scenario was too large for this link. Ask for the file, and open the link in its page."
+                "The scenario was too large for this link. Ask for the file, play it, and open the link in that page."
             )
         return LinkContent.read(given["file"]), MARK + packed
     except (KeyError, RecursionError, TypeError, ValueError, zlib.error) as error:

@@ -38,7 +38,7 @@ def patch_text(scenario: Scenario, state: State) -> str:
     """Return the state as the YAML of a variant, to be pasted into the file. Raises: DsimError for an invalid state."""
     useful = _effective_changes(scenario, state)
     if not useful:
-        return f"# Nothing is changed. This is the variant {state['variant']} as the file has it.\n"
+        return f"# Nothing is changed. This is the variant {state['variant']} as defined in the file.\n"
     names = [f"{state['variant']}_changed", *(f"{state['variant']}_changed_{n}" for n in range(2, 200))]
     name = next(name for name in names if name not in scenario.variants)
     entries = _variant_entries(scenario, name, _merge_patch_for(scenario, state["variant"], useful))

@@ -42,7 +42,7 @@ NOTICE_AFTER_S = 0.5
 """If the first run shows no progress for this many seconds, the page says why."""
 COMPILING = "The simulator is being compiled. This happens once, and takes about 25 s."
 STARTING = "The simulator is starting."
-SIMULATING = "The first seconds are being simulated. A large system takes a while."
+SIMULATING = "The first seconds of the run are being simulated. A large system takes a while."
 BUG = "This is a bug in dsim, not in your input. The terminal says more: please report it with the scenario file."
 MAX_LINK_SESSIONS = 4
 """Number of linked scenarios whose runs stay in memory."""
@@ -192,7 +192,7 @@ class PageSession:
         if opened.is_in_gallery:
             copy = f"dsim new mine --from {opened.path.stem}"
             raise DsimError(
-                f"This scenario belongs to dsim. Make a copy of your own first: {copy}, then dsim play mine"
+                f"This scenario is built into dsim. Make a copy of your own first: {copy}, then dsim play mine"
             )
         async with self._saving:  # two tabs may save at the same time
             await asyncio.to_thread(opened.read)  # somebody may have edited it a moment ago

@@ -154,9 +154,7 @@ class _Process:
         for _ in range(2):
             with suppress(EOFError):  # the process was killed: retry once in a new one
                 return await self._try(pickle.dumps((model, replication, tracing)), watch)
-        raise DsimError(
-            "the process that simulates was killed twice, perhaps for lack of memory; make the system smaller"
-        )
+        raise DsimError("the simulation process was killed twice, perhaps for lack of memory; make the system smaller")
 
     async def _try(self, payload: bytes, watch: Watch) -> Run:
         if self._process is None:

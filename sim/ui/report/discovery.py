@@ -19,12 +19,12 @@ from sim.experiment.registry import (
 Cell = Callable[[Any], str]
 
 LEGEND = (
-    "Detect: from a death to the registry's decision; converge: until no client lists the instance; back: from "
+    "Detect: from a crash until the registry notices; converge: until no client lists the instance; back: from "
     "its restart until all clients list it. Stale views: the total time for which clients list an instance that "
     "is dead."
 )
-CENSORED = "Never: not before it was back, or the run ended; means leave those out."
-HANDOFF = "Hand-off: from the release of a lock to its next holder; never: it was not acquired again."
+CENSORED = "Never: not before the instance recovered or the run ended; the means exclude those cases."
+HANDOFF = "Hand-off: from the release of a lock to its next holder; never: the lock was not acquired again."
 VIOLATIONS_SHOWN = 5
 
 
@@ -75,7 +75,7 @@ def _by_fault(found: Sequence[DiscoveryMetrics]) -> Grid | None:
         "fault": lambda cause: cause or "no fault of the file",
         **{metrics.variant: cell_of(metrics) for metrics in found},
     }
-    return Grid.of("From a death until no client lists it any more, by fault", causes, columns)
+    return Grid.of("Time from an instance's death until no client lists it any more, by fault", causes, columns)
 
 
 DISCOVERY: dict[str, Cell] = {

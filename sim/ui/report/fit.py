@@ -55,7 +55,7 @@ def verdict(found: Fit) -> list[str]:
     if not found.agreements and found.calibration:
         return []
     if not found.agreements:
-        return ["It runs, but no request of yours was recorded: its figures rest on the assumptions below."]
+        return ["The scenario runs, but no request of yours was recorded: its figures rest on the assumptions below."]
     if not (known := [agreement for agreement in found.agreements if agreement.recorded.count >= 200]):
         return ["Too few requests were recorded to say how well the scenario agrees with them."]
     within = []
@@ -66,7 +66,7 @@ def verdict(found: Fit) -> list[str]:
         if apart := [abs(now / was - 1.0) for was, now in pairs if was > 0.0 < now]:
             within.append(f"{key} within {math.ceil(100 * max(apart))} %")
     if not within:
-        return ["It runs, but no p50 or p99 was recorded to compare it with."]
+        return ["The scenario runs, but no p50 or p99 was recorded to compare it with."]
     return [f"The scenario reproduces the recorded {', and '.join(within)}."]
 
 
@@ -165,7 +165,7 @@ def next_commands(found: Fit, file: str) -> list[tuple[str, str]]:
         return [
             lint,
             (f"dsim play {file}", "change it in the browser"),
-            (f"dsim explain {file}", "what saturates first, once you have written limits"),
+            (f"dsim explain {file}", "what saturates first, once you have added limits"),
         ]
     return [
         lint,

@@ -128,7 +128,7 @@ def remarks(found: Lint) -> list[str]:
         state = f"its availability is {write(found.availability, 'share')}"
         if guesses := assumptions_of(found.system).guesses:
             state = f"{AVAILABILITY.phrase(found.availability, is_rough=True)} with {guesses}"
-        sentences.insert(0, f"As it is, {state}. No rule has a fix for that; dsim run says what fails.")
+        sentences.insert(0, f"As written, {state}. No rule has a fix for that; dsim run says what fails.")
     if late:
         names = "; ".join(first_few([entry.suspicion.title for entry in late], 3))
         sentences.append(f"Not tried within {found.budget.text}: {names}. {found.budget.advice}.")

@@ -101,7 +101,7 @@ def sequence(
     style.legend(figure, title, handles)
     more = len(sent) - len(shown)
     note = f"The first {len(shown)} messages; {more} more are left out: from_s, until_s, leave_out. " if more else ""
-    style.footnote(figure, f"{note}Time runs down, in seconds; its scale is stretched where much happens.")
+    style.footnote(figure, f"{note}Time runs down, in seconds; the scale is stretched where events are dense.")
     return figure
 
 

@@ -64,7 +64,7 @@ def views(
     left_out = f" {hidden} unaffected instances are omitted." if hidden else ""
     style.footnote(
         figure,
-        f"Replication {replication}. Thin: the truth. Thick: how many of {clients} clients list it.{left_out}",
+        f"Replication {replication}. Thin: actual state. Thick: how many of {clients} clients list it.{left_out}",
     )
     return figure
 

@@ -66,7 +66,7 @@ def test_the_tables_are_those_of_the_declarations() -> None:
 def test_a_key_that_the_page_lacks_gets_its_row() -> None:
     page = "| key<!-- keys: ChannelForm MirrorForm --> | default | meaning |\n| --- | --- | --- |\n"
     assert tables.rewritten(f"{page}| `share`, `buffer` | 7 | stale. The page's own |\n") == (
-        f"{page}| `share`, `buffer` | `100%`, 0 | the share of calls that are copied; "
-        "the number of items that it can buffer. The page's own |\n"
+        f"{page}| `share`, `buffer` | `100%`, 0 | the share of calls that are copied to the mirror; "
+        "the channel's capacity: the number of items that it can buffer. The page's own |\n"
         "| `to` | required | the endpoint that gets the copies |\n"
     )

@@ -49,14 +49,14 @@ def _connection_limit_plan(system: LintedSystem, hazard: Hazard, pools: Pools) -
         if not edge.is_source and system.form.services[edge.caller].autoscale is not None:
             full[f"services.{edge.caller}.instances"] = str(system.services[edge.caller].most)
     trial = LintTrial("all clients run and have filled their pools, as after a peak", full, Urgency.BUSY)
-    why = "Idle connections count too. A client that comes late gets none."
+    why = "Idle connections count too. A client that connects late gets no connection."
     return why, (as_written(system), trial), Fix(f"pools of {fits}", smaller)
 
 
 def _idle_close_plan(system: LintedSystem, hazard: Hazard, pools: Pools) -> Plan:
     longer = ascii_duration(max(tcp.idle_timeout_s for _, tcp in pools) + 5.0)
     cure = Fix(f"a keep_alive of {longer}", {f"services.{hazard.service}.keep_alive": longer})
-    return "The client should be the one that closes.", (as_written(system, RARE_FAILURES),), cure
+    return "The client should close idle connections first.", (as_written(system, RARE_FAILURES),), cure
 
 
 def _few_connections_plan(system: LintedSystem, hazard: Hazard, pools: Pools) -> Plan:

@@ -32,7 +32,7 @@ def disruption_budget(system: LintedSystem) -> Iterator[LintSuspicion]:
             yield LintSuspicion(
                 service.name,
                 f"{service.name} has no disruption budget",
-                "A drain of nodes waits until the old instances are gone, not until the new ones are ready.",
+                "A node drain waits until the old instances are gone, not until the new ones are ready.",
                 system.line(key),
                 (
                     *([as_written(system)] if is_drained else []),

@@ -72,7 +72,7 @@ def _build_suspicion(system: LintedSystem, service: str, chain: Chain) -> LintSu
     return LintSuspicion(
         service,
         f"Retries in {len(chain)} layers multiply to {_total_attempts(chain):,} attempts at {service}",
-        f"Each layer repeats all that the next one does: {times}.",
+        f"Each layer repeats all attempts that the next one makes: {times}.",
         system.line_of(chain[0], "retry"),
         tuple(_retry_trials(system, service)),
         (Fix(f"retries only in {chain[-1].caller}", system.setting(outer, "retry", "none")),),

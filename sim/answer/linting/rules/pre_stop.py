@@ -21,7 +21,7 @@ def pre_stop(system: LintedSystem) -> Iterator[LintSuspicion]:
             yield LintSuspicion(
                 name,
                 f"{name} has no pre_stop, so a release may lose requests",
-                "It stops at once, while clients still send to it.",
+                "An instance stops immediately, while clients still send requests to it.",
                 system.line(key),
                 (
                     LintTrial(

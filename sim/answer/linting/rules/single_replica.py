@@ -61,7 +61,9 @@ def _second_instance(system: LintedSystem, service: Service) -> Fix:
     blind = [edge for edge in blind if "hedge" not in edge.policy.filters]
     if is_registered or not blind:
         return Fix("two instances", changes)
-    return Fix("two instances, and callers that try the other", changes | system.setting(blind, "retry", TRY_ANOTHER))
+    return Fix(
+        "two instances, and callers that retry on the other", changes | system.setting(blind, "retry", TRY_ANOTHER)
+    )
 
 
 def _replication_fixes(system: LintedSystem, store: Directory) -> Iterator[Fix]:

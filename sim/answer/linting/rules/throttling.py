@@ -29,7 +29,7 @@ def throttling(system: LintedSystem) -> Iterator[LintSuspicion]:
             yield LintSuspicion(
                 name,
                 f"The CPU limit of {plain_number(cgroup.limit)} cores throttles {name}",
-                "When it has used its quota, all its requests stall until the next period.",
+                "When an instance has used its CPU quota, all its requests stall until the next period.",
                 system.line(key),
                 (as_written(system, P99),),
                 (Fix("a request and no limit", {key: f"{{request: {plain_number(cgroup.requested)}}}"}),),

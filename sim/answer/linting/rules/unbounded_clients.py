@@ -46,7 +46,7 @@ def _build_suspicion(
         name,
         f"An instance of {name} serves {served:,} connections, and its clients may open "
         + (f"{wanted:,}" if wanted < math.inf else "any number"),
-        "When it is slow for a moment, they open more and more, and it refuses them.",
+        "When it is slow for a moment, clients open more and more, and the instance refuses them.",
         system.line(f"{'stores' if name in system.form.stores else 'services'}.{name}"),
         (LintTrial(f"{name} stalls for {declared_time(stall_s)}", stall, Urgency.TROUBLE),),
         (Fix(f"a pool of {each} in each client", pools),),

@@ -80,7 +80,7 @@ def _matching_rules(name: ObjectName, section: str, objects: ObjectIndex) -> tup
     if name.kind == "GRPCRoute" or not rules:
         raise InexpressibleError(f"{name.kind} {name.name} has no routes with timeouts and retries")
     if any(word in repr(rules) for word in ("'set':", "'add':", "'appendHeaders':")):
-        raise InexpressibleError(f"{name.kind} {name.name} sets headers, which may be secret; change it by hand")
+        raise InexpressibleError(f"{name.kind} {name.name} sets headers, which may hold secrets; change it by hand")
     return rules
 
 
@@ -184,7 +184,7 @@ def _destination_rule(key: str, policy: CallPolicy) -> dict[str, Any]:
     params = uses[0].params
     if key == "locality":
         if "eject" not in policy.filters:
-            raise InexpressibleError("Istio prefers near servers only together with eject: envoy")
+            raise InexpressibleError("Istio prefers nearby servers only in combination with eject: envoy")
         return {"loadBalancer": {"localityLbSetting": {"enabled": True}}}
     if key == "limit":
         pool: dict[str, dict[str, int]] = {"tcp": {}, "http": {}}

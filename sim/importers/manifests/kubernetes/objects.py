@@ -76,7 +76,7 @@ def tool_needed(document: ManifestMap, folder: str) -> str:
     if is_ours and (kind in ("Kustomization", "Component") or (not kind and is_named)):
         return f"is for Kustomize, which dsim does not run; write kubectl kustomize {folder} | dsim fit -"
     if not kind and document.text("name") and document.text("version") and document.file.endswith("Chart.yaml"):
-        return f"is a chart of Helm, which dsim does not run; write helm template {folder} | dsim fit -"
+        return f"is a Helm chart, which dsim does not run; write helm template {folder} | dsim fit -"
     return ""
 
 

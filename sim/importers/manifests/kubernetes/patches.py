@@ -37,7 +37,7 @@ def origins_of(*sides: ComparedVariant) -> dict[str, ServiceOrigin]:
     sources = [(key, origin.source) for side in sides for key, origin in side.scenario.origins.items()]
     found = parse_origins(dict.fromkeys(text for side in sides for text in side.scenario.files.values()), sources)
     if not found:
-        text = "no service has an origin that names its Deployment; make the scenario with dsim fit from your manifests"
+        text = "no service has an origin that names its Deployment; generate the scenario with dsim fit MANIFESTS"
         raise DsimError(f"{next(iter(sides[0].scenario.files))}: {text}, and keep the comments")
     return found
 
@@ -199,7 +199,7 @@ def _merge_specs(old: dict[str, Any], new: dict[str, Any], remarks: list[str]) -
         elif isinstance(old[key], dict) and isinstance(new[key], dict):
             found[key] = _merge_specs(old[key], new[key], remarks)
         elif old[key] != new[key]:
-            remarks.append(f"Several changes ask for another {key}; this is the last one.")
+            remarks.append(f"Several changes set a different {key}; the patch uses the last one.")
     return found
 
 

@@ -134,7 +134,7 @@ def _disruption_budget_edits(change: ServiceChange) -> Iterator[ObjectEdit]:
     if existing:
         yield ObjectEdit(existing, spec)
     elif spec and not change.origin.selector:
-        raise InexpressibleError("its pods have no labels that a budget could select")
+        raise InexpressibleError("its pods have no labels that a PodDisruptionBudget could select")
     elif spec:
         selector = {"selector": {"matchLabels": change.origin.selector}}
         yield ObjectEdit(change.origin.new("PodDisruptionBudget"), without_none(**spec) | selector, is_new=True)
@@ -158,7 +158,9 @@ def _autoscaler_edits(change: ServiceChange) -> Iterator[ObjectEdit]:
         target = {"apiVersion": change.origin.workload.api, "kind": change.origin.workload.kind, "name": name.name}
         spec = {"scaleTargetRef": target} | spec
     replaces_metrics = existing and "metrics" in spec
-    remarks = ["This replaces all its metrics: add those that are not about CPU."] if replaces_metrics else []
+    remarks = (
+        ["This replaces all autoscaler metrics: add back those that are not about CPU."] if replaces_metrics else []
+    )
     yield ObjectEdit(name, spec, not existing, remarks)
 
 
@@ -168,7 +170,7 @@ def _hpa_spec(use: Use, api: str) -> dict[str, Any]:
     share, behavior = round(100 * params["cpu"]) or (0 if has_others else 80), _hpa_behavior(params["behavior"])
     found = {"minReplicas": params["min"], "maxReplicas": params["max"]}
     if version not in ("v2", "v2beta2") and (behavior or version != "v1"):
-        raise InexpressibleError(f"its autoscaler is of {api}; move it to autoscaling/v2 first")
+        raise InexpressibleError(f"its autoscaler uses {api}; migrate it to autoscaling/v2 first")
     if version == "v1":
         return found | {"targetCPUUtilizationPercentage": share}
     metric = {

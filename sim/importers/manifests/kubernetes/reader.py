@@ -60,9 +60,9 @@ def read_kubernetes(documents: Sequence[ManifestMap]) -> SystemFacts:
     ]
     for names, text in (
         (missing, "These ConfigMaps are not in the files, so calls may be missing: {}."),
-        (lost, "These addresses lead to nothing in the files, so their calls are missing: {}."),
+        (lost, "These addresses match nothing in the files, so their calls are missing: {}."),
         ([*services.unread, *unread], "Not read: {}."),
-        (jobs, "Jobs serve no requests, and were left out: {}. If one calls others, write traffic with cron."),
+        (jobs, "Jobs serve no requests, and were left out: {}. If a job calls services, add traffic with cron."),
     ):
         if names:
             known.notes.append(text.format(listed(first_few(list(dict.fromkeys(names)), 5))))

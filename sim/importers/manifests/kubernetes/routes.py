@@ -237,7 +237,7 @@ def traffic_policy(policy: ManifestMap, objects: ObjectIndex) -> Keys:
         if is_local and "distribute" not in near:
             keys["locality"] = Fact("envoy", balancer.where("localityLbSetting"))
     if is_local and "locality" not in keys:
-        text = "dsim reads only failover, which Istio does only with outlierDetection; left out"
+        text = "dsim reads only failover, which needs outlierDetection in Istio; left out"
         objects.warnings.append(f"{balancer.where('localityLbSetting')}: of localityLbSetting {text}.")
     return keys
 

@@ -123,7 +123,7 @@ def _keda_settings(
     found = {"min": objects.count(spec, "minReplicaCount") or 0, "max": objects.count(spec, "maxReplicaCount") or 100}
     behavior = _read_hpa_behavior(spec.map("advanced", "horizontalPodAutoscalerConfig"), objects)
     if len(spec.maps("triggers")) > 1:
-        objects.warnings.append(f"{spec.where('triggers')}: only the first trigger of CPU or of a queue is read.")
+        objects.warnings.append(f"{spec.where('triggers')}: only the first CPU or queue trigger is read.")
     for trigger in spec.maps("triggers"):
         kind, body = trigger.text("type"), trigger.map("metadata")
         if kind == "cpu" and (share := objects.count(body, "value")):
@@ -137,7 +137,7 @@ def _keda_settings(
                 cooldown=objects.seconds(spec, "cooldownPeriod"),
             )
             return {"keda": found | own | behavior}
-    objects.warnings.append(f"{scaler.where}: {scaler.title} has no trigger of CPU or of a queue; left out.")
+    objects.warnings.append(f"{scaler.where}: {scaler.title} has no CPU or queue trigger; left out.")
     return {"kubernetes": dict.fromkeys(("min", "max"), max(found["min"], workload.count))}
 
 
@@ -178,7 +178,7 @@ def add_disruption_budgets(workloads: Sequence[KubernetesWorkload], objects: Obj
         ]
         least, most = (objects.count_or_share(manifest.spec, key) for key in ("minAvailable", "maxUnavailable"))
         if not covered:
-            objects.warnings.append(f"{manifest.where}: {manifest.title} selects no pod of these files.")
+            objects.warnings.append(f"{manifest.where}: {manifest.title} selects no pod in these files.")
         why = manifest.where + (f"; its part of a budget for {len(covered)} workloads" if len(covered) > 1 else "")
         for workload in covered if (least, most) != (None, None) else ():
             workload.beside.append(manifest)

@@ -55,15 +55,15 @@ class Consul(Registry):
     probed_as = "check of "
 
     servers: int = setting("integer", "members of the Raft group", 3, at_least=1, at_most=MAX_SERVERS)
-    nodes: tuple[str, ...] | None = setting("names", "groups of nodes that they run on", None)
+    nodes: tuple[str, ...] | None = setting("names", "groups of nodes that the servers run on", None)
     check: bool = setting("flag", "agents check the instances on their nodes", True)
-    interval_s: float = setting("duration", "from the end of one check to the next", 10.0, above=0)
+    interval_s: float = setting("duration", "time from the end of one health check to the next", 10.0, above=0)
     timeout_s: float = setting("duration", "how long a check waits for an answer", 10.0, above=0)
     success_before_passing: int = setting(
         "integer", "successes in a row that make an instance healthy", 0, at_least=1, example="2"
     )
     failures_before_critical: int = setting(
-        "integer", "failures in a row that make it unhealthy", 0, at_least=1, example="3"
+        "integer", "failures in a row that make an instance unhealthy", 0, at_least=1, example="3"
     )
     deregister_critical_after_s: float | None = setting(
         "duration", "how long an unhealthy instance stays registered", None, above=0, words=NEVER, example="90s"
@@ -84,7 +84,9 @@ class Consul(Registry):
             yield InputProblem(("wait",), text)
         for key in CHECK_KEYS if not self.check else ():
             if key in given:
-                yield InputProblem((key,), "check: false switches its checks off; remove one of the two", is_idle=True)
+                yield InputProblem(
+                    (key,), "check: false disables the health checks; remove one of the two", is_idle=True
+                )
 
     def services(self, scope: RegistryScope) -> tuple[Service, ...]:
         log = ReplicatedLog(HEARTBEAT_S * self.raft_multiplier, broken_after_s=10.0, asks_again=False)

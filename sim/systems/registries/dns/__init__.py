@@ -68,17 +68,24 @@ class Dns(Registry):
     )
     operator_s: float = setting(
         "duration",
-        "time from the provider's verdict to the change of the zone",
+        "delay from a health check result to the update of the DNS zone",
         0.0,
         above=0,
         example="10min",
         needs="health",
     )
-    resolver: Literal["glibc", "musl"] = choice("the library by which clients look up before a dial", "glibc", "musl")
+    resolver: Literal["glibc", "musl"] = choice(
+        "the resolver library with which clients look up names before connecting", "glibc", "musl"
+    )
     timeout_s: float = setting("duration", "how long the resolver library waits for an answer", 5.0, above=0)
     attempts: int = setting("integer", "attempts of the resolver library per lookup", 2, at_least=1, at_most=5)
     ndots: int = setting(
-        "integer", "above 2, three search domains are tried first", 1, at_least=0, at_most=15, example="5"
+        "integer",
+        "ndots of resolv.conf; above 2, three search domains are tried first",
+        1,
+        at_least=0,
+        at_most=15,
+        example="5",
     )
 
     @property

@@ -51,17 +51,19 @@ class Etcd(Registry):
     uses_disk = True
 
     members: int = setting("integer", "members of the Raft group", 3, at_least=1, at_most=MAX_SERVERS)
-    nodes: tuple[str, ...] | None = setting("names", "groups of nodes that they run on", None)
+    nodes: tuple[str, ...] | None = setting("names", "groups of nodes that the members run on", None)
     lease_s: float = setting("duration", "time to live of an instance's key", 10.0, above=0)
     heartbeat_s: float = setting("duration", "the leader's heartbeat interval", 0.1, above=0)
-    election_s: float = setting("duration", "silence after which members start an election", 1.0, above=0)
-    pre_vote: bool = setting("flag", "a member first asks whether it could win", True)
+    election_s: float = setting(
+        "duration", "election timeout: leader silence after which members start an election", 1.0, above=0
+    )
+    pre_vote: bool = setting("flag", "a member checks that it could win before it starts an election", True)
     reads: Literal["linearizable", "serializable"] = choice("how clients read", "linearizable", "serializable")
     keep_alive_s: float | None = setting(
         "duration", "silence after which clients ping a connection", None, above=0, words=NEVER, example="2s"
     )
     keep_alive_timeout_s: float = setting(
-        "duration", "silence after a ping that ends a connection", 6.0, above=0, needs="keep_alive"
+        "duration", "time after which an unanswered ping closes the connection", 6.0, above=0, needs="keep_alive"
     )
     request_timeout_s: float = setting("duration", "how long clients wait for an answer", 5.0, above=0)
     retry_s: float = setting("duration", "how long clients wait after a request that failed", 1.0, above=0)

@@ -39,15 +39,17 @@ class Eureka(Registry):
     reads_wall_clocks = True
 
     servers: int = setting("integer", "peer servers that replicate to each other", 3, at_least=1, at_most=MAX_SERVERS)
-    nodes: tuple[str, ...] | None = setting("names", "groups of nodes that they run on", None)
+    nodes: tuple[str, ...] | None = setting("names", "groups of nodes that the servers run on", None)
     renew_s: float = setting("duration", "how often an instance renews its lease", 30.0, above=0)
     lease_s: float = setting("duration", "nominal duration of a lease", 90.0, above=0)
     fetch_s: float = setting("duration", "how often clients fetch the registry", 30.0, above=0)
     register_after_s: float = setting("duration", "from an instance's start to its registration", 40.0, at_least=0)
-    balancer_refresh_s: float = setting("duration", "how often a client's balancer copies the list", 30.0, above=0)
+    balancer_refresh_s: float = setting(
+        "duration", "how often a client's balancer refreshes its server list", 30.0, above=0
+    )
     evict_s: float = setting("duration", "how often servers look for expired leases", 60.0, above=0)
     response_cache_s: float | None = setting(
-        "duration", "how often the cache that servers answer from is filled", 30.0, above=0, words=NEVER
+        "duration", "how often servers refresh their response cache", 30.0, above=0, words=NEVER
     )
     self_preservation: bool = setting("flag", "servers keep all leases when many expire at once", True)
     threshold: float = setting(
@@ -58,7 +60,7 @@ class Eureka(Registry):
     )
     expected_renewal_s: float = setting("duration", "how often servers expect each instance to renew", 30.0, above=0)
     wait_when_empty_s: float = setting(
-        "duration", "how long a server that started alone answers no fetch", 300.0, at_least=0
+        "duration", "how long a server that started without peers refuses registry fetches", 300.0, at_least=0
     )
     open_for: int = 0
     """Number of clients that a Eureka server expects when it starts without peers and with an empty registry."""

@@ -32,7 +32,7 @@ class GoMicro(Registry):
     kind = "go_micro"
     versions: ClassVar = {"5": {}, "2": {"retry_s": 1.0, "node_times": False}}
 
-    nodes: tuple[str, ...] | None = setting("names", "groups of nodes that it runs on", None)
+    nodes: tuple[str, ...] | None = setting("names", "the registry's placement: groups of nodes that it runs on", None)
     ttl_s: float = setting("duration", "time to live of a registration", 90.0, above=0)
     interval_s: float = setting("duration", "how often instances register again", 30.0, above=0)
     cache_s: float = setting("duration", "how long clients use their list without an update", 60.0, above=0)

@@ -50,11 +50,11 @@ class Kubernetes(Registry):
     probed_as = "readiness of "
 
     servers: int = setting("integer", "API servers", 3, at_least=1, at_most=MAX_SERVERS)
-    nodes: tuple[str, ...] | None = setting("names", "groups of nodes that they run on", None)
-    period_s: float = setting("duration", "from one readiness probe to the next", 10.0, above=0)
+    nodes: tuple[str, ...] | None = setting("names", "groups of nodes that the API servers run on", None)
+    period_s: float = setting("duration", "time from one readiness probe to the next", 10.0, above=0)
     timeout_s: float = setting("duration", "how long a probe waits for an answer", 1.0, above=0)
     failures: int = setting("integer", "failures in a row that make an instance unready", 3, at_least=1)
-    successes: int = setting("integer", "successes in a row that make it ready", 1, at_least=1)
+    successes: int = setting("integer", "successes in a row that make an instance ready", 1, at_least=1)
     relist_s: float | None = setting(
         "duration", "how often kubelets check that containers are alive", 1.0, above=0, words=NEVER
     )
@@ -62,9 +62,9 @@ class Kubernetes(Registry):
     lease_s: float = setting("duration", "how often a node renews its lease", 10.0, above=0)
     monitor_s: float = setting("duration", "how often the controller checks the nodes' leases", 5.0, above=0)
     grace_s: float = setting("duration", "how long a node without renewal counts as ready", 50.0, above=0)
-    endpoint_batch_s: float = setting("duration", "how long changes of endpoints are collected", 0.0, at_least=0)
+    endpoint_batch_s: float = setting("duration", "how long endpoint changes are batched", 0.0, at_least=0)
     proxy_sync_s: float = setting(
-        "duration", "least time from one change of a proxy's rules to the next", 1.0, at_least=0
+        "duration", "minimum time from one change of a proxy's rules to the next", 1.0, at_least=0
     )
 
     def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:

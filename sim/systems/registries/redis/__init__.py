@@ -38,15 +38,17 @@ class Redis(Registry):
     uses_disk = True
 
     servers: int = setting("integer", "the primary and its replicas", 3, at_least=1, at_most=MAX_SERVERS)
-    nodes: tuple[str, ...] | None = setting("names", "groups of nodes that they run on", None)
+    nodes: tuple[str, ...] | None = setting("names", "groups of nodes that the servers run on", None)
     sentinels: int = setting("integer", "the sentinels that watch them", 3, at_least=1, at_most=MAX_SERVERS)
     sentinel_nodes: tuple[str, ...] | None = setting(
         "names", "node groups that run the sentinels", None, left_out="`nodes`"
     )
     quorum: int = setting("integer", "sentinels that must agree that the primary is down", 2, at_least=1)
-    down_after_s: float = setting("duration", "silence after which a sentinel considers it down", 30.0, above=0)
+    down_after_s: float = setting(
+        "duration", "silence after which a sentinel considers the primary down", 30.0, above=0
+    )
     failover_timeout_s: float = setting("duration", "how long a failover may take", 180.0, above=0)
-    parallel_syncs: int = setting("integer", "replicas that copy a new primary at once", 1, at_least=1)
+    parallel_syncs: int = setting("integer", "replicas that resync from a new primary in parallel", 1, at_least=1)
     ttl_s: float = setting("duration", "time to live of an instance's key", 30.0, above=0)
     refresh_s: float = setting("duration", "how often it is set again", 10.0, above=0)
     poll_s: float = setting("duration", "how often clients scan for keys", 5.0, above=0)

@@ -61,14 +61,14 @@ class Kafka(BrokerStore):
     )
     session_timeout_s: float = setting(
         "duration",
-        "a silent broker loses its partitions after this",
+        "time without heartbeats after which a broker loses its partitions",
         9.0,
         above=0,
         also=("broker.session.timeout.ms",),
     )
     replica_lag_s: float = setting(
         "duration",
-        "a replica that is behind for so long is out of sync",
+        "a replica that is behind for this long counts as out of sync",
         30.0,
         at_least=0.01,
         also=("replica.lag.time.max.ms",),
@@ -121,7 +121,7 @@ class Kafka(BrokerStore):
         for name, topic in self.topics.items():
             replicas = self._complete(topic).replicas or 0
             work_s = replicas * (self.cpu_s + self.batch_cpu_s / topic.batch_records)
-            note = "batches are taken to be full, and brokers to have equal parts; waits are not counted"
+            note = "batches are assumed to be full, and brokers equally loaded; waits are not counted"
             steps = Enqueue(uncounted=note, copies=replicas), Cpu(Constant(work_s))
             found.append(Endpoint(name, steps, topic.size_bytes))
         return tuple(found)
@@ -137,10 +137,10 @@ class Kafka(BrokerStore):
         for service in services:
             own = [(one, one.how) for one in service.consumes if one.broker == self.name and isinstance(one.how, Poll)]
             if len({how.window for _, how in own} - {None}) > 1:
-                yield f"{service.name} joins its topics in different windows; make them alike"
+                yield f"{service.name} joins its topics in different windows; use the same window"
             for one, how in own:
                 if assignors.setdefault(one.backlog(service.name), how.assignor) != how.assignor:
-                    yield f"the group {how.group_of(service.name)} has different assignors; make them alike"
+                    yield f"the group {how.group_of(service.name)} has different assignors; use the same one"
                 if how.assignor == "consumer" and self.version == "3.9":
                     yield f"{service.name} has assignor: consumer, which came with 4.0; write {self.kind}@4.0"
 

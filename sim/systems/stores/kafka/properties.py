@@ -39,19 +39,19 @@ IGNORED_PROPERTIES = {
         "a fetch is answered as soon as there is a message, and only max_poll_records limits a poll"
     ),
     r"num\.(\w+\.)?(threads.*|fetchers)|num\.recovery\..*|queued\.max\.requests": (
-        "a broker uses all cores of its node; write cores of its nodes"
+        "a broker uses all cores of its node; set cores on its nodes"
     ),
     r"(socket\.)?(send|receive)\.buffer\.bytes|socket\..*|connections\.max\.idle\.ms|reconnect\.backoff\..*"
-    r"|default\.api\.timeout\.ms": "the connections of Kafka's clients are not modelled one by one",
-    r"(allow\.)?auto\.create\.topics(\.enable)?|delete\.topic\.enable": "all topics are there from the start",
-    r"(broker|client)\.rack|replica\.selector\.class": "replicas go round the brokers, and consumers read from leaders",
+    r"|default\.api\.timeout\.ms": "the connections of Kafka's clients are not modelled individually",
+    r"(allow\.)?auto\.create\.topics(\.enable)?|delete\.topic\.enable": "all topics exist from the start",
+    r"(broker|client)\.rack|replica\.selector\.class": "replicas are placed round robin; consumers read from leaders",
     r"partitioner\..*": "only partitioner says where a message goes; write partitioner: key or sticky",
     r"(log\.)?flush\.(interval\.)?messages|log\.flush\.interval\.ms": "only flush says when a host writes to its disk",
     r"(log\.)?message\.timestamp\.type": "a message has the time at which its request arrived",
     r"retry\.backoff(\.max)?\.ms": "a producer always waits for 100 ms, doubling up to 1 s",
-    r"metadata\.max\.age\.ms": "a producer always asks who leads every 5 min, and after errors",
+    r"metadata\.max\.age\.ms": "a producer always refreshes metadata every 5 min, and after errors",
     r"group\.initial\.rebalance\.delay\.ms": "an empty group always waits for 3 s",
-    r"offsets\..*": "offsets always have three replicas, or all brokers, and are kept",
+    r"offsets\..*": "offsets never expire, and always have three replicas (or one per broker)",
     r"auto\.leader\.rebalance\.enable|leader\.imbalance\..*": "preferred leaders always return every 5 min",
     r"controlled\.shutdown\..*": "a broker that is told to stop always hands over; write crash for one that does not",
     r"broker\.heartbeat\.interval\.ms": "a broker's heartbeat is always 2 s, or 2/9 of a shorter session",
@@ -75,7 +75,7 @@ def adopt(given: MutableMapping[str, Any], here: str) -> Iterator[InputProblem]:
         elif key == "group.instance.id":
             given[key] = True
         elif key == "group.protocol" and value == "classic" and given.keys() & {STRATEGY, "assignor"}:
-            yield InputProblem((key,), "range and cooperative are the classic protocol", is_idle=True)
+            yield InputProblem((key,), "the range and cooperative assignors imply the classic protocol", is_idle=True)
         elif key == STRATEGY:
             yield from _adopt_assignment_strategy(given, value)
         elif reason := next((reason for keys, reason in IGNORED_PROPERTIES.items() if re.fullmatch(keys, key)), ""):
@@ -86,7 +86,9 @@ def _adopt_assignment_strategy(given: MutableMapping[str, Any], value: Any) -> I
     """Keep the first of the listed assignors, or yield a problem if it is not modelled."""
     first = str(value[0] if isinstance(value, list) and value else value).split(",")[0].strip()
     if re.fullmatch(r"(.*\.)?(roundrobin|sticky)(assignor)?", first.lower()):
-        text = f"got {show(first.rpartition('.')[2])}, which is not modelled; write range, which stops the group too"
+        text = (
+            f"got {show(first.rpartition('.')[2])}, which is not modelled; write range, which also rebalances eagerly"
+        )
         yield InputProblem((STRATEGY,), text)
     else:
         given[STRATEGY] = first

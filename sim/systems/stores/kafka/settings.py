@@ -239,7 +239,7 @@ class Poll(Consuming):
         words=words("latest", "earliest"),
         also=("auto.offset.reset",),
     )
-    failed: Literal["requeue", "discard"] = choice("what becomes of a message that fails", "requeue", "discard")
+    failed: Literal["requeue", "discard"] = choice("the handling of a message that fails", "requeue", "discard")
     retries: int = setting("integer", "retries of a failed message before it is skipped", 9, at_least=0, at_most=10**6)
     window: Window | None = setting(
         "settings", "windows in which its topics are joined", None, of=Window, example="{size: 10s, grace: 2s}"
@@ -256,10 +256,12 @@ class Poll(Consuming):
             )
         if "commit_interval" in given and self.commit != "auto":
             yield InputProblem(
-                ("commit_interval",), f"each poll is committed {self.commit} its work; remove it", is_idle=True
+                ("commit_interval",),
+                f"offsets are committed {self.commit} each poll is processed; remove it",
+                is_idle=True,
             )
         if "retries" in given and self.failed == "discard":
-            yield InputProblem(("retries",), "a message that fails is skipped at once; remove it", is_idle=True)
+            yield InputProblem(("retries",), "a message that fails is skipped at once; remove retries", is_idle=True)
 
     @property
     def beat_s(self) -> float:

@@ -48,7 +48,7 @@ class Memcached(CacheStore):
     traced_as = images = "memcached"
     exporter_port = 9150
 
-    nodes: tuple[str, ...] | None = setting("names", "groups of nodes that it runs on", None)
+    nodes: tuple[str, ...] | None = setting("names", "the cache's placement: groups of nodes that it runs on", None)
     memory_bytes: float = setting("size", "memory limit for items (`-m`)", 64 * PAGE, **SIZE)
     threads: int = setting("integer", "number of worker threads (`-t`)", 4, at_least=1, at_most=1024)
     growth: float = setting("number", "growth factor between chunk sizes (`-f`)", 1.25, above=1, at_most=100)

@@ -85,7 +85,7 @@ class Postgres(Store):
     wait_for_disk: bool = setting("flag", "commits wait for the primary's disk", True)
     read_cpu: Distribution = setting("distribution", "CPU work of a read", Constant(50e-6), example="50us")
     write_cpu: Distribution = setting("distribution", "CPU work of a write", Constant(100e-6), example="100us")
-    wal_bytes: float = setting("size", "what a write adds to the log", 1000.0, **SIZE)
+    wal_bytes: float = setting("size", "the WAL bytes that each write adds", 1000.0, **SIZE)
     max_connections: int = setting(
         "integer", "connections of a server, idle ones too", 100, at_least=1, at_most=MAX_COUNT
     )
@@ -96,7 +96,7 @@ class Postgres(Store):
     loop_wait_s: float = setting("duration", "interval at which Patroni checks and renews the lock", 10.0, above=0)
     retry_timeout_s: float = setting("duration", "how long Patroni tries to reach the DCS", 10.0, above=0)
     maximum_lag_bytes: float = setting(
-        "size", "a replica that is further behind is not promoted", float(1 << 20), **SIZE
+        "size", "maximum replication lag: a replica that is further behind is not promoted", float(1 << 20), **SIZE
     )
     dcs_nodes: tuple[str, ...] | None = setting("names", "where the lock is kept (the DCS)", None)
 
@@ -115,12 +115,12 @@ class Postgres(Store):
 
     def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
         if self.needed and not self.replicas and not self.strict:
-            text = "there is no replica, so the primary goes on alone; write replicas: 1, or remove it"
+            text = "there is no replica, so the primary commits alone; write replicas: 1, or remove it"
             yield InputProblem(("synchronous",), text, is_idle=True)
         elif self.needed > self.replicas:
             key = "quorum" if "quorum" in given else "synchronous"
             count = "is 1 replica" if self.replicas == 1 else f"are {self.replicas} replicas"
-            text = f"got {given[key]}, but there {count}, so no write would ever end"
+            text = f"got {given[key]}, but there {count}, so no write would ever commit"
             yield InputProblem((key,), f"{text}; write replicas: {self.needed}, or remove it")
         if self.needed and not self.wait_for_disk:
             text = "got false, but replicas only get what is on the primary's disk, and commits wait for them"

@@ -36,7 +36,7 @@ class PgBouncer(Settings):
 
     def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
         if "query_wait_timeout" in given and self.pool_mode != "session":
-            text = "dsim has it only for pool_mode: session; give the calls a timeout instead"
+            text = "dsim supports this setting only for pool_mode: session; give the calls a timeout instead"
             yield InputProblem(("query_wait_timeout",), text, is_idle=True)
 
     def in_front(self, max_connections: int) -> tuple[Threads, Accepting]:

@@ -37,9 +37,9 @@ class Rabbitmq(BrokerStore):
     traced_as = images = "rabbitmq"
     example = "{rabbitmq: {queues: {mail: {}}}}"
 
-    nodes: tuple[str, ...] | None = setting("names", "group of nodes that it runs on", None)
+    nodes: tuple[str, ...] | None = setting("names", "the broker's placement: the group of nodes that it runs on", None)
     queues: Mapping[str, MessageQueue] = needed("named", "its queues", of=MessageQueue)
-    cpu_s: float = setting("duration", "CPU time that each message takes the broker", 0.0001, above=0, example="100us")
+    cpu_s: float = setting("duration", "the broker's CPU time per message", 0.0001, above=0, example="100us")
     heartbeat_s: float = setting(
         "duration", "heartbeat timeout; a silent consumer is dropped after two to three times this", 60.0, above=0
     )

@@ -54,10 +54,10 @@ class MessageQueue(Settings):
     """
 
     delivery_limit: int | None = setting(
-        "integer", "failed deliveries after which it gives a message up", 20, at_least=0, words=NEVER
+        "integer", "failed deliveries after which the queue gives up on a message", 20, at_least=0, words=NEVER
     )
     dead_letters: str | None = setting(
-        "name", "queue for messages that it gives up", None, words=NEVER, example="failed"
+        "name", "dead-letter queue: receives the messages that it gives up on", None, words=NEVER, example="failed"
     )
 
 

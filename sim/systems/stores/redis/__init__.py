@@ -62,14 +62,16 @@ class RedisCache(CacheStore):
     cpu_counters = ("redis_cpu_user_seconds_total", "redis_cpu_sys_seconds_total")
     example = "{redis: {memory: 100MB, evict: allkeys-lru}}"
 
-    nodes: tuple[str, ...] | None = setting("names", "groups of nodes that it runs on", None)
+    nodes: tuple[str, ...] | None = setting("names", "the store's placement: groups of nodes that it runs on", None)
     memory_bytes: float = setting("size", "how much it may use (`maxmemory`)", 1e9, **SIZE)
     evict: str = choice("eviction policy when the memory is full", *EVICTIONS)
     command_s: float = setting("duration", "CPU time of a command", 1e-5, above=0)
     replicas: int = setting("integer", "servers that follow each primary", 0, at_least=0, at_most=9)
     wait: Wait | None = setting("settings", "WAIT after each write", None, of=Wait, example="{replicas: 1}")
     min_replicas_to_write: int = setting("integer", "with fewer replicas, a primary refuses writes", 0, at_least=0)
-    min_replicas_max_lag_s: float = setting("duration", "silence after which a replica does not count", 10.0, above=0)
+    min_replicas_max_lag_s: float = setting(
+        "duration", "silence after which a replica does not count towards min_replicas_to_write", 10.0, above=0
+    )
     sentinels: int = setting("integer", "sentinels, which fail over a dead primary", 3, at_least=0, at_most=MAX_SERVERS)
     sentinel_nodes: tuple[str, ...] | None = setting(
         "names", "groups of nodes that the sentinels run on", None, left_out="`nodes`"

@@ -46,7 +46,7 @@ class Redlock(Store):
     drift: float = setting("percentage", "share of a lease by which clocks may differ", 0.01, at_least=0, at_most=1)
     retry_limit: int | None = setting(
         "integer",
-        "how often clients try again before they give up",
+        "how many times clients retry before they give up",
         None,
         left_out="3, unless the step has a `wait`",
         at_least=0,

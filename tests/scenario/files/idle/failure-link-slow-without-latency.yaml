@@ -1,4 +1,4 @@
-# expect: 12: failures.x.link_slow: has no effect, since the link a ↔ b has no latency to lengthen; give it one in network, or remove this
+# expect: 12: failures.x.link_slow: has no effect, since the link a ↔ b has no latency to lengthen; give it one in network, or remove this key
 scenario: s
 nodes: {app: {count: 3, zones: [a, b, c]}, db: {zones: [a]}}
 network: {across_zones: {latency: 0ms, bandwidth: 1Gbps}}

@@ -1,4 +1,4 @@
-# expect: 4: services.api.memory: has no effect, since nothing limits it; write limit: 512MB, or memory: 8GB in its nodes
+# expect: 4: services.api.memory: has no effect, since the memory has no limit; write limit: 512MB, or memory: 8GB in its nodes
 scenario: s
 nodes: {app: {cores: 1}}
 services: {api: {nodes: app, instances: 2, cpu: 1ms, memory: {base: 1MB}}}

@@ -1,4 +1,4 @@
-# expect: 6: network.between[0].zones[1]: has no effect, since zone b has no instance and no client; remove it, or put something there
+# expect: 6: network.between[0].zones[1]: has no effect, since zone b has no instance and no client; remove it, or place an instance or a client there
 scenario: s
 nodes: {app: {count: 2, zones: [a, b]}}
 network:

@@ -1,4 +1,4 @@
-# expect: 5: services.api.request: has no effect, since only traffic without from calls it, which crosses no network; write from: {zone: …} in traffic, or remove it
+# expect: 5: services.api.request: has no effect, since only traffic without from: calls it, and that uses no network; write from: {zone: …} in traffic, or remove it
 scenario: s
 network: {same_zone: {latency: 1ms, bandwidth: 1Gbps}}
 services:

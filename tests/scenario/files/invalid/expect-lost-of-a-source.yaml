@@ -1,4 +1,4 @@
-# expect: 7: expect[0]: got users.lost, but a database loses writes of all traffic; write lost < 1
+# expect: 7: expect[0]: got users.lost, but lost writes are not counted by traffic source; write lost < 1
 scenario: s
 stores: {orders: postgres}
 traffic:

@@ -1,4 +1,4 @@
-# expect: 5: services.db: got api as the key of a lock in locks, by which api elects its leader; give the lock another key
+# expect: 5: services.db: got api as the key of a lock in locks, but api uses that key to elect its leader; give the lock another key
 scenario: s
 stores: {locks: etcd}
 services:

@@ -1,4 +1,4 @@
-# expect: 3: registry: adds a service called dns, but the scenario has one of that name; rename that one
+# expect: 3: registry: adds a service called dns, but that name is taken; rename the existing service
 scenario: s
 registry: dns
 services:

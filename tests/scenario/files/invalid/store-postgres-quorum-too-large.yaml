@@ -1,4 +1,4 @@
-# expect: 3: stores.orders.postgres.quorum: got 3, but there are 2 replicas, so no write would ever end; write replicas: 3, or remove it
+# expect: 3: stores.orders.postgres.quorum: got 3, but there are 2 replicas, so no write would ever commit; write replicas: 3, or remove it
 scenario: s
 stores: {orders: {postgres: {replicas: 2, synchronous: on, quorum: 3}}}
 traffic:

@@ -1,4 +1,4 @@
-# expect: 6: traffic.users.from: got vertex and zone; must have one of zone: a, region: eu, or in a network that is a graph vertex: host-1
+# expect: 6: traffic.users.from: got vertex and zone; must have one of zone: a, region: eu, or (in a graph network) vertex: host-1
 scenario: s
 nodes: {app: {count: 2, zones: [a, b]}}
 network: {same_zone: {latency: 40us}}
