@@ -32,7 +32,7 @@ def likely_mismatch_cause(handlers: HandlerFitter, traffic: TracedTraffic, plan:
         return f"Requests compete for the CPU of {service}, and the real scheduler is less fair than the simulated one."
     if handlers.called.get(number):
         return (
-            "Its call latencies may be correlated (large requests, stalls) or depend on the caller; the "
+            "Its calls may be slow together (large requests, stalls), or their latency may depend on the caller; the "
             "simulation draws each independently."
         )
     return "Its requests may come in bursts, or have been slow for a part of the recording only."

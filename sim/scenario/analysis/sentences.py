@@ -326,7 +326,7 @@ def _filter_sentences(found: Explanation) -> Iterator[str]:
 
 def _arrival_sentences(model: Model, found: Explanation) -> Iterator[str]:
     if any(source.users is not None for source in found.sources):
-        yield "The rate of closed-loop users is an upper bound: users / (latency without contention + think time)."
+        yield "The rate of closed users is an upper bound: users / (latency without contention + think time)."
     for source in model.sources:
         if isinstance(source.arrivals, Renewal) and math.isinf(source.arrivals.gap.mean()):
             yield f"{source.name}: the gaps have an infinite mean, so the rate falls towards 0."

@@ -90,6 +90,6 @@ def _output_patches(
     print("".join(printable(line[2:]) + "\n" for line in patch.comments().splitlines()), end="")
     print(
         printable(
-            f"{out} was written. List it under components: in your kustomization.yaml, or apply its files with kubectl."
+            f"{out} is written. List it under components: in your kustomization.yaml, or apply its files with kubectl."
         )
     )
