@@ -9,6 +9,8 @@ from sim.core.numbers import declared_time, write
 from sim.engine.observed.demands import cpu_per_request_s
 from sim.experiment.bottleneck import is_cpu_bound
 
+LASTING_S = 30.0
+"""An overload that continues this long after a short burst may be sustained by retries instead."""
 RETRIED = 1.15
 """Retries are mentioned from this many attempts per call."""
 AT_LIMIT = 0.8
@@ -69,7 +71,8 @@ def _served_per_s(culprit: Culprit) -> float:
 def _load_text(culprit: Culprit, capacity_per_s: float) -> str:
     arrive_per_s, burst = culprit.counted.use(culprit.blamed).arrive_per_s, culprit.counted.burst(culprit.blamed)
     if burst and burst.length_s <= SHORT_S:
-        return arrivals_text(culprit)
+        outlasts_burst = culprit.first.last_s > burst.to_s + LASTING_S
+        return arrivals_text(culprit, capacity_per_s if outlasts_burst else math.nan)
     rush_per_s = culprit.counted.surge_per_s(culprit.blamed)
     if arrive_per_s < SURGE_RATIO * capacity_per_s < rush_per_s:
         return f"for a while {_format_number(rush_per_s)} arrive, and the backlog takes long to drain"

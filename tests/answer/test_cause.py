@@ -8,7 +8,7 @@ from random import Random
 import pytest
 
 import sim
-from sim.answer import answer
+from sim.answer import answer, answers
 from sim.engine import simulate
 from sim.engine.observed import blame
 from sim.engine.observed.traces import Tracing
@@ -146,3 +146,11 @@ def test_each_kind_of_culprit_is_named(seed: int) -> None:
 @pytest.mark.slow
 def test_nine_of_ten_injected_culprits_are_named() -> None:
     assert sum(is_named(*tried(seed)[1:]) for seed in range(1000, 1100)) >= 90
+
+
+def test_an_overload_that_outlasts_its_burst_is_blamed_on_retries() -> None:
+    scenario = sim.load("retry-storm", overrides={"run.duration": "2min"})
+    results = sim.run(scenario, variants=["two_tries", "four_tries"], replications=4, workers=1)
+    why = {found.variant: found.why for found in answers(results)}
+    assert "because each request is tried" in why["four_tries"]
+    assert why["two_tries"].endswith("requests arrive within 1 s")

@@ -155,7 +155,7 @@ function nameOf({ who, what, attempt, outcome }, depth) {
   const endpoint = what.split(".").slice(1).join(".");
   const extra = [
     !failed && endpoint !== "main" && endpoint,
-    attempt > 1 && `attempt ${attempt}`,
+    attempt > 1 && `try ${attempt}`,
     outcome === "cancelled" && "cancelled",
   ]
     .filter(Boolean)
