@@ -66,9 +66,10 @@ VERIFY_theory := $(addprefix tests/validation/,theory papers worked_examples rea
 VERIFY_reference := tests/validation/reference
 VERIFY_swarm := tests/validation/swarm
 VERIFY_examples := $(addprefix tests/validation/,gallery ordinary)
-VERIFY_engine := $(addprefix tests/,core kernel model engine systems)
+VERIFY_core := tests/core
+VERIFY_engine := $(addprefix tests/,kernel model engine systems)
 VERIFY_importers := tests/importers
-PARTS := theory reference swarm examples engine importers
+PARTS := theory reference swarm examples core engine importers
 # The last part takes all that the others leave, so that no test is missed.
 VERIFY_tools := $(addprefix --ignore=,$(foreach part,$(PARTS),$(VERIFY_$(part))))
 VERIFY := $(addprefix verify-,$(PARTS) tools)

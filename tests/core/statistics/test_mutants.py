@@ -12,7 +12,7 @@ import pytest
 from sim.core.statistics import bimodal, contrast, mser, paired, quantiles
 from sim.core.statistics.availability import exact_share
 from tests.core.statistics import (
-    test_fates,
+    test_bimodal,
     test_mser,
     test_multiple,
     test_paired,
@@ -135,7 +135,7 @@ def mser_takes_the_largest(patch: Any) -> None:
     patch.setattr(test_mser, "mser_cut", lambda values: int(np.argmax(mser.mser(values))))
 
 
-@caught_by(test_fates.check_two_groups_are_found)
+@caught_by(test_bimodal.check_two_groups_are_found)
 def every_gap_is_compared_with_the_whole_spread(patch: Any) -> None:
     patch.setattr(bimodal, "_gap_ratios", lambda ordered: np.diff(ordered) / ordered.std())
 
