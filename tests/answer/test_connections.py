@@ -28,7 +28,7 @@ def test_pools_that_did_not_fill_are_still_reported_as_a_hazard() -> None:
     scenario = pools("max_connections: 4")
     fact = "An instance of api serves 8 connections, and 3 clients (web) may open 12"
     line = told(scenario).lines["Connections"]
-    assert line.startswith(f"{fact}. At most 3 were open") and "min_connections" in line
+    assert line.startswith(f"{fact}. At most 3 connections were open") and "min_connections" in line
     assert f"{fact}. Pools with max_connections: 2 would fit." in explain(scenario.resolve("baseline")).verdict
 
 

@@ -57,7 +57,7 @@ def test_a_generator_can_be_changed_before_it_is_used() -> None:
 
 
 def test_parallel_edges_and_loops_are_refused() -> None:
-    with pytest.raises(GraphError, match="from a to b is there 2 times; keep one"):
+    with pytest.raises(GraphError, match="from a to b appears 2 times; keep one"):
         from_graph(nx.MultiGraph([("a", "b"), ("a", "b")]))
     with pytest.raises(GraphError, match="from a to itself; remove it"):
         from_graph(nx.Graph([("a", "b"), ("a", "a")]))

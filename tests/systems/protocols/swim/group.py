@@ -26,7 +26,7 @@ def numbers(seed: int) -> Callable[[], float]:
 
 def in_step(member: type[Member]) -> type[Member]:
     """The same, with timers that start together."""
-    return type("InStep", (member,), {"_phase": lambda self: 0.0})
+    return type("InStep", (member,), {"_random_phase": lambda self: 0.0})
 
 
 class Group:
