@@ -138,4 +138,4 @@ def test_more_runs_have_an_end_and_share_their_errors() -> None:
 def test_a_forecast_follows_the_pace_and_is_corrected() -> None:
     forecast = Forecast(40)
     told = [forecast.after(done, done / 40, spent_s) for done, spent_s in ((1, 3.0), (4, 4.0), (8, 9.0), (20, 60.0))]
-    assert [text.partition("about ")[2] for text in told] == ["", "40s.", "", "2min."]
+    assert [text.partition("total time: ")[2] for text in told] == ["", "40s.", "", "2min."]
