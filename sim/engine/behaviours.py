@@ -225,6 +225,11 @@ class Request:
         """The row of the client group that sent the request, or -1 if no traffic caused it."""
         return int(self._owner.env.tables.tasks["source"].item(self._task))
 
+    @property
+    def task_row(self) -> int:
+        """The row of the kernel's task table that stands for this handler."""
+        return self._task
+
     def step_uniform(self) -> float:
         """Return a uniform random number that belongs to this execution of the current step."""
         with np.errstate(over="ignore"):

@@ -20,6 +20,8 @@ from typing import Any
 
 import simpy
 
+from sim.core.compiled.jit import KERNEL
+from sim.kernel.rpc.versions import report_shared_entry
 from sim.kernel.state.codes import FOUND_USABLE_ON_ERROR
 from sim.model.cache_protection import CacheProtection
 
@@ -47,13 +49,16 @@ class CacheLocks:
 
     def fill_entry(self, request: Any, step: Any, found: int) -> Steps:
         """Handle a miss. Fail the request if its call fails, unless `found` allows a stale response."""
-        has_stale = found == FOUND_USABLE_ON_ERROR
+        has_stale, tables = found == FOUND_USABLE_ON_ERROR, request.cluster.env.tables
+        stale_version = int(tables.state["task_versions"]["received"][request.task_row]) if has_stale else 0
         if step.protection.locks_expired_entries or not has_stale:
             succeeded = yield from self._fill_under_lock(request, step, has_stale)
         else:
             succeeded = yield from self._call_and_store(request, _entry_name(request, step))
         if not succeeded and not has_stale:
             request.fail()
+        elif not succeeded and tables.state["carries_versions"]:
+            KERNEL.callable(report_shared_entry)(tables.entry, request.task_row, stale_version)
 
     def refresh_entry(self, request: Any, step: Any) -> Steps:
         """Refresh a stale entry in the background, unless another request already does.

@@ -148,6 +148,7 @@ class KernelTableBuilder(TopologyTableBuilder, SourceTableBuilder, BalancerTable
         S = self.state
         _check("edge", len(self.edges))
         _check("stat", len(self.endpoint_rows) + len(self.edges))
+        S.edges = len(self.edges)
         other = len(self.endpoint_rows) + len(self.edges)
         for row, edge in enumerate(self.edges):
             to = S.edge[row]

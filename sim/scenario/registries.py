@@ -15,6 +15,7 @@ from sim.model.steps.leads import Leads
 from sim.model.steps.lock import Lock, lock_steps_in
 from sim.model.steps.step import calls_in, walk_steps
 from sim.model.steps.transaction import TRANSACTION_ENDPOINT, TransactionSession
+from sim.scenario.cached_endpoints import find_cached_endpoints
 from sim.scenario.calls import CallPolicyResolver, iter_calls_with_policies
 from sim.scenario.document import ScenarioForm
 from sim.scenario.findings import Findings
@@ -138,7 +139,7 @@ def resolve_registries(
         try:
             own = registry.services(scope)
             if own and own[0].name in called:
-                servers = registry.adapt_to_calls(registry.serving(own[0]), _called_endpoints(name, services, sources))
+                servers = _callable_servers(registry, own[0], services, sources)
                 own = (_with_transaction_endpoint(servers, services), *own[1:])
             probed = registry.probes(scope, own)
         except (MistakeError, MistakesError) as error:
@@ -158,6 +159,15 @@ def resolve_registries(
     _check_registry_effects(form, called, registered, findings)
     _check_invariants(form, services, findings)
     return added
+
+
+def _callable_servers(
+    store: System, servers: Service, services: Sequence[Service], sources: Sequence[Source]
+) -> Service:
+    """Return a store's servers with their endpoints, adapted to the calls that they get."""
+    called = _called_endpoints(store.name, services, sources)
+    cached = {endpoint for callee, endpoint in find_cached_endpoints(services, sources) if callee == store.name}
+    return store.adapt_to_caches(store.adapt_to_calls(store.serving(servers), called), called, cached)
 
 
 def _called_endpoints(store: str, services: Sequence[Service], sources: Sequence[Source]) -> set[str]:

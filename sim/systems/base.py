@@ -169,6 +169,11 @@ class System(Settings, Component):
         """Return the result of `serving`, changed for the endpoints that the scenario calls."""
         return servers
 
+    def adapt_to_caches(self, servers: Service, called: Collection[str], cached: Collection[str]) -> Service:
+        """Return the result of `adapt_to_calls`, changed for the `cached` endpoints, whose responses can end up in a
+        cache."""
+        return servers
+
     def use(self) -> str:
         """Return an example of a scenario step that uses this store."""
         if self.has_locks:

@@ -118,6 +118,11 @@ def _sample_gamma(d, c, boost, key):
         attempt += 1
 
 
+@kernel(f8, f8, f8, u8, inline=True)
+def _sample_lognormal(mu, sigma, key):
+    return math.exp(mu + sigma * normal_upper_quantile(uniform(key, 0)))
+
+
 @kernel(f8, f8, f8, u8)
 def _sample_erlang(stage_mean, stages, key):
     product = 1.0
@@ -164,7 +169,7 @@ def _sample_standard(code, start, length, a, b, c, data, key, index):
     if code == CONSTANT:
         return a
     if code == LOGNORMAL:
-        return math.exp(a + b * normal_upper_quantile(uniform(key, 0)))
+        return _sample_lognormal(a, b, key)
     if code == UNIFORM:
         return b - (b - a) * uniform(key, 0)
     if code == BIMODAL:
@@ -217,6 +222,8 @@ def sample(dist, data, key, index):
         return dist.plus - dist.a * math.log(uniform(key, 0))
     if dist.code == CONSTANT:
         return dist.a
+    if dist.code == LOGNORMAL:
+        return dist.plus + dist.times * _sample_lognormal(dist.a, dist.b, key)
     if dist.code == MIXTURE:
         return _sample_mixture(dist.start, dist.length, data, key, index)
     draw = _sample_standard(dist.code, dist.start, dist.length, dist.a, dist.b, dist.c, data, key, index)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from collections.abc import Sequence
 
 from sim.core.statistics import Estimate, Samples, Shares
 from sim.engine.measures.measure import MARGIN, Measure, MeasureInput, register
@@ -26,13 +27,15 @@ class StaleReads(Measure):
 
         If no store reads from replicas and no call is cached, nothing can be stale, and each request counts as a read.
         """
-        lines = run.logged(STALE_READS)
-        if not lines:
+        if not run.logged(STALE_READS):
             return 0, 0 if _has_caches(seen) else seen.scope(run).intended_request_count
-        logged = [ReadCounts.from_json(line.detail) for line in lines if line.subject in seen.names]
-        interval = seen.span or ReadCounts.from_json(lines[0].detail)[:2]  # the measured interval is logged first
-        chosen = [counts for counts in logged if (counts.from_s, counts.to_s) == tuple(interval)]
-        return sum(map(self.stale_count, chosen)), sum(counts.reads for counts in chosen)
+        chosen = _logged_counts(run, seen)
+        stale = sum(map(self.stale_count, chosen))
+        return (0, 0) if self.is_unknown(chosen) else (stale, sum(counts.reads for counts in chosen))
+
+    def is_unknown(self, chosen: Sequence[ReadCounts]) -> bool:
+        """Return whether no stale read was found, although reads or writes without keys may hide some."""
+        return any(counts.unmatched_reads for counts in chosen) and not any(counts.stale for counts in chosen)
 
     def of_run(self, run: Run, seen: MeasureInput) -> float:
         stale, reads = self.stale_and_all_reads(run, seen)
@@ -51,16 +54,20 @@ class StaleReads(Measure):
     def sentence(self, of: Estimate, seen: MeasureInput) -> str:
         if not any(run.logged(STALE_READS) for run in seen.runs):
             return "none: no store is both written and read at replicas"
-        unchecked = ". Cache hits are not checked" if _has_caches(seen) else ""
+        chosen = [counts for run in seen.runs for counts in _logged_counts(run, seen)]
+        unchecked = _unchecked_reads_text(chosen)
         if not of.value:
             return f"none of {sum(self.samples(seen).trials):,} reads{unchecked}"
         own = MissedOwnWrites().samples(seen).estimate()
         share = "all of these" if own.value == of.value else f"{self.text(own, spread=False)} of the reads"
         missed = f"; {share} miss the write of their own request" if own.value else ""
-        return f"{self.text(of)} of the reads return an outdated value{missed}{unchecked}"
+        return f"{self.text(of)} of the reads return an outdated value{_origin_text(chosen)}{missed}{unchecked}"
 
     def missing_value_sentence(self, of: Estimate) -> str:
-        return "not measured: no read at a store was checked (cache hits and sampled runs never are)"
+        return (
+            "not measured: this needs a database in `stores` that is read and written by traffic with `key`, "
+            "and a run without sampling"
+        )
 
     def verdict(self, base: Samples, own: Samples) -> str:
         before, now = base.estimate(), own.estimate()
@@ -80,11 +87,41 @@ class MissedOwnWrites(StaleReads):
     def stale_count(self, counts: ReadCounts) -> int:
         return counts.missed_own_write
 
+    def is_unknown(self, chosen: Sequence[ReadCounts]) -> bool:
+        return False  # a request's own write needs no key
+
     def matters(self, seen: MeasureInput, *, claimed: bool) -> bool:
         return claimed
 
     def sentence(self, of: Estimate, seen: MeasureInput) -> str:
         return f"{self.text(of) if of.value else 'none'} of the reads miss the write of their own request"
+
+
+def _logged_counts(run: Run, seen: MeasureInput) -> list[ReadCounts]:
+    """Return the counts of each store for the traffic classes and the interval that are measured."""
+    lines = run.logged(STALE_READS)
+    if not lines:
+        return []
+    logged = [ReadCounts.from_json(line.detail) for line in lines if line.subject in seen.names]
+    interval = seen.span or ReadCounts.from_json(lines[0].detail)[:2]  # the measured interval is logged first
+    return [counts for counts in logged if (counts.from_s, counts.to_s) == tuple(interval)]
+
+
+def _origin_text(chosen: Sequence[ReadCounts]) -> str:
+    """Return a clause that says how many of the stale reads are cache hits, if any are."""
+    hits, stale = sum(counts.stale_cache_hits for counts in chosen), sum(counts.stale for counts in chosen)
+    if hits in (0, stale):
+        return ", always from a cache" if hits else ""
+    return f", from a cache in {hits:,} of {stale:,} cases"
+
+
+def _unchecked_reads_text(chosen: Sequence[ReadCounts]) -> str:
+    """Return the sentences about reads that were not checked, each with a leading full stop."""
+    hits, unmatched = sum(counts.unchecked_hits for counts in chosen), sum(counts.unmatched_reads for counts in chosen)
+    text = f". {hits:,} cache hits are not checked, because no writes to their data are known" if hits else ""
+    return text + (
+        f". {unmatched:,} reads are not checked, because they or the writes have no `key`" if unmatched else ""
+    )
 
 
 def _has_caches(seen: MeasureInput) -> bool:

@@ -11,7 +11,8 @@ subject the traffic class."""
 
 
 class ReadCounts(NamedTuple):
-    """The successful reads of one traffic class at one store, in the interval [from_s, to_s) of one run."""
+    """The successful reads of one traffic class at one store, in the interval [from_s, to_s) of one run. They include
+    the cache hits on the store's data."""
 
     from_s: float
     to_s: float
@@ -20,9 +21,16 @@ class ReadCounts(NamedTuple):
     """Reads that returned an older version than the last acknowledged write of their key."""
     missed_own_write: int
     """Stale reads that did not even see a write that their own request had made."""
+    cache_hits: int = 0
+    stale_cache_hits: int = 0
+    unchecked_hits: int = 0
+    """Cache hits on data from no checked store. They are not among `reads`, and are logged with the first store."""
+    unmatched_reads: int = 0
+    """Reads that cannot be matched with the writes, because either have no keys. They are not among `reads`."""
 
     def to_json(self) -> str:
-        return json.dumps(self._asdict())
+        fields = self._asdict().items()
+        return json.dumps({name: value for name, value in fields if value or name not in self._field_defaults})
 
     @classmethod
     def from_json(cls, text: str) -> ReadCounts:

@@ -58,7 +58,7 @@ def call_limit_hooks(S, row, hook_index, outcome, seconds):
 # Arrival ------------------------------------------------------------------------------------------------------------
 
 
-@kernel(void, STATE, i8)
+@kernel(void, STATE, i8, inline=True)
 def admit_request(S, row):
     host = S.task[row].instance
     update_accounting(S, host)
@@ -163,7 +163,7 @@ def has_capacity(S, host):
     return instance.queue_bound < 0 or instance.queue_length < instance.queue_bound
 
 
-@kernel(void, STATE, i8, i8)
+@kernel(void, STATE, i8, i8, inline=True)
 def run_or_enqueue(S, host, row):
     """Start an admitted request, or queue it until a worker is free."""
     instance, task = S.instance[host], S.task[row]

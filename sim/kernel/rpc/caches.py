@@ -14,6 +14,7 @@ import numpy as np
 from sim.core.compiled.addresses import address_of, call_by_address
 from sim.core.compiled.draws import GOLDEN, derive
 from sim.core.compiled.jit import f8, i8, kernel, u8, void
+from sim.kernel.rpc.versions import count_cache_hit
 from sim.kernel.state.codes import DATA, LATE, NONE, OK, RETRY
 from sim.kernel.state.events import schedule
 from sim.kernel.state.hooks import cache_buckets, cache_entries
@@ -146,6 +147,9 @@ def look_up_cache(S, call_row):
             if S.cache[row].on_hit:
                 call_by_address(S.cache[row].on_hit, address_of(S), row, _ZERO, entry, 0.0, NONE)
             S.edge[call.edge].hits += call.measured
+            if S.carries_versions:
+                call.version = cache_entries(S)[entry].version
+                count_cache_hit(S, call.source, call.index, call.version)
             return ANSWERED
         drop_entry(S, row, entry)
     bucket = single_flight_hash_bucket(S, row, key)
@@ -187,9 +191,14 @@ def finish_cached_call(S, call_row, outcome):
         if S.cache[flight.cache].weighs:
             size = response_size_bytes(S, call.source, call.index, S.edge[call.edge].response_bytes)
         store_entry(S, flight.cache, flight.key, size)
+        if size <= S.cache[flight.cache].limit:
+            cache_entries(S)[S.cache[flight.cache].newest].version = call.version
     waiting = flight.after
     while waiting != call_row:
         S.flight[waiting].role, S.flight[waiting].outcome = ANSWERED, outcome
+        if S.carries_versions and outcome == OK:
+            S.call[waiting].version = S.call[call_row].version
+            count_cache_hit(S, S.call[waiting].source, S.call[waiting].index, S.call[waiting].version)
         S.call[waiting].generation += 1
         schedule(S, S.now, DATA, RETRY, waiting, S.call[waiting].generation)
         waiting = S.flight[waiting].after

@@ -10,7 +10,7 @@ from sim.core.compiled.keys import RECORD_WORD, THINK_SALT
 from sim.core.distributions import sample
 from sim.kernel.metrics.measure import count_outcome
 from sim.kernel.resources.timeouts import stop_deadline_timer, stop_timer, timeout_list_for_attempt
-from sim.kernel.rpc import caches, filters
+from sim.kernel.rpc import caches, filters, versions
 from sim.kernel.rpc.channels import notify_response
 from sim.kernel.rpc.client_queues import count_attempt_ended, leave_client_queue, schedule_attempt
 from sim.kernel.rpc.latency import attempt_latency
@@ -131,6 +131,8 @@ def finish_call(S, call_row, outcome):
     else:
         S.task[call.task].awaits = NONE
         S.task[call.task].result = outcome
+        if S.carries_versions:
+            versions.receive_version(S, call_row, call.version)
         resume_task(S, call.task, outcome == OK)
     free_call(S, call_row)
 
@@ -171,6 +173,8 @@ def end_attempt(S, call_row, row, failure):
     outcome = codes.TIMEOUT if failure == codes.CONNECT_TIMEOUT else failure
     edge.attempt[outcome] += 1
     if row != NONE:
+        if S.carries_versions and outcome == OK:
+            call.version = S.task_versions[row].response
         detach_attempt(S, row, outcome)
     else:
         call_compiled_unit(S, S.tracer, traces.UNSENT, call_row, outcome)

@@ -99,6 +99,8 @@ def send_attempt(S, call_row, endpoint, attempt_key):
     task.visit = _ZERO
     task.fresh = attempt_key
     task.kept = derive(call.kept, _ZERO)
+    if S.carries_versions and edge.about != NONE and not edge.asks:  # it takes a response to a shared cache
+        S.task_versions[row].response = S.task_versions[call.task].received
     call_compiled_unit(S, S.tracer, traces.SENT, row, call_row)
     S.channel[call.channel].active += 1
     if edge.client_queue != NONE:

@@ -9,7 +9,7 @@ from sim.kernel.resources.processors import (
     remove_running_burst,
     update_accounting,
 )
-from sim.kernel.rpc import tied_requests
+from sim.kernel.rpc import tied_requests, versions
 from sim.kernel.rpc.admission import (  # noqa: F401 (re-exported)
     NO_SLO,
     admit_delayed,
@@ -162,6 +162,9 @@ def end_branch(S, row, succeeded):
     detach_from_instance(S, row)
     if parent != NONE:
         unlink_branch(S, row)
+        if S.carries_versions and succeeded:
+            S.task_versions[parent].received = S.task_versions[row].received
+            versions.add_to_response(S, parent, S.task_versions[row].response)
         if operation != NONE:
             if succeeded == codes.BODY:
                 S.task[row].result = OK
@@ -183,7 +186,7 @@ def end_branch(S, row, succeeded):
         resume_task(S, parent, decided)
 
 
-@kernel(void, STATE, i8, i8)
+@kernel(void, STATE, i8, i8, inline=True)
 def end_task(S, row, succeeded):
     """Finish a request handler (a task) that has run all its steps."""
     if S.task[row].edge == NONE:

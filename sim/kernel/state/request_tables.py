@@ -89,6 +89,7 @@ CALL = row(
     ("tried", "u8"),  # a bit for each server that its retries avoid (those 64 apart share one)
     ("started", "f8"),  # s; a request's intended time
     ("due", "f8"),  # s, its deadline, or that of the call on whose behalf it is made; inf: none
+    ("version", "i8"),  # of the data in its response (`sim.kernel.rpc.versions`); 0: none
 )
 
 EVENT = time_ordered_row_type(("slot", "i4"), ("generation", "i4"))
@@ -180,5 +181,8 @@ SOURCE = row(
     ("group_shares_start", "i8"),  # offset of the client groups' cumulative shares in the data
     ("arrival", ARRIVAL),
 )
+
+KNOWN_KEY = row(("request", "u8"), ("key", "u8"))
+"""The key of a recent request, which is identified by its random key. It saves repeated searches of a distribution."""
 
 USER = row(("source", "i4"), ("cycle", "i4"))

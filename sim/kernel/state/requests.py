@@ -14,7 +14,9 @@ from sim.core.compiled.jit import KERNEL, f8, i8, kernel, u8
 from sim.core.compiled.keys import KEY_WORD, PRIORITY_WORD
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.hooks import distribution_data, state_at
-from sim.kernel.state.tables import STATE
+from sim.kernel.state.tables import CAPACITY, STATE
+
+KNOWN_KEY_MASK = CAPACITY["known_key"] - 1
 
 
 @kernel(u8, STATE, i8, i8)
@@ -28,6 +30,9 @@ def request_key(S, source_row, index):
         return own
     if source.key_count < 0:
         return np.float64(data[source.key_start + index]).view(np.uint64)
+    known = S.known_key[index & KNOWN_KEY_MASK]
+    if known.request == own:
+        return known.key
     share, low, high = uniform(own, KEY_WORD), 0, source.key_count - 1
     while low < high:
         middle = (low + high) // 2
@@ -41,6 +46,7 @@ def request_key(S, source_row, index):
     key = int(data[at + 1] + min(offset, data[at + 2] - 1.0))
     if source.key_stay > 0:
         key = (key + index // source.key_stay * source.key_step) % source.key_space
+    known.request, known.key = own, np.uint64(key)
     return np.uint64(key)
 
 

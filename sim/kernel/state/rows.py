@@ -53,6 +53,8 @@ def new_task(S):
     task.join_open = 0
     task.holds_worker = 0
     task.operation = NONE
+    if S.carries_versions:
+        S.task_versions[row].response = 0
     return row
 
 
@@ -82,6 +84,7 @@ def new_call(S, client, source, edge):
     call.endpoint = NONE
     call.user = NONE
     call.held = 0
+    call.version = 0
     call.client = client
     call.source = source
     call.edge = edge
@@ -146,6 +149,8 @@ def new_branch(S, parent):
     task, owner = S.task[row], S.task[parent]
     task.visit = derive(owner.visit, BRANCH)
     task.parent = parent
+    if S.carries_versions:
+        S.task_versions[row].received = S.task_versions[parent].received
     task.sibling_previous = NONE
     task.sibling_next = owner.first_branch
     if owner.first_branch != NONE:

@@ -208,6 +208,7 @@ ENTRY = row(
     ("key", "u8"),
     ("expires", "f8"),  # s
     ("retention", "f8"),  # s before `expires` from which the entry of a shared cache is stale
+    ("version", "i8"),  # of the cached response (`sim.kernel.rpc.versions`); 0: none
     ("size", "f8"),  # bytes, or 1
     ("newer", "i4"),
     ("older", "i4"),

@@ -27,6 +27,7 @@ from sim.kernel.state.request_tables import (  # noqa: F401 (re-exported)
     EDGE,
     EVENT,
     HELD,
+    KNOWN_KEY,
     OUTCOME_COUNT,
     SOURCE,
     STEP,
@@ -52,6 +53,7 @@ from sim.kernel.state.service_tables import (  # noqa: F401 (re-exported)
     WAITER,
 )
 from sim.kernel.state.transport_tables import CONNECTION, IMPAIRMENT, LINK, LISTENER, PACKET, POOL, RESOLVER, TRANSPORT
+from sim.kernel.state.version_tables import TASK_VERSIONS, WRITE, WRITE_INDEX
 
 ATTEMPTS, TASKS, NODES, SOURCES = 1 << 17, 1 << 20, 1 << 17, 1 << 12
 """Capacities of the kernel's tables for instances, tasks, nodes and traffic classes. ATTEMPTS is also an offset in the
@@ -80,6 +82,7 @@ STATE_FIELDS = (
     ("drifts", "i8"),  # 1: some clock drifts
     ("deadlines", "i8"),  # 1: some calls have one
     ("ties", "i8"),  # 1: some calls send tied copies
+    ("carries_versions", "i8"),  # 1: responses carry versions, because caches may hold the data of a checked store
     ("tracer", "u8"),  # address of `sim.kernel.state.traces.handle_trace_event`; 0: nothing is traced
     ("tracing", "u8"),  # address of the record of traced requests (`sim.kernel.state.traces.TRACE`)
     ("same_node", "i8"),  # distribution of a message within a node; -1: as the zones say
@@ -152,6 +155,12 @@ STATE_FIELDS = (
         "time_series",
         "u8",
     ),  # address of the record of the time series' windows (`sim.kernel.metrics.windows.TIME_SERIES`); 0: there is none
+    ("edges", "i8"),
+    ("versioned_stores", "i8"),  # stores whose reads are checked (`sim.kernel.rpc.versions`)
+    ("client_groups", "i8"),  # for which each of these stores has counters
+    ("acknowledged_writes", "i8"),  # of all these stores
+    ("key_writes", WRITE_INDEX),
+    ("own_writes", WRITE_INDEX),
 )
 
 TABLES: dict[str, tuple[Any, Any]] = {
@@ -211,6 +220,13 @@ TABLES: dict[str, tuple[Any, Any]] = {
     "go_channel": (GO_CHANNEL, 1 << 17),
     "listener": (LISTENER, ATTEMPTS),
     "resolver": (RESOLVER, 1 << 18),
+    "known_key": (KNOWN_KEY, 1 << 9),  # by the low bits of the request's number
+    "task_versions": (TASK_VERSIONS, TASKS),
+    "key_write": (WRITE, 1 << 20),  # the last write of each key
+    "key_bucket": ("i4", 1 << 20),
+    "own_write": (WRITE, 1 << 17),  # the last write of each request
+    "own_bucket": ("i4", 1 << 17),
+    "read_counts": ("i8", 1 << 20),  # by store, client group and `version_tables.READS` …
 }
 """Row type and capacity of each table."""
 ANNEXED: dict[str, tuple[Any, Any]] = {

@@ -8,6 +8,7 @@ from math import inf
 from typing import Any
 
 from sim.core.compiled.jit import i8, kernel, void
+from sim.kernel.rpc.versions import use_shared_entry
 from sim.kernel.state.codes import FOUND_FRESH, FOUND_TO_REVALIDATE, OK
 from sim.kernel.state.tables import STATE
 from sim.model.steps import call
@@ -86,5 +87,8 @@ def run_cache_branch_step(S, row):
         leaves = task.result != OK
     else:
         leaves = task.result == OK and task.found == step.d
-        S.edge[step.b].hits += leaves and step.d <= FOUND_TO_REVALIDATE and task.measured
+        if leaves and step.d <= FOUND_TO_REVALIDATE:
+            S.edge[step.b].hits += task.measured
+            if S.carries_versions:
+                use_shared_entry(S, row, S.task_versions[row].received)
     task.pc = step.a if leaves else task.pc + 1

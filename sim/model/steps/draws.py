@@ -18,7 +18,7 @@ def step_random_key(S, row):
     return step_key(task.kept if step.kept else task.fresh, step.salt, task.visit)
 
 
-@kernel(f8, STATE, i8)
+@kernel(f8, STATE, i8, inline=True)
 def sample_step_distribution(S, row):
     task = S.task[row]
     return sample(

@@ -42,6 +42,8 @@ class HookedStep(hooked.HookPlugin):
     """Name under which custom steps share state. Steps of a service with the same name use one state record, and must
     declare the same fields."""
     takes_time: ClassVar[bool] = True
+    caveat: ClassVar[str] = ""
+    """An effect of the step that `dsim explain` does not count, as a sentence without a final full stop."""
 
     enter: ClassVar[Callable[..., Any]]
 
@@ -78,6 +80,8 @@ class Hooked(Step):
     def add_demand(self, to: DemandCollector, reached: float) -> None:
         if STEPS[self.step].takes_time:
             to.add_caveat(f"the time of {self.step} is not known and not counted")
+        if STEPS[self.step].caveat:
+            to.add_caveat(STEPS[self.step].caveat)
 
 
 CODE = 14

@@ -6,6 +6,7 @@ import numpy as np
 
 from sim.core.compiled.draws import derive, uniform
 from sim.core.compiled.jit import b1, f8, i8, kernel, u8, void
+from sim.kernel.rpc.caches import find_entry
 from sim.kernel.rpc.hooked import COMMON_ARGUMENTS, Hook
 from sim.kernel.state import codes
 from sim.kernel.state.codes import NONE
@@ -31,12 +32,35 @@ class Command(HookedStep):
     takes_time = False
 
 
+class DeleteCommand(Command):
+    """Base class of the commands that invalidate the cached responses for the request's key."""
+
+    caveat = "the cache misses that deletions cause are not counted"
+
+
+@kernel(u8, STATE, i8, i8)
+def response_cache_key(S, task, about):
+    """Return the request's key, combined with the endpoint of the edge `about` unless that is -1."""
+    key = request_key(S, S.task[task].source, S.task[task].index)
+    return key if about == NONE else derive(key, np.uint64(S.edge[about].service << 32 | S.edge[about].endpoint))
+
+
 @kernel(u8, STATE, i8)
 def command_cache_key(S, task):
     """Return the cache key of a command: the request's key, combined with the endpoint whose response is cached."""
-    about = S.edge[S.task[task].edge].about
-    key = request_key(S, S.task[task].source, S.task[task].index)
-    return key if about == NONE else derive(key, np.uint64(S.edge[about].service << 32 | S.edge[about].endpoint))
+    return response_cache_key(S, task, S.edge[S.task[task].edge].about)
+
+
+@kernel(i8, STATE, i8, i8)
+def find_entry_to_delete(S, task, row):
+    """Return an entry of the cache in `row` that has the request's key, whichever endpoint it caches, or 0."""
+    store = S.edge[S.task[task].edge].service
+    for edge in range(S.edges):
+        if S.edge[edge].service == store and not S.edge[edge].asks:
+            entry = find_entry(S, row, response_cache_key(S, task, S.edge[edge].about))
+            if entry != 0:
+                return entry
+    return 0
 
 
 @kernel(f8, STATE, i8)
@@ -56,8 +80,10 @@ def value_expiry_time(S, task):
 
 @kernel(void, STATE, i8, i8)
 def set_entry_lifetime(S, task, entry):
-    """Set when the entry that a `set` has stored becomes stale, and when the store deletes it."""
+    """Set when the entry that a `set` has stored becomes stale, when the store deletes it, and its version."""
     kept = cache_entries(S)[entry]
+    if S.carries_versions:
+        kept.version = S.task_versions[task].response
     kept.retention = S.edge[S.task[task].edge].retention
     kept.expires = value_expiry_time(S, task) + kept.retention
 
@@ -83,6 +109,8 @@ def report_cache_lookup(S, task, entry):
     """Report to the caller of a `get` whether an entry was found (0 is none), and for what it is fresh enough."""
     report_cache_hit(S, task, entry != 0)
     call, kept, edge = S.task[task].call, cache_entries(S)[entry], S.edge[S.task[task].edge]
+    if S.carries_versions and entry != 0:
+        S.task_versions[task].response = kept.version
     stale_s = S.now - (kept.expires - kept.retention)
     if entry == 0 or stale_s < 0.0 or call == NONE or S.call[call].task == NONE:
         return

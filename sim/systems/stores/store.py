@@ -80,6 +80,10 @@ class CacheStore(Store):
         """Return the steps of `get` and of `set`."""
         raise NotImplementedError
 
+    def delete_steps(self) -> Sequence[Step]:
+        """Return the steps of `delete`, which removes all entries of the request's key; none if it is not supported."""
+        return ()
+
     def answers(self, size_bytes: float) -> float:
         """Return how many values of one size fit into the cache; used by `explain`."""
         return self.room_bytes / size_bytes
@@ -90,9 +94,19 @@ class CacheStore(Store):
 
     def endpoints(self) -> tuple[Endpoint, ...]:
         get, put = map(tuple, self.commands())
-        return Endpoint("get", get, request_bytes=SHORT_MESSAGE_BYTES), Endpoint(
-            "set", put, response_bytes=SHORT_MESSAGE_BYTES
+        delete = Endpoint(
+            "delete", tuple(self.delete_steps()), request_bytes=SHORT_MESSAGE_BYTES, response_bytes=SHORT_MESSAGE_BYTES
         )
+        return (
+            Endpoint("get", get, request_bytes=SHORT_MESSAGE_BYTES),
+            Endpoint("set", put, response_bytes=SHORT_MESSAGE_BYTES),
+            *([delete] if delete.steps else []),
+        )
+
+    def adapt_to_calls(self, servers: Service, called: Collection[str]) -> Service:
+        """Leave out the endpoint `delete` unless it is called."""
+        kept = (endpoint for endpoint in servers.endpoints if endpoint.name != "delete" or "delete" in called)
+        return replace(servers, endpoints=tuple(kept))
 
     def serving(self, servers: Service) -> Service:
         return replace(super().serving(servers), cache_bytes=self.room_bytes)

@@ -104,8 +104,8 @@ def test_the_answer_and_claims_about_parts_of_the_run() -> None:
     assert [judged.status for judged in judge_all_claims(results)] == ["holds", "holds", "fails"]
 
 
-def test_cache_hits_are_not_claimed_to_be_fresh() -> None:
-    cached = {"services.api.steps": "[{call: pg.write}, {call: pg.read, cache: {local: {entries: 10}}}]"}
+def test_cache_hits_are_not_claimed_to_be_fresh_without_known_writes() -> None:
+    cached = {"services.api.steps": "[{call: pg.read, cache: {local: {entries: 10}}}]"}
     results = sim.run(scenario(cached | {"run.duration": "1s"}), workers=1)
     assert math.isnan(results.measured("baseline")["stale_read_share"].value)
 

@@ -80,6 +80,7 @@ class CassandraDeployment:
         result, version = yield done
         if result == OK:
             row.acknowledged = max(row.acknowledged, version)
+            self._stale_reads.count_write(request)
             self._own_writes[writer] = max(version, self._own_writes.get(writer, 0))
             if len(self._own_writes) > REMEMBERED:
                 self._own_writes.popitem(last=False)
@@ -90,8 +91,11 @@ class CassandraDeployment:
         acknowledged, own = row.acknowledged, self._own_writes.get((group, request.index), 0)
         self._coordinators[request.instance].coordinate_read(row, lambda *response: done.succeed(response))
         result, version = yield done
-        if result == OK and group >= 0:
-            self._stale_reads.count_read(group, is_stale=version < acknowledged, misses_own_write=version < own)
+        if result == OK:
+            is_stale, is_outdated = version < acknowledged, version < row.acknowledged
+            self._stale_reads.count_read(
+                request, is_stale=is_stale, misses_own_write=version < own, is_outdated=is_outdated
+            )
         return str(result)
 
     def _log_results(self) -> None:

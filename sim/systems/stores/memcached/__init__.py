@@ -28,7 +28,7 @@ from sim.model.steps.cpu import Cpu
 from sim.model.steps.hooked import Hooked
 from sim.model.steps.step import Step
 from sim.systems.registries.form import RegistryScope
-from sim.systems.stores.memcached.commands import MemcachedGet, MemcachedSet
+from sim.systems.stores.memcached.commands import MemcachedDelete, MemcachedGet, MemcachedSet
 from sim.systems.stores.memcached.slabs import (
     ITEM_BYTES,
     LARGEST_CHUNK,
@@ -89,6 +89,11 @@ class Memcached(CacheStore):
         return self.largest_item_bytes - ITEM_BYTES, "largest_item"
 
     def commands(self) -> tuple[Sequence[Step], Sequence[Step]]:
+        return self._command_steps(MemcachedGet.name), self._command_steps(MemcachedSet.name)
+
+    def delete_steps(self) -> Sequence[Step]:
+        return self._command_steps(MemcachedDelete.name)
+
+    def _command_steps(self, command: str) -> tuple[Step, ...]:
         memory = {"chunks": chunk_sizes(self.growth), "pages": self.memory_bytes // PAGE, "largest": self.largest()[0]}
-        work = Cpu(Constant(self.command_s))
-        return (work, Hooked(MemcachedGet.name, memory)), (work, Hooked(MemcachedSet.name, memory))
+        return Cpu(Constant(self.command_s)), Hooked(command, memory)

@@ -18,7 +18,9 @@ from sim.kernel.state.hooks import cache_entries
 from sim.model.steps.hooked import STEPS
 from sim.systems.stores.commands import (
     Command,
+    DeleteCommand,
     command_cache_key,
+    find_entry_to_delete,
     instance_cache_row,
     report_cache_lookup,
     set_entry_lifetime,
@@ -163,5 +165,19 @@ class MemcachedSet(Command):
         return 0.0
 
 
-for command in (MemcachedGet, MemcachedSet):
+class MemcachedDelete(DeleteCommand):
+    name = "memcached_delete"
+    client_state = MEMORY
+
+    def enter(S, task, memory):
+        """Delete all items of the request's key."""
+        row = instance_cache_row(S, task)
+        entry = find_entry_to_delete(S, task, row)
+        while entry != 0:
+            delete_item(S, row, memory, entry)
+            entry = find_entry_to_delete(S, task, row)
+        return 0.0
+
+
+for command in (MemcachedGet, MemcachedSet, MemcachedDelete):
     hooked.register_hook_plugin(command, STEPS)

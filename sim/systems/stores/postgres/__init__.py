@@ -172,19 +172,29 @@ class Postgres(Store):
     def adapt_to_calls(self, servers: Service, called: Collection[str]) -> Service:
         """Add the wait of a commit for a lagging replica, and the steps that find stale reads if there can be any."""
         read, write, read_stale = servers.endpoints
-        waits_for_lag = self.synchronous == "remote_apply"
-        if self.lag is not None and waits_for_lag:
+        if self.lag is not None and self.synchronous == "remote_apply":
             write = replace(write, steps=(*write.steps, Io(self.lag)))
-        if self.replicas and "write" in called and "read_stale" in called:
-            check = row_versions.TrackVersion(row_versions.CHECK_READ, None if waits_for_lag else self.lag)
-            read, read_stale = (replace(endpoint, steps=(*endpoint.steps, check)) for endpoint in (read, read_stale))
-            work, *commit = write.steps
-            begin, end = (
-                row_versions.BeginWrite(row_versions.BEGIN_WRITE),
-                row_versions.TrackVersion(row_versions.ACKNOWLEDGE_WRITE),
-            )
-            write = replace(write, steps=(work, begin, *commit, end))
-        return replace(servers, endpoints=(read, write, read_stale))
+        servers = replace(servers, endpoints=(read, write, read_stale))
+        return self._with_version_steps(servers) if self._has_replica_reads(called) else servers
+
+    def adapt_to_caches(self, servers: Service, called: Collection[str], cached: Collection[str]) -> Service:
+        """Add the steps that find stale reads if a cache can hold rows that are written."""
+        is_cached = "write" in called and ("read" in cached or "read_stale" in cached)
+        return self._with_version_steps(servers) if is_cached and not self._has_replica_reads(called) else servers
+
+    def _has_replica_reads(self, called: Collection[str]) -> bool:
+        """Return whether replicas are read while the primary is written."""
+        return self.replicas > 0 and "write" in called and "read_stale" in called
+
+    def _with_version_steps(self, servers: Service) -> Service:
+        read, write, read_stale = servers.endpoints
+        lag = None if self.synchronous == "remote_apply" else self.lag
+        check = row_versions.TrackVersion(row_versions.CHECK_READ, lag)
+        read, read_stale = (replace(endpoint, steps=(*endpoint.steps, check)) for endpoint in (read, read_stale))
+        work, *commit = write.steps
+        begin = row_versions.BeginWrite(row_versions.BEGIN_WRITE)
+        end = row_versions.TrackVersion(row_versions.ACKNOWLEDGE_WRITE)
+        return replace(servers, endpoints=(read, replace(write, steps=(work, begin, *commit, end)), read_stale))
 
     def start(self, cluster: Cluster) -> None:
         from sim.systems.stores.postgres.patroni import Database

@@ -1,30 +1,25 @@
 """Find the stale reads of a PostgreSQL database. A row's version is the position of its write in the WAL.
 
 A read is stale if the WAL that its server has replayed lacks the last acknowledged write of the request's key. The
-checks are compiled steps that take no simulated time. They share a hash table of fixed size, which remembers about the
-last 100,000 writes: reads that miss only older writes are not found.
+checks are compiled steps that take no simulated time. `sim.kernel.rpc.versions` remembers the writes.
 """
 
 from __future__ import annotations
 
 from dataclasses import dataclass
-from functools import partial
 from itertools import count
 from typing import TYPE_CHECKING
 
-import numpy as np
-
-from sim.core.compiled.addresses import address_in_python, integers_at, release_addresses
-from sim.core.compiled.draws import derive
 from sim.core.compiled.jit import kernel
 from sim.core.distributions import Constant, Distribution
 from sim.engine.sampling.eligibility import is_sampled
-from sim.engine.stale_reads import COLUMNS, MISSED_OWN_WRITE, READS, STALE, StaleReadLog
+from sim.engine.stale_reads import StaleReadLog
 from sim.kernel.replication.epochs import contains_entry
 from sim.kernel.replication.replicas import replica_row_for_task
+from sim.kernel.rpc import versions
 from sim.kernel.rpc.hooked import Hook, compiled_hook_addresses, register_hook_plugin
 from sim.kernel.state.codes import NONE
-from sim.kernel.state.requests import request_key
+from sim.kernel.state.version_tables import MISSED_OWN_WRITE, READS, STALE
 from sim.model.steps import hooked
 from sim.model.steps.draws import sample_step_distribution
 from sim.model.steps.program import END_CODE, KINDS, StepProgramBuilder
@@ -34,56 +29,36 @@ if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
 
 BEGIN_WRITE, ACKNOWLEDGE_WRITE, CHECK_READ = range(3)
-TAG, EPOCH, INDEX, ACKNOWLEDGED_NS, SLOT_WORDS = range(5)
-"""The int64 words of a slot of the hash table."""
-BUCKETS, BUCKET_WORDS = 1 << 17, 4 * SLOT_WORDS
-TABLE_WORDS = BUCKETS * BUCKET_WORDS
-"""The size of the hash table. The counts of the `StaleReadLog` follow it in the same array."""
-ROW_SALT = np.uint64(0x524F57)
 
 
 @kernel()
-def tag_of(key, salt):
-    """Return a hash of two numbers that is never 0, which marks an empty slot."""
-    return np.int64(derive(key, salt) >> np.uint64(2)) + 1
-
-
-@kernel()
-def find_slot(table, tag):
-    """Return the offset of the slot that has a tag, or else of the oldest slot in its bucket."""
-    oldest = first = tag % BUCKETS * BUCKET_WORDS
-    for slot in range(first, first + BUCKET_WORDS, SLOT_WORDS):
-        if table[slot + TAG] == tag:
-            return slot
-        if table[slot + ACKNOWLEDGED_NS] < table[oldest + ACKNOWLEDGED_NS]:
-            oldest = slot
-    return oldest
-
-
-@kernel()
-def remember_write(S, table, tag, epoch, index):
-    slot = find_slot(table, tag)
-    if table[slot + TAG] == tag and table[slot + EPOCH] == epoch and table[slot + INDEX] > index:
-        return  # a random `lag` has reordered the acknowledgements
-    table[slot + TAG], table[slot + EPOCH], table[slot + INDEX] = tag, epoch, index
-    table[slot + ACKNOWLEDGED_NS] = np.int64(S.now * 1e9) + 1
-
-
-@kernel()
-def misses_write(S, table, tag, replica, lag_s):
-    """Return whether a server cannot yet show the last acknowledged write that has this tag."""
-    slot = find_slot(table, tag)
-    if table[slot + TAG] != tag:
-        return False
+def misses_write(S, write, replica, lag_s):
+    """Return whether a server cannot yet show an acknowledged write."""
     if replica.leading:
-        return not contains_entry(S, replica.last, table[slot + EPOCH], table[slot + INDEX])
-    if lag_s > 0.0 and table[slot + ACKNOWLEDGED_NS] > (S.now - lag_s) * 1e9:
+        return not contains_entry(S, replica.last, write.log_epoch, write.log_index)
+    if lag_s > 0.0 and write.acknowledged_ns > (S.now - lag_s) * 1e9:
         return True
-    return not contains_entry(S, replica.commit, table[slot + EPOCH], table[slot + INDEX])
+    return not contains_entry(S, replica.commit, write.log_epoch, write.log_index)
+
+
+@kernel()
+def check_read(S, row, store, replica):
+    """Count the read of the task in `row`, and give its response a version."""
+    task = S.task[row]
+    first = versions.first_counter(S, store, task.source)
+    S.read_counts[first + READS] += 1
+    last, is_outdated = versions.last_write_of_key(S, store, task.source, task.index), False
+    if last != 0:
+        own, lag_s = versions.last_write_of_request(S, store, task.source, task.index), sample_step_distribution(S, row)
+        misses_own = own != 0 and misses_write(S, S.own_write[own], replica, lag_s)
+        is_outdated = misses_write(S, S.key_write[last], replica, lag_s)
+        S.read_counts[first + STALE] += misses_own or is_outdated
+        S.read_counts[first + MISSED_OWN_WRITE] += misses_own
+    versions.add_store_read(S, row, store, last if is_outdated else 0)
 
 
 class VersionHook(hooked.HookedStep):
-    """The compiled part of `TrackVersion`. Operands: `b` the action, `x` the table's address, `d` its length."""
+    """The compiled part of `TrackVersion`. Operands: `b` the action; `d` 1 + the store's number, or 0 for no check."""
 
     name = "postgres_versions"
     hooks = {"enter": Hook(float, ("S", "row"))}
@@ -97,19 +72,10 @@ class VersionHook(hooked.HookedStep):
         replica = S.replica[replica_row_for_task(S, row)]
         if step.b == BEGIN_WRITE:
             task.found = replica.last.index + 1  # the server's task has no other use for this field
-            return 0.0
-        table = integers_at(np.uint64(step.x), np.int64(step.d))
-        row_tag = tag_of(request_key(S, task.source, task.index), ROW_SALT)
-        request_tag = tag_of(S.source[task.source].key ^ ROW_SALT, np.uint64(task.index))
-        if step.b == CHECK_READ:
-            counts, lag_s = TABLE_WORDS + COLUMNS * task.source, sample_step_distribution(S, row)
-            misses_own = misses_write(S, table, request_tag, replica, lag_s)
-            table[counts + READS] += 1
-            table[counts + STALE] += misses_own or misses_write(S, table, row_tag, replica, lag_s)
-            table[counts + MISSED_OWN_WRITE] += misses_own
+        elif step.b == CHECK_READ:
+            check_read(S, row, step.d - 1, replica)
         elif task.call != NONE:  # otherwise the client has given up, and gets no acknowledgement
-            remember_write(S, table, row_tag, replica.last.epoch, task.found)
-            remember_write(S, table, request_tag, replica.last.epoch, task.found)
+            versions.acknowledge_write(S, row, step.d - 1, replica.last.epoch, task.found)
         return 0.0
 
 
@@ -140,7 +106,7 @@ KINDS |= {TrackVersion: TrackVersion, BeginWrite: BeginWrite}
 
 
 def count_stale_reads(cluster: Cluster, store: str) -> None:
-    """Give a database's `TrackVersion` steps their table, if it has such steps.
+    """Switch on a database's `TrackVersion` steps, if it has such steps.
 
     Runs that sample their steady periods count nothing, because the periods with faults would be overrepresented.
     """
@@ -149,15 +115,12 @@ def count_stale_reads(cluster: Cluster, store: str) -> None:
     if not any(isinstance(step, TrackVersion) for step in servers.steps):
         return
     if is_sampled(tables.model) and not tables.behaviours:
-        StaleReadLog(cluster, store)
+        StaleReadLog(cluster, store, is_checked=False)
         return
-    table = np.zeros(TABLE_WORDS + COLUMNS * len(tables.model.client_groups), np.int64)
-    StaleReadLog(cluster, store, table[TABLE_WORDS:].reshape(-1, COLUMNS))
-    address, steps = address_in_python(table), tables.state["step"]
-    cluster.on_run_end.append(partial(release_addresses, table))
+    log, steps = StaleReadLog(cluster, store), tables.state["step"]
     for number, edge in enumerate(tables.edges):
         for row in count(int(tables.state["edge"]["entry"][number])) if edge.service == store else ():
             if steps["kind"][row] == END_CODE:
                 break
             if steps["kind"][row] == hooked.CODE:
-                steps["x"][row], steps["d"][row] = address, len(table)
+                steps["d"][row] = 1 + log.number

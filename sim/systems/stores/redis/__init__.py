@@ -27,7 +27,17 @@ from sim.model.steps.cpu import Cpu
 from sim.model.steps.hooked import Hooked
 from sim.model.steps.step import Step
 from sim.systems.registries.form import MAX_SERVERS, RegistryScope
-from sim.systems.stores.redis.commands import LFU, LRU, NEVER, RANDOM, TTL, ConfirmReplication, RedisGet, RedisSet
+from sim.systems.stores.redis.commands import (
+    LFU,
+    LRU,
+    NEVER,
+    RANDOM,
+    TTL,
+    ConfirmReplication,
+    RedisDelete,
+    RedisGet,
+    RedisSet,
+)
 from sim.systems.stores.store import CacheStore
 
 if TYPE_CHECKING:
@@ -204,6 +214,12 @@ class RedisCache(CacheStore):
         return self.shards * super().answers(size_bytes)
 
     def commands(self) -> tuple[Sequence[Step], Sequence[Step]]:
+        return self._command_steps(RedisGet.name), self._command_steps(RedisSet.name)
+
+    def delete_steps(self) -> Sequence[Step]:
+        return self._command_steps(RedisDelete.name)
+
+    def _command_steps(self, command: str) -> tuple[Step, ...]:
         memory = {
             "memory": self.memory_bytes,
             "evicts": EVICTIONS[self.evict],
@@ -214,6 +230,5 @@ class RedisCache(CacheStore):
             "buckets": 4,
             "expiring_buckets": 4,
         }
-        work = Cpu(Constant(self.command_s))
-        confirm = [Hooked(ConfirmReplication.name, memory)] if self.members > 1 else []
-        return (work, Hooked(RedisGet.name, memory)), (work, Hooked(RedisSet.name, memory), *confirm)
+        confirm = [Hooked(ConfirmReplication.name, memory)] if self.members > 1 and command != RedisGet.name else []
+        return Cpu(Constant(self.command_s)), Hooked(command, memory), *confirm

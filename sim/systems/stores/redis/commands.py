@@ -1,4 +1,4 @@
-"""Redis's `GET` and `SET` commands: memory accounting, expiry and eviction.
+"""Redis's `GET`, `SET` and `DEL` commands: memory accounting, expiry and eviction.
 
 Follows `evict.c`, `expire.c`, `db.c` and `dict.c` of Redis 7.4, with two departures: sampled keys are drawn
 independently, whereas Redis takes neighbours in its hash table; and the search for expired keys takes no time.
@@ -20,7 +20,9 @@ from sim.kernel.state.hooks import cache_buckets, cache_entries
 from sim.model.steps.hooked import STEPS
 from sim.systems.stores.commands import (
     Command,
+    DeleteCommand,
     command_cache_key,
+    find_entry_to_delete,
     instance_cache_row,
     report_cache_lookup,
     set_entry_lifetime,
@@ -189,7 +191,7 @@ def delete_expired_keys(S, row, memory):
                     expired += 1
                     delete_key(S, row, memory, entry)
                 entry = following
-            memory.cursor = (memory.cursor + 1) % cache.buckets
+            memory.cursor = memory.cursor + 1 if memory.cursor + 1 < cache.buckets else 0
             looked += 1
 
 
@@ -263,6 +265,29 @@ class RedisSet(Command):
         return role.wait_s
 
 
+class RedisDelete(DeleteCommand):
+    name = "redis_delete"
+    client_state = MEMORY
+
+    def enter(S, task, memory, seed):
+        """Delete all entries of the request's key. Return the duration of WAIT, if any."""
+        if memory.role and not (
+            role_at(np.uint64(memory.role)).serves and role_at(np.uint64(memory.role)).takes_writes
+        ):
+            return -1.0
+        row = instance_cache_row(S, task)
+        before_command(S, row, memory, seed)
+        entry, count = find_entry_to_delete(S, task, row), memory.count
+        while entry != 0:
+            delete_key(S, row, memory, entry)
+            entry = find_entry_to_delete(S, task, row)
+        if not memory.role:
+            return 0.0
+        role = role_at(np.uint64(memory.role))
+        role.offset += memory.count < count
+        return role.wait_s
+
+
 class ConfirmReplication(Command):
     name = "redis_confirm"
     client_state = MEMORY
@@ -277,5 +302,5 @@ class ConfirmReplication(Command):
         return 0.0
 
 
-for command in (RedisGet, RedisSet, ConfirmReplication):
+for command in (RedisGet, RedisSet, RedisDelete, ConfirmReplication):
     hooked.register_hook_plugin(command, STEPS)
