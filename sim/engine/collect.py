@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
+from operator import itemgetter
 from typing import Any
 
 import numpy as np
@@ -12,11 +12,13 @@ from sim.engine.histograms import NO_BINS, SparseHistogramReader
 from sim.engine.lowered import KernelTables
 from sim.engine.observe import MetricsObserver, Totals
 from sim.engine.observed.run import Counts, Gauge, LatencyStats, Scope
-from sim.engine.scopes import ScopeGrouping
+from sim.engine.scopes import CombinedGrouping
 from sim.kernel.state.codes import ALL, CAUSES, COHORT, OK, OUTCOMES
 
 CLIENT_CODES = range(OUTCOMES.index("killed"))
 SERVER_CODES = [OUTCOMES.index(name) for name in ("ok", "error", "shed", "refused", "lost", "killed", "cancelled")]
+_server_outcomes = itemgetter(*SERVER_CODES)
+_SERVER_NAMES = _server_outcomes(OUTCOMES)
 CALL_KINDS = ("source", "request", "call")
 CLIENT_KINDS = (*CALL_KINDS, "done")
 INTERNAL_KINDS = ("call", "endpoint", "service", "instance", "node")
@@ -26,97 +28,94 @@ EDGE_COUNTERS = ("attempt", "started", "cause", "hits", "joined")
 def collect_scopes(tables: KernelTables, observer: MetricsObserver, *, is_brief: bool = False) -> list[Scope]:
     """Return the measurements of every measured object (traffic class, service, call and so on), ordered by kind. With
     `is_brief`, omit the latency histograms of objects inside the system."""
-    histograms = SparseHistogramReader(tables.bins)
-    return [
-        scope
-        for grouping in observer.stat_groupings
-        if grouping.names
-        for scope in _build_scopes(
-            tables, grouping, observer, None if is_brief and grouping.kind in INTERNAL_KINDS else histograms
+    grouping = CombinedGrouping(observer.stat_groupings)
+    stats = tables.state["stat"][: len(tables.endpoint_rows) + len(tables.edges)]
+    offered, good = (grouping.reduce_rows(np.add, stats[name]).tolist() for name in ("offered", "good"))
+    outcomes = grouping.reduce_rows(np.add, stats["outcome"]).swapaxes(1, 2).tolist()
+    latencies = _latency_stats(stats, grouping, SparseHistogramReader(tables.bins), is_brief=is_brief)
+    rates = _measured_rates(grouping, observer.at_warmup, observer.at_end)
+    edges = _edge_counters(tables, grouping)
+    scopes = []
+    for index, (kind, name) in enumerate(grouping.objects):
+        is_client = kind in CLIENT_KINDS
+        cohort, total = (
+            _build_counts(offered[index][part], outcomes[index][part], good[index][part], is_client)
+            for part in (COHORT, ALL)
         )
-    ]
+        scope = Scope(kind, name, cohort, total, latencies[index], *rates[index])
+        if kind == "queue":
+            scope.attempts = _delivery_counts(tables, name)
+        elif is_client:
+            scope.attempts = _attempt_counts(edges["started"][index], edges["attempt"][index])
+        if kind in CALL_KINDS:
+            scope.causes = {key: n for key, n in zip(CAUSES, edges["cause"][index], strict=True) if n}
+            if edges["caches"][index]:
+                scope.cached = {key: edges[key][index] for key in ("hits", "joined")}
+        scopes.append(scope)
+    return scopes
 
 
-def _build_scopes(
-    tables: KernelTables, grouping: ScopeGrouping, observer: MetricsObserver, histograms: SparseHistogramReader | None
-) -> list[Scope]:
-    served = len(tables.endpoint_rows)
-    stats = tables.state["stat"][: served + len(tables.edges)]
-    flow = _measured_rates(grouping, observer.at_warmup, observer.at_end)
-    is_client = grouping.kind in CLIENT_KINDS
-    counters = {name: grouping.sum_by_scope(stats[name]).tolist() for name in ("offered", "good", "outcome")}
-    latencies = _latency_stats(stats, grouping, histograms)
-    edges, edge_grouping = tables.state["edge"][: len(tables.edges)], replace(grouping, group=grouping.group[served:])
-    own = (
-        {name: edge_grouping.sum_by_scope(edges[name].astype(np.int64)).tolist() for name in EDGE_COUNTERS}
-        if is_client
-        else {}
-    )
-    is_call = grouping.kind in CALL_KINDS
-    has_cache = edge_grouping.max_by_scope((edges["cache"] >= 0) | (edges["asks"] > 0)) > 0 if is_call else None
-    return [
-        Scope(
-            grouping.kind,
-            name,
-            _build_counts(counters, index, COHORT, is_client),
-            _build_counts(counters, index, ALL, is_client),
-            latencies[index],
-            float(flow["ok"][index]),
-            float(flow["good"][index]),
-            _delivery_counts(tables, name)
-            if grouping.kind == "queue"
-            else _attempt_counts(own["started"][index], own["attempt"][index])
-            if is_client
-            else {},
-            {key: own[key][index] for key in ("hits", "joined")} if has_cache is not None and has_cache[index] else {},
-            causes={key: n for key, n in zip(CAUSES, own["cause"][index], strict=True) if n} if is_call else {},
-        )
-        for index, name in enumerate(grouping.names)
-    ]
+def _edge_counters(tables: KernelTables, grouping: CombinedGrouping) -> dict[str, list[Any]]:
+    """Return the counters of the call edges summed by measured object, and how many of its edges have `caches`."""
+    served, edges = len(tables.endpoint_rows), tables.state["edge"][: len(tables.edges)]
+    columns = {name: edges[name] for name in EDGE_COUNTERS} | {"caches": (edges["cache"] >= 0) | (edges["asks"] > 0)}
+    sums = {}
+    for name, values in columns.items():
+        by_row = np.zeros((served + len(edges), *values.shape[1:]), np.int64)
+        by_row[served:] = values
+        sums[name] = grouping.reduce_rows(np.add, by_row).tolist()
+    return sums
 
 
-def _measured_rates(grouping: ScopeGrouping, before: Totals, after: Totals) -> dict[str, np.ndarray]:
-    """Return throughput and goodput per second over the measured interval."""
+def _measured_rates(grouping: CombinedGrouping, before: Totals, after: Totals) -> list[list[float]]:
+    """Return each measured object's throughput and goodput per second over the measured interval."""
     elapsed = after.time_s - before.time_s
     scale = 1.0 / elapsed if elapsed > 0.0 else np.nan
-    ok = (after.flow["outcome"] - before.flow["outcome"])[:, OK]
+    ok = after.flow["outcome"][:, OK] - before.flow["outcome"][:, OK]
     good = after.flow["good"] - before.flow["good"]
-    return {"ok": grouping.sum_by_scope(ok) * scale, "good": grouping.sum_by_scope(good) * scale}
+    rates: list[list[float]] = (grouping.reduce_rows(np.add, np.array([ok, good]).T) * scale).tolist()
+    return rates
 
 
-def _build_counts(counters: dict[str, Any], index: int, population: int, is_client: bool) -> Counts:
-    offered = counters["offered"][index][population]
-    by_code = [outcome_counts[population] for outcome_counts in counters["outcome"][index]]
-    outcomes = {OUTCOMES[code]: by_code[code] for code in (CLIENT_CODES if is_client else SERVER_CODES)}
-    assert sum(outcomes.values()) == sum(by_code), (
+def _build_counts(offered: int, by_code: list[int], good: int, is_client: bool) -> Counts:
+    if is_client:
+        outcomes = dict(zip(OUTCOMES[: len(CLIENT_CODES)], by_code, strict=False))
+    else:
+        outcomes = dict(zip(_SERVER_NAMES, _server_outcomes(by_code), strict=True))
+    ended = sum(by_code)
+    assert sum(outcomes.values()) == ended, (
         "requests were counted with an outcome code that this kind of scope does not report"
     )
-    return Counts(offered, outcomes, offered - sum(by_code), counters["good"][index][population])
+    return Counts(offered, outcomes, offered - ended, good)
 
 
-def _latency_stats(stats: Any, grouping: ScopeGrouping, histograms: SparseHistogramReader | None) -> list[LatencyStats]:
+def _latency_stats(
+    stats: Any, grouping: CombinedGrouping, histograms: SparseHistogramReader, *, is_brief: bool
+) -> list[LatencyStats]:
     """Return the latency statistics of each measured object: its histogram, and the moments pooled over its table rows
     (Chan, Golub & LeVeque 1983)."""
-    n = stats["outcome"][:, OK, COHORT]
+    n, rows = stats["outcome"][:, OK, COHORT], grouping.rows
     used = n > 0
     offset = np.divide(stats["total"], n, out=np.zeros(len(n)), where=used)
     means = stats["shift"] + offset
     spread = stats["square_total"] - n * offset**2
-    count = grouping.sum_by_scope(n)
+    count = grouping.reduce_rows(np.add, n)
     with np.errstate(invalid="ignore"):
-        mean = grouping.sum_by_scope(n * means) / count
-        centre = np.append(mean, 0.0)[grouping.group]
-        squares = grouping.sum_by_scope(spread + n * (means - centre) ** 2)
-    minimum = -grouping.max_by_scope(np.where(used, -stats["minimum"], -np.inf))
-    maximum = grouping.max_by_scope(np.where(used, stats["maximum"], -np.inf))
+        mean = grouping.sum_members((n * means)[rows]) / count
+        squares = grouping.sum_members(spread[rows] + n[rows] * (means[rows] - mean[grouping.scopes]) ** 2)
+    minimum = grouping.reduce_rows(np.minimum, np.where(used, stats["minimum"], np.inf), np.inf)
+    maximum = grouping.reduce_rows(np.maximum, np.where(used, stats["maximum"], -np.inf), -np.inf)
+    moments = np.array([mean, squares, minimum, maximum]).T.tolist()
     found = []
-    for index, scope_rows in enumerate(grouping.rows_by_scope()):
-        bins, bin_counts = histograms.sum_rows(scope_rows) if histograms else NO_BINS
-        total = int(count[index])
-        variance = squares[index] / (total - 1) if total > 1 else np.nan
-        moments = (mean[index], variance, minimum[index], maximum[index]) if total else [np.nan] * 4
-        mean_s, variance_s2, min_s, max_s = map(float, moments)
-        found.append(LatencyStats(total, mean_s, variance_s2, min_s, max_s, bins, bin_counts))
+    for (kind, _), scope_rows, total, (mean_s, squares_s2, min_s, max_s) in zip(
+        grouping.objects, grouping.rows_by_scope(), count.tolist(), moments, strict=True
+    ):
+        bins = NO_BINS if is_brief and kind in INTERNAL_KINDS else histograms.sum_rows(scope_rows)
+        if total:
+            variance_s2 = squares_s2 / (total - 1) if total > 1 else np.nan
+            found.append(LatencyStats(total, mean_s, variance_s2, min_s, max_s, *bins))
+        else:
+            found.append(LatencyStats(0, np.nan, np.nan, np.nan, np.nan, *bins))
     return found
 
 
@@ -138,15 +137,18 @@ def collect_gauges(observer: MetricsObserver) -> list[Gauge]:
     """Return the time-averaged metrics of instances and nodes over the measured interval."""
     before, after = observer.at_warmup, observer.at_end
     elapsed = after.time_s - before.time_s
+    places = CombinedGrouping([grouping for grouping, _ in observer.place_groupings])
+    capacities = [capacity for _, of_kind in observer.place_groupings for capacity in of_kind.tolist()]
+    areas = ("in_system", "queue", "busy", "throttled")
+    grown = np.array([places.sum_members((after.areas[area] - before.areas[area])[places.rows]) for area in areas])
+    means = (grown / elapsed if elapsed > 0.0 else grown * np.nan).T.tolist()
     found = []
-    for places, cores in observer.place_groupings:
-        grown = {name: places.sum_by_scope(after.areas[name] - before.areas[name]) for name in after.areas}
-        mean = {name: area / elapsed if elapsed > 0.0 else area * np.nan for name, area in grown.items()}
-        for index, name in enumerate(places.names):
-            kind: Any = places.kind
-            in_system, queue, busy = (float(mean[area][index]) for area in ("in_system", "queue", "busy"))
-            if kind == "queue":  # a queue's third integral is the age of its oldest message
-                busy = in_system - queue
-            throttled = float(mean["throttled"][index]) if kind == "instance" and elapsed > 0.0 else 0.0
-            found.append(Gauge(kind, name, in_system, queue, busy, busy / float(cores[index]), throttled))
+    kind: Any
+    for (kind, name), capacity, (in_system, queue, busy, throttled) in zip(
+        places.objects, capacities, means, strict=True
+    ):
+        if kind == "queue":  # a queue's third integral is the age of its oldest message
+            busy = in_system - queue
+        throttled_share = throttled if kind == "instance" and elapsed > 0.0 else 0.0
+        found.append(Gauge(kind, name, in_system, queue, busy, busy / capacity, throttled_share))
     return found

@@ -41,19 +41,16 @@ class SparseHistogramReader:
 
     def __init__(self, bins: np.ndarray) -> None:
         self._bins = bins.reshape(-1, BINS)
-        self._found: dict[int, tuple[np.ndarray, np.ndarray]] = {}
+        self._found: dict[tuple[int, ...], tuple[np.ndarray, np.ndarray]] = {(): NO_BINS}
 
-    def sum_rows(self, rows: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
+    def sum_rows(self, rows: tuple[int, ...]) -> tuple[np.ndarray, np.ndarray]:
         """Sum the histograms in the given rows, and return the non-empty bins with their counts."""
-        parts = [self._occupied_bins(row) for row in rows.tolist()]
-        if len(parts) <= 1:
-            return parts[0] if parts else NO_BINS
-        total = np.bincount(*(np.concatenate(column) for column in zip(*parts, strict=True)))
-        at = np.flatnonzero(total != 0.0)
-        return at.astype(np.int32), total[at].astype(np.int64)
-
-    def _occupied_bins(self, row: int) -> tuple[np.ndarray, np.ndarray]:
-        if row not in self._found:
-            at = (self._bins[row] != 0).nonzero()[0]  # five times as fast on booleans as on numbers
-            self._found[row] = at.astype(np.int32), self._bins[row][at].astype(np.int64)
-        return self._found[row]
+        if rows not in self._found:
+            if len(rows) == 1:
+                counts = self._bins[rows[0]]
+            else:
+                parts = [self.sum_rows((row,)) for row in rows]
+                counts = np.bincount(*(np.concatenate(column) for column in zip(*parts, strict=True)))
+            at = (counts != 0).nonzero()[0]  # five times as fast on booleans as on numbers
+            self._found[rows] = at.astype(np.int32), counts[at].astype(np.int64)
+        return self._found[rows]

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
-from itertools import pairwise
+from functools import cache
+from itertools import accumulate, pairwise
 from typing import Any
 
 import numpy as np
@@ -45,8 +46,13 @@ class MetricsObserver:
         self.run = env.tables.model.run
         tables = env.tables
         self.stat_groupings = stat_groupings(tables)
-        self.place_groupings = gauge_groupings(tables)
-        self._flows = [grouping for grouping in self.stat_groupings if grouping.kind in FLOW_KINDS]
+        instances, *others = gauge_groupings(tables)
+        self.place_groupings = [instances, *((grouping, cores) for grouping, cores in others if grouping.names)]
+        self._flows = [
+            grouping
+            for grouping in self.stat_groupings
+            if grouping.kind == "source" or (grouping.kind in FLOW_KINDS and grouping.names)
+        ]
         self.roots = self._root_edge_histogram_rows()
         self._record, self._arrays = self._allocate_time_series()
         tables.state["time_series"] = address_in_python(self._record)
@@ -154,7 +160,7 @@ class MetricsObserver:
         """Return the number of calls that began in each time window and never ended: one array of shape (windows,
         objects) per kind of measured object, such as services."""
         counts = count_open_calls_by_window(self.env.tables, self._flows, ends_s)
-        return np.split(counts, np.cumsum([len(grouping.names) for grouping in self._flows])[:-1], axis=1)
+        return [counts[:, columns] for columns in _columns_by_kind(self._flows)]
 
     def series_of_sources(self) -> Series:
         """Return the time series of the traffic classes so far, while the run is in progress."""
@@ -173,10 +179,16 @@ class MetricsObserver:
         with np.errstate(invalid="ignore", divide="ignore"):
             mean_s = np.where(columns["ok"] > 0, known["latency_s"][:windows, :scopes] / columns["ok"], np.nan)
         blocks = _split_into_blocks(groupings, columns | {"latency_mean_s": mean_s})
-        latencies_s = np.concatenate([bin_middles(), [np.inf, np.nan]])
+        latencies_s = _quantile_values_s()
         for number, share in enumerate(QUANTILES):
             blocks[0].columns[f"p{share * 100:g}_s"] = latencies_s[known["quantiles"][:windows, :, number]]
         return blocks
+
+
+@cache
+def _quantile_values_s() -> np.ndarray:
+    """Return the latency for each number by which the kernel reports a quantile: a bin, a failure, or no request."""
+    return np.concatenate([bin_middles(), [np.inf, np.nan]])
 
 
 def _scopes_of_rows(groupings: Sequence[ScopeGrouping]) -> np.ndarray:
@@ -194,10 +206,12 @@ def _scopes_of_rows(groupings: Sequence[ScopeGrouping]) -> np.ndarray:
 def _split_into_blocks(groupings: Sequence[ScopeGrouping], columns: dict[str, np.ndarray]) -> list[SeriesBlock]:
     """Split time series columns of shape (windows, all measured objects) into one block per kind of object, such as
     services or instances."""
-    ends = np.cumsum([0, *(len(grouping.names) for grouping in groupings)])
     return [
-        SeriesBlock(
-            grouping.kind, grouping.names, {name: np.ascontiguousarray(c[:, start:end]) for name, c in columns.items()}
-        )
-        for grouping, (start, end) in zip(groupings, pairwise(ends), strict=True)
+        SeriesBlock(grouping.kind, grouping.names, {name: c[:, own].copy() for name, c in columns.items()})
+        for grouping, own in zip(groupings, _columns_by_kind(groupings), strict=True)
     ]
+
+
+def _columns_by_kind(groupings: Sequence[ScopeGrouping]) -> list[slice]:
+    """Return the range of each kind of measured object among those of all `groupings`."""
+    return [slice(*ends) for ends in pairwise(accumulate((len(grouping.names) for grouping in groupings), initial=0))]

@@ -3,10 +3,10 @@ instances and nodes."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from functools import cached_property
-from itertools import pairwise
+from itertools import accumulate, pairwise
 from typing import Any
 
 import numpy as np
@@ -48,18 +48,41 @@ class ScopeGrouping:
         starts = (scopes != np.concatenate(([-1], scopes[:-1]))).nonzero()[0]
         return rows, starts, scopes[starts]
 
-    def max_by_scope(self, values: np.ndarray) -> np.ndarray:
-        """Return the largest per-row value of each measured object, or -inf: shape (rows,) → shape (objects,)."""
-        chosen = self.group >= 0
-        found = np.full(len(self.names), -np.inf)
-        np.maximum.at(found, self.group[chosen], values[chosen])
-        return found
 
-    def rows_by_scope(self) -> list[np.ndarray]:
-        """Return the counter rows of each measured object, such as a service, in ascending order."""
-        order = self._sorted_rows[0]
-        ends = self.group[order].searchsorted(np.arange(len(self.names) + 1)).tolist()
-        return [order[start:end] for start, end in pairwise(ends)]
+class CombinedGrouping:
+    """Several groupings of the same counter rows, whose measured objects (scopes) are numbered consecutively.
+
+    One NumPy call then serves all kinds of object, which halves the time to collect the results of a short run.
+    """
+
+    def __init__(self, groupings: Sequence[ScopeGrouping]) -> None:
+        self.objects = [(grouping.kind, name) for grouping in groupings for name in grouping.names]
+        """The kind and name of each measured object."""
+        firsts = np.array([*accumulate((len(grouping.names) for grouping in groupings), initial=0)])
+        groups = np.array([grouping.group for grouping in groupings])
+        kinds, rows = (groups >= 0).nonzero()
+        scopes = groups[kinds, rows] + firsts[kinds]
+        order = scopes.argsort(kind="stable")
+        self.rows, self.scopes = rows[order], scopes[order]
+        """The counter row and the object of each membership, sorted by object and then by row."""
+        self._bounds = self.scopes.searchsorted(np.arange(len(self.objects) + 1))
+        self._occupied = (self._bounds[1:] > self._bounds[:-1]).nonzero()[0]
+
+    def sum_members(self, values: np.ndarray) -> np.ndarray:
+        """Sum floats in row order, which fixes the last bits: shape (memberships,) → shape (objects,)."""
+        return np.bincount(self.scopes, values, len(self.objects))
+
+    def reduce_rows(self, operation: np.ufunc, values: np.ndarray, empty: float = 0) -> np.ndarray:
+        """Reduce each object's values with an operation such as `np.add`: shape (rows, …) → shape (objects, …).
+        Objects without rows get `empty`."""
+        reduced = np.full((len(self.objects), *values.shape[1:]), empty, values.dtype)
+        reduced[self._occupied] = operation.reduceat(values[self.rows], self._bounds[self._occupied])
+        return reduced
+
+    def rows_by_scope(self) -> list[tuple[int, ...]]:
+        """Return the counter rows of each measured object, in ascending order."""
+        rows = tuple(self.rows.tolist())
+        return [rows[start:end] for start, end in pairwise(self._bounds.tolist())]
 
 
 def _group_by_label(kind: ScopeKind, labels: Iterable[str | None], known: Iterable[str] = ()) -> ScopeGrouping:

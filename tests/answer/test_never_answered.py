@@ -65,3 +65,17 @@ def test_workers_that_wait_for_workers_are_called_a_deadlock() -> None:
         "Deadlock" in alert
         for alert in answer(run(POOL, "services.pool.calls={pool: {timeout: 1s}}"), "baseline").alerts
     )
+
+
+def test_requests_that_never_left_their_client_are_attributed_to_its_queue() -> None:
+    text = """
+    run: {duration: 1s, warmup: 0s, drain: 0s, replications: 1}
+    services: {api: {io: 5s}}
+    traffic: {users: {to: api, arrivals: constant(10/s), limit: {fixed: {concurrent: 1, queue: 50}}}}
+    """
+    results = sim.run(sim.load_text(text, "queued.yaml"))
+    assert [(blame.how, blame.path) for blame in results.runs[0].blame] == [
+        ("line", ["users", "api"]),
+        ("work", ["users", "api"]),
+    ]
+    assert answer(results, "baseline").lines

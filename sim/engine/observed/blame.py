@@ -9,8 +9,8 @@ from __future__ import annotations
 import math
 from collections import Counter, defaultdict
 from collections.abc import Iterator
-from dataclasses import dataclass, replace
 from statistics import median
+from typing import Any, NamedTuple
 
 import numpy as np
 
@@ -55,8 +55,7 @@ def default_tracing(model: Model) -> Tracing:
     return Tracing(one_in=sampling_interval(model, model.run.duration_s, SAMPLE), thins=True)
 
 
-@dataclass(frozen=True, slots=True)
-class _TimeAttribution:
+class _TimeAttribution(NamedTuple):
     """Where one request lost its time; the fields are those of `Blame`."""
 
     how: str
@@ -109,19 +108,20 @@ def _merge_attributions(followed: list[tuple[float, _TimeAttribution]], is_bad: 
         )
 
 
-class _RowIndex:
-    """Look up rows by an integer column, preserving their order."""
+def _scalar_view(values: np.ndarray) -> Any:
+    """Return a view of an array whose items are Python numbers, which are much faster than NumPy's scalars."""
+    return np.ascontiguousarray(values).data
 
-    def __init__(self, numbers: np.ndarray) -> None:
-        self.order = numbers.argsort(kind="stable")
-        self.numbers = numbers[self.order]
-        self._found: dict[int, list[int]] = {}
+
+class _RowIndex:
+    """Look up rows by a column of integers from -1 to `count` - 1, preserving their order."""
+
+    def __init__(self, numbers: np.ndarray, count: int) -> None:
+        self.order = _scalar_view(numbers.argsort(kind="stable"))
+        self.starts = _scalar_view(np.bincount(numbers + 1, minlength=count + 1).cumsum())
 
     def __getitem__(self, number: int) -> list[int]:
-        if number not in self._found:
-            first, end = self.numbers.searchsorted(number), self.numbers.searchsorted(number + 1)
-            self._found[number] = self.order[first:end].tolist()
-        return self._found[number]
+        return list(self.order[self.starts[number] : self.starts[number + 1]])
 
 
 class _CriticalPathWalker:
@@ -131,22 +131,29 @@ class _CriticalPathWalker:
         spans, self.end_s = traced.span_columns, traced.end_s
         self.spans, self.sources = spans, traced.request_columns["source"]
         times = (np.fmin(spans[key], np.inf) for key in ("sent_s", "arrived_s", "begun_s", "ended_s", "back_s"))
-        self.sent_s, self.arrived_s, self.begun_s, self.ended_s, self.back_s = times
-        self.called_s, over_s, self.is_ok = traced.call_columns
-        self.over_s = np.fmin(over_s, np.inf)
-        self.attempts, self.children = _RowIndex(spans["call"]), _RowIndex(spans["parent"])
-        self.roots = np.unique(spans["call"][spans["parent"] < 0])
+        self.sent_s, self.arrived_s, self.begun_s, self.ended_s, self.back_s = map(_scalar_view, times)
+        called_s, over_s, self.is_ok = traced.call_columns
+        self.called_s, self.over_s = _scalar_view(called_s), _scalar_view(np.fmin(over_s, np.inf))
+        self.calls = _scalar_view(spans["call"])
+        self.service_of = {endpoint: Endpoint.parse(endpoint).service for endpoint in set(traced.endpoints)}
+        self.attempts = _RowIndex(spans["call"], len(called_s))
+        self.children = _RowIndex(spans["parent"], len(spans["parent"]))
+        self.roots, self.called_endpoints = traced.root_calls, traced.request_columns["endpoint"]
         self.pooled = {
             service.name for service in model.services if isinstance(service.concurrency, Threads) or service.limits
         }
         self.late_s = {source.name: source.slo_latency_s or math.inf for source in model.sources}
-        self._begun: dict[str, np.ndarray] = {}
+        self._begun: dict[str, tuple[np.ndarray, np.ndarray, np.ndarray]] = {}
 
     def attribute_request(self, number: int) -> _TimeAttribution:
-        return self._attribute_call(int(self.roots[number]), self.end_s, (self.sources[number],))
+        call, path = int(self.roots[number]), (self.sources[number],)
+        if not self.attempts[call]:  # the request still waits at its client when the run ends
+            service = self.service_of[self.called_endpoints[number]]
+            return _TimeAttribution("line", (*path, service), "", self.end_s - self.called_s[call])
+        return self._attribute_call(call, self.end_s, path)
 
     def _service_name(self, row: int) -> str:
-        return Endpoint.parse(self.spans["endpoint"][row]).service
+        return self.service_of[self.spans["endpoint"][row]]
 
     def _attribute_call(self, call: int, until_s: float, path: tuple[str, ...]) -> _TimeAttribution:
         """Find where a traced call spent most of its time up to `until_s`. `path` lists the callers, ending with the
@@ -161,7 +168,7 @@ class _CriticalPathWalker:
         ):
             return self._attribute_attempt((left or rows)[-1], end_s, path)
         left = [row for row in left if self.sent_s[row] < end_s]
-        ends_s = [*self.sent_s[left[1:]], end_s]  # a failed attempt is charged with the back-off after it
+        ends_s = [*(self.sent_s[row] for row in left[1:]), end_s]  # an attempt is charged with the back-off after it
         lengths_s = [
             max(min(self.back_s[row], end_s), next_s) - self.sent_s[row]
             for row, next_s in zip(left, ends_s, strict=False)
@@ -178,22 +185,22 @@ class _CriticalPathWalker:
         outcome = self.spans["outcome"][row] if self.back_s[row] <= until_s else ""
         here = _TimeAttribution("", path, self.spans["instance"][row], end_s - self.sent_s[row], outcome == "timeout")
         if outcome in ("refused", "reset", "unavailable") or self.spans["at_server"][row] == "killed":
-            return replace(here, how="dead")
+            return here._replace(how="dead")
         if outcome == "shed" and not here.instance:
-            return replace(here, how="barred")
+            return here._replace(how="barred")
         if outcome == "shed":
-            return self._server_queue_wait(row, replace(here, how="queue", turned_away=True))
+            return self._server_queue_wait(row, here._replace(how="queue", turned_away=True))
         if outcome == "error":
             failed = [call for call in self._calls_of_attempt(row) if not self.is_ok[call]]
             last = [call for call in failed if abs(self.over_s[call] - self.ended_s[row]) <= TOGETHER_S]
             return (
                 self._attribute_call(last[0], end_s, path)
                 if last and len(path) < DEEPEST
-                else replace(here, how="fails")
+                else here._replace(how="fails")
             )
         if self.arrived_s[row] > end_s:
             return self._client_queue_wait(
-                row, replace(here, how="silent" if math.isinf(self.arrived_s[row]) else "way")
+                row, here._replace(how="silent" if math.isinf(self.arrived_s[row]) else "way")
             )
         return self._service_time(row, end_s, here)
 
@@ -208,16 +215,15 @@ class _CriticalPathWalker:
         how = max(parts, key=parts.__getitem__)
         if call_s > parts[how] and len(here.path) < DEEPEST:
             below = self._attribute_call(call, left_s, here.path)
-            return replace(below, timed_out=below.timed_out or here.timed_out)
-        found = replace(here, how=how, spent_s=parts[how])
+            return below._replace(timed_out=below.timed_out or here.timed_out)
+        found = here._replace(how=how, spent_s=parts[how])
         if how != "way":
             return self._server_queue_wait(row, found) if how == "queue" else found
         is_lost = (here.timed_out or self.back_s[row] > end_s) and end_s - left_s > LOST * (left_s - self.sent_s[row])
-        return replace(found, how="silent") if is_lost else self._client_queue_wait(row, found)
+        return found._replace(how="silent") if is_lost else self._client_queue_wait(row, found)
 
     def _calls_of_attempt(self, row: int) -> list[int]:
-        children = self.children[row]
-        return list(dict.fromkeys(self.spans["call"][children].tolist())) if children else []
+        return list({self.calls[child]: None for child in self.children[row]})
 
     def _dominant_callee_wait(self, row: int, until_s: float) -> tuple[int, float, float]:
         """Find the downstream service that a request handler waited for most. Return the longest call to it, the total
@@ -241,12 +247,16 @@ class _CriticalPathWalker:
         arrived, or else the last to begin; None if there is none."""
         endpoint = self.spans["endpoint"][row]
         if endpoint not in self._begun:
-            rows = np.flatnonzero((self.spans["endpoint"] == endpoint) & np.isfinite(self.begun_s))
-            self._begun[endpoint] = rows[np.argsort(self.begun_s[rows], kind="stable")]
-        rows = self._begun[endpoint]
-        before = rows[: max(int(self.begun_s[rows].searchsorted(self.sent_s[row])), 1)]
-        holding = before[self.ended_s[before] > self.sent_s[row]]
-        return int(holding[0] if len(holding) else before[-1]) if len(rows) else None
+            begun_s, ended_s = np.asarray(self.begun_s), np.asarray(self.ended_s)
+            rows = np.flatnonzero((self.spans["endpoint"] == endpoint) & np.isfinite(begun_s))
+            rows = rows[np.argsort(begun_s[rows], kind="stable")]
+            self._begun[endpoint] = rows, begun_s[rows], np.maximum.accumulate(ended_s[rows])
+        rows, begun_s, all_ended_s = self._begun[endpoint]
+        if not len(rows):
+            return None
+        last = max(int(begun_s.searchsorted(self.sent_s[row])), 1) - 1
+        first_holding = int(all_ended_s.searchsorted(self.sent_s[row], side="right"))
+        return int(rows[min(first_holding, last)])
 
     def _server_queue_wait(self, row: int, found: _TimeAttribution) -> _TimeAttribution:
         """Assign blame for a request's wait in a server's queue. If the server's workers were mostly blocked on a
@@ -260,7 +270,7 @@ class _CriticalPathWalker:
             return found
         below = self._attribute_call(call, end_s, found.path)
         is_usual = below.how in ("work", "way") and not below.timed_out and call_s < self.late_s[found.path[0]]
-        return replace(found, held_by=below.path[-1]) if is_usual else below
+        return found._replace(held_by=below.path[-1]) if is_usual else below
 
     def _client_queue_wait(self, row: int, found: _TimeAttribution) -> _TimeAttribution:
         """Blame a request's wait for a pooled connection, which looks like network time, on the service whose responses
@@ -269,7 +279,7 @@ class _CriticalPathWalker:
         if holder is None or holder == row or self.ended_s[holder] < self.sent_s[row] - found.spent_s:
             return found
         end_s = min(self.ended_s[holder], self.end_s)
-        here = replace(found, instance=self.spans["instance"][holder], spent_s=end_s - self.arrived_s[holder])
+        here = found._replace(instance=self.spans["instance"][holder], spent_s=end_s - self.arrived_s[holder])
         if here.spent_s < 0.05 * found.spent_s or self.arrived_s[holder] >= self.sent_s[row]:
             return found
         below = self._service_time(holder, end_s, here)

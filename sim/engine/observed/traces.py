@@ -83,6 +83,11 @@ class Traced:
         """The start time, end time and success of each call."""
         return self._traced_calls.begun["time"], self._traced_calls.over_s, self._traced_calls.outcome == OK
 
+    @property
+    def root_calls(self) -> np.ndarray:
+        """The number of each request among the calls."""
+        return np.flatnonzero(self._traced_calls.made_by == NONE)
+
     @cached_property
     def requests(self) -> pd.DataFrame:
         """One row per request, in start order: source, index, endpoint, intended_s, latency_s, outcome, good (ok within
