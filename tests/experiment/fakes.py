@@ -59,8 +59,7 @@ def outlined(variant: str = "base", run: RunPlan = PLAN) -> Outline:
 def scope(
     kind: ScopeKind, name: str, latencies_s: np.ndarray, failed: int = 0, unfinished: int = 0, late: int = 0
 ) -> Scope:
-    histogram = np.histogram(latencies_s, bin_edges())[0]
-    bins = np.flatnonzero(histogram)
+    bins, bin_counts = np.unique(bin_edges().searchsorted(np.sort(latencies_s), side="right") - 1, return_counts=True)
     ok = len(latencies_s)
     counts = Counts(ok + failed + unfinished, {"ok": ok, "timeout": failed}, unfinished, good=ok - late)
     moments = (latencies_s.mean(), latencies_s.var(), latencies_s.min(), latencies_s.max()) if ok else (np.nan,) * 4
@@ -69,7 +68,7 @@ def scope(
         name,
         counts,
         counts,
-        LatencyStats(ok, *moments, bins, histogram[bins]),
+        LatencyStats(ok, *moments, bins, bin_counts),
         ok / 10.0,
         (ok - late) / 10.0,
         {"started": ok},

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import inspect
 from collections import Counter
 from collections.abc import Iterable, Mapping
 from types import SimpleNamespace
@@ -14,6 +13,7 @@ from sim.kernel.state.codes import ERROR, OK
 from sim.kernel.state.metric_tables import REPORT
 from sim.model.balancing import POLICIES
 from sim.model.balancing.policy import NOBODY
+from tests.model.hooks import parameter_names
 
 
 class Row(SimpleNamespace):
@@ -75,7 +75,7 @@ class Client:
             return None
         offered = {name: getattr(self, name) for name in ("client", "servers", "world", "view", "now")} | about
         with np.errstate(over="ignore"):
-            return function(*(offered[name] for name in inspect.signature(function).parameters))
+            return function(*(offered[name] for name in parameter_names(function)))
 
     def pick(self, **carried: Any) -> int:
         """The kernel does not ask where there is no choice."""

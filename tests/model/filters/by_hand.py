@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import inspect
 from types import SimpleNamespace
 from typing import Any
 
@@ -10,6 +9,7 @@ import numpy as np
 
 from sim.kernel.state.codes import ERROR, OK
 from sim.model.filters import SEND, Filter
+from tests.model.hooks import parameter_names
 
 
 def record(fields: dict[str, str]) -> SimpleNamespace:
@@ -31,7 +31,7 @@ class ByHand:
         function = getattr(self.kind, hook)
         known = {"seed": np.uint64(7), "peers": self.listed} | vars(self) | given
         with np.errstate(over="ignore"):
-            return function(*(known[name] for name in inspect.signature(function).parameters))
+            return function(*(known[name] for name in parameter_names(function)))
 
     def lets_pass(self, now: float) -> bool:
         """Does it let a call leave? The call leaves then."""

@@ -4,7 +4,6 @@ reference model of the client queue."""
 from __future__ import annotations
 
 import heapq
-import inspect
 import math
 from collections.abc import Sequence
 from dataclasses import replace
@@ -21,6 +20,7 @@ from sim.core.traffic import Trace
 from sim.engine import Simulation
 from sim.model.filters import FILTERS
 from sim.scenario import load_text
+from tests.model.hooks import parameter_names
 
 SCENARIO = """
 scenario: s
@@ -70,7 +70,7 @@ def plainly(limit: str, times_s: Sequence[float], /, **values: Any) -> Told:
 
     def hook(name: str, **offered: Any) -> Any:
         function = getattr(kind, name)
-        wanted = inspect.signature(function).parameters if function else ()
+        wanted = parameter_names(function) if function else ()
         return function and function(*((offered | {"client": client, "servers": servers})[each] for each in wanted))
 
     def ask(call: int, time_s: float) -> None:

@@ -192,7 +192,7 @@ def folder(files: Path) -> Path:
     return files
 
 
-def numbers(run: Run) -> list[float]:
+def numbers(run: Run) -> np.ndarray:
     """All that a run measured, without the names."""
     values: list[float] = [run.stopped_at_s, float(run.stopped is not None), *(x for _, *at in run.faults for x in at)]
     for scope in run.scopes:
@@ -204,14 +204,14 @@ def numbers(run: Run) -> list[float]:
         values += [gauge.in_system_mean, gauge.queue_mean, gauge.busy_cores_mean, gauge.utilization]
     values += [time_s for time_s, *_ in run.journal]
     columns = [column for block in run.windows.blocks for column in block.columns.values()]
-    return [*values, *(x for column in columns for x in np.nan_to_num(column, nan=-1.0).ravel().tolist())]
+    return np.concatenate([values, *columns], axis=None, dtype=float)
 
 
 def simulated(model: Model, folder: Path) -> tuple[bytes, str]:
     path = folder / "rows.parquet"
     run = Simulation(model, requests_path=path if model.run.record != "none" else None).run()
     rows = pd.read_parquet(path).to_json() if model.run.record != "none" else ""
-    return np.nan_to_num(np.array(numbers(run), float), nan=-1.0).tobytes(), rows
+    return np.nan_to_num(numbers(run), nan=-1.0).tobytes(), rows
 
 
 def shown(what: str, scenario: Scenario, model: Model, folder: Path) -> Any:

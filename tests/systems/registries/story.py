@@ -53,8 +53,7 @@ class Story:
         return self.simulation.cluster
 
     def times(self, event: str, subject: str | None = None) -> list[float]:
-        found = self.log[self.log["event"] == event]
-        return list(found["time_s"] if subject is None else found.loc[found["subject"] == subject, "time_s"])
+        return [entry.time_s for entry in self.run.logged(event) if subject in (None, entry.subject)]
 
     def events(self, *components: str) -> list[tuple[str, str]]:
         found = self.log[self.log["component"].isin(components)]
@@ -62,7 +61,7 @@ class Story:
 
     def views(self) -> Iterator[tuple[float, str, set[str]]]:
         """When a client got which view."""
-        for row in self.log[self.log["event"] == "view"].itertuples():
+        for row in self.run.logged("view"):
             yield row.time_s, row.subject, set(row.detail.partition(":")[2].split())
 
     def without(self, instance: str, after_s: float) -> dict[str, float]:

@@ -185,7 +185,7 @@ def latencies(a: Accounts, name: str, scope: Scope, rows: pd.DataFrame) -> Itera
             close.append((told.variance_s2, ok.var(ddof=1)))
         if any(abs(x - y) > ROUNDING * abs(y) + 1e-15 for x, y in close):
             yield f"source {name}: moments {close}"
-        if not np.array_equal(np.histogram(ok, [*bin_edges()[:-1], np.inf])[0], told.histogram):
+        if not np.array_equal(np.histogram(ok, np.append(bin_edges()[:-1], np.inf))[0], told.histogram):
             yield f"source {name}: the histogram is not that of the rows"
 
 
