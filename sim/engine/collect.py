@@ -42,7 +42,8 @@ def collect_scopes(tables: KernelTables, observer: MetricsObserver, *, is_brief:
             _build_counts(offered[index][part], outcomes[index][part], good[index][part], is_client)
             for part in (COHORT, ALL)
         )
-        scope = Scope(kind, name, cohort, total, latencies[index], *rates[index])
+        throughput_per_s, goodput_per_s = rates[index]
+        scope = Scope(kind, name, cohort, total, latencies[index], throughput_per_s, goodput_per_s)
         if kind == "queue":
             scope.attempts = _delivery_counts(tables, name)
         elif is_client:
