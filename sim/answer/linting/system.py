@@ -20,6 +20,7 @@ from sim.scenario.document import FILE_ONLY
 from sim.scenario.patch import apply_override, apply_variant, read_overrides, read_variants, value_at_dotted_key
 from sim.scenario.services import EVERY_CALLEE
 from sim.scenario.tree import YamlList, YamlMapping, locate_mark, without_keys
+from sim.systems.scaling.aws_lambda import function_services
 
 
 @dataclass(frozen=True, eq=False)
@@ -100,6 +101,11 @@ class LintedSystem:
         return [service for service in self.active_services if self.form.services[service.name].autoscale is not None]
 
     @cached_property
+    def functions(self) -> frozenset[str]:
+        """Return the services that run on a function platform, which starts their instances on demand."""
+        return function_services(self.model)
+
+    @cached_property
     def first_saturating_resources(self) -> dict[str, StationLoad]:
         """Return the resource that saturates first for each service: its cores, its workers or its nodes."""
         users: dict[str, list[str]] = defaultdict(list)
@@ -108,6 +114,8 @@ class LintedSystem:
                 name for instance in owner.all_instances[: owner.most] for name in (instance.name, instance.node)
             ):
                 users[name].append(owner.name)
+        for function in self.functions:  # its concurrency limit is a station with its name
+            users[function].append(function)
         found: dict[str, StationLoad] = {}
         for station in self.loads.stations:
             for service in users.get(station.name, ()) if 0.0 < station.utilization < math.inf else ():

@@ -46,7 +46,8 @@ def prescale_overrides(system: LintedSystem, factor: float) -> dict[str, str]:
     return {
         f"services.{service.name}.instances": str(needed)
         for service in system.autoscaled_services
-        if (needed := min(math.ceil(service.most * factor * system.utilization(service.name) / 0.7), service.most))
+        if service.name not in system.functions
+        and (needed := min(math.ceil(service.most * factor * system.utilization(service.name) / 0.7), service.most))
         > len(service.instances)
     }
 

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from typing import Any, Literal
 
 from sim.core.numbers import format_configured_duration
-from sim.engine.observed.pools import Steps, all_client_calls
+from sim.engine.observed.pools import Steps, all_client_calls, function_limits
 from sim.model.balancing import POLICIES
 
 BY_COUNT = "fewest_connections"
@@ -65,11 +65,13 @@ def find_connection_hazards(model: Mapping[str, Any], steps: Steps) -> tuple[Con
         if client not in known:
             known.append(client)
     found: list[ConnectionHazard] = []
+    functions = function_limits(model)
     for service in model["services"]:
         clients = callers.get(service["name"], [])
         over_tcp = [client for client in clients if "streams" in client.tcp]
         if over_tcp and "accepting" in service:
-            found += [*_pool_size_hazards(service, over_tcp), *_imbalance_hazards(service, clients)]
+            found += _pool_size_hazards(service, over_tcp)
+            found += () if service["name"] in functions else _imbalance_hazards(service, clients)
             found += [hazard for client in over_tcp for hazard in _client_hazards(service, client)]
     return tuple(dict.fromkeys(found))
 

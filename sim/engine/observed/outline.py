@@ -23,7 +23,13 @@ from sim.engine.observed.amplifiers import (
 )
 from sim.engine.observed.demands import cpu_demands
 from sim.engine.observed.hazards import ConnectionHazard, find_connection_hazards
-from sim.engine.observed.pools import ClientLimit, all_client_calls, find_client_limits, reachable_instances
+from sim.engine.observed.pools import (
+    ClientLimit,
+    all_client_calls,
+    find_client_limits,
+    function_limits,
+    reachable_instances,
+)
 from sim.model import RunPlan
 from sim.model.balancing import POLICIES
 from sim.model.billing import BilledNodes, Billing
@@ -206,7 +212,7 @@ def build_outline(model: Mapping[str, Any]) -> Outline:
     services = (
         replace(service, is_provider=True) if service.name in billing.providers else service for service in services
     )
-    limits = _function_limits(model["components"])
+    limits = function_limits(model)
     services = (replace(service, function_limit=limits.get(service.name)) for service in services)
     return Outline(
         model["scenario"],
@@ -229,12 +235,6 @@ def build_outline(model: Mapping[str, Any]) -> Outline:
         outline_retries(client_calls),
         billing,
     )
-
-
-def _function_limits(components: Iterable[Mapping[str, Any]]) -> dict[str, int]:
-    """Return the concurrency limit of each service that is a function."""
-    scaled = (component["autoscaling"] for component in components if "autoscaling" in component)
-    return {one["service"]: one["scaler"]["params"]["max"] for one in scaled if one["scaler"]["name"] == "lambda"}
 
 
 def _billing(fields: Mapping[str, Any]) -> Billing:

@@ -120,6 +120,12 @@ def find_client_limits(model: Mapping[str, Any], steps: Steps) -> tuple[ClientLi
     return tuple(ClientLimit(*key, tuple(called), servers[key[2]]) for key, called in found.items())
 
 
+def function_limits(model: Mapping[str, Any]) -> dict[str, int]:
+    """Return the concurrency limit of each service that runs on a function platform."""
+    scaled = (component["autoscaling"] for component in model["components"] if "autoscaling" in component)
+    return {one["service"]: one["scaler"]["params"]["max"] for one in scaled if one["scaler"]["name"] == "lambda"}
+
+
 def reachable_instances(model: Mapping[str, Any], steps: Steps) -> dict[str, float]:
     """Return, by service, how many instances its clients' connections can reach at once; inf for all."""
     found: dict[str, dict[tuple[str, str], float]] = {}
@@ -127,4 +133,5 @@ def reachable_instances(model: Mapping[str, Any], steps: Steps) -> dict[str, flo
         each = call["policy"]["transport"].get("max_connections") if call["policy"]["by_connection"] else None
         by_client = found.setdefault(call["service"], {})
         by_client[scopes, client] = max(by_client.get((scopes, client), 0.0), clients * (each or math.inf))
-    return {service: sum(by_client.values()) for service, by_client in found.items()}
+    reached = {service: sum(by_client.values()) for service, by_client in found.items()}
+    return reached | dict.fromkeys(function_limits(model), math.inf)  # the platform picks the instance

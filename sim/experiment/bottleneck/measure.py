@@ -87,6 +87,10 @@ def _service_stations(runs: Sequence[Run], outline: Outline) -> Iterator[Measure
         yield from (_changing_size_stations if service.has_changing_instances else _fixed_size_stations)(
             runs, service, template
         )
+        if service.function_limit:
+            uses = utilization_by_run(runs, "instance", service.all_instances, _requests_present)
+            busy = min(sum(map(fmean, uses.values())) / service.function_limit, 1.0)
+            yield replace(template, what=f"concurrency limit of {service.name}", busy=busy, members=tuple(uses))
         if service.rate_limit_per_s is not None and (running := running_instances(runs, service)):
             taken = finished_per_s(runs, service.name) / (service.rate_limit_per_s * running)
             limit = replace(template, what=f"rate limit of {service.name}", busy=taken, kind="rate limit")
@@ -221,6 +225,10 @@ def _is_mostly_closed(runs: Sequence[Run], outline: Outline) -> bool:
 
 def _busy_cores(gauge: Gauge) -> float:
     return gauge.busy_cores_mean
+
+
+def _requests_present(gauge: Gauge) -> float:
+    return gauge.in_system_mean
 
 
 def _core_shift_after_scaling(runs: Sequence[Run], services: Sequence[ServiceOutline]) -> dict[str, float]:

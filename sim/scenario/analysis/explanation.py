@@ -15,7 +15,7 @@ StationKind = Literal["node", "instance", "event loop", "workers", "disk", "link
 - `link`: the bandwidth of a link in one direction.
 - `queue`: the messages that consumers may hold at once.
 - `rate limit`: the request rate that an instance accepts, or that its callers send.
-- `pool`: the calls that callers may have in flight at once.
+- `pool`: the calls that callers may have in flight at once, or that a function platform runs at once.
 """
 
 

@@ -25,6 +25,7 @@ from sim.scenario.analysis.link_demand import link_demands, queue_replica_counts
 from sim.scenario.analysis.load_spread import attempt_shares, execution_shares
 from sim.scenario.analysis.spread import compared_instance_count, low_load_instance_shares
 from sim.scenario.analysis.traffic import TrafficFlows
+from sim.systems.scaling.aws_lambda import function_services
 
 NOWHERE = -1
 ROUNDING = 1e-9
@@ -161,7 +162,7 @@ def build_stations(
             rows.append((number[instance.node], own, workers, disk.get(instance.node, NOWHERE), rate, node.speed))
         by_service[service.name] = InstanceStations(*(np.array(column) for column in zip(*rows, strict=True)))
     given = [*_channel_worker_stations(model, handlers, traffic, times), *_consumer_stations(model, traffic, times)]
-    given += _pool_stations(model, traffic, times)
+    given += [*_pool_stations(model, traffic, times), *_function_stations(model, traffic, times)]
     given += [
         (QueueingStation("link", name, 1.0), seconds) for name, seconds in link_demands(model, traffic, times).items()
     ]
@@ -255,6 +256,19 @@ def _pool_stations(
     for (name, clients, bound), by_server in asked.items():
         amount = by_server[by_server.sum(axis=1).argmax()] if bound.is_per_server else by_server.sum(axis=0)
         yield QueueingStation("rate limit" if bound.is_rate else "pool", name, bound.most * clients), amount
+
+
+def _function_stations(
+    model: Model, traffic: TrafficFlows, times: UncontendedLatency
+) -> Iterator[tuple[QueueingStation, np.ndarray]]:
+    """Yield the concurrency limit of each function as a station, with the time for which a request holds instances."""
+    functions = function_services(model)
+    for service in (service for service in model.services if service.name in functions):
+        held = np.zeros(len(model.sources))
+        for name in ((service.name, endpoint.name) for endpoint in service.endpoints):
+            visits = np.nan_to_num(traffic.visits[:, traffic.number[name]], nan=0.0)
+            held += _safe_product(visits, float(times.residence[name].mean.mean()))
+        yield QueueingStation("pool", service.name, service.most), held
 
 
 def _balancer_channels(

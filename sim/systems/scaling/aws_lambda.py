@@ -18,11 +18,11 @@ import numpy as np
 from sim.core.distributions import Parameter
 from sim.kernel.rpc.functions import OFF, ON, SLOT, STOPPING, function_slots, is_busy
 from sim.kernel.state.codes import NONE
-from sim.systems.scaling.scaler import Scaler, register
+from sim.systems.scaling.scaler import Autoscaling, Scaler, register
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
-    from sim.model import Service
+    from sim.model import Model, Service
 
 CHECKS_PER_IDLE_TIME = 20
 """How often idle instances are looked for. An instance stops up to 2 / 20 of `idle` late."""
@@ -110,3 +110,9 @@ class Lambda(Scaler):
         """Let requests start an instance again once it has terminated."""
         if self._slots[ordinal].state == STOPPING and self.cluster.spares.is_off(self._names[ordinal]):
             self._slots[ordinal].state = OFF
+
+
+def function_services(model: Model) -> frozenset[str]:
+    """Return the names of the services that run on a function platform."""
+    scaled = (component for component in model.components if isinstance(component, Autoscaling))
+    return frozenset(component.service for component in scaled if component.scaler.name == Lambda.name)

@@ -7,9 +7,12 @@ from pathlib import Path
 import pytest
 from typer.testing import CliRunner
 
+import sim
+from sim.answer import answer
 from sim.core.errors import DsimError
 from sim.engine import Run, simulate
 from sim.scenario import load_text
+from sim.scenario.analysis.connections import connection_hazards
 from sim.ui.cli import app
 
 BURST = """
@@ -84,3 +87,17 @@ def test_the_answer_names_the_concurrency_limit(tmp_path: Path) -> None:
     (file := tmp_path / "burst.yaml").write_text(BURST.replace("max: 100", "max: 20"))
     output = CliRunner().invoke(app, ["run", str(file), "--workers", "1", "--replications", "2"]).stdout
     assert "throttles calls beyond its max of 20" in " ".join(output.split())
+
+
+def test_the_concurrency_limit_is_the_bottleneck_with_and_without_simulation() -> None:
+    """100 instances, each of which a request holds for 1 s, saturate at 100 requests a second."""
+    scenario = load_text(BURST, "burst.yaml", {ARRIVALS: "constant(40/s)", "run.duration": "40s", "run.warmup": "10s"})
+    assert sim.explain(scenario).sources[0].saturation_per_s == pytest.approx(100.0)
+    bottleneck = answer(sim.run(scenario, workers=1, replications=1), "baseline").bottleneck
+    assert bottleneck.what == "concurrency limit of fn" and bottleneck.full_at_per_s == pytest.approx(100.0, rel=0.02)
+
+
+def test_few_connections_are_no_hazard_for_a_function() -> None:
+    pinned = {"traffic.users.balance_by": "connection", "traffic.users.transport": "grpc-go"}
+    hazards = connection_hazards(load_text(BURST, "burst.yaml", pinned).resolve("baseline"))
+    assert not {hazard.kind for hazard in hazards} & {"few", "uneven"}

@@ -25,7 +25,7 @@ def single_replica(system: LintedSystem) -> Iterator[LintSuspicion]:
     growing = prescale_overrides(system, 1.0)
     for service in system.active_services:
         key = f"services.{service.name}.instances"
-        if len(service.instances) == 1 and key not in growing:
+        if len(service.instances) == 1 and key not in growing and service.name not in system.functions:
             yield _build_suspicion(system, service, key, SERVICE_DOWN_S, (_second_instance_fix(system, service),))
     for store in system.model.directories:
         if store.name in system.form.stores and len(store.members) == 1 and system.calls_to[store.name]:
