@@ -14,6 +14,8 @@ from typing import Any
 
 import yaml
 
+from tests.validation.ordinary import data_tier
+
 Tree = dict[str, Any]
 NAMES = ("catalog", "stock", "cart", "orders", "users", "search", "prices", "reviews", "shipping", "offers", "media")
 OUTSIDE = ("payment", "geocoder", "fraud-check")
@@ -46,12 +48,6 @@ CACHES: tuple[tuple[str, Tree], ...] = (
     ),
     ("redis", {"memory": "2MB", "evict": "allkeys-random", "shards": 3, "replicas": 1, "node_timeout": "1s"}),
     ("redis", {"memory": "20MB", "replicas": 2, "down_after": "1s", "failover_at": "5s"}),
-)
-CACHE_PROTECTIONS: tuple[Tree, ...] = (
-    {"single_flight": True},
-    {"single_flight": "nginx", "lock_timeout": "1s"},
-    {"single_flight": True, "ttl": "2s", "stale_while_revalidate": "30s"},
-    {"ttl": "2s", "stale_if_error": "1min", "jitter": "10%"},
 )
 CANARY = {"flagger": {"step": "50%", "interval": "10s", "while": "errors < 1%"}}
 
@@ -351,10 +347,13 @@ def system(seed: int) -> Tree:
     for part in (found.place, found.keep, found.serve, found.ask, found.change, found.fail):
         part()
     _use_kafka(found.tree, random.Random(f"kafka {seed}"))
-    _use_sqs(found.tree, random.Random(f"sqs {seed}"))
+    data_tier.use_sqs(found.tree, random.Random(f"sqs {seed}"))
     _contain(found.tree, random.Random(f"containers {seed}"))
-    _protect_caches(found.tree, random.Random(f"stampedes {seed}"))
-    _add_batches_and_slowdowns(found.tree, random.Random(f"batches {seed}"))
+    data_tier.protect_caches(found.tree, random.Random(f"stampedes {seed}"))
+    data_tier.add_batches_and_slowdowns(found.tree, random.Random(f"batches {seed}"), NAMES)
+    data_tier.use_cassandra(found.tree, random.Random(f"cassandra {seed}"), found.rate)
+    data_tier.use_functions(found.tree, random.Random(f"functions {seed}"), ("web", *NAMES))
+    data_tier.add_quotas(found.tree, random.Random(f"quotas {seed}"), OUTSIDE, found.rate)
     return found.tree
 
 
@@ -377,17 +376,6 @@ def _use_kafka(tree: Tree, dice: random.Random) -> None:
         tree.setdefault("failures", {})["the leader fails"] = fault
 
 
-def _use_sqs(tree: Tree, dice: random.Random) -> None:
-    """Replace a third of the RabbitMQ brokers by SQS, with a visibility timeout that fits into a short run."""
-    if "rabbitmq" not in tree.get("stores", {}).get("jobs", {}) or dice.random() < 2 / 3:
-        return
-    store = tree["stores"]["jobs"]["sqs"] = tree["stores"]["jobs"].pop("rabbitmq")
-    mail = store["queues"]["mail"]
-    mail["visibility_timeout"] = dice.choice(("1s", "2s"))
-    if "dead_letters" in mail:
-        mail["max_receives"] = dice.choice((2, 5))
-
-
 def _contain(tree: Tree, dice: random.Random) -> None:
     """In every third system, services have CPU limits and take turns."""
     for service in tree["services"].values() if dice.random() < 1 / 3 else ():
@@ -395,23 +383,6 @@ def _contain(tree: Tree, dice: random.Random) -> None:
             service["cores"] = dice.choice(("500m", {"request": "250m", "limit": 1}, {"request": 1}))
         if service.get("concurrency") != "event_loop" and dice.random() < 0.6:
             service["scheduler"] = dice.choice(("go", "linux", "cpython", {"go": {"gomaxprocs": 4}}))
-
-
-def _protect_caches(tree: Tree, dice: random.Random) -> None:
-    """Protect half of the calls through a shared cache against stampedes."""
-    for service in tree["services"].values():
-        for step in service.get("workers", {}).get("pool", service).get("steps", ()):
-            if "shared" in step.get("cache", ()) and dice.random() < 0.5:
-                step["cache"]["shared"] |= dice.choice(CACHE_PROTECTIONS)
-
-
-def _add_batches_and_slowdowns(tree: Tree, dice: random.Random) -> None:
-    """Let a few services run batches, and a few with threads slow down with their running requests."""
-    for name, service in tree["services"].items():
-        if name in NAMES and dice.random() < 0.05:
-            service["batch"] = {"size": 16, "wait": "5ms", "takes": "2ms", "each": "0.1ms"}
-        if isinstance(service.get("concurrency"), dict) and dice.random() < 0.1:
-            service |= {"slowdown": [{"requests": 100, "times": 2}], "slowdown_counts": "running"}
 
 
 def text_of(tree: Tree) -> str:

@@ -38,6 +38,12 @@ def test_many_ordinary_systems_pass_with_bounds_checking(first: int) -> None:
     assert not wrong, "\n".join(wrong)
 
 
+def test_the_systems_use_every_part_of_the_data_tier() -> None:
+    text = str([system(seed) for seed in range(1, 301)])
+    parts = "cassandra", "sqs", "lambda", "fixed_window", "retry_after", "mutex", "row", "optimistic", "batch"
+    assert [part for part in (*parts, "single_flight", "stale_while_revalidate") if f"'{part}'" not in text] == []
+
+
 def test_a_failing_system_shrinks_to_few_lines() -> None:
     """A planted one: whatever has a queue and a cache is taken to be wrong."""
     tree = next(tree for tree in map(system, range(1, 99)) if {"jobs", "cache"} <= tree.get("stores", {}).keys())

@@ -25,10 +25,12 @@ from sim.core.names import BacklogName
 from sim.engine import Run, Simulation
 from sim.engine.measures.availability import pooled_availability
 from sim.engine.measures.lost_writes import EVENT as LOST_WRITES
+from sim.engine.observed.stale_reads import STALE_READS, ReadCounts
 from sim.experiment import Results
 from sim.kernel.state.codes import NONE
 from sim.model import Model
 from sim.scenario import Scenario, load_text
+from sim.systems.stores.cassandra import Cassandra
 from sim.systems.stores.postgres import Postgres
 from sim.systems.stores.redis import RedisCache
 from sim.systems.stores.sqs.rules import SqsRules
@@ -45,6 +47,7 @@ LEAST_BUSY = 0.05
 """Below this, what is measured is too little to tell when it is full."""
 NOT_COUNTED = "failures", "chaos", "cache", "closed", "rollouts", "limit", "fail:", "mutex", "rows", "batch", "slowdown"
 """What `explain` leaves out, or knows only roughly."""
+OVERLAPPING_LEVELS = ("quorum", "quorum"), ("one", "all")
 
 
 def troubles(tree: Tree) -> list[str]:
@@ -66,6 +69,7 @@ def _counts(scenario: Scenario) -> Iterator[str]:
         yield from unbalanced(accounts_of(simulation, run))
     yield from lost_messages(simulation, run)
     yield from lost_commits(model, run)
+    yield from stale_quorum_reads(model, run)
 
 
 def lost_messages(simulation: Simulation, run: Run) -> Iterator[str]:
@@ -127,6 +131,18 @@ def lost_commits(model: Model, run: Run) -> Iterator[str]:
     for _, _, event, database, count in run.journal:
         if event == LOST_WRITES and database in safe:
             yield f"lost: {count} synchronous writes of {database}"
+
+
+def stale_quorum_reads(model: Model, run: Run) -> Iterator[str]:
+    """Yield a problem for each Cassandra store that returned a stale read although its quorums overlap."""
+    overlapping = {
+        store.name
+        for store in model.components
+        if isinstance(store, Cassandra) and (store.read_consistency, store.write_consistency) in OVERLAPPING_LEVELS
+    }
+    for line in run.logged(STALE_READS):
+        if line.component in overlapping and (stale := ReadCounts.from_json(line.detail).stale):
+            yield f"stale: {stale} reads of {line.component}, although R + W > N"
 
 
 def _screens(results: Results) -> Iterator[str]:

@@ -31,9 +31,15 @@ class Accounts:
     def of(self, kind: str) -> dict[str, Scope]:
         return {scope.name: scope for scope in self.run.scopes if scope.kind == kind}
 
+    @property
+    def functions(self) -> set[str]:
+        """The services on a function platform, which throttles an attempt before it reaches an instance."""
+        tables = self.simulation.tables
+        return {one.name for row, one in enumerate(tables.model.services) if tables.state.service[row].function_slots}
+
     def may_be_unsent(self, scope: Scope) -> int:
-        """Calls that may have ended, or wait, in line at their client."""
-        if not any("limit" in edge.policy.filters for edge in self.simulation.tables.edges):
+        """Return how many calls may have ended, or still wait, in a client-side queue or for a function's start."""
+        if not self.functions and not any("limit" in edge.policy.filters for edge in self.simulation.tables.edges):
             return 0
         return scope.total.unfinished + scope.total.outcomes["timeout"] + scope.total.outcomes["cancelled"]
 
@@ -139,6 +145,9 @@ def edges_and_endpoints(a: Accounts) -> Iterator[str]:
         if name in filtered:
             continue  # what a filter refused never left
         lost = sent[name] - scope.total.offered - flying[name]
+        throttled = min(max(lost, 0), had[name]["shed"]) if name.partition(".")[0] in a.functions else 0
+        lost -= throttled
+        had[name]["shed"] -= throttled
         if lost < 0 or (lost and not a.tables.is_wired):
             yield f"endpoint {name}: {sent[name]} sent, {scope.total.offered} arrived, {flying[name]} on the wire"
         answers = {"ok": "ok", "error": "error", "shed": "shed"}
