@@ -112,8 +112,9 @@ def scenario(text: str) -> sim.Scenario:
 @pytest.mark.parametrize("name", CASES)
 def test_run_and_explain_agree_on_the_saturation_load(name: str) -> None:
     text, what, full_at_per_s = CASES[name]
-    measured = answer(sim.run(scenario(text), workers=1), "baseline").bottleneck
-    explained = sim.explain(scenario(text))
+    system = scenario(text)
+    measured = answer(sim.run(system, workers=1), "baseline").bottleneck
+    explained = sim.explain(system)
     assert what in measured.what and what in explained.verdict[0]
     assert explained.source("users").saturation_per_s == pytest.approx(full_at_per_s, rel=0.01)
     assert measured.full_at_per_s == pytest.approx(full_at_per_s, rel=0.05)
@@ -122,7 +123,8 @@ def test_run_and_explain_agree_on_the_saturation_load(name: str) -> None:
 @pytest.mark.parametrize("name", ["a bulkhead", "a server's rate limit"])
 def test_capacity_names_the_same_bottleneck(name: str) -> None:
     text, what, full_at_per_s = CASES[name]
-    first = capacity_sentences(sim.capacity(scenario(text), "errors < 2%", workers=1))[0]
+    short = scenario(text).changed({"run.duration": "14s"})
+    first = capacity_sentences(sim.capacity(short, "errors < 2%", workers=1))[0]
     assert f"saturates first: the {what}" in first and first.endswith(f"saturates at {full_at_per_s:.0f}/s)")
 
 

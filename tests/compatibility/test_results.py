@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable
+from functools import cache
 from pathlib import Path
 from typing import Any
 
@@ -28,8 +29,13 @@ FORMATS = sorted(int(folder.name.removeprefix("format")) for folder in FOLDER.gl
 by_folder = pytest.mark.parametrize("folder", sorted(FOLDER.iterdir()), ids=lambda folder: folder.name)
 
 
+@cache
+def loaded(folder: Path) -> Results:
+    return load_results(folder)
+
+
 def of_format(number: int) -> Results:
-    return load_results(FOLDER / f"format{number}")
+    return loaded(FOLDER / f"format{number}")
 
 
 def test_there_is_a_folder_of_each_format() -> None:
@@ -52,7 +58,7 @@ def test_old_results_give_tables(table: Callable[[Results], pd.DataFrame]) -> No
         assert list(one) == list(newest)
         if table in (Results.summary, Results.scopes, Results.gauges):
             assert_frame_equal(one, newest)
-    latest_release = table(load_results(FOLDER / "6d931c04"))
+    latest_release = table(loaded(FOLDER / "6d931c04"))
     assert len(latest_release) > 0
     assert set(newest) <= set(latest_release)
 
@@ -70,7 +76,7 @@ def test_old_results_give_answers_and_documents(folder: Path) -> None:
 @by_folder
 @pytest.mark.parametrize("picture", ["latency_ccdf", "time_series", "forest"])
 def test_old_results_give_plots(folder: Path, picture: str) -> None:
-    assert getattr(load_results(folder).plot, picture)().axes
+    assert getattr(loaded(folder).plot, picture)().axes
 
 
 @by_folder

@@ -16,7 +16,7 @@ import pytest
 
 import sim
 from sim.core.compiled import jit
-from tests.tidy.sources import tree_of
+from tests.tidy.sources import nodes_of
 
 ROOT = Path(__file__).resolve().parents[2]
 ANNOUNCEMENT = "Compiling the kernel"
@@ -125,7 +125,7 @@ def test_the_key_covers_every_source_of_compiled_code() -> None:
 def imports(path: Path) -> set[str]:
     """Modules that a file imports, and the packages that they belong to."""
     found = set()
-    for node in ast.walk(tree_of(path)):
+    for node in nodes_of(path):
         if isinstance(node, ast.Import):
             found |= {alias.name for alias in node.names}
         elif isinstance(node, ast.ImportFrom) and node.module:

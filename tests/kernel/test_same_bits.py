@@ -157,7 +157,9 @@ def test_same_bits_with_one_worker_or_two(tmp_path: Path) -> None:
 @pytest.mark.parametrize("replication, seed", [(1, None), (0, 12)], ids=["replication", "seed"])
 def test_the_fingerprint_detects_changes(replication: int, seed: int | None, tmp_path: Path) -> None:
     """Another replication and another seed change each part of it."""
-    results = run_scenario(everything(), variants=["as_it_is"], seed=seed, replications=2, directory=tmp_path / "out")
+    results = run_scenario(
+        everything(), variants=["as_it_is"], seed=seed, replications=replication + 1, directory=tmp_path / "out"
+    )
     other = fingerprint(results.runs[replication])
     same = set(whole("everything:as_it_is").items()) & set(other.items())
     parts = ("moments", "histogram", "averages", "series offered", "requests latency_s", "requests intended_s")

@@ -47,6 +47,23 @@ def tree_of(path: Path) -> ast.Module:
     return ast.parse(path.read_text(), str(path))
 
 
+def nodes_of(path: Path) -> list[ast.AST]:
+    return all_nodes(tree_of(path))
+
+
+@cache
+def all_nodes(tree: ast.AST) -> list[ast.AST]:
+    """Return the nodes of a syntax tree, like `ast.walk`. They are cached, since many tests search the same trees."""
+    nodes = [tree]
+    for node in nodes:
+        for value in vars(node).values():
+            if isinstance(value, ast.AST):
+                nodes.append(value)
+            elif isinstance(value, list):
+                nodes += [item for item in value if isinstance(item, ast.AST)]
+    return nodes
+
+
 @cache
 def modules() -> dict[str, Path]:
     """Every module of the package by name."""
@@ -57,7 +74,7 @@ def modules() -> dict[str, Path]:
 def imports_of(path: Path) -> set[str]:
     """Modules of the package that a file imports, wherever in the file the import stands, or names as `sim.report`."""
     found = set()
-    for node in ast.walk(tree_of(path)):
+    for node in nodes_of(path):
         if isinstance(node, ast.Import):
             found |= {alias.name for alias in node.names}
         elif isinstance(node, ast.ImportFrom) and node.module and node.level == 0:
@@ -72,7 +89,7 @@ def imports_of(path: Path) -> set[str]:
 def names_defined(path: Path) -> set[str]:
     """Names at the top level of a file, imported ones too, and members of its classes as `Class.member`."""
     names: set[str] = set()
-    for node in ast.walk(tree_of(path)):
+    for node in nodes_of(path):
         if isinstance(node, ast.ClassDef):
             names |= {f"{node.name}.{member}" for member in _bound(node.body)}
     return names | _bound(tree_of(path).body)

@@ -6,7 +6,7 @@ import ast
 import re
 from pathlib import Path
 
-from tests.tidy.sources import imports_of, modules, name_of, project_files, python_files, tree_of
+from tests.tidy.sources import imports_of, modules, name_of, nodes_of, project_files, python_files, tree_of
 
 BANNED = {
     "random.": "draws come from sim.core.compiled.draws, keyed by name and position",
@@ -46,7 +46,7 @@ def calls_in(path: Path) -> set[str]:
     """Dotted names of everything that a file calls, with imported names resolved."""
     names: dict[str, str] = {}
     functions = []
-    for node in ast.walk(tree_of(path)):
+    for node in nodes_of(path):
         if isinstance(node, ast.Call):
             functions.append(node.func)
         elif isinstance(node, ast.Import):

@@ -7,7 +7,7 @@ import re
 
 import pytest
 
-from tests.tidy.sources import modules, name_of, tree_of
+from tests.tidy.sources import all_nodes, modules, name_of, tree_of
 
 READERS = ("sim.scenario.analysis", "sim.answer", "sim.model.checks", "sim.engine", "sim.experiment", "sim.ui")
 """Folders that deal with results. Others read what people wrote, or what other programs did."""
@@ -20,7 +20,7 @@ NO_NAMES = re.compile(r"key|__module__")
 def cuts_in(tree: ast.AST) -> list[str]:
     """Where a name is cut at one of its joints, or a line of the journal is read by position."""
     found = []
-    for node in ast.walk(tree):
+    for node in all_nodes(tree):
         match node:
             case ast.Call(ast.Attribute(text, method), [ast.Constant(joint), *_]) if method in CUTS and joint in JOINTS:
                 found += [] if NO_NAMES.search(ast.unparse(text)) else [ast.unparse(node)]

@@ -10,7 +10,7 @@ from typing import TypeGuard
 import pytest
 
 from sim.systems.stores import STORES, Store
-from tests.tidy.sources import ROOT, modules, tree_of
+from tests.tidy.sources import ROOT, all_nodes, modules, tree_of
 
 FOLDERS = sorted(path.parent.name for path in (ROOT / "sim/systems/stores").glob("*/__init__.py"))
 ALSO = {"postgres": ("postgresql", "patroni", "wal"), "rabbitmq": ("rabbit",)}
@@ -25,8 +25,8 @@ def _is_prose(node: ast.AST) -> TypeGuard[ast.Expr]:
 
 def words_in(tree: ast.AST) -> Iterator[str]:
     """Of names, imports and texts. Docstrings and comments may cite any system."""
-    prose = {id(node.value) for node in ast.walk(tree) if _is_prose(node)}
-    for node in ast.walk(tree):
+    prose = {id(node.value) for node in all_nodes(tree) if _is_prose(node)}
+    for node in all_nodes(tree):
         for _, value in ast.iter_fields(node):
             if isinstance(value, str) and id(node) not in prose:
                 yield from (word.lower() for word in re.findall(r"[A-Z]?[a-z]+|[A-Z]+(?![a-z])", value))

@@ -26,8 +26,7 @@ from sim.core.distributions import (
     Weibull,
     draw_many,
 )
-from sim.core.distributions.sampling import normal_upper_quantile
-from tests.compiled import compiled
+from tests.compiled import normal_upper_quantiles
 from tests.core.distributions.cases import CASES, KEY, VALUES
 
 DRAWS = 2_000 if INTERPRETED else 200_000
@@ -108,18 +107,10 @@ def test_the_cut_normal_has_its_moments_by_scipy(sd: float) -> None:
 
 def test_normal_quantile_against_scipy() -> None:
     p = np.concatenate([np.logspace(-300, -1, 400), np.linspace(0.01, 0.99, 999), 1 - np.logspace(-16, -2, 100)])
-    z = _normal_quantiles(p)
+    z = normal_upper_quantiles(p)
     away = np.abs(p - 0.5) > 1e-9
     assert np.allclose(z[away], stats.norm.isf(p[away]), rtol=2e-15, atol=0.0)
-    assert np.isfinite(_normal_quantiles(np.array([2.0**-54, 1.0]))).all()
-
-
-@compiled
-def _normal_quantiles(p):
-    z = np.empty(p.size)
-    for i in range(p.size):
-        z[i] = normal_upper_quantile(p[i])
-    return z
+    assert np.isfinite(normal_upper_quantiles(np.array([2.0**-54, 1.0]))).all()
 
 
 def test_limits() -> None:

@@ -8,11 +8,10 @@ import numpy as np
 import pytest
 from scipy import stats
 
-from sim.core.compiled.draws import derive, stream_key, uniform
+from sim.core.compiled.draws import stream_key
 from sim.core.compiled.jit import INTERPRETED
 from sim.core.distributions import Empirical, Exponential, Lognormal, Uniform, draw_many, lower_distributions
-from sim.core.distributions.sampling import sample
-from tests.compiled import compiled
+from tests.compiled import derive_all, sample_all, uniform_all
 from tests.core.distributions.cases import CASES, KEY
 
 COUNT = 4_000 if INTERPRETED else 100_000
@@ -37,27 +36,18 @@ def _wrapping_arithmetic():
         yield
 
 
-@compiled
 def _uniforms(first, count, derived, k):
     """Word k of consecutive keys, or of the consecutive children of one key."""
-    out = np.empty(count)
-    for i in range(count):
-        key = derive(first, np.uint64(i)) if derived else first + np.uint64(i)
-        out[i] = uniform(key, k)
-    return out
+    numbers = np.arange(count, dtype=np.uint64)
+    return uniform_all(derive_all(first, numbers) if derived else np.uint64(first) + numbers, k)
 
 
-@compiled
 def _words(key, count):
-    out = np.empty(count)
-    for i in range(count):
-        out[i] = uniform(key, i)
-    return out
+    return uniform_all(key, np.arange(count))
 
 
-@compiled
 def _sample_at(rows, data, key):
-    return sample(rows[0], data, key, 0)
+    return sample_all(rows, data, key)[0]
 
 
 SOURCE = stream_key(7, 0, "source:users")

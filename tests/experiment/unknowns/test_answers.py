@@ -107,6 +107,7 @@ def test_compare_says_how_a_verdict_changes_and_why() -> None:
     assert "depends on whether web is CPU-bound" in found["sentence"]
 
 
+@pytest.mark.usefixtures("short_confirmations")
 def test_capacity_leads_with_the_range() -> None:
     found = as_json("capacity", "site.yaml", "p99 < 1s")
     across = found["ranges"]["baseline"]
@@ -116,12 +117,14 @@ def test_capacity_leads_with_the_range() -> None:
     assert any("times the recorded load" in note for note in found["notes"])
 
 
+@pytest.mark.usefixtures("short_confirmations")
 def test_capacity_without_an_upper_bound_is_an_answer() -> None:
     text = printed("capacity", "sleeping.yaml", "p99 < 1s")
     assert text.startswith("sleeping carries at least 3")
     assert "/s (pessimistic) with p99 < 1s; the data shows no upper bound" in text
 
 
+@pytest.mark.usefixtures("short_confirmations")
 def test_capacity_does_not_simulate_huge_loads() -> None:
     scenario = sim.load("sleeping.yaml", ["unknowns.services.web.cpu_share.pessimistic=0.01%"])
     found = sim.capacity(scenario, "p99 < 1s", replications=1, workers=1)
@@ -145,10 +148,11 @@ def test_explain_and_lint_begin_with_what_is_unknown(command: list[str]) -> None
 
 def test_notebooks_begin_with_the_range() -> None:
     variants = "variants: {a: {}, b: {services: {db: {io: 2s}}}, c: {}, d: {}}"
-    results = sim.run(site("run.load=80%", more=variants), workers=1)
-    for html in (results._repr_html_(), results.only(["a"])._repr_html_(), results.compare()._repr_html_()):
+    results = sim.run(site("run.load=80%", more=variants), replications=2, workers=1)
+    compared = results.compare()._repr_html_()
+    for html in (results._repr_html_(), results.only(["a"])._repr_html_(), compared):
         assert html.index(RANGE) < html.lower().index("availability")
-    assert "b: the verdict holds across the unknowns" in results.compare()._repr_html_()
+    assert "b: the verdict holds across the unknowns" in compared
 
 
 def test_the_page_shows_the_range() -> None:

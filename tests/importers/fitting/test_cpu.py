@@ -134,6 +134,7 @@ def fitted(folder, *texts: str):
 
 
 @pytest.mark.parametrize("cores", [1, 4])
+@pytest.mark.usefixtures("all_agreement_runs")
 def test_the_cpu_and_the_cores_of_a_database_count_without_traces(tmp_path, cores: int) -> None:
     found = fitted(tmp_path, COMPOSE.replace("CPUS", str(cores)), metrics(SYSTEMS["database"], web=0.045, db=0.3))
     assert found.saturation.value == pytest.approx(50 * cores, rel=0.06)
@@ -157,6 +158,7 @@ def test_a_ready_made_store_gets_its_configured_cores(tmp_path) -> None:
     assert found["nodes"]["db"]["cores"] == "4.0" and found["stores"]["db"]["postgres"]["nodes"] == "db"
 
 
+@pytest.mark.usefixtures("all_agreement_runs")
 def test_queueing_is_not_counted_twice(tmp_path) -> None:
     """At 60 % utilization the recorded latency is 2.5 times the CPU time."""
     text = system(f"cores: 1, {COMPUTES}", SLEEPS, 30)
@@ -164,6 +166,7 @@ def test_queueing_is_not_counted_twice(tmp_path) -> None:
     assert row.simulated.p50_s == pytest.approx(row.recorded.p50_s, rel=0.25)
 
 
+@pytest.mark.usefixtures("all_agreement_runs")
 def test_all_measured_cpu_counts_also_beyond_the_self_time(tmp_path) -> None:
     text = system(f"cores: 1, {around_query(2, 2)}", SLEEPS)
     found = fitted(tmp_path, json.dumps(otlp(spans_of(text, 5))), metrics(text, web=0.15))

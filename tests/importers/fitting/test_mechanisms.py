@@ -15,6 +15,7 @@ from sim.core.units import parse_duration
 from sim.importers.fitting.distributions import fit_distribution
 from sim.model.forms.scalar import to_inline_yaml
 from tests.importers.fitting.recorded import SERVER, Span, fit, scenario, simulated, tree, without
+from tests.importers.fitting.systems import fitted
 
 NETWORK = "network: {same_zone: {latency: 0.3ms}}\n"
 USERS = "\ntraffic: {users: {to: web, from: {zone: default}, arrivals: poisson(30/s)}}"
@@ -50,8 +51,9 @@ def shape(steps: Any) -> Any:
         " {choose: [{weight: 2, steps: []}, {weight: 1, steps: [{call: b}]}]}]",
     ],
 )
+@pytest.mark.usefixtures("all_agreement_runs")
 def test_steps_come_back_as_they_were_written(steps: str) -> None:
-    found = fit(simulated(system(f"{{steps: [{{io: 1ms}}, {steps[1:]}}}"), "20s"))
+    found = fitted(scenario(system(f"{{steps: [{{io: 1ms}}, {steps[1:]}}}"), "20s"))
     assert shape(tree(found)["services"]["web"]["steps"]) == shape(yaml.load(steps, yaml.CBaseLoader))
     assert not found.agreements[0].difference
 
@@ -74,6 +76,7 @@ def test_branch_dependent_self_time_is_placed_in_the_branch() -> None:
     assert [option["steps"][0] for option in step["choose"]] == [{"io": "1ms"}, {"io": "40ms"}]
 
 
+@pytest.mark.usefixtures("all_agreement_runs")
 def test_calls_that_outlive_their_request_do_not_hold_it_up() -> None:
     web = "{steps: [{call: a}, {parallel: {need: 1, of: [{io: 0.1ms}, {call: slow}]}}]}"
     found = fit(simulated(system(web, "a: {io: 5ms}, slow: {io: 200ms}"), "20s"))
@@ -127,6 +130,7 @@ SLOW = "{io: exponential(50ms)}"
 POOLED = "{steps: [{io: 2ms}, {call: db, limit: {fixed: {concurrent: 3, queue: 999}}}]}"
 
 
+@pytest.mark.usefixtures("all_agreement_runs")
 def test_threads_are_found_where_they_are_and_not_behind_that() -> None:
     others = f"api: {{concurrency: {{threads: {{workers: 3}}}}, steps: [{{io: 1ms}}, {{call: db}}]}}, db: {SLOW}"
     assert limits(simulated(system("{steps: [{call: api}]}", others))) == {"api": "3 threads"}
@@ -189,6 +193,7 @@ def test_a_connection_that_is_given_back_during_another_call() -> None:
     ]
 
 
+@pytest.mark.usefixtures("all_agreement_runs")
 def test_a_queue_inside_a_database_that_writes_no_spans() -> None:
     spans = simulated(
         system("{steps: [{call: db}]}", "db: {concurrency: {threads: {workers: 2}}, io: exponential(35ms)}")
@@ -215,6 +220,7 @@ def test_no_limit_is_found_where_there_is_none(arrivals: str) -> None:
     ]
 
 
+@pytest.mark.usefixtures("all_agreement_runs")
 def test_a_slow_shard_is_a_service_of_its_own_and_a_hot_one_has_its_weight() -> None:
     shards = "{parallel: [{call: one}, {call: two}, {call: big}]}"
     web = f"{{steps: [{shards}, {{call: hot, balance: {{random: {{weights: [3, 1]}}}}}}]}}"
@@ -234,6 +240,7 @@ def test_a_slow_shard_is_a_service_of_its_own_and_a_hot_one_has_its_weight() -> 
     assert int(weights[0]) == pytest.approx(75, abs=5) and not found.agreements[0].difference
 
 
+@pytest.mark.usefixtures("all_agreement_runs")
 def test_messages_become_a_queue_with_its_consumer() -> None:
     text = """
     stores: {jobs: {rabbitmq: {queues: {mail: {}}}}}

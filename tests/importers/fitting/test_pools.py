@@ -70,6 +70,7 @@ def busy(found: Fit) -> float:
     return float(text.partition(", ")[2].partition(" ")[0])
 
 
+@pytest.mark.usefixtures("all_agreement_runs")
 def test_a_connection_is_held_for_work_around_the_queries_and_for_other_calls() -> None:
     def handler(web: Program) -> None:
         for _ in web.holding(3):
@@ -177,6 +178,7 @@ def test_retries_go_to_another_instance_also_from_a_slow_one() -> None:
     assert list(services) == ["web", "db"]
 
 
+@pytest.mark.usefixtures("all_agreement_runs")
 def test_one_failing_instance_is_reported_as_the_reason() -> None:
     def handler(web: Program) -> bool:
         return any(web.query(10, f"db-{at}", fails=0.9 * (at == 0)) for at in web.dice.permutation(2))

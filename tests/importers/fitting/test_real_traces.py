@@ -97,14 +97,22 @@ def table(*places: Path) -> Any:
     ]
 
 
-@pytest.mark.parametrize("how", SAVED)
-def test_each_format_gives_the_same_spans(how: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Also where a file is larger than what is parsed at once."""
+@pytest.fixture(scope="module")
+def some_traces(tmp_path_factory: pytest.TempPathFactory) -> tuple[list[Span], Any]:
+    """Return the spans of some complete traces, and the table that plain OTLP gives for them."""
     spans = sorted(shop(), key=lambda span: span.trace)[:1500]
     spans = [span for span in spans if span.trace != spans[-1].trace]
-    (tmp_path / "one.json").write_text(json.dumps(otlp(spans)))
+    (file := tmp_path_factory.mktemp("traces") / "one.json").write_text(json.dumps(otlp(spans)))
+    return spans, table(file)
+
+
+@pytest.mark.parametrize("how", SAVED)
+def test_each_format_gives_the_same_spans(
+    how: str, some_traces: Any, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Also where a file is larger than what is parsed at once."""
+    spans, expected = some_traces
     (tmp_path / "other").write_bytes(SAVED[how](spans))
-    expected = table(tmp_path / "one.json")
     monkeypatch.setattr(documents, "CHUNK", 20_000)
     assert table(tmp_path / "other") == expected and len(expected[0]) == len(spans)
 
@@ -129,6 +137,7 @@ def test_a_file_that_is_given_twice_counts_once_and_one_that_is_cut_short_is_rea
     assert "c.jsonl.gz: ends in the middle" in " ".join(found.notes)
 
 
+@pytest.mark.usefixtures("all_agreement_runs")
 def test_clocks_that_differ_change_nothing() -> None:
     ahead_us = {"stock-1": -40_000, "mailer-1": 900_000}
     found = fit(span.moved(ahead_us.get(span.instance, 0)) for span in shop())
@@ -188,6 +197,7 @@ def test_spans_within_spans_count_once() -> None:
     assert tree(fit(part for span in shop() for part in wrapped(span))) == tree(clean())
 
 
+@pytest.mark.usefixtures("all_agreement_runs")
 def test_servers_without_spans_of_clients_or_kinds() -> None:
     spans = without(shop(), lambda span: span.kind != SERVER)
     found = fit(replace(span, kind=INTERNAL) for span in spans)
@@ -316,6 +326,7 @@ def test_tail_sampling_is_reported() -> None:
     assert not clean().warnings
 
 
+@pytest.mark.usefixtures("all_agreement_runs")
 def test_a_difference_is_reported_with_where_it_begins() -> None:
     """Both calls of a request are slow together, which the scenario does not know."""
     dice, spans = np.random.default_rng(3), []

@@ -14,6 +14,7 @@ FAST = range(1, 5)
 
 @pytest.mark.one_in(4)
 @pytest.mark.parametrize("seed", [*FAST, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(5, 200))])
+@pytest.mark.usefixtures("all_agreement_runs")
 def test_a_random_system_is_recovered(seed: int) -> None:
     tree = system(seed)
     assert not list(mistakes(tree, fitted(load(tree))))

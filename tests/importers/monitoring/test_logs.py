@@ -78,6 +78,7 @@ def arrivals_s(found) -> np.ndarray:
         ),
     ],
 )
+@pytest.mark.usefixtures("all_agreement_runs")
 def test_fitting_a_log_recovers_its_system(tmp_path, form, proxy: str) -> None:
     (tmp_path / "access.log.1.gz").write_bytes(gzip.compress("\n".join(["starting", *map(form, of_front())]).encode()))
     found = sim.fit(tmp_path)

@@ -49,6 +49,7 @@ def by_service():
     return {name: [request for request in requests() if request.service == name] for name in ("front", "stock", "db")}
 
 
+@pytest.mark.usefixtures("all_agreement_runs")
 def test_a_histogram_gives_rates_latencies_and_errors_by_route(tmp_path) -> None:
     def scrape(times: int) -> str:
         labels = 'http_request_method="GET",http_route="/{}/{{id}}",http_response_status_code="{}"'

@@ -6,14 +6,16 @@ The inventory is generated from the forms and the registries, so that a key with
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
-from functools import lru_cache
+from functools import cache
+from hashlib import sha256
 from importlib import import_module
 from inspect import isabstract
 from itertools import combinations
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 import numpy as np
 import pandas as pd
@@ -55,6 +57,9 @@ OWN_SYSTEMS: dict[str, Case] = {}
 for file in sorted(Path(__file__).parent.glob("inert_registry_*.py")):
     OWN_SYSTEMS |= import_module(f"tests.scenario.language.{file.stem}").CASES
 FORM_CASES |= OWN_SYSTEMS
+
+USES_PLUGIN = re.compile(r"\b(inert_plugin|odd|eager)\b")
+"""The names that `cases.PLUGIN` defines."""
 
 ELSEWHERE = {
     *(f"ScenarioForm.{key}" for key in ("variants", "baseline", "expect", "include", "play")),
@@ -179,17 +184,11 @@ def test_every_key_has_a_case() -> None:
 
 
 @pytest.fixture(scope="module")
-def files(tmp_path_factory: pytest.TempPathFactory) -> Path:
+def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
     folder = tmp_path_factory.mktemp("inert")
     for name, text in (cases.TABLES | GRAPH_FILES | {"inert_plugin.py": cases.PLUGIN}).items():
         (folder / name).write_text(text)
     return folder
-
-
-@pytest.fixture
-def folder(files: Path) -> Path:
-    load_plugin(files / "inert_plugin.py")
-    return files
 
 
 def numbers(run: Run) -> np.ndarray:
@@ -199,19 +198,60 @@ def numbers(run: Run) -> np.ndarray:
         for counts in (scope.cohort, scope.total):
             values += [counts.offered, counts.unfinished, counts.good, *counts.outcomes.values()]
         values += [scope.throughput_per_s, scope.goodput_per_s, scope.latency.mean_s, scope.latency.variance_s2]
-        values += [*scope.latency.bins.tolist(), *scope.attempts.values()]
+        values += scope.attempts.values()
     for gauge in run.gauges:
         values += [gauge.in_system_mean, gauge.queue_mean, gauge.busy_cores_mean, gauge.utilization]
-    values += [time_s for time_s, *_ in run.journal]
+    bins = [scope.latency.bins for scope in run.scopes]
     columns = [column for block in run.windows.blocks for column in block.columns.values()]
-    return np.concatenate([values, *columns], axis=None, dtype=float)
+    return np.concatenate([values, *bins, *columns], axis=None, dtype=float)
 
 
-def simulated(model: Model, folder: Path) -> tuple[bytes, str]:
-    path = folder / "rows.parquet"
-    run = Simulation(model, requests_path=path if model.run.record != "none" else None).run()
-    rows = pd.read_parquet(path).to_json() if model.run.record != "none" else ""
-    return np.nan_to_num(numbers(run), nan=-1.0).tobytes(), rows
+class Measurements(NamedTuple):
+    """The results of a run, in a form that can be compared."""
+
+    digest: bytes
+    requests: str
+    journal_times_s: tuple[float, ...]
+
+
+def measure(simulation: Simulation) -> Measurements:
+    """Run a simulation. The latency histograms of services and calls are left out: no case depends on them alone."""
+    try:
+        run = simulation.run(is_brief=True)
+    finally:
+        simulation.tables.release_memory()
+    rows = pd.read_parquet(run.requests).to_json() if run.requests else ""
+    values = numbers(run)
+    values[np.isnan(values)] = -1.0
+    return Measurements(sha256(values.tobytes()).digest(), rows, tuple(entry.time_s for entry in run.journal))
+
+
+def simulated(model: Model, folder: Path) -> Measurements:
+    return measure(Simulation(model, requests_path=folder / "rows.parquet"))
+
+
+class JournalDiffersError(Exception):
+    """Ends a run that has recorded an event at a time at which the run to compare with has none."""
+
+
+def differs_from(other: Measurements, model: Model) -> bool:
+    """Return whether a model gives other measurements. The run ends as soon as its journal shows that it does."""
+    simulation, known_times_s = Simulation(model), set(other.journal_times_s)
+    record = simulation.cluster.record
+
+    def stop() -> None:
+        raise JournalDiffersError
+
+    def record_and_compare(*arguments: Any, **options: Any) -> None:
+        record(*arguments, **options)
+        if simulation.cluster.journal[-1].time_s not in known_times_s:
+            simulation.env.call_later(0.0, stop)  # an exception here could pass through a handler, which wraps it
+
+    simulation.cluster.record = record_and_compare  # type: ignore[method-assign]
+    try:
+        return measure(simulation) != other
+    except JournalDiffersError:
+        return True
 
 
 def shown(what: str, scenario: Scenario, model: Model, folder: Path) -> Any:
@@ -232,30 +272,65 @@ def shown(what: str, scenario: Scenario, model: Model, folder: Path) -> Any:
             return getattr(scenario, what)
 
 
-@lru_cache(maxsize=100)
-def looked_at(text: str, settings: tuple[tuple[str, str], ...], what: str, folder: Path) -> tuple[str, Any]:
-    """The model, and what it shows. Kept, since neighbouring cases share a scenario as it is."""
-    scenario = load_text(text, "f.yaml", dict(settings), folder=folder)
-    model = scenario.resolve(scenario.baseline)
-    return json.dumps(model_to_plain_data(model)), shown(what, scenario, model, folder)
+Overrides = tuple[tuple[str, str], ...]
+
+
+def overrides_of(case: Case) -> list[Overrides]:
+    """Return the overrides that make each of the case's scenarios."""
+    changes = [{}] if case.as_is else []
+    changes += [{case.key: value} for value in case.values]
+    also = dict(setting.split("=", 1) for setting in case.also)
+    return [tuple((also | change).items()) for change in changes]
+
+
+def load_case(text: str, overrides: Overrides, folder: Path) -> tuple[Scenario, Model]:
+    if USES_PLUGIN.search(f"{text} {overrides}"):
+        load_plugin(folder / "inert_plugin.py")
+    scenario = load_text(text, "f.yaml", dict(overrides), folder=folder)
+    return scenario, scenario.resolve(scenario.baseline)
+
+
+def digest_of(model: Model) -> bytes:
+    return sha256(json.dumps(model_to_plain_data(model)).encode()).digest()
+
+
+@cache
+def looked_at(text: str, overrides: Overrides, what: str, folder: Path) -> tuple[bytes, Any]:
+    """The model's digest, and what it shows. Kept, since many cases share a scenario as it is."""
+    scenario, model = load_case(text, overrides, folder)
+    return digest_of(model), shown(what, scenario, model, folder)
 
 
 def check(case: Case, folder: Path) -> None:
     """Every two of the case's scenarios have different models and show different things."""
-    changes = [{}] if case.as_is else []
-    changes += [{case.key: value} for value in case.values]
-    also = dict(setting.split("=", 1) for setting in case.also)
-    seen = [looked_at(case.text, tuple((also | change).items()), case.shows, folder) for change in changes]
-    models, results = zip(*seen, strict=True)
-    for i, j in combinations(range(len(seen)), 2):
+    changes = overrides_of(case)
+    models, results = zip(*(looked_at(case.text, change, case.shows, folder) for change in changes), strict=True)
+    for i, j in combinations(range(len(changes)), 2):
         assert case.shows == "texts" or models[i] != models[j], f"same model: {changes[i]} and {changes[j]}"
         assert results[i] != results[j], f"same {case.shows}: {changes[i]} and {changes[j]}"
 
 
+def check_first_two(case: Case, folder: Path) -> None:
+    """Like `check`, for the first two of the case's scenarios. The second runs only until it is known to differ."""
+    if case.shows != "numbers":
+        check(replace(case, values=case.values[: 2 - case.as_is]), folder)
+        return
+    first, second = overrides_of(case)[:2]
+    first_model, measurements = looked_at(case.text, first, case.shows, folder)
+    _, model = load_case(case.text, second, folder)
+    assert digest_of(model) != first_model, f"same model: {first} and {second}"
+    assert differs_from(measurements, model), f"same numbers: {first} and {second}"
+
+
 @pytest.mark.parametrize("key", FORM_CASES)
 def test_every_form_key_has_an_effect(key: str, folder: Path) -> None:
-    case = FORM_CASES[key]
-    check(replace(case, values=case.values[: 2 - case.as_is]) if key in OWN_SYSTEMS else case, folder)
+    (check_first_two if key in OWN_SYSTEMS else check)(FORM_CASES[key], folder)
+
+
+def test_a_run_that_may_end_early_does_not_differ_from_itself(folder: Path) -> None:
+    _, model = load_case(OWN_SYSTEMS["Redlock.members"].text, (), folder)
+    measurements = simulated(model, folder)
+    assert measurements.journal_times_s and not differs_from(measurements, model)
 
 
 @pytest.mark.slow

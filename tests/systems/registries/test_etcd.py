@@ -181,7 +181,8 @@ def test_a_watch_moves_to_another_member_when_its_own_dies() -> None:
 def test_a_member_whose_host_is_dead_is_noticed_by_keep_alives(keep_alive: str, silent_s: tuple[float, float]) -> None:
     """The kernel's, 15 s apart, nine unanswered; or gRPC's where the client sets them (etcdctl: 2 s and 6 s)."""
     text = f"{{etcd: {{nodes: control, keep_alive: {keep_alive}}}}}"
-    letters = watch_letters(model_of(text, f"{{at: {AT_S}s, crash: control-3}}", duration="190s", clients=6))
+    duration = f"{AT_S + silent_s[1] + 10.0}s"
+    letters = watch_letters(model_of(text, f"{{at: {AT_S}s, crash: control-3}}", duration=duration, clients=6))
     first, later = letters[:6], letters[6:]
     stranded = {letter.sender for letter in first if letter.receiver == "etcd-3/etcd"}
     assert stranded, "some client had its watch at the member that died"

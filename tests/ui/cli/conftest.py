@@ -14,3 +14,9 @@ def folder(request: pytest.FixtureRequest, tmp_path: Path, monkeypatch: pytest.M
     for name, text in getattr(request.module, "FILES", {}).items():
         (tmp_path / name).write_text(text)
     return tmp_path
+
+
+@pytest.fixture
+def unrendered_pictures(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Build figures but write empty PNG files, in tests that do not look at them."""
+    monkeypatch.setattr("sim.ui.report.style.Picture.png", lambda self: b"")

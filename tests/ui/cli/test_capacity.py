@@ -36,7 +36,7 @@ dsim = Command("capacity")
 
 
 def test_the_first_line_is_the_answer(folder: Path) -> None:
-    result = dsim("shop.yaml", "p99 < 100ms", "--out", "kept")
+    result = dsim("shop.yaml", "p99 < 100ms", "--out", "kept", "--replications", "3", "--set", "run.duration=10s")
     assert result.exit_code == 0, result.stderr
     text = " ".join(result.stdout.split())
     first = r"large carries \d+/s \(.*?\) with p99 < 100ms; saturates first: the .*?workers of api-1 .*?"

@@ -87,6 +87,7 @@ def test_the_margin_decides_what_is_equal(stored: tuple[Path, Result]) -> None:
     assert row_of(dsim(out, "--variant", "two", "--margin", "99%").stdout, "equal", "two", "p99")
 
 
+@pytest.mark.usefixtures("unrendered_pictures")
 def test_the_document_holds_every_difference(stored: tuple[Path, Result]) -> None:
     out = stored[0] / "out"
     text = dsim(str(out), "--json", "--plots", "pics").stdout

@@ -41,6 +41,13 @@ traffic: {users: {to: api, from: {zone: a}, arrivals: poisson(100/s)}}
 variants: {baseline: {}, plain: {services: {api: {cpu: 2ms}}}}
 """
 """The scenario around a part of one."""
+SMALL_BUDGETS = {
+    "sim.importers.fitting.agreement.MAX_RUNS": 1,
+    "sim.importers.fitting.traffic.RUN_VISITS": 10_000,
+    "sim.importers.fitting.traffic.RUN_REQUESTS": 500,
+    "sim.importers.calibration.evaluation.MAX_REQUESTS": 2000,
+}
+"""Constants that set how much `dsim fit` simulates, and how long the scenarios that it writes run."""
 
 
 def blocks(document: Path) -> list[tuple[str, str]]:
@@ -59,9 +66,9 @@ def _extending(folder: Path) -> None:
 
 
 @with_blocks
-@pytest.mark.usefixtures("short_confirmations")
+@pytest.mark.usefixtures("short_confirmations", "unrendered_pictures")
 def test_every_block_runs(document: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """With two replications, whatever the document says."""
+    """With two replications and short runs, whatever the document says. The slow test runs the blocks as written."""
     run = sim.run
 
     def run_briefly(scenario: Any, **plan: Any) -> Any:
@@ -69,7 +76,9 @@ def test_every_block_runs(document: Path, monkeypatch: pytest.MonkeyPatch) -> No
 
     monkeypatch.setattr(sim.experiment, "run_scenario", run_briefly)
     monkeypatch.setattr(sim, "run", run_briefly)
-    assert list(execute(document, monkeypatch))
+    for name, value in SMALL_BUDGETS.items():
+        monkeypatch.setattr(name, value)
+    assert list(execute(document, monkeypatch, longest_run="20min"))
 
 
 @pytest.mark.slow
@@ -91,7 +100,9 @@ def test_commands_mentioned_in_prose_exist() -> None:
                 assert name == "--version", f"{document.name}: dsim {command}"
 
 
-def execute(document: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[tuple[str, list[str], str]]:
+def execute(
+    document: Path, monkeypatch: pytest.MonkeyPatch, longest_run: str = "24h"
+) -> Iterator[tuple[str, list[str], str]]:
     """Run all blocks; yields each block, or command, with the output that the document shows and what it printed."""
     names: dict[str, Any] = {}
     for language, text in blocks(document):
@@ -106,7 +117,8 @@ def execute(document: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[tuple[s
             yield text, [], ""
         else:
             for command, shown in commands(text, "$ " if language == "console" else ""):
-                yield command, shown, output_of(command, monkeypatch)
+                shortened = command.replace("run.duration=24h", f"run.duration={longest_run}")
+                yield command, shown, output_of(shortened, monkeypatch)
 
 
 def read(text: str) -> None:

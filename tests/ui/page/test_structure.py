@@ -11,8 +11,9 @@ import sim
 from sim.engine.lower import build_kernel_tables
 from sim.model import Instance, Node
 from sim.ui.page.structure import MOST_CELLS, SystemLayout, build_structure
+from tests.validation.gallery.gallery import FOLDER, loaded
 
-SCENARIOS = sorted(Path("scenarios").rglob("*.yaml"))
+SCENARIOS = sorted(FOLDER.rglob("*.yaml"))
 
 
 def check(found: SystemLayout) -> None:
@@ -28,7 +29,7 @@ def check(found: SystemLayout) -> None:
 
 @pytest.mark.parametrize("path", SCENARIOS, ids=lambda path: path.stem)
 def test_every_instance_is_in_exactly_one_cell(path: Path) -> None:
-    for model in sim.load(path).models.values():
+    for model in loaded(path).models.values():
         found = build_structure(model)
         check(found)
         names = sorted(name for cell in found.cells for name in cell.instances)

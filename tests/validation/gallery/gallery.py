@@ -11,6 +11,7 @@ import sim
 from sim.core.statistics import Estimate, mean_estimate
 from sim.engine.observed.run import Run
 from sim.experiment import Results
+from sim.scenario import Scenario, load
 
 FOLDER = Path(__file__).parents[3] / "scenarios"
 NAMES = sorted(
@@ -19,6 +20,12 @@ NAMES = sorted(
     if path.parent.name != "plugins"
 )
 """With the folder, where it is one of `scenarios/`'s: `availability/zones`."""
+
+
+@cache
+def loaded(path: Path) -> Scenario:
+    """Return the scenario in a file, loaded once for all tests that only read it."""
+    return load(path)
 
 
 @cache

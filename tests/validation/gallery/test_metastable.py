@@ -13,7 +13,7 @@ DOWN, WELL = 0.01, 0.99
 
 def shares(variant: str, from_s: float) -> list[float]:
     """Availability of each replication from then on."""
-    return [available(run, "users", from_s) for run in results("metastable", 2).of(variant)]
+    return [available(run, "users", from_s) for run in results("metastable", 2, variants=(variant,)).of(variant)]
 
 
 @pytest.mark.parametrize("rate, recovers", [(280, False), (130, True)])

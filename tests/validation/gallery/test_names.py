@@ -6,9 +6,9 @@ from pathlib import Path
 
 import pytest
 
-import sim
 from sim.core.errors import DsimError
 from sim.scenario.gallery import gallery_scenarios, locate_scenario_file
+from tests.validation.gallery.gallery import loaded
 
 
 @pytest.fixture(autouse=True)
@@ -17,7 +17,7 @@ def _folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def test_a_name_is_the_scenarios_own() -> None:
-    assert all(sim.load(name).name == name for name in gallery_scenarios())
+    assert all(loaded(locate_scenario_file(name)).name == name for name in gallery_scenarios())
 
 
 def test_the_folder_may_stand_before_the_name() -> None:

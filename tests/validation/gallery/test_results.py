@@ -9,6 +9,7 @@ import pytest
 
 from benchmarks.gallery import ANSWERS, PAGE, RESULTS, answers_by_topic, committed, compare, page
 from sim.scenario.gallery import gallery_scenarios
+from tests.validation.gallery.gallery import loaded
 from tools.report_archive import ARCHIVE, read_reports, write_reports
 
 QUICK = ("quickstart", "retry-storm")
@@ -22,7 +23,8 @@ def test_a_run_gives_the_committed_results(name: str) -> None:
     assert compare(name) == committed()[name], "run: make results"
 
 
-def test_the_gallerys_page_shows_them() -> None:
+def test_the_gallerys_page_shows_them(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("sim.load", lambda name: loaded(gallery_scenarios()[name]))
     assert PAGE.read_text() == page(committed()), "run: make results"
 
 

@@ -11,7 +11,7 @@ RECOVERED, DOWN = 0.95, 0.2
 
 def late(variant: str, *overrides: str) -> list[float]:
     """Availability of each replication long after the spike."""
-    ran = results("retry-storm", 8, *SHORTER, *overrides)
+    ran = results("retry-storm", 8, *SHORTER, *overrides, variants=(variant,))
     return [available(run, "users", LATE_S) for run in ran.of(variant)]
 
 

@@ -19,7 +19,7 @@ BEHIND_S = math.sqrt(math.pi * DELAY_S / (2.0 * CLICKS_PER_S))
 def test_how_many_are_late_and_how_old_results_are(variant: str, grace_s: float) -> None:
     waited_s = grace_s + BEHIND_S + WATERMARK_S / 2.0
     late = DELAY_S / WINDOW_S * math.exp(-waited_s / DELAY_S) * -math.expm1(-WINDOW_S / DELAY_S)
-    for run in results("stream-lag", 2).of(variant):
+    for run in results("stream-lag", 2, variants=(variant,)).of(variant):
         clicks, views = run.scope("done", "clicks").cohort, run.scope("done", "views")
         assert clicks.outcomes["error"] / clicks.offered == pytest.approx(
             late, abs=4.0 * math.sqrt(late / clicks.offered)
@@ -30,6 +30,6 @@ def test_how_many_are_late_and_how_old_results_are(variant: str, grace_s: float)
 
 def test_a_backlog_of_one_stream_holds_up_both() -> None:
     """In 30 s, 60,000 clicks come, and a consumer does 1,000 a second. So the last one waits for 30 s."""
-    for run in results("stream-lag", 2).of("burst"):
+    for run in results("stream-lag", 2, variants=("burst",)).of("burst"):
         assert 30.0 - DELAY_S < run.scope("done", "views").latency.max_s < 30.0 + WINDOW_S + DELAY_S
         assert run.scope("queue", "stream.views/join").attempts["late"] == 0

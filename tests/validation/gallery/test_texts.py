@@ -4,9 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from sim.scenario import load
 from tests.scenario.files.texts import data_of
-from tests.validation.gallery.gallery import FOLDER, NAMES
+from tests.validation.gallery.gallery import FOLDER, NAMES, loaded
 
 MODELINE = "# yaml-language-server: $schema="
 
@@ -23,4 +22,4 @@ def test_the_scenario_states_its_lesson(name: str) -> None:
 
 @pytest.mark.parametrize("name", NAMES)
 def test_every_line_has_an_effect(name: str) -> None:
-    assert not load(name).notes
+    assert not loaded(FOLDER / f"{name}.yaml").notes

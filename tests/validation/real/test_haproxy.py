@@ -119,9 +119,10 @@ def test_without_the_proxy_and_with_the_drawn_services(policy: str) -> None:
     """
     ties = {"traffic.clients.balance": "least_outstanding"} if policy == "leastconn" else {}
     real = measured_latency_ms(policy).mean()
+    changes = {}, {"network": None}, {"services.backend.io.replay.column": "svc_nominal_ms"}
     full, bare, nominal = (
-        1e3 * np.mean([latency_of(simulate(model_of(policy, ties | overrides), number)).mean_s for number in range(5)])
-        for overrides in ({}, {"network": None}, {"services.backend.io.replay.column": "svc_nominal_ms"})
+        1e3 * np.mean([latency_of(simulate(model, number)).mean_s for number in range(5)])
+        for model in (model_of(policy, ties | overrides) for overrides in changes)
     )
     print(policy, real, full, bare, nominal)
     assert full - bare == pytest.approx(0.7, abs=0.5)

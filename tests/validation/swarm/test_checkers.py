@@ -20,6 +20,7 @@ from sim.kernel.state.events import KIND_MASK
 from sim.kernel.state.tables import CAPACITY
 from sim.systems.stores.rabbitmq.tables import PUT
 from tests.kernel.fingerprint import everything
+from tests.validation.swarm import conservation
 from tests.validation.swarm.conservation import Accounts, accounts_of, unbalanced
 from tests.validation.swarm.crashes import CrashWitness
 from tests.validation.swarm.invariants import COUNTING_POLICIES, broken
@@ -391,7 +392,10 @@ WRONG: tuple[tuple[str, Callable[[Accounts], None]], ...] = (
 
 
 @pytest.mark.parametrize("check, change", WRONG, ids=[change.__name__ for _, change in WRONG])
-def test_wrong_accounting_is_reported(check: str, change: Callable[[Accounts], None]) -> None:
+def test_wrong_accounting_is_reported(
+    check: str, change: Callable[[Accounts], None], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(conservation, "CHECKS", [one for one in conservation.CHECKS if one.__name__ == check])
     sound = finished()
     accounts = Accounts(sound.simulation, deepcopy(sound.run), sound.rows.copy(), sound.tables)
     change(accounts)

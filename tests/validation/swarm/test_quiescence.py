@@ -46,7 +46,7 @@ class Listener(Check):
 def test_safety_checkers_receive_the_same_events(kind: str) -> None:
     told = []
     for rests in (False, True):
-        simulation, listener = Simulation(rest.model_of(kind, 0)), Listener()
+        simulation, listener = Simulation(rest.model_of(kind, 0, 2 * SHORT_S)), Listener()
         simulation.cluster.checks.append(listener)
         with rest.resting(rests), np.errstate(over="ignore"):
             simulation.run()

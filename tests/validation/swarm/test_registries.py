@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from functools import cache
 
 import pytest
 
@@ -17,9 +18,14 @@ QUICK_KINDS = [kind for kind in KINDS if kind != "etcd_5"]
 QUICK_STORES = ("etcd", "consul")
 
 
+@cache
+def first_scenario(kind: str) -> tuple[list[str], list[object]]:
+    return registries.failures(kind, 0)
+
+
 @pytest.mark.parametrize("kind", QUICK_KINDS)
 def test_a_random_scenario_keeps_every_guarantee(kind: str) -> None:
-    found, _ = registries.failures(kind, 0)
+    found, _ = first_scenario(kind)
     assert not found, registries.told(kind, 0, found)
 
 
@@ -32,7 +38,7 @@ def test_many_random_scenarios_keep_every_guarantee(kind: str) -> None:
 
 
 def test_the_same_seed_gives_the_same_bits() -> None:
-    assert registries.failures("redis", 1) == registries.failures("redis", 1)
+    assert first_scenario("redis") == registries.failures("redis", 0)
 
 
 @pytest.mark.slow
