@@ -15,7 +15,7 @@ from sim.answer.connections import connection_hazards
 from sim.answer.effects import FaultSideEffect, find_fault_side_effects
 from sim.answer.failures import FailureSummary, summarize_failures
 from sim.answer.idle_faults import ineffective_fault_sentences
-from sim.answer.locks import lock_sentence
+from sim.answer.locks import has_harmful_contention, lock_sentence
 from sim.answer.long_runs import SAMPLED, WORST_PERIOD, sampling_sentence, worst_period_sentence
 from sim.answer.outlier_groups import WORST_HIT, outlier_groups_sentence
 from sim.answer.queues import QueueSummary, summarize_queues
@@ -148,6 +148,8 @@ class Answer:
     """How much of the runs was sampled; empty if they were simulated in full."""
     locks: str = ""
     """The most contended database lock or mutex; empty if no request waited for one."""
+    are_locks_harmful: bool = False
+    """Whether lock contention failed requests or slowed them notably. If so, `lines` shows `locks` near the top."""
 
     @property
     def uncertainty_lines(self) -> dict[str, str]:
@@ -182,7 +184,7 @@ class Answer:
             "Answer": self.judged,
             WORST_HIT: outlier_groups_sentence(self.minorities),
             "Why": self.why,
-            "Locks": self.locks,
+            **({"Locks": ""} if self.are_locks_harmful else {}),
             "Effects": ". ".join(effect.sentence for effect in self.effects),
             "Released": ". ".join(release.sentence for release in self.releases),
             **({"Queues": ""} if any(queue.has_backlog for queue in self.queues) else {}),
@@ -196,6 +198,7 @@ class Answer:
         for name, extra in self.extras.items():
             found[MEASURES[name].heading or MEASURES[name].label.capitalize()] = extra.sentence
         found["Bottleneck"] = bottleneck_sentence(self.outlook, self.bottleneck)
+        found["Locks"] = self.locks
         found["Slowest"] = self.cause.sentence if self.cause and not self.cause.is_trouble else ""
         found["Failed" if self.failures.failed_count else "Late"] = self.failures.sentence
         found["Connections"] = ". ".join(self.hazards)
@@ -264,6 +267,7 @@ def brief_answer(results: Results, variant: str) -> Answer:
         worst_period=worst_period_sentence(results.models[variant], results.of(variant)),
         sampling=sampling_sentence(results.of(variant)),
         locks=lock_sentence(results.of(variant)),
+        are_locks_harmful=has_harmful_contention(results.of(variant)),
     )
 
 

@@ -8,10 +8,39 @@ from statistics import fmean
 from sim.core.numbers import format_quantity
 from sim.core.words import listed
 from sim.engine.observed.locks import LockContention
-from sim.engine.observed.run import Run
+from sim.engine.observed.run import Run, combine_scopes
 from sim.experiment.bottleneck.locks import contention_by_lock
 
 COUNTED = {"timeouts": "timed out", "deadlocks": "were aborted in deadlocks", "conflicts": "had optimistic conflicts"}
+LATENCY_SHARE = 0.2
+"""The share of all requests' latency from which the waits for a lock matter."""
+TAIL_SHARE, P99_SHARE = 0.01, 0.5
+"""A lock shapes the p99 if `TAIL_SHARE` of the requests retry for it, or wait for `P99_SHARE` of the p99."""
+LONG_WAIT_S = 1.0
+"""A single wait matters if it is longer than this and than the p99, as one behind a blocked migration is."""
+
+
+def has_harmful_contention(runs: Sequence[Run]) -> bool:
+    """Return whether any lock failed requests or added a notable part of their latency."""
+    return any(_is_harmful(uses, runs) for uses in contention_by_lock(runs).values())
+
+
+def _is_harmful(uses: Sequence[LockContention], runs: Sequence[Run]) -> bool:
+    if any(use.timeouts or use.deadlocks for use in uses):
+        return True
+    waits, conflicts = sum(use.waits for use in uses), sum(use.conflicts for use in uses)
+    if not waits and not conflicts:
+        return False
+    latency = combine_scopes([scope for run in runs for scope in run.scopes if scope.kind == "source"]).latency
+    if not latency.count:
+        return True
+    waited_s, p99_s, tail = sum(use.waited_s for use in uses), latency.quantile_s(0.99), TAIL_SHARE * latency.count
+    return (
+        conflicts >= tail
+        or waited_s >= LATENCY_SHARE * latency.mean_s * latency.count
+        or (waits >= tail and waited_s / waits >= P99_SHARE * p99_s)
+        or max(use.longest_wait_s for use in uses) > max(LONG_WAIT_S, p99_s)
+    )
 
 
 def lock_sentence(runs: Sequence[Run]) -> str:
@@ -22,7 +51,7 @@ def lock_sentence(runs: Sequence[Run]) -> str:
         uses = by_lock[lock]
         return sum(use.timeouts + use.deadlocks + use.conflicts for use in uses), sum(use.waited_s for use in uses)
 
-    worst = max(by_lock, key=harm, default="")
+    worst = max(by_lock, key=lambda lock: (_is_harmful(by_lock[lock], runs), harm(lock)), default="")
     if not worst or not any(harm(worst)):
         return ""
     uses = by_lock[worst]

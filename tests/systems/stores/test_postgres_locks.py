@@ -75,6 +75,14 @@ def test_the_answer_names_the_hot_row_and_its_limit() -> None:
     lines = answer(results, "baseline").lines
     assert lines["Locks"].startswith("row 0 of seats at db-1 is locked ")
     assert "lock on row 0 of seats" in lines["Bottleneck"] and "saturates at 50/s" in lines["Bottleneck"]
+    assert list(lines).index("Locks") < list(lines).index("Load")
+
+
+def test_harmless_lock_waits_are_reported_after_the_bottleneck() -> None:
+    endpoint = f"buy: [{{io: 200ms}}, {lock('seats', '{io: 5ms}')}]"
+    results = sim.run(scenario(endpoint, "users: {to: app.buy, arrivals: poisson(30/s)}", duration="3s"), workers=1)
+    labels = list(answer(results, "baseline").lines)
+    assert labels.index("Locks") > labels.index("Bottleneck")
 
 
 def migration(keys: str = "") -> tuple[str, str]:
