@@ -12,6 +12,8 @@ from sim.engine.observed.stale_reads import STALE_READS, ReadCounts
 
 LEAST_SHARE = 0.002
 """Lower bound on the baseline's share when computing the largest difference that counts as equal."""
+UNCHECKED_ENDPOINT = ".get_stale"
+"""The end of the name of etcd's serializable reads. They can be stale, but etcd's values have no versions here."""
 
 
 @register
@@ -28,7 +30,7 @@ class StaleReads(Measure):
         If no store reads from replicas and no call is cached, nothing can be stale, and each request counts as a read.
         """
         if not run.logged(STALE_READS):
-            return 0, 0 if _has_caches(seen) else seen.scope(run).intended_request_count
+            return 0, 0 if _has_caches(seen) or _count_etcd_reads(run) else seen.scope(run).intended_request_count
         chosen = _logged_counts(run, seen)
         stale = sum(map(self.stale_count, chosen))
         return (0, 0) if self.is_unknown(chosen) else (stale, sum(counts.reads for counts in chosen))
@@ -56,6 +58,8 @@ class StaleReads(Measure):
             return "none: no store is both written and read at replicas"
         chosen = [counts for run in seen.runs for counts in _logged_counts(run, seen)]
         unchecked = _unchecked_reads_text(chosen)
+        if etcd_reads := sum(map(_count_etcd_reads, seen.runs)):
+            unchecked += f". {etcd_reads:,} reads by `get_stale` are not checked"
         if not of.value:
             return f"none of {sum(self.samples(seen).trials):,} reads{unchecked}"
         own = MissedOwnWrites().samples(seen).estimate()
@@ -65,8 +69,8 @@ class StaleReads(Measure):
 
     def missing_value_sentence(self, of: Estimate) -> str:
         return (
-            "not measured: this needs a database in `stores` that is read and written by traffic with `key`, "
-            "and a run without sampling"
+            "not measured: this needs a `postgres` or `cassandra` store that is read and written by traffic with "
+            "`key`, and a run without sampling"
         )
 
     def verdict(self, base: Samples, own: Samples) -> str:
@@ -122,6 +126,12 @@ def _unchecked_reads_text(chosen: Sequence[ReadCounts]) -> str:
     return text + (
         f". {unmatched:,} reads are not checked, because they or the writes have no `key`" if unmatched else ""
     )
+
+
+def _count_etcd_reads(run: Run) -> int:
+    """Return the number of measured requests to `get_stale`."""
+    endpoints = (scope for scope in run.scopes if scope.kind == "endpoint")
+    return sum(scope.cohort.offered for scope in endpoints if scope.name.endswith(UNCHECKED_ENDPOINT))
 
 
 def _has_caches(seen: MeasureInput) -> bool:

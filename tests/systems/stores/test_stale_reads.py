@@ -113,3 +113,15 @@ def test_cache_hits_are_not_claimed_to_be_fresh_without_known_writes() -> None:
 def test_a_lag_with_remote_apply_at_several_replicas_is_rejected() -> None:
     with pytest.raises(ScenarioErrors, match="only for one replica"):
         scenario({f"{STORE}.lag": "1s", f"{STORE}.replicas": "2", f"{STORE}.synchronous": "remote_apply"})
+
+
+def test_stale_reads_of_etcd_are_not_measured() -> None:
+    text = """
+run: {duration: 2s, warmup: 0s, replications: 1}
+stores: {config: etcd}
+services: {api: {steps: [{call: config.put}, {call: config.get_stale}]}}
+traffic: {users: {to: api, arrivals: constant(10/s), key: uniform(5)}}
+expect: [{that: stale < 1%}]
+"""
+    results = sim.run(sim.load_text(text, "etcd.yaml"), workers=1)
+    assert answer(results, "baseline").lines["Stale reads"].startswith("not measured")
