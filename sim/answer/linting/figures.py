@@ -5,10 +5,13 @@ from __future__ import annotations
 import math
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
+from functools import partial
 
 from sim.core.numbers import Kind, format_configured_duration, format_quantity
 from sim.engine.measures.amplification import amplification
 from sim.engine.measures.availability import pooled_availability
+from sim.engine.measures.measure import MeasureInput
+from sim.engine.measures.stale_reads import StaleReads
 from sim.engine.observed.run import Run, combine_scopes
 
 MIN_FIXED_SHARE = 1.0 / 3.0
@@ -20,8 +23,8 @@ applies."""
 
 @dataclass(frozen=True)
 class TrialMetric:
-    """A metric by which lint measures the harm in a stress test: a drop if the metric is a fraction, such as
-    availability, and a rise otherwise."""
+    """A metric by which lint measures the harm in a stress test: a drop if the metric is availability, and a rise
+    otherwise."""
 
     name: str
     kind: Kind
@@ -29,6 +32,16 @@ class TrialMetric:
     least: float
     """The smallest worsening that is reported: an absolute difference if the metric is a fraction, and a factor
     otherwise."""
+    is_bad_share: bool = False
+    """Whether the metric is a fraction that should be 0, such as the share of stale reads."""
+
+    @property
+    def is_availability(self) -> bool:
+        return self.kind == "share" and not self.is_bad_share
+
+    @property
+    def ideal_value(self) -> float:
+        return 1.0 if self.is_availability else 0.0
 
     def format_value(self, value: float) -> str:
         return format_quantity(value, self.kind)
@@ -37,15 +50,17 @@ class TrialMetric:
         """Return "availability 77.8 %"; if rough, only the order of magnitude, such as "many requests fail"."""
         if not is_rough or not math.isfinite(value):
             return f"{self.name} {self.format_value(value)}"
-        if self.kind == "share":
+        if self.is_availability:
             return f"{next(amount for lowest, amount in FAILING if value >= lowest)} requests fail"
         rounded = float(f"{value:.1g}")
+        if self.is_bad_share:
+            return f"{self.name} roughly {100.0 * rounded:g} %"
         return f"{self.name} roughly {format_configured_duration(rounded) if self.kind == 'time' else f'{rounded:g}'}"
 
     def harm_score(self, worse: float, better: float) -> float:
         """Return the harm, from 0 to 1; negative if `worse` is actually better, and nan if either value is unknown."""
         if self.kind == "share":
-            return better - worse
+            return worse - better if self.is_bad_share else better - worse
         return 1.0 - better / worse if worse > 0.0 else 0.0
 
     def is_worse(self, one: Sequence[Run], other: Sequence[Run]) -> bool:
@@ -74,8 +89,22 @@ def _p99_s(runs: Sequence[Run]) -> float:
     return latency.quantile_s(0.99) if latency.count else math.nan
 
 
+def _stale_read_share(runs: Sequence[Run]) -> float:
+    sources = [scope.name for scope in runs[0].scopes if scope.kind == "source"]
+    return StaleReads().samples(MeasureInput(runs, sources)).estimate().value
+
+
+def _mean_queue_count(counter: str, runs: Sequence[Run]) -> float:
+    """Return the mean per run of one of the counters of message queues, summed over all queues."""
+    queues = (scope for run in runs for scope in run.scopes if scope.kind == "queue")
+    return sum(queue.attempts.get(counter, 0) for queue in queues) / len(runs)
+
+
 AVAILABILITY = TrialMetric("availability", "share", _mean_availability, 0.001)
 RARE_FAILURES = TrialMetric("availability", "share", _mean_availability, 0.00003)
 """Availability with a much lower threshold, for cases in which no request should fail."""
 P99 = TrialMetric("p99", "time", _p99_s, 1.5)
 AMPLIFICATION = TrialMetric("amplification", "count", _mean_amplification, 1.5)
+STALE_READS = TrialMetric("stale reads", "share", _stale_read_share, 0.001, is_bad_share=True)
+PROCESSED_TWICE = TrialMetric("messages processed twice", "count", partial(_mean_queue_count, "doubled"), 1.5)
+REDELIVERIES = TrialMetric("redeliveries", "count", partial(_mean_queue_count, "redeliveries"), 1.5)

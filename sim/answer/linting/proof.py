@@ -10,7 +10,7 @@ from functools import partial
 from typing import Any, Literal
 
 from sim.answer.linting.assumptions import FindingAssumptions, assumptions_behind_suspicion
-from sim.answer.linting.budget import SETUP_EVENTS, LintBudget
+from sim.answer.linting.budget import SETUP_EVENTS, LintBudget, has_python_steps, python_events_per_run
 from sim.answer.linting.collapse import ends_in_collapse, source_names
 from sim.answer.linting.figures import MIN_FIXED_SHARE
 from sim.answer.linting.rule import Changes, LintFix, LintSuspicion, LintTrial
@@ -139,7 +139,7 @@ class TrialRunner:
                 suspicion, "harmless", f"{description}, and it recovers" if trial.lasting else description
             )
         under_trial, baseline = tried.trial_result(trial), before.trial_result(trial) if before else None
-        harm = figure.harm_score(under_trial.value, baseline.value if baseline else float(figure.kind == "share"))
+        harm = figure.harm_score(under_trial.value, baseline.value if baseline else figure.ideal_value)
         if not suspicion.cures:
             return LintFinding(suspicion, trial, None, baseline, under_trial, None, harm, assumed)
         for cure in suspicion.cures:
@@ -170,6 +170,12 @@ class TrialRunner:
         deadline_s, allowed = self.budget.next_trial_allowance()
         variant, model = self.system.variant, self.system.model
         setup = SETUP_EVENTS * count * sum(len(service.all_instances) for service in model.services)
+        if has_python_steps(model):
+            setup += round(
+                count * python_events_per_run(self.system.scenario.changed(changes, [variant]).resolve(variant))
+            )
+            if setup > allowed:  # nothing is simulated, so the budget remains for cheaper trials
+                return None
         give_up_at = (allowed - setup) * (PILOT_FACTOR if model.run.warmup_auto else 1.0)
 
         def watch(progress: Progress | None = None) -> None:
@@ -198,7 +204,7 @@ def _causes_harm(trial: LintTrial, tried: _TrialRuns, before: _TrialRuns | None)
         return _has_collapsed(tried) and not (before and _has_collapsed(before))
     if before is not None:
         return figure.is_worse(tried.runs, before.runs)
-    return figure.kind != "share" or 1.0 - figure.compute(tried.runs) >= figure.least
+    return figure.kind != "share" or figure.harm_score(figure.compute(tried.runs), figure.ideal_value) >= figure.least
 
 
 def _fix_helps(trial: LintTrial, tried: _TrialRuns, cured: _TrialRuns) -> bool:

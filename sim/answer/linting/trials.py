@@ -9,11 +9,14 @@ from sim.answer.linting.disturbances import Disturbance
 from sim.answer.linting.figures import AVAILABILITY, TrialMetric
 from sim.answer.linting.rule import Changes, LintTrial, Urgency
 from sim.answer.linting.system import LintedSystem
+from sim.core.numbers import format_quantity
 from sim.core.traffic import Closed
 from sim.core.traffic.simple import Renewal, SteadyArrivals
 from sim.core.units import ascii_duration, plain_number
 
 LENGTH_S, WARMUP_S, FAULT_AT_S = 150.0, 15.0, 40.0
+OVERLOAD_LENGTH_S = 60.0
+"""The length of a trial that keeps a resource overloaded from its start, so that the harm shows early."""
 BUSY_DAY_FACTOR = 5.0
 """The multiple of the current load that a busy day may bring."""
 STEADY = (SteadyArrivals, Renewal, Closed)
@@ -75,6 +78,18 @@ def scenario_events_trial(system: LintedSystem, *, lasting: bool = False) -> tup
 def load_factor_overrides(system: LintedSystem, factor: float) -> dict[str, str]:
     """Return overrides that multiply the scenario's load by `factor`."""
     return {"run.load": f"{plain_number(100.0 * factor * system.form.run.load)}%"} | prescale_overrides(system, factor)
+
+
+def describe_load(system: LintedSystem, factor: float) -> str:
+    """Return a clause such as `users send 59/s (2.9 times the load)`."""
+    rate = format_quantity(factor * system.rate_per_s, "rate", 2)
+    return f"users send {rate} ({format_quantity(factor, digits=2)} times the load)"
+
+
+def busy_day_trial(system: LintedSystem, factor: float, figure: TrialMetric = AVAILABILITY) -> LintTrial:
+    """Return the trial that multiplies the scenario's mean load by `factor`, without faults."""
+    changes = baseline_changes(system, OVERLOAD_LENGTH_S) | load_factor_overrides(system, factor)
+    return LintTrial(describe_load(system, factor), changes, Urgency.BUSY, figure)
 
 
 def fault_changes(system: LintedSystem, spec: str, for_s: float, length_s: float = LENGTH_S) -> Changes:

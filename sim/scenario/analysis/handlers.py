@@ -66,6 +66,8 @@ class HandlerDemand:
     edges: list[AnalysedCallEdge] = field(default_factory=list)
     notes: dict[str, None] = field(default_factory=dict)
     """Distinct caveats that the handler's steps report about the accuracy of the computed demand."""
+    executions: list[tuple[float, Step]] = field(default_factory=list)
+    """Each step that the handler can reach, including nested steps, as (expected number of executions, step)."""
 
     @property
     def text(self) -> str:
@@ -147,6 +149,7 @@ class _DemandAccumulator:
     def add_steps(self, steps: Sequence[Step], reached: float) -> None:
         for step in steps:
             if reached > 0.0 and (self.counts_cancelled or not step.may_cancel(self.failing)):
+                self.handler.executions.append((reached, step))
                 step.add_demand(self, reached)
             reached *= 1.0 - step.failure_rate(self.failing).share
 

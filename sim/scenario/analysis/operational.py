@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from collections.abc import Sequence
 from dataclasses import replace
 from functools import cached_property
 from typing import NamedTuple
@@ -61,6 +62,8 @@ class Loads(NamedTuple):
     endpoints: tuple[EndpointLoad, ...]
     calls: tuple[CallLoad, ...]
     times: UncontendedLatency
+    handlers: Sequence[HandlerDemand] = ()
+    """The demand of each endpoint's handler, in the order of `endpoints`."""
 
 
 def analyse_loads(model: Model) -> Loads:
@@ -117,6 +120,7 @@ class OperationalAnalysis:
             tuple(self._endpoint_load(handler) for handler in self.handlers.values()),
             tuple(self._call_load(number, edge) for number, edge in enumerate(self.traffic.edges)),
             self.times,
+            tuple(self.handlers.values()),
         )
 
     def explanation(self) -> Explanation:

@@ -70,7 +70,7 @@ def evidence_rows(finding: LintFinding) -> list[tuple[str, str]]:
             return f"{rough}; it may never recover" if result.stuck else rough
         never = f"; {result.stuck} of {result.runs} runs never recover" if result.stuck else ""
         worst = min(result.sources, key=result.sources.__getitem__)
-        is_apart = finding.trial.figure.kind == "share" and 1.0 - result.sources[worst] > max(
+        is_apart = finding.trial.figure.is_availability and 1.0 - result.sources[worst] > max(
             2.0 * (1.0 - result.value), 0.02
         )
         apart = f" ({worst}: {format_quantity(result.sources[worst], 'share')})" if is_apart else ""

@@ -13,6 +13,7 @@ from sim.answer.linting.system import LintedSystem
 from sim.answer.linting.trials import baseline_changes
 
 USERS = "traffic: {users: {to: web, arrivals: poisson(20/s), timeout: 5s}}\n"
+FEW_USERS = USERS.replace("20/s", "4/s")
 KUBERNETES = "registry: kubernetes\n"
 WEAK = {
     "single_replica": "services: {web: {cpu: 5ms}}\n" + USERS,
@@ -77,6 +78,55 @@ traffic:
   backup: {to: web.dump, arrivals: {every: {period: 1d, at: 10s}}}
   deploy: {to: web.alter, arrivals: {every: {period: 1d, at: 15s}}}
 """,
+    "hot_lock": """
+stores: {db: {postgres: {replicas: 0}}}
+services: {web: {steps: [{lock: {store: db, key: seats, steps: [{io: 40ms}]}}]}}
+"""
+    + USERS,
+    "hot_lock on a busy day": "services: {web: {steps: [{mutex: {key: index, steps: [{io: 60ms}]}}]}}\n" + FEW_USERS,
+    "call_under_lock": """
+services: {web: {steps: [{mutex: {key: cart, steps: [{cpu: 1ms}, {call: psp}]}}]}, psp: {io: 10ms}}
+"""
+    + FEW_USERS,
+    "cache_stampede": """
+stores: {hot: redis}
+services:
+  web: {steps: [{call: db}], calls: {db: {cache: {shared: {in: hot, ttl: 10s}}}}}
+  db: {cores: 4, cpu: 500ms}
+traffic: {users: {to: web, arrivals: poisson(20/s), key: uniform(1)}}
+""",
+    "visibility_timeout": """
+stores: {jobs: {sqs: {queues: {mail: {visibility_timeout: 1s}}}}}
+services:
+  web: {steps: [{publish: jobs.mail}]}
+  worker: {instances: 2, io: exponential(500ms), consume: {jobs.mail: {}}}
+"""
+    + FEW_USERS,
+    "no_dead_letters": """
+stores: {jobs: {sqs: {queues: {mail: {}}}}}
+services: {web: {steps: [{publish: jobs.mail}]}, worker: {io: 10ms, consume: {jobs.mail: {}}}}
+"""
+    + USERS,
+    "weak_quorum": """
+stores: {db: {cassandra: {read_consistency: one, write_consistency: one, write_io: exponential(20ms)}}}
+services: {web: {steps: [{call: db.write}, {call: db.read}]}}
+"""
+    + FEW_USERS,
+    "fragile_quorum": """
+stores: {db: {cassandra: {write_consistency: all}}}
+services: {web: {steps: [{call: db.write}]}}
+"""
+    + FEW_USERS,
+    "fragile_quorum in two zones": """
+nodes: {data: {count: 3, zones: [a, b]}}
+stores: {db: {cassandra: {nodes: data}}}
+services: {web: {steps: [{call: db.read}]}}
+"""
+    + FEW_USERS,
+    "blind_retries": """
+services: {web: {io: 10ms, limit: {fixed_window: {requests: 60, per: 10s}}}}
+traffic: {users: {to: web, arrivals: {every: {period: 1h, at: 20s, requests: 150}}, retry: {attempts: 4}}}
+""",
     "overload": "services: {web: {cpu: 120ms, autoscale: {kubernetes: {min: 2, max: 2}}}}\n" + USERS,
     "throttling": "services: {web: {cpu: 15ms, cores: {limit: 0.4}}}\n" + USERS,
     "blind_balancing": """
@@ -100,6 +150,16 @@ CURED = {
     "unbounded_clients": ("instances: 2", "instances: 2, concurrency: {threads: {workers: 8}}"),
     "nested_calls": ("{call: web.log}", "{io: 5ms}"),
     "migration_lock": ("mode: exclusive", "mode: exclusive, wait: 1s"),
+    "hot_lock": ("key: seats", "key: seats, rows: 100"),
+    "hot_lock on a busy day": ("key: index", "key: index, mode: shared"),
+    "call_under_lock": (", {call: psp}]}}", "]}}, {call: psp}"),
+    "cache_stampede": ("ttl: 10s", "ttl: 10s, single_flight: true"),
+    "visibility_timeout": ("timeout: 1s", "timeout: 10s"),
+    "no_dead_letters": ("{mail: {}", "{mail: {max_receives: 3, dead_letters: failed}, failed: {}"),
+    "weak_quorum": ("read_consistency: one", "read_consistency: all"),
+    "fragile_quorum": ("all}", "quorum}"),
+    "fragile_quorum in two zones": ("[a, b]", "[a, b, c]"),
+    "blind_retries": ("attempts: 4", "attempts: 4, retry_after: true"),
     "overload": ("min: 2, max: 2", "min: 5, max: 5"),
     "throttling": ("limit: 0.4", "request: 0.4"),
     "blind_balancing": ("random", "power_of_two"),
@@ -180,6 +240,20 @@ def test_a_suspicion_that_does_no_harm_is_no_finding() -> None:
     found = lint(sim.load_text(text, "my.yaml"))
     assert not found.findings
     assert [(dropped.suspicion.subject, dropped.outcome) for dropped in found.dropped] == [("ads", "harmless")]
+
+
+def test_a_trial_with_too_many_requests_in_python_is_skipped_without_simulating(monkeypatch) -> None:
+    monkeypatch.setattr("sim.answer.linting.proof.run_scenario", lambda *_, **__: pytest.fail("a trial was simulated"))
+    scenario = sim.load_text(WEAK["fragile_quorum"].replace("4/s", "5000/s"), "my.yaml")
+    (skipped,) = sim.lint(scenario, rules=["fragile_quorum"]).not_tried
+    assert skipped.ran_out_of_budget
+
+
+def test_the_first_fix_of_a_hot_row_moves_the_wait_before_the_lock_and_keeps_the_write() -> None:
+    text = WEAK["hot_lock"].replace("{io: 40ms}", "{io: 40ms}, {call: db.write}")
+    (found,) = (suspicion for suspicion in suspected(text) if suspicion.rule == "hot_lock")
+    fixed = "[{io: 40ms}, {lock: {store: db, key: seats, steps: [{call: db.write}]}}]"
+    assert found.cures[0].changes == {"services.web.steps": fixed}
 
 
 def test_a_fix_that_does_not_help_makes_no_finding() -> None:

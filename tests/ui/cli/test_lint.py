@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 import shlex
 from pathlib import Path
 
@@ -16,6 +17,12 @@ from tests.ui.cli.command import Command
 SHOP = Path(__file__).resolve().parents[3] / "scenarios" / "traces"
 ONE = "services: {web: {cpu: 5ms}}\n" + USERS + "variants: {one: {}, two: {services: {web: {instances: 2}}}}\n"
 ESTIMATES = {"availability": "availability", "p99": "latency_p99_s"}
+PRINTED = {
+    "stale reads": (r"Stale reads ([\d.]+)", 0.01),
+    "messages processed twice": (r"([\d,]+) processed twice", 1.0),
+    "redeliveries": (r"([\d,]+) delivered again", 1.0),
+}
+"""The pattern of each figure in the text of `dsim run`, and its unit. A figure that is 0 is not printed."""
 
 dsim = Command("lint")
 
@@ -36,6 +43,10 @@ def pasted(command: str, *more: str) -> str:
 def shown(command: str, figure: str) -> float:
     if figure == "amplification":
         return float(pasted(command).split("Amplification")[1].split()[0])
+    if figure in PRINTED:
+        pattern, unit = PRINTED[figure]
+        match = re.search(pattern, " ".join(pasted(command).split()))
+        return unit * float(match[1].replace(",", "")) if match else 0.0
     (variant,) = json.loads(pasted(command, "--json"))["variants"].values()
     return variant["answer"]["all_traffic"]["estimates"][ESTIMATES[figure]]["value"]
 
@@ -59,6 +70,8 @@ def test_each_command_shows_the_figure_of_its_finding(case: str) -> None:
         "findings"
     ]
     rel = 1e-9 if found["figure"] == "availability" else 0.005  # dsim run prints three digits
+    if found["figure"] in PRINTED:
+        rel = 0.03  # it rounds counts up, and prints fewer digits of an uncertain share
     assert shown(found["trial"]["command"], found["figure"]) == pytest.approx(found["under_trial"]["value"], rel=rel)
     if found["figure"] == "amplification":  # it is told only while there are layers of retries
         assert "Amplification" not in pasted(found["cure"]["command"])

@@ -17,6 +17,7 @@ from sim.answer.linting.system import LintedCall, LintedSystem
 from sim.answer.linting.trials import (
     BUSY_DAY_FACTOR,
     baseline_changes,
+    describe_load,
     disturbance_trial,
     load_factor_overrides,
     scenario_events_trial,
@@ -94,10 +95,7 @@ def _collapse_trials(system: LintedSystem, service: str, edges: list[LintedCall]
         if factor <= 1.0 or factor * used * attempts <= 1.0 or factor * system.rate_per_s > MAX_RATE_PER_S:
             continue
         load, when = load_factor_overrides(system, factor), Urgency.BUSY if factor <= BUSY_DAY_FACTOR else Urgency.FAR
-        users = (
-            f"users send {format_quantity(factor * system.rate_per_s, 'rate', 2)} "
-            f"({format_quantity(factor, digits=2)} times the load)"
-        )
+        users = describe_load(system, factor)
         if level == NEARLY_FULL:
             yield LintTrial(users, baseline_changes(system) | load, when, runs=RANDOM_COLLAPSE_RUNS, lasting=True)
         else:
