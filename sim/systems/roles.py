@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any, ClassVar, Protocol
+from typing import Any, ClassVar, Protocol, runtime_checkable
 
 from sim.model.messaging import Consuming
 from sim.model.steps.step import Step
@@ -91,6 +91,32 @@ class Partitioned(Protocol):
 
     def partition_layouts(self) -> Mapping[str, PartitionLayout]:
         """Return the layout of each topic or table, by name."""
+
+
+@runtime_checkable
+class TunableQuorums(Protocol):
+    """A store whose reads and writes each wait for a configurable number of replicas. It needs no flag.
+
+    A consistency level is a number, `quorum`, `all`, `local_one` or `local_quorum`. The endpoints are `read` and
+    `write`.
+    """
+
+    kind: str
+    name: str
+    nodes: tuple[str, ...] | None
+    replication_factor: int
+    """The number of replicas of a key in each region."""
+    read_consistency: int | str
+    write_consistency: int | str
+    data_hosts: tuple[str, ...]
+
+
+@runtime_checkable
+class VisibilityTimeoutQueue(Protocol):
+    """The settings of a queue that hides a received message for some time, and then delivers it again."""
+
+    visibility_timeout_s: float
+    max_receives: int | None
 
 
 ROLE_FLAGS: Mapping[type, str] = {

@@ -12,14 +12,12 @@ from sim.core.units import UnitError, parse_duration
 from sim.model import Model
 from sim.model.steps.mutex import Mutex
 from sim.model.steps.step import Step, walk_steps
-from sim.model.steps.transaction import Transaction
 from sim.scenario.analysis.operational import analyse_loads
-from sim.systems.stores.cassandra.steps import Coordinate
 
 DEFAULT_EVENTS = 100_000_000
 SETUP_EVENTS = 10_000
 """The cost of setting up one instance for one run, as a number of events."""
-PYTHON_STEP_EVENTS: dict[type[Step], int] = {Coordinate: 200, Transaction: 200, Mutex: 50}
+PYTHON_STEP_EVENTS, MUTEX_EVENTS = 200, 50
 """The charge for one execution of a step that runs in Python, as a number of events. It is well below the real cost, so
 that the default budget still covers a trial with some hundred such requests a second."""
 MAX_TRIAL_SHARE = 0.5
@@ -57,19 +55,26 @@ class LintBudget:
         return f"--budget {max(5.0 * self.work, 1.0):g}x allows more work"
 
 
+def _python_step_events(step: Step) -> int:
+    """Return the charge for one execution of a step. A step runs in Python if it has the method `handle`."""
+    if isinstance(step, Mutex):
+        return MUTEX_EVENTS
+    return PYTHON_STEP_EVENTS if hasattr(step, "handle") else 0
+
+
 def has_python_steps(model: Model) -> bool:
-    """Return whether any handler has a step of `PYTHON_STEP_EVENTS`."""
-    return any(type(step) in PYTHON_STEP_EVENTS for service in model.services for step in walk_steps(service.steps))
+    """Return whether any handler has a step that runs in Python."""
+    return any(_python_step_events(step) for service in model.services for step in walk_steps(service.steps))
 
 
 def python_events_per_run(model: Model) -> float:
     """Return the charge for the steps that one run is expected to execute in Python, as a number of events."""
     loads = analyse_loads(model)
     return model.run.duration_s * sum(
-        endpoint.rate_per_s * reached * PYTHON_STEP_EVENTS[type(step)]
+        endpoint.rate_per_s * reached * _python_step_events(step)
         for handler, endpoint in zip(loads.handlers, loads.endpoints, strict=True)
         for reached, step in handler.executions
-        if type(step) in PYTHON_STEP_EVENTS and math.isfinite(endpoint.rate_per_s)
+        if math.isfinite(endpoint.rate_per_s)
     )
 
 

@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from types import SimpleNamespace
 
 import pytest
 
 import sim
 from sim.answer.linting.rule import RULES, Urgency
+from sim.answer.linting.rules.quorums import _QuorumStore
 from sim.answer.linting.suspects import collect_suspicions
 from sim.answer.linting.system import LintedSystem
 from sim.answer.linting.trials import baseline_changes
+from sim.systems.stores.cassandra.consistency import LEVELS, required_responses
 
 USERS = "traffic: {users: {to: web, arrivals: poisson(20/s), timeout: 5s}}\n"
 FEW_USERS = USERS.replace("20/s", "4/s")
@@ -254,6 +257,13 @@ def test_the_first_fix_of_a_hot_row_moves_the_wait_before_the_lock_and_keeps_the
     (found,) = (suspicion for suspicion in suspected(text) if suspicion.rule == "hot_lock")
     fixed = "[{io: 40ms}, {lock: {store: db, key: seats, steps: [{call: db.write}]}}]"
     assert found.cures[0].changes == {"services.web.steps": fixed}
+
+
+def test_the_quorum_rules_count_replicas_as_the_store_does() -> None:
+    nodes = {region: SimpleNamespace(region=region) for region in ("eu", "us")}
+    store = _QuorumStore(SimpleNamespace(replication_factor=3), nodes, {})
+    for level in LEVELS.values():
+        assert store.required_replicas(level) == required_responses(level, 3, 6), level
 
 
 def test_a_fix_that_does_not_help_makes_no_finding() -> None:

@@ -14,9 +14,9 @@ import sim.answer.linting.rules.overload
 import sim.answer.linting.rules.pre_stop
 import sim.answer.linting.rules.probes
 import sim.answer.linting.rules.quorums
+import sim.answer.linting.rules.redeliveries
 import sim.answer.linting.rules.retry_collapse
 import sim.answer.linting.rules.short_timeout
 import sim.answer.linting.rules.single_replica
-import sim.answer.linting.rules.sqs_queues
 import sim.answer.linting.rules.throttling
 import sim.answer.linting.rules.unbounded_clients  # noqa: F401

@@ -18,9 +18,9 @@ from sim.answer.linting.system import LintedSystem
 from sim.answer.linting.trials import disturbance_trial, fault_changes, unmodified_scenario_trial
 from sim.core.words import listed
 from sim.model import Node
-from sim.systems.stores.cassandra import Cassandra
-from sim.systems.stores.cassandra.consistency import Level, is_local, required_responses
+from sim.systems.roles import TunableQuorums
 
+Level = int | str
 DOWN_S = 60.0
 SAFE_REPLICAS = 3
 """The smallest replication factor at which a quorum survives the loss of a replica."""
@@ -28,15 +28,20 @@ SAFE_REPLICAS = 3
 
 @dataclass(frozen=True)
 class _QuorumStore:
-    """A Cassandra store, with the node of each data server and the level of each operation that is called."""
+    """A quorum store, with the node of each data server and the level of each operation that is called."""
 
-    settings: Cassandra
+    settings: TunableQuorums
     nodes: dict[str, Node]
     levels: dict[str, Level]
 
     @property
     def name(self) -> str:
         return self.settings.name
+
+    @property
+    def key(self) -> str:
+        """The dotted key of the store's settings."""
+        return f"stores.{self.name}.{self.settings.kind}"
 
     @property
     def regions(self) -> int:
@@ -47,16 +52,24 @@ class _QuorumStore:
         """The number of replicas of a key in all regions."""
         return self.settings.replication_factor * self.regions
 
-    def required(self, level: Level) -> int:
-        return required_responses(level, self.settings.replication_factor, self.replicas)
+    def counted_replicas(self, level: Level) -> int:
+        """Return the number of replicas whose responses count for a consistency level."""
+        return self.settings.replication_factor if _is_local(level) else self.replicas
+
+    def required_replicas(self, level: Level) -> int:
+        """Return the number of responses that a consistency level needs."""
+        if isinstance(level, int):
+            return level
+        if level.endswith("quorum"):
+            return self.counted_replicas(level) // 2 + 1
+        return self.replicas if level == "all" else 1
 
     def operations_failing_without(self, lost_replicas: int) -> list[str]:
         """Return the operations that fail if a key loses this many replicas in one region."""
-        factor = self.settings.replication_factor
         return [
             operation
             for operation, level in self.levels.items()
-            if self.required(level) > (factor if is_local(level) else self.replicas) - lost_replicas
+            if self.required_replicas(level) > self.counted_replicas(level) - lost_replicas
         ]
 
     def level_fix(self, system: LintedSystem, level: str, operations: list[str]) -> LintFix:
@@ -71,7 +84,7 @@ def weak_quorum(system: LintedSystem) -> Iterator[LintSuspicion]:
     for store in _quorum_stores(system):
         if len(store.levels) < 2 or set(store.levels.values()) == {"local_quorum"}:
             continue
-        reads, writes = store.required(store.levels["read"]), store.required(store.levels["write"])
+        reads, writes = (store.required_replicas(store.levels[operation]) for operation in ("read", "write"))
         if reads + writes > store.replicas:
             continue
         levels = ("local_quorum", "quorum") if store.regions > 1 else ("quorum",)
@@ -80,7 +93,7 @@ def weak_quorum(system: LintedSystem) -> Iterator[LintSuspicion]:
             f"Reads of {store.name} can miss a confirmed write",
             f"A read asks {reads} and a write waits for {writes} of {store.replicas} replicas, so the two sets need "
             "not overlap (R + W <= N). Ignore this finding if stale reads are acceptable.",
-            system.source_location(f"stores.{store.name}.cassandra.read_consistency"),
+            system.source_location(f"{store.key}.read_consistency"),
             (
                 unmodified_scenario_trial(system, STALE_READS),
                 _server_crash_trial(system, store, f"returns after an outage of {DOWN_S:g} s", STALE_READS),
@@ -106,17 +119,21 @@ def fragile_quorum(system: LintedSystem) -> Iterator[LintSuspicion]:
         else:
             continue
         level = store.levels[operations[0]]
-        counted = store.settings.replication_factor if is_local(level) else store.replicas
+        needed, counted = store.required_replicas(level), store.counted_replicas(level)
         if len(store.nodes) > 1 and (cures := tuple(_availability_fixes(system, store, operations, lost))):
             yield LintSuspicion(
                 store.name,
                 f"{listed([f'{one}s' for one in operations]).capitalize()} of {store.name} fail without {loss}",
-                f"A {operations[0]} needs {store.required(level)} of {counted} replicas, and {loss} can hold {lost}.",
-                system.source_location(f"stores.{store.name}.cassandra.{operations[0]}_consistency"),
+                f"A {operations[0]} needs {needed} of {counted} replicas, and {loss} can hold {lost}.",
+                system.source_location(f"{store.key}.{operations[0]}_consistency"),
                 (trial,),
                 cures,
                 system.dependent_request_share(store.name),
             )
+
+
+def _is_local(level: Level) -> bool:
+    return str(level).startswith("local_")
 
 
 def _server_crash_trial(system: LintedSystem, store: _QuorumStore, predicate: str, figure: TrialMetric) -> LintTrial:
@@ -127,12 +144,12 @@ def _server_crash_trial(system: LintedSystem, store: _QuorumStore, predicate: st
 
 
 def _quorum_stores(system: LintedSystem) -> Iterator[_QuorumStore]:
-    """Yield the Cassandra stores that get requests. Those of a fitted scenario are skipped unless their replication
+    """Yield the quorum stores that get requests. Those of a fitted scenario are skipped unless their replication
     factor is known."""
     nodes = {node.name: node for node in system.model.nodes}
     node_of = {one.name: nodes[one.node] for service in system.model.services for one in service.instances}
-    for store in (component for component in system.model.components if isinstance(component, Cassandra)):
-        origin = system.scenario.origins.lookup(f"stores.{store.name}.cassandra.replication_factor")
+    for store in (component for component in system.model.components if isinstance(component, TunableQuorums)):
+        origin = system.scenario.origins.lookup(f"stores.{store.name}.{store.kind}.replication_factor")
         levels = {"read": store.read_consistency, "write": store.write_consistency}
         used = {one: level for one, level in levels.items() if system.endpoints[f"{store.name}.{one}"].rate_per_s > 0.0}
         if used and not (origin and origin.basis == "assumed"):
@@ -158,9 +175,9 @@ def _availability_fixes(
 ) -> Iterator[LintFix]:
     """Yield the fixes for operations that fail without `lost` replicas. Each keeps reads and writes at a quorum."""
     key, both, factor = f"stores.{store.name}", ["read", "write"], store.settings.replication_factor
-    if store.required("quorum") <= store.replicas - lost:
+    if store.required_replicas("quorum") <= store.replicas - lost:
         yield store.level_fix(system, "quorum", both)
-    if store.regions > 1 and not all(is_local(store.levels[one]) for one in operations):
+    if store.regions > 1 and not all(_is_local(store.levels[one]) for one in operations):
         yield store.level_fix(system, "local_quorum", both)
     if factor < SAFE_REPLICAS:
         members = max(len(store.nodes), SAFE_REPLICAS * store.regions)

@@ -1,4 +1,4 @@
-"""Lint rules for SQS, which delivers a message again whenever its visibility timeout expires."""
+"""Lint rules for queues, such as those of SQS, that deliver a message again when its visibility timeout expires."""
 
 from __future__ import annotations
 
@@ -17,8 +17,7 @@ from sim.core.numbers import format_configured_duration, format_quantity
 from sim.core.units import ascii_duration
 from sim.model import Service, Threads
 from sim.model.messaging import Consumption
-from sim.systems.stores.sqs.rules import SqsRules
-from sim.systems.stores.sqs.settings import SqsQueue
+from sim.systems.roles import VisibilityTimeoutQueue
 
 DEVIATIONS = 3.6
 """Distance from the mean to the p99 of an exponential distribution, in standard deviations."""
@@ -31,12 +30,14 @@ MAX_RECEIVES = 5
 
 
 class _ConsumedQueue(NamedTuple):
-    """An SQS queue and one service that consumes it."""
+    """A queue with a visibility timeout, and one service that consumes it."""
 
     service: Service
     consumption: Consumption
-    settings: SqsQueue
+    settings: VisibilityTimeoutQueue
     holds_dead_letters: bool
+    queues_key: str
+    """The dotted key of the broker's `queues`."""
 
     @property
     def name(self) -> str:
@@ -45,7 +46,7 @@ class _ConsumedQueue(NamedTuple):
     @property
     def key(self) -> str:
         """The dotted key of the queue's settings."""
-        return f"stores.{self.consumption.broker}.sqs.queues.{self.consumption.queue}"
+        return f"{self.queues_key}.{self.consumption.queue}"
 
 
 @rule
@@ -67,7 +68,7 @@ def visibility_timeout(system: LintedSystem) -> Iterator[LintSuspicion]:
             service.name,
             f"The visibility timeout of {format_configured_duration(timeout_s)} of {queue.name} is too short",
             f"{service.name} may hold a message for {format_quantity(held_s, 'time', 2)}{waiting}. After the timeout, "
-            "SQS delivers the message again.",
+            "the message is delivered again.",
             system.source_location(f"{queue.key}.visibility_timeout"),
             (unmodified_scenario_trial(system, PROCESSED_TWICE),),
             (
@@ -85,7 +86,6 @@ def no_dead_letters(system: LintedSystem) -> Iterator[LintSuspicion]:
     """Flag queues in which a message that always fails returns for ever. Fitted queues are skipped, because their
     source does not show the redrive policy."""
     for queue in _consumed_queues(system):
-        broker, name = queue.consumption.broker, queue.consumption.queue
         if queue.settings.max_receives or not queue.consumption.how.requeues_failures or queue.holds_dead_letters:
             continue
         poisoned = added_step_overrides(system, queue.service.name, queue.consumption.endpoint, POISON)
@@ -97,8 +97,8 @@ def no_dead_letters(system: LintedSystem) -> Iterator[LintSuspicion]:
         changes |= {"run.window": "null"} if system.form.run.window else {}  # the trial may be far longer than the run
         text = f"1 % of the messages always fail, for {format_configured_duration(length_s)}"
         text += f" at {format_quantity(factor, 'share', 2)} of the load" if factor < 1.0 else ""
-        dead_letters = f"{name}-dead"
-        cure = {f"stores.{broker}.sqs.queues.{dead_letters}": "{}", f"{queue.key}.dead_letters": dead_letters}
+        dead_letters = f"{queue.consumption.queue}-dead"
+        cure = {f"{queue.queues_key}.{dead_letters}": "{}", f"{queue.key}.dead_letters": dead_letters}
         yield LintSuspicion(
             queue.service.name,
             f"{queue.name} has no dead-letter queue",
@@ -118,6 +118,8 @@ def no_dead_letters(system: LintedSystem) -> Iterator[LintSuspicion]:
 def _consumed_queues(system: LintedSystem) -> Iterator[_ConsumedQueue]:
     for service in system.active_services:
         for consumption in service.consumes:
-            if isinstance(rules := system.services[consumption.broker].broker, SqsRules):
-                name = consumption.queue
-                yield _ConsumedQueue(service, consumption, rules.queues[name], name in rules.last_resorts())
+            rules, name = system.services[consumption.broker].broker, consumption.queue
+            if rules and isinstance(settings := rules.queues.get(name), VisibilityTimeoutQueue):
+                (kind,) = system.value_in_file(f"stores.{consumption.broker}")
+                queues_key = f"stores.{consumption.broker}.{kind}.queues"
+                yield _ConsumedQueue(service, consumption, settings, name in rules.last_resorts(), queues_key)
