@@ -6,7 +6,6 @@ from pathlib import Path
 
 import pytest
 from jsonschema import Draft202012Validator
-from typer.testing import CliRunner
 
 from sim.cli import app
 from sim.errors import DsimError, ScenarioErrors
@@ -14,6 +13,7 @@ from sim.scenario import load, load_text, schema
 from sim.scenario.notes import raise_notes_as_errors
 from sim.scenario.renames import RENAMES, upgraded
 from tests.scenario.files.texts import data_of
+from tests.ui.cli.command import CachingRunner
 
 OLD = """\
 # My shop.
@@ -77,7 +77,7 @@ def test_upgrade_changes_only_the_names(tmp_path: Path, end: str, encoding: str)
     untouched = fine.stat().st_mtime_ns
 
     def upgrade(*arguments: str) -> tuple[int, str]:
-        result = CliRunner().invoke(app, ["upgrade", str(file), str(fine), *arguments])
+        result = CachingRunner().invoke(app, ["upgrade", str(file), str(fine), *arguments])
         return result.exit_code, result.output
 
     status, told = upgrade("--check")
@@ -101,7 +101,7 @@ def test_upgrade_leaves_unrelated_keys_of_the_same_name() -> None:
 def test_upgrade_writes_nothing_where_a_file_is_none(tmp_path: Path) -> None:
     (tmp_path / "shop.yaml").write_text(OLD)
     (tmp_path / "other.yaml").write_text("[")
-    result = CliRunner().invoke(app, ["upgrade", str(tmp_path / "shop.yaml"), str(tmp_path / "other.yaml")])
+    result = CachingRunner().invoke(app, ["upgrade", str(tmp_path / "shop.yaml"), str(tmp_path / "other.yaml")])
     assert result.exit_code == 2
     assert "nothing was written" in result.output
     assert (tmp_path / "shop.yaml").read_text() == OLD

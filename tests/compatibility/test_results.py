@@ -15,7 +15,6 @@ from typing import Any
 import pandas as pd
 import pytest
 from pandas.testing import assert_frame_equal
-from typer.testing import CliRunner
 
 from sim.answer import answers
 from sim.cli import app
@@ -23,6 +22,7 @@ from sim.experiment import Results, load_results
 from sim.experiment.migrations import OLDEST, STEPS, upgrade_manifest
 from sim.experiment.store import FORMAT
 from sim.report import document
+from tests.ui.cli.command import CachingRunner
 
 FOLDER = Path(__file__).parent / "results"
 FORMATS = sorted(int(folder.name.removeprefix("format")) for folder in FOLDER.glob("format*"))
@@ -82,10 +82,10 @@ def test_old_results_give_plots(folder: Path, picture: str) -> None:
 @by_folder
 def test_commands_accept_old_results(folder: Path, tmp_path: Path) -> None:
     page = tmp_path / "page.html"
-    compared = CliRunner().invoke(app, ["compare", str(folder), "--json"])
+    compared = CachingRunner().invoke(app, ["compare", str(folder), "--json"])
     assert compared.exit_code == 0, compared.output
     assert json.loads(compared.stdout)["scenario"] == "shop"
-    written = CliRunner().invoke(app, ["report", str(folder), "--out", str(page)])
+    written = CachingRunner().invoke(app, ["report", str(folder), "--out", str(page)])
     assert written.exit_code == 0, written.output
     assert "A shop of last year" in page.read_text()
 

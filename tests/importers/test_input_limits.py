@@ -8,7 +8,6 @@ import os
 from pathlib import Path
 
 import pytest
-from typer.testing import CliRunner
 
 import sim
 from sim.core.errors import DsimError
@@ -21,6 +20,7 @@ from sim.importers.telemetry import documents
 from sim.importers.telemetry.documents import TextLines
 from sim.importers.telemetry.reading import read_spans
 from sim.ui.cli.commands import app
+from tests.ui.cli.command import CachingRunner
 
 LOG_LINE = '10.0.0.1 - - [10/Oct/2025:00:00:{:02} +0000] "GET /a HTTP/1.1" 200 512 "-" "curl" 0.020 0.004\n'
 DEPLOYMENT = (
@@ -197,7 +197,7 @@ def test_the_index_of_similar_names_agrees_with_comparing_all_pairs() -> None:
 def test_file_names_cannot_control_the_terminal_or_pass_for_options(tmp_path, monkeypatch) -> None:
     monkeypatch.chdir(tmp_path)
     Path("a\x1b[31m.log").write_text("".join(map(LOG_LINE.format, range(50))))
-    output = CliRunner().invoke(app, ["fit", "a\x1b[31m.log", "--out=-x.yaml"], color=True).output
+    output = CachingRunner().invoke(app, ["fit", "a\x1b[31m.log", "--out=-x.yaml"], color=True).output
     assert "\x1b" not in output and "a\\x1b[31m.log" in output and "dsim lint ./-x.yaml" in output
 
 
@@ -218,7 +218,7 @@ def test_a_report_has_no_local_path(tmp_path) -> None:
         "services: {a: {io: {empirical: {file: t.csv, unit: ms}}}}\n"
         "traffic: {u: {to: a, arrivals: poisson(9/s)}}\nrun: {duration: 10s}\n"
     )
-    CliRunner().invoke(app, ["report", str(tmp_path / "s.yaml"), "--out", str(tmp_path / "r.html"), "--quiet"])
+    CachingRunner().invoke(app, ["report", str(tmp_path / "s.yaml"), "--out", str(tmp_path / "r.html"), "--quiet"])
     assert tmp_path.name not in (tmp_path / "r.html").read_text()
 
 

@@ -10,12 +10,12 @@ import sys
 from pathlib import Path
 
 import pytest
-from typer.testing import CliRunner
 
 import sim
 from sim.engine import Simulation
 from sim.scenario.loader import load_text
 from sim.ui.cli import app
+from tests.ui.cli.command import CachingRunner
 from tests.validation.swarm.conservation import accounts_of, unbalanced
 from tests.validation.swarm.invariants import broken
 
@@ -80,7 +80,7 @@ def test_the_command_line_keeps_partial_results_and_says_so(tmp_path: Path, monk
     """The other variant is finished as if nothing had happened; exit status 3."""
     monkeypatch.chdir(tmp_path)
     Path("overload.yaml").write_text(OVERLOAD)
-    result = CliRunner().invoke(app, ["run", "overload.yaml", "--out", "out"])
+    result = CachingRunner().invoke(app, ["run", "overload.yaml", "--out", "out"])
     assert result.exit_code == 3, result.output
     assert "Traceback" not in result.output
     told = " ".join(result.stdout.split())

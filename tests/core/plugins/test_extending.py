@@ -5,13 +5,13 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from typer.testing import CliRunner
 
 from sim.core.plugins import load_plugin
 from sim.engine import Simulation
 from sim.engine.observed.run import Run
 from sim.scenario import load_text
 from sim.ui.cli import app
+from tests.ui.cli.command import CachingRunner
 
 FOLDER = Path(__file__).resolve().parents[3] / "docs/extending"
 FILES = sorted(FOLDER.glob("*.py"))
@@ -35,7 +35,7 @@ def test_a_feature_is_one_short_file(file: Path) -> None:
 
 def test_all_example_plugins_work_together() -> None:
     plugins = [option for file in FILES for option in ("--plugin", str(file))]
-    result = CliRunner().invoke(app, ["run", str(FOLDER / "shop.yaml"), *plugins])
+    result = CachingRunner().invoke(app, ["run", str(FOLDER / "shop.yaml"), *plugins])
     assert result.exit_code == 0, result.output
 
 

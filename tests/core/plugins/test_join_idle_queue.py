@@ -9,12 +9,12 @@ from statistics import fmean, stdev
 
 import pandas as pd
 import pytest
-from typer.testing import CliRunner
 
 from sim.engine import simulate
 from sim.engine.observed.run import Run
 from sim.scenario import load
 from sim.ui.cli import app
+from tests.ui.cli.command import CachingRunner
 
 FOLDER = Path(__file__).resolve().parents[3] / "scenarios" / "plugins"
 PLUGIN, SCENARIO = FOLDER / "join_idle_queue.py", FOLDER / "join_idle_queue.yaml"
@@ -40,7 +40,7 @@ def test_the_plugin_is_short() -> None:
 
 def test_the_plugin_runs_from_the_command_line() -> None:
     short = ["--set", "run.duration=20s", "--set", "run.warmup=2s", "--replications", "2"]
-    result = CliRunner().invoke(app, ["run", str(SCENARIO), "--plugin", str(PLUGIN), "--json", "--quiet", *short])
+    result = CachingRunner().invoke(app, ["run", str(SCENARIO), "--plugin", str(PLUGIN), "--json", "--quiet", *short])
     assert result.exit_code == 0, result.output
     variants = json.loads(result.stdout)["variants"]
     mean_s = {name: variant["sources"]["users"]["latency_mean_s"]["value"] for name, variant in variants.items()}
@@ -89,6 +89,6 @@ def test_a_hook_that_raises_gives_a_readable_error(tmp_path: Path, monkeypatch: 
         "        if seed > 0:\n            raise ValueError('no idea')\n        return view[0]\n"
     )
     options = ["--plugin", str(tmp_path / "failing.py"), "--set", "traffic.users.balance=failing"]
-    result = CliRunner().invoke(app, ["run", str(SCENARIO), *options])
+    result = CachingRunner().invoke(app, ["run", str(SCENARIO), *options])
     assert result.exit_code == 2
     assert "a balancing policy failed at" in result.stderr and "ValueError: no idea" in result.stderr

@@ -7,13 +7,13 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from typer.testing import CliRunner
 
 import sim
 from sim.importers.calibration import evaluation
 from sim.scenario.analysis import saturation_range
 from sim.scenario.editing import set_value_in_text
 from sim.ui.cli import app
+from tests.ui.cli.command import CachingRunner
 
 LOAD_TEST = "users,throughput,mean_ms\n1,50,20\n10,50,200\n"
 MINE = """\
@@ -37,7 +37,7 @@ def _files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def fit(*arguments: str) -> Any:
-    return CliRunner().invoke(app, ["fit", *arguments])
+    return CachingRunner().invoke(app, ["fit", *arguments])
 
 
 def test_the_report_and_the_file() -> None:

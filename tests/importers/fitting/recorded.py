@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import base64
-import json
 from collections import defaultdict
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field, replace
@@ -12,6 +11,8 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from textwrap import dedent
 from typing import Any
+
+from pydantic_core import from_json, to_json
 
 import sim
 from sim.importers.fitting.fit import Fit
@@ -48,7 +49,7 @@ def scenario(text: str, duration: str = "60s") -> sim.Scenario:
 @cache
 def simulated(text: str, duration: str = "60s", one_in: int = 1) -> tuple[Span, ...]:
     with TemporaryDirectory() as folder:
-        message = json.loads(traces_of(scenario(text, duration), Path(folder) / "t.json", one_in).read_bytes())
+        message = from_json(traces_of(scenario(text, duration), Path(folder) / "t.json", one_in).read_bytes())
     found = []
     for batch in message["resourceSpans"]:
         where = [attribute["value"]["stringValue"] for attribute in batch["resource"]["attributes"]]
@@ -190,7 +191,7 @@ def zipkin(spans: Iterable[Span]) -> Any:
 
 def fit(spans: Iterable[Span], **how: Any) -> Fit:
     with TemporaryDirectory() as folder:
-        (file := Path(folder) / "t.json").write_text(json.dumps(otlp(spans)))
+        (file := Path(folder) / "t.json").write_bytes(to_json(otlp(spans)))
         return sim.fit(file, **how)
 
 

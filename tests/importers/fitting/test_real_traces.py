@@ -15,7 +15,6 @@ from typing import Any
 import numpy as np
 import pyarrow as pa
 import pytest
-from typer.testing import CliRunner
 
 import sim
 from sim.core.errors import DsimError
@@ -37,6 +36,7 @@ from tests.importers.fitting.recorded import (
     without,
     zipkin,
 )
+from tests.ui.cli.command import CachingRunner
 
 SHOP = """
 network: {same_zone: {latency: 0.3ms}}
@@ -360,7 +360,7 @@ def test_bad_input_gives_a_clear_error(content: Any, said: str, tmp_path: Path) 
     (folder := tmp_path / "traces").mkdir()
     if content is not None:
         (folder / "t.json").write_bytes(json.dumps(content()).encode() if callable(content) else content)
-    done = CliRunner().invoke(app, ["fit", str(folder), "--out", str(tmp_path / "s.yaml")])
+    done = CachingRunner().invoke(app, ["fit", str(folder), "--out", str(tmp_path / "s.yaml")])
     assert done.exit_code == 2 and said in done.stderr and not (tmp_path / "s.yaml").exists()
 
 
@@ -373,5 +373,5 @@ def test_the_command_reads_standard_input_and_keeps_a_file_that_is_there(tmp_pat
     first = clean().assumptions[0]
     assert first.question.startswith("How long does web wait for stock") and f"shop.yaml:{first.line}:" in said
     assert "timeout: none" in out.read_text().splitlines()[first.line - 1]
-    again = CliRunner().invoke(app, ["fit", str(out), "--out", str(out)])
+    again = CachingRunner().invoke(app, ["fit", str(out), "--out", str(out)])
     assert again.exit_code == 2 and "--force" in again.stderr

@@ -6,7 +6,6 @@ import json
 
 import pytest
 import yaml
-from typer.testing import CliRunner
 
 import sim
 from sim.importers.manifests.kubernetes import mesh_edits
@@ -14,6 +13,7 @@ from sim.scenario.calls import iter_calls_with_policies
 from sim.ui.cli.commands import app
 from tests.importers.manifests.clusters import MESHED, deployment, fitted, pair, service, thing
 from tests.importers.manifests.test_kubernetes import FULL, TARGET, route
+from tests.ui.cli.command import CachingRunner
 
 KEYS = ("initial_instances", "cores", "memory", "stop", "autoscale", "disruption_budget", "probes", "readiness")
 BETTER = """
@@ -48,7 +48,7 @@ BESIDE = [
 
 
 def diff(*arguments) -> str:
-    return CliRunner().invoke(app, ["diff", *map(str, arguments)]).output
+    return CachingRunner().invoke(app, ["diff", *map(str, arguments)]).output
 
 
 def written(folder, objects, variant: str):

@@ -5,7 +5,6 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from typer.testing import CliRunner
 
 import sim
 from sim.answer import answer
@@ -14,6 +13,7 @@ from sim.engine import Run, simulate
 from sim.scenario import load_text
 from sim.scenario.analysis.connections import connection_hazards
 from sim.ui.cli import app
+from tests.ui.cli.command import CachingRunner
 
 BURST = """
 run: {duration: 10min, warmup: 0s, drain: 2min}
@@ -85,7 +85,7 @@ def test_a_function_cannot_start_with_more_instances_than_its_min() -> None:
 
 def test_the_answer_names_the_concurrency_limit(tmp_path: Path) -> None:
     (file := tmp_path / "burst.yaml").write_text(BURST.replace("max: 100", "max: 20"))
-    output = CliRunner().invoke(app, ["run", str(file), "--workers", "1", "--replications", "2"]).stdout
+    output = CachingRunner().invoke(app, ["run", str(file), "--workers", "1", "--replications", "2"]).stdout
     assert "throttles calls beyond its max of 20" in " ".join(output.split())
 
 

@@ -8,7 +8,6 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from typer.testing import CliRunner
 
 import sim
 import sim.systems.stores
@@ -21,6 +20,7 @@ from sim.systems.base import REGISTRIES, STORES, System
 from sim.systems.registries import Registry
 from sim.systems.stores.kafka import Kafka
 from sim.ui.cli import app
+from tests.ui.cli.command import CachingRunner
 
 PILE = '''
 """`pile`: a broker that confirms each message at once, and keeps it for ever."""
@@ -119,7 +119,7 @@ def pile(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
 
 @pytest.mark.usefixtures("pile")
 def test_a_broker_of_another_kind_runs_beside_rabbitmq() -> None:
-    listed = json.loads(CliRunner().invoke(app, ["list", "stores", "--json"]).stdout)["stores"]
+    listed = json.loads(CachingRunner().invoke(app, ["list", "stores", "--json"]).stdout)["stores"]
     assert any(entry["name"] == "pile" and "keeps it for ever" in entry["does"] for entry in listed)
     results = sim.run(load_text(SHOP, "shop.yaml"), workers=1)
     (run,) = results.runs

@@ -4,11 +4,25 @@ from __future__ import annotations
 
 import re
 from dataclasses import dataclass
+from functools import cache
 from pathlib import Path
+from typing import Any
+from unittest.mock import patch
 
+from typer.main import get_command
 from typer.testing import CliRunner, Result
 
 from sim.ui.cli.commands import build_app
+
+_cached_app, _cached_parser = cache(build_app), cache(get_command)
+
+
+class CachingRunner(CliRunner):
+    """A `CliRunner` that builds each application's parser once, instead of for every call (30 ms for all commands)."""
+
+    def invoke(self, *arguments: Any, **options: Any) -> Result:
+        with patch("typer.testing._get_command", _cached_parser):
+            return super().invoke(*arguments, **options)
 
 
 @dataclass(frozen=True)
@@ -16,7 +30,7 @@ class Command:
     name: str
 
     def __call__(self, *arguments: str) -> Result:
-        return CliRunner().invoke(build_app(self.name), [self.name, *arguments])
+        return CachingRunner().invoke(_cached_app(self.name), [self.name, *arguments])
 
     def refused(self, *arguments: str) -> str:
         """The sentences for bad input, after checking what all refusals have in common."""

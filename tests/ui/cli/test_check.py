@@ -7,9 +7,9 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 import pytest
-from typer.testing import CliRunner
 
 from sim.ui.cli import app
+from tests.ui.cli.command import CachingRunner
 
 SCENARIO = """
 scenario: shop
@@ -23,7 +23,7 @@ def check(*arguments: str, **files: str) -> tuple[int, list[str]]:
     """Exit status, and the lines on both streams."""
     for name, expected in files.items():
         Path(f"{name}.yaml").write_text(SCENARIO + expected)
-    result = CliRunner().invoke(app, ["check", *arguments])
+    result = CachingRunner().invoke(app, ["check", *arguments])
     return result.exit_code, result.output.splitlines()
 
 
@@ -54,18 +54,18 @@ def test_undecidable_claims_do_not_trigger_more_runs() -> None:
     """The p99 of both is infinite, because so many requests fail."""
     failing = "variants: {a: {services: {api: {fail: 5%}}}, b: {services: {api: {fail: 20%}}}}\n"
     Path("s.yaml").write_text(SCENARIO + failing)
-    result = CliRunner().invoke(app, ["compare", "s.yaml", "--until-known"])
+    result = CachingRunner().invoke(app, ["compare", "s.yaml", "--until-known"])
     assert "Not compared: p99 in b" in result.stdout
     assert result.exit_code == 0
 
 
 def test_a_comparison_that_needs_more_runs_than_allowed_is_undecided() -> None:
     Path("s.yaml").write_text(SCENARIO + "variants: {a: {}, b: {services: {api: {cpu: exponential(4.2ms)}}}}\n")
-    result = CliRunner().invoke(app, ["compare", "s.yaml", "--until-known", "--replications", "2", "--quiet"])
+    result = CachingRunner().invoke(app, ["compare", "s.yaml", "--until-known", "--replications", "2", "--quiet"])
     assert result.exit_code == 4
-    result = CliRunner().invoke(app, ["compare", "s.yaml", "--until-known", "--margin", "90%", "--json"])
+    result = CachingRunner().invoke(app, ["compare", "s.yaml", "--until-known", "--margin", "90%", "--json"])
     assert result.exit_code == 0 and json.loads(result.stdout)["comparison"]["replications"] > 2
-    result = CliRunner().invoke(app, ["compare", "s.yaml", "--budget", "9s"])
+    result = CachingRunner().invoke(app, ["compare", "s.yaml", "--budget", "9s"])
     assert result.exit_code == 2 and "--until-known" in result.output
 
 

@@ -17,11 +17,11 @@ from typing import Any
 
 import pytest
 from typer.main import get_group
-from typer.testing import CliRunner
 
 import sim
 import sim.experiment
 from sim.ui.cli import app
+from tests.ui.cli.command import CachingRunner
 
 ROOT = Path(__file__).resolve().parents[3]
 DOCUMENTS = [ROOT / "README.md", *sorted((ROOT / "docs").rglob("*.md"))]
@@ -46,8 +46,9 @@ SMALL_BUDGETS = {
     "sim.importers.fitting.traffic.RUN_VISITS": 10_000,
     "sim.importers.fitting.traffic.RUN_REQUESTS": 500,
     "sim.importers.calibration.evaluation.MAX_REQUESTS": 2000,
+    "sim.experiment.robustness.MOST_SUSPECTS": 1,
 }
-"""Constants that set how much `dsim fit` simulates, and how long the scenarios that it writes run."""
+"""Constants that set how much `dsim fit` simulates, how long its scenarios run, and how often they are compared."""
 
 
 def blocks(document: Path) -> list[tuple[str, str]]:
@@ -148,7 +149,7 @@ def output_of(command: str, monkeypatch: pytest.MonkeyPatch) -> str:
     elif program != "dsim":
         assert program in NOT_RUN, command
     elif words[0] not in PAGES and not CLUSTER.search(command):
-        result = CliRunner().invoke(app, words)
+        result = CachingRunner().invoke(app, words)
         assert result.exit_code not in (BAD_INPUT, BUG), f"{command}: {result.output}"
         return result.stdout
     return ""

@@ -6,10 +6,10 @@ import json
 from pathlib import Path
 
 import pytest
-from typer.testing import CliRunner
 
 from sim.scenario.gallery import gallery_scenarios
 from sim.ui.cli.commands import app
+from tests.ui.cli.command import CachingRunner
 
 WRITTEN = """\
 # 1m30s is too long
@@ -38,7 +38,7 @@ expect: [p99 < 2s]
 
 
 def dsim(*arguments: object, status: int = 0, typed: str | None = None) -> str:
-    result = CliRunner().invoke(app, list(map(str, arguments)), input=typed)
+    result = CachingRunner().invoke(app, list(map(str, arguments)), input=typed)
     assert result.exit_code == status, result.output
     return result.output
 

@@ -9,9 +9,10 @@ import threading
 from pathlib import Path
 
 import pytest
-from typer.testing import CliRunner, Result
+from typer.testing import Result
 
 from sim.ui.cli import app
+from tests.ui.cli.command import CachingRunner
 
 ROOT = Path(__file__).resolve().parents[3]
 SMALL = """\
@@ -25,7 +26,7 @@ WRITES = [("schema", "--out", "x.json", b"{"), ("explain", "--picture", "x.png",
 
 
 def dsim(command: str, *options: str) -> Result:
-    return CliRunner().invoke(app, [command, *(() if command == "schema" else ("small.yaml",)), *options])
+    return CachingRunner().invoke(app, [command, *(() if command == "schema" else ("small.yaml",)), *options])
 
 
 @pytest.mark.parametrize("command, option, name, begins", WRITES)

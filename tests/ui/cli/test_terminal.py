@@ -5,9 +5,9 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from typer.testing import CliRunner
 
 from sim.ui.cli import app
+from tests.ui.cli.command import CachingRunner
 
 STRANGE = """\
 scenario: s
@@ -26,7 +26,7 @@ RED = "\x1b[31m"
 
 
 def output(*arguments: str, status: int = 0) -> str:
-    result = CliRunner().invoke(app, arguments)
+    result = CachingRunner().invoke(app, arguments)
     assert result.exit_code == status, result.output
     return result.output
 
@@ -56,4 +56,4 @@ def test_control_characters_of_files_and_options_stay_off_the_terminal(folder: P
     (folder / f"{RED}.yaml").write_text(STRANGE)
     assert "\\x1b[31m.yaml" in output("list", ".")
     for arguments in (["run", f"{RED}"], ["run", "strange.yaml", "--set", f"{RED}=3"], ["list", "."]):
-        assert RED not in CliRunner().invoke(app, arguments).output
+        assert RED not in CachingRunner().invoke(app, arguments).output

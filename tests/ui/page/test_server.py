@@ -8,7 +8,6 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from typer.testing import CliRunner
 
 from sim.core.errors import DsimError
 from sim.engine import Run, simulate
@@ -19,6 +18,7 @@ from sim.ui.page.session import TabQuery
 from sim.ui.page.source_file import WatchedFile
 from sim.ui.page.state_cache import StateCache, adapt_model_for_page
 from sim.ui.page.worker import simulate_for_page
+from tests.ui.cli.command import CachingRunner
 from tests.ui.page.browser import Tab, opened
 
 TINY = """\
@@ -377,7 +377,7 @@ def test_a_port_that_is_taken(file: Path) -> None:
     from sim.ui.cli.play import listen_on_loopback
 
     with listen_on_loopback(None) as taken:
-        result = CliRunner().invoke(app, ["play", str(file), "--port", str(taken.getsockname()[1])])
+        result = CachingRunner().invoke(app, ["play", str(file), "--port", str(taken.getsockname()[1])])
     assert result.exit_code == 2
     assert "Address already in use; choose another" in result.stderr
     with pytest.raises(DsimError, match="from 1 to 65535"):

@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 import pytest
-from typer.testing import CliRunner
 
 from sim.ui.cli import app
+from tests.ui.cli.command import CachingRunner
 from tests.validation.gallery.gallery import FOLDER, NAMES
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", NAMES)
 def test_gallery_expectations_hold(name: str) -> None:
-    result = CliRunner().invoke(app, ["check", str(FOLDER / f"{name}.yaml"), "--budget", "10min"])
+    result = CachingRunner().invoke(app, ["check", str(FOLDER / f"{name}.yaml"), "--budget", "10min"])
     assert result.exit_code == 0, result.output

@@ -197,13 +197,12 @@ def command_line(seed: int) -> list[str]:
 
 def outcome_of(line: Sequence[str]) -> str:
     """What a command line leads to in a folder with `small.yaml`, in words as `outcome` has them."""
-    from typer.testing import CliRunner
-
     from sim.ui.cli import app
+    from tests.ui.cli.command import CachingRunner
 
     with TemporaryDirectory() as folder, chdir(folder):
         Path("small.yaml").write_text(SMALL)
-        result = CliRunner().invoke(app, line)
+        result = CachingRunner().invoke(app, line)
     if "Traceback" in result.output or result.exit_code not in range(4):
         return f"status {result.exit_code}: {result.output[-3000:]} {result.exception!r}"
     if result.exit_code == 2 and not result.stderr.strip():

@@ -85,4 +85,4 @@ def test_a_worker_that_does_not_wait_is_noticed() -> None:
     def claims(runs: Replications, table: Comparison) -> None:
         table.hold("throughput", runs.throughput("users"), chain(3, 0)[0])
 
-    assert hold(model_of("channels", {"services.image.channels.next.buffer": 99}), Effort(10, 1.0, 1.0), claims).misses
+    assert hold(model_of("channels", {"services.image.channels.next.buffer": 99}), Effort(10, 0.2, 1.0), claims).misses

@@ -45,4 +45,4 @@ def test_a_disk_without_a_queue_is_noticed() -> None:
     def claims(runs: Replications, table: Comparison) -> None:
         table.hold("T", runs.mean("users"), FLUSH_S)
 
-    assert hold(disk("8ms"), Effort(10, 1.0, 1.0), claims).misses
+    assert hold(disk("8ms"), Effort(10, 0.2, 1.0), claims).misses
