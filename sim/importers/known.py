@@ -235,6 +235,8 @@ class SystemPart:
     """Remarks for the YAML comment on this part."""
     caveats: list[str] = field(default_factory=list)
     """The settings of a built-in store that the scenario only approximates."""
+    lock_timeout: Fact | None = None
+    """How long a statement in this database waits for a lock, if that is limited."""
     routes: dict[str, MeasuredLoad] = field(default_factory=dict)
     """The requests that the part served, by route (`GET /cart/*`); under "" if routes are unknown."""
     outside: MeasuredLoad | None = None
@@ -282,6 +284,8 @@ class ServiceLink:
     """Whether the evidence, such as the start order, is too weak for a call. The user is asked instead."""
     holds_jobs: bool = False
     """Whether the callee's address is that of a job queue, as in `CELERY_BROKER_URL`."""
+    cache: Fact | None = None
+    """The keys of `cache.shared`, except `in`, if the caller is a proxy that caches the callee's responses."""
 
 
 @dataclass

@@ -39,6 +39,12 @@ class Assumption:
     """An example of the option of `dsim fit` that answers the question, if there is one."""
 
 
+def insert_by_load(assumptions: list[Assumption], new: Assumption) -> None:
+    """Insert an assumption before the first one that starts to matter at a higher load."""
+    later = (at for at, other in enumerate(assumptions) if other.from_load > new.from_load)
+    assumptions.insert(next(later, len(assumptions)), new)
+
+
 def open_assumptions(
     assumptions: Iterable[Assumption], configured: Mapping[Path, Fact], lines: Mapping[Path, int]
 ) -> Iterator[Assumption]:

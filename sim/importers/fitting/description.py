@@ -15,6 +15,7 @@ from sim.importers.fitting.arrivals import peak_rate_note, significant_variation
 from sim.importers.fitting.assumptions import Assumption
 from sim.importers.fitting.corrections import Correction, apply_corrections
 from sim.importers.fitting.database_times import add_measured_databases
+from sim.importers.fitting.functions import describe_functions
 from sim.importers.fitting.gathering import build_recording
 from sim.importers.fitting.graph import CallGraph
 from sim.importers.fitting.instances import split_slow_instances
@@ -22,6 +23,8 @@ from sim.importers.fitting.joining import join_sources
 from sim.importers.fitting.merging import SettingsMerger
 from sim.importers.fitting.periods import MIN_RATE_RATIO, Period, steady_periods
 from sim.importers.fitting.proxies import add_proxies
+from sim.importers.fitting.proxy_caches import add_proxy_caches, note_omitted_caches
+from sim.importers.fitting.quorum_stores import keep_measured_quorum_stores, replace_with_quorum_stores
 from sim.importers.fitting.recording import Recording
 from sim.importers.fitting.replicas import group_processes
 from sim.importers.fitting.scenario import TraceScenarioBuilder
@@ -33,6 +36,7 @@ from sim.importers.fitting.trace_supplements import (
     request_rate_from_counters,
 )
 from sim.importers.fitting.traffic import TracedTraffic, estimate_traffic, format_rough_duration, rate_text
+from sim.importers.fitting.transactions import add_transactions, note_unused_lock_timeouts
 from sim.importers.fitting.waiting import find_limits
 from sim.importers.fitting.writer import ScenarioWriter, ServiceSummaryRow, WrittenScenario
 from sim.importers.fitting.yaml_text import count_with_noun
@@ -50,6 +54,7 @@ class FitOptions:
     per_s: float | None = None
     same: Mapping[str, str] = field(default_factory=dict)
     corrections: Sequence[Correction] = ()
+    has_load_tests: bool = False
 
 
 @dataclass
@@ -134,7 +139,19 @@ def describe_metrics(sources: Sequence[SystemFacts], options: FitOptions) -> Sys
     """Describe a system of which no traces exist."""
     known = join_sources(sources, (), options.same)
     add_measured_databases(known)
-    sketch = MetricsScenarioBuilder(options.name, known, options.per_s, apply_corrections(known, options.corrections))
+    entries = apply_corrections(known, options.corrections)
+    is_measured = (
+        options.has_load_tests
+        or any(part.routes for part in known.parts.values())
+        or any(link.load for link in known.links)
+    )
+    keep_measured_quorum_stores(known, is_measured)
+    sketch = MetricsScenarioBuilder(options.name, known, options.per_s, entries)
+    if is_measured:
+        note_omitted_caches(known)
+    else:
+        add_proxy_caches(sketch.described, known)
+    note_unused_lock_timeouts(known)
     if sketch.flows.has_rates and sketch.flows.basis:
         per_s = sum(sketch.flows.users.values()) / sketch.flows.scale
         _add_recorded_load(sketch.described, per_s, per_s * sketch.arrivals.peak)
@@ -173,7 +190,7 @@ def describe_traces(
     periods = steady_periods(recording, traffic)
     recording.notes += clocks.clock_skew_notes(recording)
     event_loops = {name for name, service in replicas.items() if service.server.is_event_loop}
-    waiting = find_limits(recording, traffic.length_s, traffic.is_sampled, event_loops)
+    waiting = find_limits(recording, traffic.length_s, traffic.is_sampled, {*event_loops, *recording.functions})
     draft = TraceScenarioBuilder(recording, traffic, waiting, known, replicas, process)
     system, per_s = draft.described, sum(entry.per_s for entry in traffic.entries)
     requests = f"{count_with_noun(len(spans), 'span')} of {count_with_noun(len(recording.entries), 'request')}"
@@ -197,9 +214,16 @@ def describe_traces(
         peak = max(peak, float(rate_series[1].max()) * counted[0] / counted[1].per_s)
         system.notes.append(peak_rate_note(peak / per_s))
     _add_recorded_load(system, per_s, peak)
+    describe_functions(draft)
+    rates = [period.per_s for period in periods]
+    is_calibrated = options.has_load_tests or (traffic.is_sampled and max(rates) >= MIN_RATE_RATIO * min(rates))
+    add_transactions(draft, known, is_calibrated)
+    store_rows = replace_with_quorum_stores(draft, known, is_calibrated)
     add_proxies(system, known)
+    note_omitted_caches(known)
+    rows = dict.fromkeys(system.parts) | store_rows
     return SystemDescription(
-        options.name, system, known, draft.assumptions, periods=periods, is_sampled=traffic.is_sampled
+        options.name, system, known, draft.assumptions, periods=periods, is_sampled=traffic.is_sampled, rows=rows
     )
 
 

@@ -153,6 +153,7 @@ def fit_traces(
         per_s,
         same or {},
         [*sources.corrections, *parse_corrections(corrections or {})],
+        bool(sources.stages),
     )
     description, backtest = _describe_system(sources, options, progress)
     progress("writing the scenario", 0.8)

@@ -12,6 +12,7 @@ import numpy as np
 from sim.core.errors import DsimError
 from sim.core.words import listed, service_name_stem, truncate_names
 from sim.importers.fitting import clocks, names
+from sim.importers.fitting.functions import find_functions
 from sim.importers.fitting.recording import Attempts, RecordedEndpoint, Recording, Role, Visits, group_rows
 from sim.importers.fitting.roles import classify_spans
 from sim.importers.fitting.splitting import split_by_shape
@@ -46,6 +47,7 @@ class _RecordingBuilder:
         self.roles = roles = classify_spans(spans, service)
         self.keys: dict[EndpointKey, int] = {}
         self.stores: dict[str, str] = {}
+        self.consistency_levels: dict[tuple[str, str], Counter[str]] = defaultdict(Counter)
         self.wanted = ~self._health_check_mask()
         self.handlers = np.flatnonzero(roles.is_handler & self.wanted)
         if not len(self.handlers):
@@ -175,6 +177,9 @@ class _RecordingBuilder:
         )
         recording.stores, recording.nameless = self.stores, self._services_without_instance_ids()
         recording.brokers = {label.store.lower() for label in self.labels if label.store and label.queue}
+        recording.consistency_levels = self.consistency_levels
+        if any(label.is_function for label in self.labels):
+            find_functions(recording, spans.column("is_function")[rows], spans.column("is_cold_start")[rows])
         return recording
 
     def _traced_processes(self) -> tuple[list[TracedProcess], np.ndarray]:
@@ -228,7 +233,9 @@ class _RecordingBuilder:
             if like != NONE and like not in self.endpoint[self.visit[roles.owner[calls[part]]]]:
                 callee[part] = like
             else:
-                unknown[self._untraced_endpoint(call_label)].append(part)
+                key = self._untraced_endpoint(call_label)
+                unknown[key].append(part)
+                self.consistency_levels[key[0], key[3]][call_label.consistency] += len(part)
         unknown = self._split_endpoints_by_shape(unknown, calls)
         common = _merge_rare_endpoints(
             Counter({key: sum(map(len, parts)) for key, parts in self._merge_paths_into_routes(unknown, calls).items()})

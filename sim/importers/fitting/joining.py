@@ -14,6 +14,7 @@ from sim.core.words import service_name_stem
 from sim.importers.fitting.names import to_valid_identifier, unique_name
 from sim.importers.known import Fact, Keys, ServerRuntime, ServiceLink, SystemFacts, SystemPart
 from sim.importers.manifests.containers import OWN_STORE
+from sim.importers.manifests.store_settings import QUORUM_STORE, is_quorum_product
 from sim.importers.monitoring.spelling import SimilarNames
 from sim.systems.stores.store import is_cache, store_named
 
@@ -52,7 +53,10 @@ def join_sources(
             low, high = sorted([new, links.get(pair, new)], key=lambda candidate: candidate.basis)
             high = replace(high, is_doubtful=low.is_doubtful and high.is_doubtful)
             links[pair] = replace(
-                high, keys=merge_by_strongest_evidence(low.keys, high.keys), load=high.load or low.load
+                high,
+                keys=merge_by_strongest_evidence(low.keys, high.keys),
+                load=high.load or low.load,
+                cache=high.cache or low.cache,
             )
         found.sections = source.sections | found.sections
         found.busy_cores |= {names.get(name, same.get(name, name)): fact for name, fact in source.busy_cores.items()}
@@ -81,16 +85,17 @@ def _store_names(sources: Sequence[SystemFacts], traced: Collection[str], stores
     kinds = {name: kind for name, kind in kinds.items() if service_name_stem(name) not in named}
     unmatched, found = {name: kind for name, kind in stores.items() if service_name_stem(name) not in known}, {}
     for name, kind in list(unmatched.items()):
-        alike = [
-            other
-            for other in kinds
-            if kinds[other] and (store_named(kind) or kind) == (store_named(kinds[other]) or kinds[other])
-        ]
+        alike = [other for other in kinds if kinds[other] and _store_identity(kind) == _store_identity(kinds[other])]
         if len(alike) == 1 and list(unmatched.values()).count(kind) == 1:
             found[alike[0]] = name
     unmatched = {name: kind for name, kind in unmatched.items() if name not in found.values() and not is_cache(kind)}
     others = [name for name in kinds if not kinds[name]]
     return found | ({others[0]: next(iter(unmatched))} if len(others) == len(unmatched) == 1 else {})
+
+
+def _store_identity(product: str) -> object:
+    """Return a value that is equal for all names of one kind of store."""
+    return store_named(QUORUM_STORE if is_quorum_product(product) else product) or product
 
 
 def _upstream_name(sources: Sequence[SystemFacts], traced: Collection[str]) -> dict[str, str]:
@@ -211,7 +216,7 @@ def _merge_system_parts(old: SystemPart, new: SystemPart) -> SystemPart:
         key: merge_by_strongest_evidence(getattr(new, key), getattr(old, key))
         for key in ("keys", "called", "mesh_policy", "calling")
     }
-    for key in ("store", "rollout", "cpu_s", "routes", "outside", "weights", "is_entry", "host"):
+    for key in ("store", "rollout", "cpu_s", "routes", "outside", "weights", "is_entry", "host", "lock_timeout"):
         found[key] = getattr(old, key) or getattr(new, key)
     found["is_outside_mesh"] = old.is_outside_mesh or new.is_outside_mesh
     found["is_behind_gateway"] = old.is_behind_gateway or new.is_behind_gateway

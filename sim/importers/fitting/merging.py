@@ -212,7 +212,8 @@ class SettingsMerger:
                 f"Left out because they are auxiliary tools or not running: {listed(truncate_names(tools, 8))}."
             )
         self._note_unused_cpu()
-        unseen = [name for name, role in unused.items() if role not in ("tool", "load")]
+        stores = {path[1] for path in self.described.sections if path[0] == "stores"}
+        unseen = [name for name, role in unused.items() if role not in ("tool", "load") and name not in stores]
         if unseen and any(part.observed for part in self.described.parts.values()):
             text = (
                 f"No trace has {listed(truncate_names(unseen, 6))}; left out. "

@@ -3,6 +3,7 @@ made."""
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass, field, fields
 from typing import Literal, NamedTuple, Self
@@ -80,6 +81,15 @@ class Attempts(SpanColumns):
     """Time spent waiting for a pool slot before the attempt started."""
 
 
+class RecordedFunction(NamedTuple):
+    """A serverless function whose instances serve one request at a time."""
+
+    invocations: int
+    cold_starts: int
+    boot_s: float | None
+    """The median time that a cold start added before the function's span, if traced callers show it."""
+
+
 @dataclass
 class Recording:
     endpoints: list[RecordedEndpoint]
@@ -108,6 +118,10 @@ class Recording:
     """Services whose spans do not say which instance wrote them."""
     brokers: set[str] = field(default_factory=set)
     """The kinds of broker that spans name in `messaging.system`."""
+    consistency_levels: dict[tuple[str, str], Counter[str]] = field(default_factory=dict)
+    """The number of queries with each consistency level, by database service and operation."""
+    functions: dict[str, RecordedFunction] = field(default_factory=dict)
+    """The services that are serverless functions. All requests of a function count as those of one instance."""
 
     def service_names_and_indices(self) -> tuple[list[str], np.ndarray]:
         """Return the service names, and the service index of each endpoint."""

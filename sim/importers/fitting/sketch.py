@@ -36,6 +36,7 @@ from sim.importers.known import (
     SystemPart,
     UncertainRange,
 )
+from sim.importers.manifests.store_settings import cluster_size_keys
 from sim.importers.monitoring.loads import rate_or_count
 from sim.model.messaging import MOST_PREFETCH
 from sim.systems.stores import STORES, BrokerStore, Store, usual
@@ -122,11 +123,12 @@ class MetricsScenarioBuilder:
         return self._store_entry_with_size(part, part.store.value, "; ".join([part.origin, *part.caveats]))
 
     def _store_entry_with_size(self, part: SystemPart, store: dict[str, Any], why: str) -> Fact:
-        """Return a store's scenario entry with its configured number of instances. That number is set only for brokers,
-        since other stores would also need a topology."""
+        """Return a store's scenario entry with its configured number of instances. That number is set only for
+        partitioned stores, whose servers are all alike. Other stores would also need a topology."""
         ((kind, keys),) = store.items()
-        has_brokers = any(setting.name == "brokers" for setting in fields(STORES[kind]))
-        if has_brokers and part.store and "instances" in part.keys:
+        if STORES[kind].is_partitioned and not STORES[kind].has_queues:
+            keys = cluster_size_keys(part) | keys
+        elif STORES[kind].is_partitioned and part.store and "instances" in part.keys:
             keys = {"brokers": _instance_count(part)} | keys
         elif _instance_count(part) > 1 and keys.get("replicas", -1) < _instance_count(part) - 1:
             text = (
@@ -266,7 +268,7 @@ class MetricsScenarioBuilder:
                 for queue in self.graph.published[link.caller, link.callee]
             ]
         kind = self._store_kind(self.parts[link.callee]) if link.callee in self.stores else None
-        return [CommentedValue({"call": f"{link.callee}.{kind.usual_call}" if kind else link.callee}, why)]
+        return [CommentedValue({"call": f"{link.callee}.{kind.usual_call or 'read'}" if kind else link.callee}, why)]
 
     def _list_assumptions(self) -> Iterator[Assumption]:
         yield from entry_and_caller_questions(self.graph)

@@ -68,7 +68,9 @@ class TraceCpuModel:
         """Analyse CPU contention, which requires complete traces that identify the replicas."""
         configured = (part for part in self.known.parts.values() if "instances" in part.keys)
         blurred = {part.name for part in configured if part.keys["instances"].value > 1} & self.recording.nameless
-        skipped = set(self.rows) if self.traffic.is_sampled or self.traffic.tail else blurred
+        skipped = (
+            set(self.rows) if self.traffic.is_sampled or self.traffic.tail else blurred | {*self.recording.functions}
+        )
         hosts = {name: replicas.host for name, replicas in self.replicas.items()}
         servers = {name: replicas.server for name, replicas in self.replicas.items()}
         slacks_s = self.handlers.waiting.slacks_s
@@ -126,7 +128,8 @@ class TraceCpuModel:
             max(float(self.work_s[rows].mean()), 1e-6),
             store_calls_s=float(self.work_s[self._database_visits(name)].sum()) / len(rows),
             is_store=is_untraced and kind is not None,
-            is_external=is_untraced and kind is None and name not in self.known.parts,
+            is_external=name in self.recording.functions
+            or (is_untraced and kind is None and name not in self.known.parts),
             host=replicas.host,
             measured=measured_cpu(self.known, part, per_s * counted_per_s / users_per_s, users),
             contention=self.analysis.found.get(name),

@@ -15,6 +15,11 @@ from sim.importers.command_lines import (
 )
 from sim.importers.command_lines import Variable as Variable
 from sim.importers.known import Basis, Fact, SystemPart
+from sim.importers.manifests.store_settings import (
+    describe_quorum_store,
+    is_quorum_product,
+    parse_lock_timeout,
+)
 from sim.importers.manifests.workers import infer_background, infer_consumer, is_monitoring_command, runs_server
 from sim.importers.products import PRODUCTS, name_words, product_pattern
 from sim.systems.stores import STORES, BrokerStore, Store, names_of
@@ -101,6 +106,10 @@ def describe_store(part: SystemPart, product: str, settings: str, where: str) ->
     if kind:
         count = part.keys["instances"].value if "instances" in part.keys else 1
         part.store = Fact({kind.kind: kind.deployed(count, settings)}, where)
+    elif is_quorum_product(product):
+        describe_quorum_store(part, product, where)
+    if kind and kind.has_transactions:
+        part.lock_timeout = parse_lock_timeout(settings, where)
 
 
 def _store_settings(container: Container) -> str:

@@ -1,4 +1,4 @@
-"""Read the calls of an nginx proxy from its configuration: upstreams, balancing, timeouts and retries.
+"""Read the calls of an nginx proxy from its configuration: upstreams, balancing, timeouts, retries and caches.
 
 Source: nginx 1.31.5: `ngx_http_proxy_merge_loc_conf` for the defaults, `ngx_http_upstream_init_request` for the number
 of tries, `ngx_parse_time` for times.
@@ -13,9 +13,10 @@ from typing import Any
 from sim.core.errors import DsimError
 from sim.core.units import format_duration
 from sim.importers.known import Basis, Fact, Keys, ServiceLink, SystemPart
-from sim.importers.manifests.calls import HostResolver, parse_manifest_duration
+from sim.importers.manifests.calls import HostResolver
 from sim.importers.manifests.containers import Container
-from sim.importers.manifests.nginx_syntax import Directive, expand_includes, is_nginx, parse
+from sim.importers.manifests.nginx_cache import merged_validity_directives, parse_cache
+from sim.importers.manifests.nginx_syntax import Directive, expand_includes, is_nginx, parse, parse_seconds
 
 Settings = Mapping[str, Directive]
 PASSES = ("proxy_pass", "fastcgi_pass", "uwsgi_pass", "grpc_pass")
@@ -29,7 +30,7 @@ OUTCOMES = {
     "http_429": ("shed",),
 }
 """The outcomes of an attempt for each condition of `proxy_next_upstream`."""
-NOT_READ = ("limit_req", "limit_conn", "proxy_cache", "fastcgi_cache", "uwsgi_cache", "hash", "ip_hash", "keepalive")
+NOT_READ = ("limit_req", "limit_conn", "hash", "ip_hash", "keepalive")
 """Directives that change how requests are served, and that the scenario does not get."""
 
 
@@ -44,15 +45,20 @@ def nginx_links(
     root, unread = _read_configuration(container, notes)
     upstreams = {item.arguments[0]: item for item in root.walk() if item.name == "upstream" and item.arguments}
     links: dict[str, ServiceLink] = {}
+    zones = [item for item in root.walk() if item.name.endswith("_cache_path")]
     unread += [item for item in root.walk() if item.name in NOT_READ and item.arguments != ["off"]]
     for directive, settings in sorted(_proxy_directives(root, {}), key=lambda found: not _is_root_location(found[1])):
         host = _upstream_host(directive.arguments[0], settings)
         upstream = upstreams.get(host) or Directive("upstream", [], "", [Directive("server", [host], directive.where)])
         servers = _servers(upstream, hosts, unread)
+        cache = parse_cache(directive.name.removesuffix("_pass"), settings, zones, unread)
         for callee in dict.fromkeys(servers):
             instances = hosts.parts[callee].keys.get("instances") if resolves_replicas else None
             keys = _policy(directive, settings, upstream, servers.count(callee), instances.value if instances else 1)
             link = ServiceLink(part.name, callee, f"{directive.where} {directive.name}", Basis.CONFIGURED, keys)
+            link.cache = cache
+            if (first := links.get(callee)) and (first.cache and first.cache.value) != (cache and cache.value):
+                notes.append(f"{link.why} caches {callee} differently; the settings of {first.why} were used.")
             if callee != part.name and _fact_values(links.setdefault(callee, link).keys) != _fact_values(keys):
                 notes.append(f"{link.why} has other settings for {callee}; those of {links[callee].why} were used.")
     if unread:
@@ -101,8 +107,10 @@ def _proxy_directives(block: Directive, outer: Settings) -> Iterator[tuple[Direc
             settings[item.arguments[0]] = item
         elif item.name == "http":  # Files that are included into it are mounted beside it.
             settings |= {inner.name: inner for inner in item.block if not inner.block}
+            settings |= merged_validity_directives(item)
         elif not item.block:
             settings[item.name] = item
+    settings |= merged_validity_directives(block)
     for item in block.block:
         if item.name in PASSES and item.arguments:
             yield item, settings
@@ -141,7 +149,7 @@ def _policy(directive: Directive, settings: Settings, upstream: Directive, lines
     module = directive.name.removesuffix("_pass")
     keys: Keys = {"balance": _balancing_policy(upstream, directive.where)}
     timeout = settings.get(f"{module}_read_timeout")
-    if timeout and (timeout_s := _parse_seconds("".join(timeout.arguments))):
+    if timeout and (timeout_s := parse_seconds("".join(timeout.arguments))):
         keys["timeout"] = Fact(format_duration(timeout_s), f"{timeout.where} {timeout.name}")
     else:
         keys["timeout"] = Fact("60s", "the default of nginx", Basis.ASSUMED)
@@ -161,7 +169,7 @@ def _balancing_policy(upstream: Directive, where: str) -> Fact:
     for key, _, value in (argument.partition("=") for item in upstream.block for argument in item.arguments):
         if key == "max_fails" and re.fullmatch("[0-9]{1,6}", value):
             options[key] = int(value)
-        elif key == "fail_timeout" and (pause_s := _parse_seconds(value)) is not None:
+        elif key == "fail_timeout" and (pause_s := parse_seconds(value)) is not None:
             options[key] = format_duration(pause_s)
     return Fact({name: options} if options else name, f"{upstream.where} upstream" if upstream.where else where)
 
@@ -181,10 +189,3 @@ def _retry(conditions: Directive | None, limit: Directive | None, lines: int, re
         return None
     server = "once" if lines == 1 else "any"
     return {"attempts": min(attempts, 1000), "backoff": "none", "on": outcomes, "server": server}
-
-
-def _parse_seconds(text: str) -> float | None:
-    """Return an nginx time in seconds. A bare number is seconds."""
-    if days := re.fullmatch("([0-9]{1,4})d", text):
-        return 86400.0 * int(days[1])
-    return parse_manifest_duration(f"{text}s" if text[-1:].isdigit() else text)

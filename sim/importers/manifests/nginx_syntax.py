@@ -14,7 +14,10 @@ from pathlib import Path, PurePosixPath
 from sim.core.errors import DsimError
 
 MAX_DEPTH = 50
+MAX_TIME_S = 1e9
+"""The longest time that a scenario accepts, about 32 years."""
 MAX_EXPANDED_DIRECTIVES = 500_000
+_UNITS_S = {"ms": 0.001, "": 1, "s": 1, "m": 60, "h": 3600, "d": 86400, "w": 604_800, "M": 2_592_000, "y": 31_536_000}
 _NEEDS_NO_FILE = re.compile(r"[*?[]|mime\.types|_params$|fastcgi(-php)?\.conf$|ssl")
 _TOKEN = re.compile(
     r"""(?P<space>\s+|\#[^\n]*)|(?P<mark>[{};])|"(?P<double>(?:[^"\\]|\\.)*)"|'(?P<single>(?:[^'\\]|\\.)*)'"""
@@ -41,6 +44,14 @@ class Directive:
         for directive in self.block:
             yield directive
             yield from directive.walk()
+
+
+def parse_seconds(text: str) -> float | None:
+    """Return an nginx time such as `1h30m` in seconds, or None if it is not valid. A bare number is seconds."""
+    parts = re.findall(r"([0-9]{1,9}(?:\.[0-9]+)?)(ms|[smhdwMy]?)", text)
+    if not parts or "".join(number + unit for number, unit in parts) != text.replace(" ", ""):
+        return None
+    return min(sum(float(number) * _UNITS_S[unit] for number, unit in parts), MAX_TIME_S)
 
 
 def is_nginx(text: str) -> bool:

@@ -14,6 +14,7 @@ from sim.core.words import service_name_stem
 from sim.importers.known import Basis, Fact, ServiceLink, SystemPart
 from sim.importers.manifests.calls import HostResolver, address_stem, is_queue_variable, parts_named_in
 from sim.importers.manifests.containers import Container, describe_store
+from sim.importers.manifests.store_settings import is_dynamodb
 from sim.importers.products import PRODUCTS, name_words, product_pattern
 
 ANY_DATABASE, ANY_BROKER = "database", "broker"
@@ -155,7 +156,7 @@ class StoreFinder:
 
 def address_product(part: SystemPart) -> str:
     """Return the key under `addresses` in `products.toml` for the protocol of a store, or ""."""
-    name = next(iter(part.store.value)) if part.store else part.product
+    name = next(iter(part.store.value)) if part.store and not is_dynamodb(part.product) else part.product
     return next(
         (
             product

@@ -1,4 +1,4 @@
-"""Merge the servers of one store that are declared separately: a primary and its replicas, or numbered brokers."""
+"""Merge the servers of one store that are declared separately: a primary and its replicas, or numbered servers."""
 
 from __future__ import annotations
 
@@ -10,6 +10,7 @@ from difflib import SequenceMatcher
 
 from sim.importers.known import Fact, SystemPart
 from sim.importers.manifests.containers import Container
+from sim.importers.manifests.store_settings import is_quorum_product
 from sim.systems.stores import STORES
 
 MAX_CANDIDATES = 20
@@ -25,11 +26,12 @@ def merge_store_servers(parts: MutableMapping[str, SystemPart], containers: Mapp
     """
     merged: dict[str, str] = {}
     firsts, primaries = dict[tuple[str, str], SystemPart](), defaultdict[str, list[SystemPart]](list)
-    for part in [part for part in parts.values() if part.role == "broker" and part.name in containers]:
+    for part in [part for part in parts.values() if _has_equal_servers(part) and part.name in containers]:
         first = firsts.setdefault((part.name.rstrip("-_0123456789"), containers[part.name].image), part)
         if first is not part and part.name[-1].isdigit():
             count = _instance_count(first) + _instance_count(part)
-            first.keys["instances"] = Fact(count, f"{first.origin} and the similarly named brokers")
+            noun = "brokers" if part.role == "broker" else "servers"
+            first.keys["instances"] = Fact(count, f"{first.origin} and the similarly named {noun}")
             merged[part.name] = first.name
     stores = [part for part in parts.values() if part.role == "database" and part.store and part.name in containers]
     replicas = {part.name: part for part in stores if _is_replica(part, containers[part.name])}
@@ -45,6 +47,11 @@ def merge_store_servers(parts: MutableMapping[str, SystemPart], containers: Mapp
         parts[target].also += [name, *parts[name].also]
         parts.pop(name).role = "tool"
     return merged
+
+
+def _has_equal_servers(part: SystemPart) -> bool:
+    """Return whether a part is a store whose servers have no fixed primary."""
+    return part.role == "broker" or (part.role == "database" and is_quorum_product(part.product))
 
 
 def _instance_count(part: SystemPart) -> int:

@@ -1,7 +1,7 @@
 """Normalize a span's name and attributes into a label that is the same for all trace formats.
 
-Source: OpenTelemetry's semantic conventions 1.39 for HTTP, RPC, databases and messaging, with the names that they had
-before 1.21, and OpenTracing's.
+Source: OpenTelemetry's semantic conventions 1.39 for HTTP, RPC, databases, messaging and FaaS, with the names that they
+had before 1.21, and OpenTracing's.
 """
 
 from __future__ import annotations
@@ -11,6 +11,7 @@ from collections.abc import Iterable, Mapping
 from functools import lru_cache
 from typing import Any, NamedTuple
 
+from sim.importers.products import PRODUCTS
 from sim.importers.telemetry import patterns
 from sim.importers.telemetry.redaction import is_token, without_credentials
 from sim.systems.stores import STORES, Store
@@ -26,6 +27,8 @@ KINDS: dict[Any, int] = {
 ID = "*"
 """Placeholder for a path segment that differs from request to request."""
 UNKNOWN = "unknown"
+LOCKING_READ = " for update"
+"""Suffix of the operation of a `SELECT` that waits for row locks."""
 METHODS = frozenset({"GET", "POST", "PUT", "DELETE", "PATCH", "HEAD", "OPTIONS"})
 CONNECTS = ("connect", "pg.connect", "pg-pool.connect")
 """Span names of OpenTelemetry's instrumentations for SQLAlchemy (0.66b2) and node-postgres (0.76)."""
@@ -65,6 +68,10 @@ _NAMES = {
     "operation": ("db.operation.name", "db.operation"),
     "table": ("db.collection.name", "db.sql.table", "db.mongodb.collection"),
     "statement": ("db.query.text", "db.statement", "sql.query"),
+    "consistency": tuple(PRODUCTS["attributes"]["consistency_level"]),
+    "consistent_read": ("aws.dynamodb.consistent_read",),
+    "trigger": ("faas.trigger",),
+    "cold_start": ("faas.coldstart",),
     "broker": ("messaging.system",),
     "queue": ("messaging.destination.name", "messaging.destination", "message_bus.destination", *_QUEUE_TAGS),
     "action": ("messaging.operation.type", "messaging.operation", "messaging.operation.name"),
@@ -77,7 +84,10 @@ _NAMES = {
 }
 READ_ATTRIBUTES = frozenset(name for names in _NAMES.values() for name in names)
 """Names of the span attributes that the importer reads."""
-INSTANCE = ("service.instance.id", "k8s.pod.name", "container.id", "host.name", "hostname", "client-uuid", "ip")
+INSTANCE = (
+    *("service.instance.id", "faas.instance", "k8s.pod.name", "container.id"),
+    *("host.name", "hostname", "client-uuid", "ip"),
+)
 """Resource attributes that identify the instance of a service, the best first."""
 _MEANING = {
     name: [(meaning, names.index(name)) for meaning, names in _NAMES.items() if name in names]
@@ -88,6 +98,7 @@ _VARIABLE = re.compile(
 )
 _URL = re.compile(r"(?:[a-z][a-z0-9+.-]*://([^/?#]*))?([^?#]*)", re.IGNORECASE)
 _TABLE = re.compile(r"\b(?:from|into|update)\s+[\"`]?(?:\w+[\"`]?\.[\"`]?)?([a-z_]\w*)", re.IGNORECASE)
+_LOCKING_CLAUSE = re.compile(r"\bfor\s+(?:no\s+key\s+)?update\b(?!.*\b(?:nowait|skip\s+locked)\b)", re.I | re.S)
 _THRESHOLD = re.compile(r"(?:^|,)\s*ot=(?:[^,]*;)?(?:th:([0-9a-f]{1,14})|p:([0-9]{1,2}))(?:[;,\s]|$)")
 
 
@@ -152,6 +163,11 @@ class SpanLabel(NamedTuple):
     """Distinguishes the SQL statements or routes that share an operation; 0 if there is nothing to distinguish."""
     shape_name: str
     """A few words that describe the shape, such as `count search` or `depth 2`."""
+    consistency: str = ""
+    """The consistency level of a query in lower case, as Cassandra names it. DynamoDB's consistent read is `quorum`."""
+    is_function: bool = False
+    """Whether the span is an invocation of a serverless function."""
+    is_cold_start: bool = False
 
 
 def instance_of(resource: Mapping[str, Any]) -> str:
@@ -197,7 +213,14 @@ def make_label(
         bool(fields["tail"]),
         kind == CLIENT and bool(fields["store"]) and name in CONNECTS,
         *_span_shape(fields),
+        "quorum" if _is_true(fields["consistent_read"]) else fields["consistency"].lower()[:20],
+        not is_client and bool(fields["trigger"] or _is_true(fields["cold_start"])),
+        _is_true(fields["cold_start"]),
     )
+
+
+def _is_true(value: str) -> bool:
+    return value.lower() in ("true", "1")
 
 
 def _has_failed(fields: Mapping[str, str], is_marked: bool) -> bool:
@@ -234,7 +257,8 @@ def _span_operation(name: str, fields: Mapping[str, str]) -> tuple[str, str, boo
     if fields["store"] or fields["statement"]:
         verb = fields["operation"] or next(iter(fields["statement"].split() or words), "query")
         table = fields["table"] or (found[1] if (found := _TABLE.search(fields["statement"][:2000])) else "")
-        return "", path_template(f"{verb} {table}".strip().lower(), " "), True
+        suffix = LOCKING_READ if table and _LOCKING_CLAUSE.search(fields["statement"][-2000:]) else ""
+        return "", path_template(f"{verb} {table}".strip().lower(), " ") + suffix, True
     if fields["route"].strip("/*") or fields["route"] == "/":
         return method, route_template(fields["route"]), True
     path = _URL.match(fields["url"])[2] or ("/" if fields["url"] else "")  # type: ignore[index]

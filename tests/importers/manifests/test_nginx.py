@@ -10,6 +10,7 @@ import pytest
 
 import sim
 from sim.core.errors import DsimError
+from sim.importers.fitting.description import FitOptions, describe_metrics
 from sim.importers.fitting.sources import read_sources
 
 MOUNT = 'volumes: ["./nginx.conf:/etc/nginx/nginx.conf:ro"]'
@@ -110,3 +111,37 @@ def test_a_config_map_is_read_to_its_end(tmp_path: Path) -> None:
     documents = workload.format("proxy", pod), workload.format("web", "{containers: [{image: shop/web}]}")
     (file := tmp_path / "app.yaml").write_text("\n---\n".join([*documents, config + textwrap.indent(text, "    ")]))
     assert policy(file) == {"balance": "nginx_round_robin", "timeout": "5s"}
+
+
+CACHE = "proxy_cache pages; proxy_cache_valid 404 5s; proxy_cache_valid 200 302 1m; proxy_cache_valid any 1h;"
+
+
+@pytest.mark.parametrize(
+    "location, expected",
+    [
+        (CACHE, {"ttl": "1min"}),
+        (
+            f"{CACHE} proxy_cache_lock on; proxy_cache_lock_timeout 2s;",
+            {"ttl": "1min", "single_flight": "nginx", "lock_timeout": "2s"},
+        ),
+        (
+            f"{CACHE} proxy_cache_use_stale updating http_503; proxy_cache_background_update on;",
+            {"ttl": "1min", "stale_while_revalidate": "10min", "stale_if_error": "10min"},
+        ),
+        ("proxy_cache pages; proxy_cache_valid 404 5s;", None),
+        ("proxy_cache off; proxy_cache_valid 5s;", None),
+        ("proxy_cache_valid 5s;", None),
+    ],
+)
+def test_cache_directives_become_the_keys_of_a_shared_cache(location: str, expected: Any, tmp_path: Path) -> None:
+    (link,) = read_sources([write(tmp_path, location=location)]).known[0].links
+    assert (link.cache and link.cache.value) == expected
+
+
+@pytest.mark.parametrize("is_measured", [False, True])
+def test_a_cache_is_added_with_unknown_keys_unless_the_system_was_measured(is_measured: bool, tmp_path: Path) -> None:
+    known = read_sources([write(tmp_path, location=CACHE)]).known
+    found = describe_metrics(known, FitOptions("x", has_load_tests=is_measured))
+    text = found.write("x.yaml").text
+    assert ("in: proxy-cache, ttl: 1min" in text, "traffic.users.key" in text) == (not is_measured, not is_measured)
+    assert ("write cache: {shared: {in: zone, ttl: 1min}}" in " ".join(found.notes)) == is_measured
