@@ -18,6 +18,7 @@ def prepare_for_imports() -> None:
     """
     gc.disable()
     os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")  # its idle threads spin, and runs are spread over processes
+    os.environ.setdefault("PYDANTIC_DISABLE_PLUGINS", "1")  # looking for them reads every installed package
     atexit.register(gc.freeze)
 
 

@@ -79,7 +79,7 @@ def attribute_lost_time(traced: Traced, model: Model, period_weights: np.ndarray
     for is_bad, rows in ((True, bad), (False, np.sort(slow))):
         if len(rows):
             total = np.cumsum(weight[rows])
-            chosen = np.unique(np.searchsorted(total, np.linspace(0.0, total[-1], FOLLOWED)))
+            chosen = sorted(set(np.searchsorted(total, np.linspace(0.0, total[-1], FOLLOWED)).tolist()))
             followed = [(float(at_s[row]), follower.attribute_request(row)) for row in rows[chosen].tolist()]
             blames = _merge_attributions(followed, is_bad, float(total[-1]) / len(chosen))
             found += sorted(blames, key=lambda blame: -blame.requests)[:KEPT]

@@ -59,7 +59,7 @@ def find_peak(runs: Sequence[Run], counts: Sequence[np.ndarray]) -> LoadPeak | N
         return None
     cumulative = np.append(0.0, np.cumsum(total))
     best, highest, least = None, 0.0, CLEARLY_ABOVE * cumulative[-1] / (edges_s[-1] - edges_s[0])
-    for width in np.unique(np.geomspace(1, len(total), 64).round().astype(int)):
+    for width in sorted(set(np.geomspace(1, len(total), 64).round().astype(int).tolist())):
         count, length_s = cumulative[width:] - cumulative[:-width], edges_s[width:] - edges_s[:-width]
         bounds = (count - SIGMAS * np.sqrt(count)) / np.maximum(length_s, 1e-12)
         at = int(np.argmax(bounds))

@@ -2,60 +2,44 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from typing import Annotated
+from importlib import import_module
+from typing import Annotated, Any
 
 import typer
 
 from sim.core.version import __version__
-from sim.ui.cli.advise import advise
-from sim.ui.cli.break_ import break_
-from sim.ui.cli.capacity import capacity
-from sim.ui.cli.challenge import challenge
-from sim.ui.cli.check import check
-from sim.ui.cli.compare import compare
-from sim.ui.cli.diff import diff
-from sim.ui.cli.explain import explain
-from sim.ui.cli.fit import fit
-from sim.ui.cli.lint import lint
-from sim.ui.cli.list import list_
-from sim.ui.cli.new import new
-from sim.ui.cli.play import play
-from sim.ui.cli.rank import rank
-from sim.ui.cli.report import report
-from sim.ui.cli.run import run
-from sim.ui.cli.schema import schema
-from sim.ui.cli.states import states
-from sim.ui.cli.sweep import sweep
-from sim.ui.cli.trace import trace
-from sim.ui.cli.upgrade import format_, upgrade
 
 EPILOG = "First steps: dsim run quickstart, then dsim list. For your own system: dsim fit FILES, or dsim new shop"
-COMMANDS: dict[str, Callable[..., None]] = {
-    "run": run,
-    "compare": compare,
-    "play": play,
-    "fit": fit,
-    "lint": lint,
-    "check": check,
-    "sweep": sweep,
-    "capacity": capacity,
-    "advise": advise,
-    "break": break_,
-    "rank": rank,
-    "report": report,
-    "explain": explain,
-    "diff": diff,
-    "states": states,
-    "trace": trace,
-    "list": list_,
-    "new": new,
-    "challenge": challenge,
-    "format": format_,
-    "upgrade": upgrade,
-    "schema": schema,
+COMMANDS = {
+    "run": "run.run",
+    "compare": "compare.compare",
+    "play": "play.play",
+    "fit": "fit.fit",
+    "lint": "lint.lint",
+    "check": "check.check",
+    "sweep": "sweep.sweep",
+    "capacity": "capacity.capacity",
+    "advise": "advise.advise",
+    "break": "break_.break_",
+    "rank": "rank.rank",
+    "report": "report.report",
+    "explain": "explain.explain",
+    "diff": "diff.diff",
+    "states": "states.states",
+    "trace": "trace.trace",
+    "list": "list.list_",
+    "new": "new.new",
+    "challenge": "challenge.challenge",
+    "format": "upgrade.format_",
+    "upgrade": "upgrade.upgrade",
+    "schema": "schema.schema",
 }
-"""The commands, in the order in which `--help` lists them."""
+"""The module and function of each command, in the order in which `--help` lists them."""
+
+
+def _import_command(name: str) -> Any:
+    module, function = COMMANDS[name].split(".")
+    return getattr(import_module(f"sim.ui.cli.{module}"), function)
 
 
 def _print_version(wanted: bool) -> None:
@@ -73,7 +57,7 @@ def _global_options(
 
 
 def build_app(wanted: str | None = None) -> typer.Typer:
-    """Return the Typer application. If `wanted` names a command, only that one is added, which starts faster."""
+    """Return the Typer application. If `wanted` names a command, only that one is imported, which starts faster."""
     built = typer.Typer(
         add_completion=False,
         no_args_is_help=True,
@@ -83,8 +67,14 @@ def build_app(wanted: str | None = None) -> typer.Typer:
     )
     built.callback()(_global_options)
     for name in [wanted] if wanted in COMMANDS else COMMANDS:
-        built.command(name)(COMMANDS[name])
+        built.command(name)(_import_command(name))
     return built
 
 
-app = build_app()
+def __getattr__(name: str) -> Any:
+    """Return `app`, the Typer application with all commands, or a command's function, on first use."""
+    if name == "app":
+        return globals().setdefault(name, build_app())
+    if name.removesuffix("_") in COMMANDS:
+        return _import_command(name.removesuffix("_"))
+    raise AttributeError(f"module {__name__!r} has no attribute {name!r}")

@@ -22,7 +22,6 @@ from sim.model.steps.enqueue import Enqueue
 from sim.systems.registries.form import MAX_SERVERS, RegistryScope
 from sim.systems.roles import BrokerCounter, PartitionLayout
 from sim.systems.stores.kafka import properties
-from sim.systems.stores.kafka.lowering import KafkaRules, LeaderFinder
 from sim.systems.stores.kafka.settings import ALL, DELIVERY_S, Poll, Topic
 from sim.systems.stores.store import BrokerStore
 
@@ -147,6 +146,8 @@ class Kafka(BrokerStore):
         return tuple(found)
 
     def serving(self, servers: Service) -> Service:
+        from sim.systems.stores.kafka.lowering import KafkaRules
+
         topics = {name: self._apply_topic_defaults(topic) for name, topic in self.topics.items()}
         times = self.cpu_s, self.batch_cpu_s, self.session_timeout_s, self.replica_lag_s, self.flush_s
         checks = self.retention_check_s, self.fence_check_share * self.session_timeout_s
@@ -165,6 +166,8 @@ class Kafka(BrokerStore):
                     yield f"{service.name} has assignor: consumer, which needs Kafka 4.0; write {self.kind}@4.0"
 
     def start(self, cluster: Cluster) -> None:
+        from sim.systems.stores.kafka.lowering import LeaderFinder
+
         cluster.components[self.name] = LeaderFinder(cluster, self.name)
 
     @classmethod
