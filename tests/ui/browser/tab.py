@@ -16,7 +16,8 @@ from typing import TYPE_CHECKING
 if TYPE_CHECKING:
     from playwright.sync_api import Page
 
-NAMES = ("chromium", "chromium-browser", "google-chrome", "google-chrome-stable")
+NAMES = ("chromium-headless-shell", "chromium", "chromium-browser", "google-chrome", "google-chrome-stable")
+"""The headless shell is preferred: it has the same engine, but no user interface to start and draw."""
 QUIET = ("--disable-quic", "--no-first-run", "--disable-background-networking", "--disable-component-update")
 PATIENCE_S = 180
 """For a kernel that has to be compiled first."""
@@ -45,17 +46,24 @@ def played(file: str | Path, *options: str) -> Iterator[str]:
 
 @contextmanager
 def opened(
-    address: str, size: tuple[int, int] = (1280, 800), *, dark: bool = False
+    address: str, size: tuple[int, int] = (1280, 800), *, dark: bool = False, motion: bool = True
 ) -> Iterator[tuple[Page, list[str]]]:
     """The tab, and everything that went wrong so far in it and in further tabs of `tab.context`: errors and warnings of
-    the console, and requests to other places. If there is any in the end, the test fails."""
+    the console, and requests to other places. If there is any in the end, the test fails.
+
+    Without `motion`, the page does not replay its run over and over, which keeps a core busy.
+    """
     from playwright.sync_api import sync_playwright
 
     wrong: list[str] = []
     with sync_playwright() as playwright:
         browser = playwright.chromium.launch(executable_path=chromium(), args=list(QUIET))
         scheme = "dark" if dark else "light"
-        tabs = browser.new_context(viewport={"width": size[0], "height": size[1]}, color_scheme=scheme)
+        tabs = browser.new_context(
+            viewport={"width": size[0], "height": size[1]},
+            color_scheme=scheme,
+            reduced_motion="no-preference" if motion else "reduce",
+        )
         tabs.on("console", lambda said: wrong.append(said.text) if said.type in ("error", "warning") else None)
         tabs.on("weberror", lambda error: wrong.append(str(error.error)))
         own = ("/".join(address.split("/")[:4]), "data:", "blob:", "file:")
@@ -88,7 +96,7 @@ def wait_until(tab: Page, true: str) -> None:
     deadline = time.monotonic() + PATIENCE_S
     while not tab.evaluate(f"() => {{ try {{ return Boolean({true}) }} catch {{ return false }} }}"):
         assert time.monotonic() < deadline, f"never true: {true}"
-        tab.wait_for_timeout(50)
+        time.sleep(0.1)
 
 
 def wait_for_runs(tab: Page, runs: int) -> None:

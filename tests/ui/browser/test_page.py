@@ -86,10 +86,10 @@ def test_the_page_is_accessible(address: str) -> None:
 
     def check_both_schemes(tab: Page) -> None:
         for scheme in ("light", "dark"):
-            tab.emulate_media(color_scheme=scheme, reduced_motion="reduce")
+            tab.emulate_media(color_scheme=scheme)
             check_access(tab)
 
-    with opened(address, (1024, 768)) as (tab, wrong):
+    with opened(address, (1024, 768), motion=False) as (tab, wrong):
         tab.wait_for_selector("dialog[open]")
         check_both_schemes(tab)
         tab.keyboard.press("Escape")
@@ -119,7 +119,7 @@ def test_a_report_opens_from_the_disk(tmp_path: Path) -> None:
     subprocess.run(
         [sys.executable, "-m", "sim", "report", "quickstart", *over, *short], check=True, capture_output=True
     )
-    with opened(report.as_uri()) as (tab, wrong):
+    with opened(report.as_uri(), motion=False) as (tab, wrong):
         wait_for_runs(tab, 3)
         at_first = share(tab)
         tab.locator("#knobs input[type=range]").first.focus()

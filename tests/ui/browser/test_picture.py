@@ -72,7 +72,7 @@ def file(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 @pytest.fixture(scope="module")
 def browser(file: Path) -> Iterator[tuple[Page, list[str]]]:
-    with played(file) as address, opened(f"{address}#answer", PROJECTOR) as found:
+    with played(file) as address, opened(f"{address}#answer", PROJECTOR, motion=False) as found:
         yield found
 
 

@@ -46,17 +46,16 @@ def address(file: Path) -> Iterator[str]:
 
 @pytest.fixture(scope="module")
 def browser_tab(address: str) -> Iterator[tuple[Page, list[str]]]:
-    with opened(address, (1280, 720)) as found:
+    with opened(address, (1280, 720), motion=False) as found:
         yield found
 
 
 @pytest.fixture
 def tab(browser_tab: tuple[Page, list[str]], address: str) -> Iterator[Page]:
-    """A new one, in a browser that has kept nothing. Without motion, which only takes time."""
+    """A new one, in a browser that has kept nothing."""
     first, wrong = browser_tab
     first.evaluate("localStorage.clear()")
     new = first.context.new_page()
-    new.emulate_media(reduced_motion="reduce")
     new.goto(f"{address}#answer")
     wait_for_runs(new, 3)
     yield new
@@ -171,7 +170,7 @@ def test_a_link_opens_in_a_dsim_with_another_file_and_in_a_report(tab: Page, fil
     check_access(tab)
 
     with played(link) as elsewhere:
-        with_link = tab.context.browser.new_page()
+        with_link = tab.context.browser.new_page(reduced_motion="reduce")
         with_link.goto(f"{elsewhere}#{link.partition('#')[2]}")
         wait_until(with_link, "window.page?.state?.set['run.load'] === '50%'")
         wait_for_runs(with_link, 3)
