@@ -7,7 +7,6 @@ from typing import Annotated
 
 import typer
 
-from sim.core.startup import enable_garbage_collector
 from sim.ui.cli import options
 from sim.ui.cli.errors import ExitStatus, exit_status
 from sim.ui.cli.output import print_answer, print_json
@@ -45,28 +44,22 @@ def advise(
     """
     with exit_status() as stage:
         from sim.answer.decisions.advise import find_cheapest_design
-        from sim.experiment.cluster import dask_executor
         from sim.experiment.folder import check_file_writable
-        from sim.ui.cli.progress import status_line
+        from sim.ui.cli.progress import search_arguments
         from sim.ui.report.decisions import advice_document, advice_grid
 
         if out is not None:
             check_file_writable(out)
         options.check_plot_file(plot)
         scenario = given.load_scenario(file)
-        enable_garbage_collector()
-        with (
-            dask_executor(given.cluster) as executor,
-            status_line(given.quiet, stage.mark_simulation_started) as show_status,
-        ):
+        with search_arguments(given, stage) as search:
             advice = find_cheapest_design(
                 scenario,
                 claim,
                 vary or (),
                 variant=variant,
                 budget=budget,
-                executor=executor,
-                progress=show_status,
+                **search,
                 **given.run_arguments,
             )
         if as_json:

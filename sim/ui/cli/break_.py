@@ -7,7 +7,6 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from sim.core.startup import enable_garbage_collector
 from sim.ui.cli import options
 from sim.ui.cli.errors import ExitStatus, exit_status
 from sim.ui.cli.output import print_answer, print_json
@@ -39,26 +38,20 @@ def break_(
     """
     with exit_status() as stage:
         from sim.answer.decisions.fault_search import find_breaking_points
-        from sim.experiment.cluster import dask_executor
         from sim.experiment.folder import check_output_folder_free
-        from sim.ui.cli.progress import status_line
+        from sim.ui.cli.progress import search_arguments
 
         if out is not None:
             check_output_folder_free(out)
         options.check_plot_file(plot)
         scenario = given.load_scenario(file)
-        enable_garbage_collector()
-        with (
-            dask_executor(given.cluster) as executor,
-            status_line(given.quiet, stage.mark_simulation_started) as show_status,
-        ):
+        with search_arguments(given, stage) as search:
             found = find_breaking_points(
                 scenario,
                 claim,
                 variant=variant,
                 budget=budget,
-                executor=executor,
-                progress=show_status,
+                **search,
                 **given.run_arguments,
             )
         saved = found.save(out) if out is not None and found.findings and not found.is_interrupted else []

@@ -2,15 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from contextlib import AbstractContextManager
 from typing import Annotated
 
 import typer
 
-from sim.core.startup import enable_garbage_collector
 from sim.ui.cli import options
-from sim.ui.cli.errors import CommandStage, ExitStatus, exit_status
+from sim.ui.cli.errors import ExitStatus, exit_status
 from sim.ui.cli.output import print_json, print_rich
 
 
@@ -41,14 +38,13 @@ def lint(
     with exit_status() as stage:
         from sim.answer.linting.budget import read_budget
         from sim.answer.linting.lint import lint_scenario
-        from sim.experiment.cluster import dask_executor
+        from sim.ui.cli.progress import search_arguments
         from sim.ui.report.lint import lint_document, print_lint
 
         options.check_output_format(as_json, as_markdown)
         budget_s, work = read_budget(budget)
         scenario = given.load_scenario(file)
-        enable_garbage_collector()
-        with dask_executor(given.cluster) as executor, _progress_line(stage, given.quiet) as show_status:
+        with search_arguments(given, stage) as search:
             found = lint_scenario(
                 scenario,
                 variant=variant,
@@ -57,9 +53,8 @@ def lint(
                 work=work,
                 seed=given.seed,
                 workers=given.workers,
-                executor=executor,
-                progress=show_status,
                 file=str(file),
+                **search,
             )
         if as_json:
             print_json(lint_document(found))
@@ -71,9 +66,3 @@ def lint(
             print_rich(lambda console: print_lint(found, console, full))
         if found.findings or found.not_tried:
             raise typer.Exit(ExitStatus.VIOLATED if found.findings else ExitStatus.UNDECIDED)
-
-
-def _progress_line(stage: CommandStage, quiet: bool) -> AbstractContextManager[Callable[[str], None]]:
-    from sim.ui.cli.progress import status_line
-
-    return status_line(quiet, stage.mark_simulation_started)

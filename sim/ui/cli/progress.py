@@ -7,18 +7,23 @@ import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from types import TracebackType
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, TypedDict
 
 from rich.console import Console
 from rich.text import Text
 
+from sim.core.startup import enable_garbage_collector
 from sim.ui.cli.interrupt import InterruptGuard
 from sim.ui.cli.output import escape_control_characters
 
 if TYPE_CHECKING:
+    from concurrent.futures import Executor
+
     from rich.progress import Progress as Bar
 
     from sim.experiment import Progress
+    from sim.ui.cli.errors import CommandStage
+    from sim.ui.cli.options import RunOptions
 
 SHOWN_AFTER_S = 1.0
 
@@ -85,6 +90,23 @@ def _event_rate_text(events: int, seconds: float) -> str:
         return ""
     pace = events / seconds
     return f"{pace / 1e6:.1f} M events/s" if pace >= 1e5 else f"{pace:,.0f} events/s"
+
+
+class SearchArguments(TypedDict):
+    """The keyword arguments that tell a search where to run and how to report its progress."""
+
+    executor: Executor | None
+    progress: Callable[[str], None]
+
+
+@contextmanager
+def search_arguments(given: RunOptions, stage: CommandStage) -> Iterator[SearchArguments]:
+    """Prepare the process for a search: connect to the cluster, if one is given, and show a status line."""
+    from sim.experiment.cluster import dask_executor
+
+    enable_garbage_collector()
+    with dask_executor(given.cluster) as executor, status_line(given.quiet, stage.mark_simulation_started) as progress:
+        yield {"executor": executor, "progress": progress}
 
 
 @contextmanager

@@ -6,7 +6,6 @@ from typing import Annotated
 
 import typer
 
-from sim.core.startup import enable_garbage_collector
 from sim.ui.cli import options
 from sim.ui.cli.errors import exit_status
 from sim.ui.cli.output import print_answer, print_json
@@ -30,17 +29,12 @@ def rank(
     """
     with exit_status() as stage:
         from sim.answer.decisions.rank import rank_numbers
-        from sim.experiment.cluster import dask_executor
-        from sim.ui.cli.progress import status_line
+        from sim.ui.cli.progress import search_arguments
         from sim.ui.report.decisions import ranking_document, ranking_grids
 
         options.check_plot_file(plot)
         scenario = given.load_scenario(file)
-        enable_garbage_collector()
-        with (
-            dask_executor(given.cluster) as executor,
-            status_line(given.quiet, stage.mark_simulation_started) as show_status,
-        ):
+        with search_arguments(given, stage) as search:
             ranking = rank_numbers(
                 scenario,
                 metric,
@@ -48,8 +42,7 @@ def rank(
                 budget=budget,
                 seed=given.seed,
                 workers=given.workers,
-                executor=executor,
-                progress=show_status,
+                **search,
             )
         if as_json:
             print_json(ranking_document(ranking))
