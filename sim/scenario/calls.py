@@ -1,106 +1,26 @@
-"""Resolve calls: references to endpoints, call policies by precedence, and the steps of a service."""
+"""Resolve the policy of each call from the layers that apply to it, by precedence."""
 
 from __future__ import annotations
 
-import sys
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
-from sim.core.plugins import PLUGIN_OPTION, loaded_plugins
 from sim.core.words import listed
 from sim.model import BalancerChoice, CallPolicy, HealthCheck, Ideal, Mirror, PluginChoice, Service, Source, Transport
 from sim.model.balancing import POLICIES
-from sim.model.cache_protection import CacheProtection
-from sim.model.forms import STEP_FORMS, CallPolicyForm, MistakeError, MistakesError, StepForm, merge_policies
-from sim.model.forms.base import InputProblem, Location, suggestion, unknown
-from sim.model.forms.policy import DEFAULT_BALANCE, IgnoredPolicyKey
-from sim.model.steps.cached import Cached
-from sim.model.steps.call import Call
-from sim.model.steps.protected_cache import ProtectedCached
-from sim.model.steps.step import EndpointName, Step, calls_in
-from sim.scenario.channels import ChannelResolver
+from sim.model.forms import CallPolicyForm, MistakesError, merge_policies
+from sim.model.forms.base import Location
+from sim.model.forms.policy import DEFAULT_BALANCE
+from sim.model.forms.policy_merging import IgnoredPolicyKey
+from sim.model.steps.step import EndpointName, calls_in
+from sim.scenario.endpoints import EndpointDirectory
 from sim.scenario.findings import Findings
-from sim.scenario.scales import scaled_steps
-from sim.scenario.services import EVERY_CALLEE, INLINE, EndpointParts, ServiceForm
-from sim.systems.base import System
-from sim.systems.stores import BrokerStore, CacheStore, usual
+from sim.scenario.services import EVERY_CALLEE, ServiceForm
+from sim.systems.stores import CacheStore, usual
 
-MAIN = "main"
 SERVER_SELECTION_KEYS = ("balance", "balance_by", "locality", "subset", "stick", "transport")
 """Call-policy keys that select the server of a call and the transport to it."""
-
-
-class EndpointDirectory:
-    """Resolves references to the endpoints of services and stores."""
-
-    def __init__(
-        self,
-        services: Mapping[str, ServiceForm],
-        answering: Mapping[str, tuple[tuple[str, ...], int]],
-        findings: Findings,
-        brokers: Mapping[str, System] | None = None,
-    ) -> None:
-        """Index the endpoints.
-
-        `answering` has the endpoint names and the instance count of each built-in service, such as a store. The
-        endpoints of `brokers` are queues.
-        """
-        self.brokers = brokers or {}
-        self.findings = findings
-        self._endpoints = {name: dict.fromkeys(names, EndpointParts(())) for name, (names, _) in answering.items()}
-        self._endpoints |= {name: declared_endpoints(form) for name, form in services.items()}
-        self.running = {name: count for name, (_, count) in answering.items()}
-        """The initial number of instances of each service."""
-        self.sets = {name: [count] for name, count in self.running.items()}
-        """The maximum number of instances of each service, per version in a rollout: old version, canaries, new
-        version."""
-        self.running |= {name: form.initial_instances for name, form in services.items()}
-        self.sets |= {name: [form.instance_bounds[1]] for name, form in services.items()}
-
-    def endpoints(self, service: str) -> Mapping[str, EndpointParts]:
-        return self._endpoints[service]
-
-    def resolve_endpoint(self, reference: str) -> tuple[str, str]:
-        """Resolve `service.endpoint`, or `service` with its only or its `main` endpoint, to (service, endpoint).
-
-        Raises: MistakesError, which is empty if the target is in a part of the file that could not be read.
-        """
-        service, _, endpoint = reference.partition(".")
-        self.check_service(service)
-        endpoints = self._endpoints[service]
-        if not endpoint:
-            if len(endpoints) != 1 and MAIN not in endpoints:
-                choices = listed([f"{service}.{name}" for name in endpoints], "or")
-                self._raise_problem(f"got {service}, which has several endpoints; must be {choices}", service)
-            return service, next(iter(endpoints)) if len(endpoints) == 1 else MAIN
-        if endpoint not in endpoints:
-            names = [f"{service}.{name}" for name in endpoints]
-            near = suggestion(endpoint, endpoints).replace("did you mean ", f"did you mean {service}.")
-            text = f"got the unknown endpoint {reference}; must be {listed(names, 'or')}{near}"
-            self._raise_problem(text, service, "endpoints", endpoint)
-        return service, endpoint
-
-    def resolve_queue(self, reference: str) -> tuple[str, str]:
-        """Resolve `broker.queue` to (broker, queue). Raises as `find` does, and MistakeError if it is not a queue."""
-        for broker in sorted(self.brokers):
-            if reference in self._endpoints[broker]:
-                raise MistakeError(f"got {reference}, without its broker; write {broker}.{reference}")
-        service, endpoint = self.resolve_endpoint(reference)
-        if service not in self.brokers:
-            broker = f"stores: {{jobs: {usual(BrokerStore).example}}}"
-            raise MistakeError(f"got {reference}, which is not a queue; write e.g. {broker}, and here jobs.mail")
-        return service, endpoint
-
-    def check_service(self, service: str) -> None:
-        """Raise MistakesError if there is no such service."""
-        if service not in self._endpoints:
-            names = {*self._endpoints, *self.findings.unreadable_entries("services")}
-            self._raise_problem(unknown("service", service, names), service)
-
-    def _raise_problem(self, text: str, *place: str) -> None:
-        judged = self.findings.can_judge(("services", *place), ("stores", place[0]))
-        raise MistakesError([InputProblem((), text)] if judged else [])
 
 
 class CallPolicyResolver:
@@ -226,7 +146,7 @@ class CallPolicyResolver:
                     _last_layer_with("cache", layers), "cache", "a published message has no response to cache"
                 )
             )
-            policy = replace(policy, filters=_without_cache(policy.filters))
+            policy = replace(policy, filters=without_cache(policy.filters))
         if service in self.balances:
             if any("balance" in layer.model_fields_set for layer in layers):
                 lost.append(
@@ -321,148 +241,13 @@ def _per_instance_params(balance: BalancerChoice) -> dict[str, tuple[Any, ...]]:
     return {name: value for name, value in given.items() if isinstance(value, tuple)}
 
 
-class CallerScope:
-    """The context in which the steps of one service are resolved (`sim.model.forms.StepScope`)."""
-
-    def __init__(
-        self,
-        name: str,
-        caller: ServiceForm,
-        callees: EndpointDirectory,
-        policies: CallPolicyResolver,
-        stores: Sequence[str],
-        findings: Findings,
-        databases: Sequence[str] = (),
-    ) -> None:
-        self.name = name
-        self._databases = databases
-        self._open_transactions: list[str] = []
-        self.caller = caller
-        self.channels = ChannelResolver(name, caller, self, findings)
-        self.stores = stores
-        self.callees = callees
-        self.policies = policies
-        self.findings = findings
-        self._check_calls()
-
-    def steps(self, forms: Sequence[StepForm]) -> tuple[Any, ...]:
-        result: list[Step] = []
-        for form in forms:
-            try:
-                result += scaled_steps(self._wrap_with_shared_cache(form.resolve(self)), self.caller)
-            except (MistakeError, MistakesError) as error:
-                self.findings.add_error(form, error)
-        return tuple(result)
-
-    def _wrap_with_shared_cache(self, step: Step) -> Step:
-        """Wrap a call whose policy has a shared cache, so that it reads the cache first. Raises: MistakeError."""
-        stores = [store for call in step.calls_made() for store in shared_caches(call.policy)]
-        if not set(stores) & set(self.policies.caches):
-            return step
-        if not isinstance(step, Call):
-            raise MistakeError(
-                "makes calls with a shared cache, which only a call step can use; write cache: none there"
-            )
-        store, params = stores[0], step.policy.filters["cache"][0].params
-        ask, keep = (
-            Call(store, operation, self._policy_without_cache(store, operation), True) for operation in ("get", "set")
-        )
-        policy = replace(step.policy, filters=_without_cache(step.policy.filters))
-        parts = ask, replace(step, policy=policy), keep, params["ttl"] or None
-        protection = CacheProtection.from_parameters(params)
-        return Cached(*parts) if protection is None else ProtectedCached(*parts, protection)
-
-    def _policy_without_cache(self, store: str, endpoint: str) -> CallPolicy:
-        policy = self.policy(store, endpoint, CallPolicyForm())
-        return replace(policy, filters=_without_cache(policy.filters))
-
-    def callee(self, reference: str) -> tuple[str, str]:
-        return self.callees.resolve_endpoint(reference)
-
-    def queue(self, reference: str) -> tuple[str, str]:
-        return self.callees.resolve_queue(reference)
-
-    def channel(self, name: str) -> tuple[str, str, tuple[Any, ...]]:
-        outer, self._open_transactions = self._open_transactions, []  # a channel's workers are outside transactions
-        try:
-            return self.channels.resolve_channel(name)
-        finally:
-            self._open_transactions = outer
-
-    def policy(self, service: str, endpoint: str, inline: CallPolicyForm) -> CallPolicy:
-        policy = self.policies.for_call(self.name, self.caller, service, endpoint, inline)
-        if service in self._open_transactions and endpoint != "read_stale":
-            return replace(policy, transport=Ideal(), by_connection=False, in_transaction=True)
-        return policy
-
-    def has_transactions(self, store: str) -> bool:
-        return store in self._databases
-
-    def transaction_steps(self, store: str, forms: Sequence[StepForm]) -> tuple[tuple[Any, ...], bool]:
-        self._open_transactions.append(store)
-        steps = self.steps(forms)
-        self._open_transactions.pop()
-        return steps, store in self._open_transactions
-
-    def check_store(self, store: str) -> None:
-        if store in self._databases:
-            text = f"got {store}, a database, whose locks end with their transactions"
-            raise MistakeError(f"{text}; write e.g. stores: {{locks: etcd}}, and use that")
-        if store not in self.stores and (store in self.policies.caches or store in self.callees.brokers):
-            raise MistakeError(
-                f"got {store}, which does not support locks; write e.g. stores: {{locks: etcd}}, and use that"
-            )
-        if store not in self.stores:
-            names = {*self.stores, *self.findings.unreadable_entries("stores")}
-            advice = f"add stores: {{{store}: etcd}}"
-            can_judge = self.findings.can_judge(("stores", store), ("registry",))
-            raise MistakesError([InputProblem((), unknown("store", store, names, advice))] if can_judge else [])
-
-    def check_function(self, function: str) -> None:
-        module_name, _, name = function.partition(":")
-        plugins = {plugin.path.stem for plugin in loaded_plugins()}
-        if module_name not in plugins:
-            have = f"; loaded: {listed(sorted(plugins))}" if plugins else ""
-            raise MistakeError(
-                f"got {function}, but no plugin {module_name} is loaded{have}; add {PLUGIN_OPTION} {module_name}.py"
-            )
-        functions = [key for key, value in vars(sys.modules[module_name]).items() if callable(value)]
-        if name not in functions:
-            hint = suggestion(name, functions)
-            raise MistakeError(
-                f"got {function}, but {module_name}.py has no function {name}{hint or '; define it there'}"
-            )
-
-    def _check_calls(self) -> None:
-        """Check that every key of `calls:` names a service or an endpoint."""
-        for reference in self.caller.calls:
-            if reference == EVERY_CALLEE:
-                continue
-            try:
-                if "." in reference:
-                    self.callees.resolve_endpoint(reference)
-                else:
-                    self.callees.check_service(reference)
-            except MistakesError as error:
-                self.findings.add_error(self.caller, error, "calls", reference)
-
-
-def declared_endpoints(form: ServiceForm) -> dict[str, EndpointParts]:
-    """Return the endpoints of a service, whether written as `endpoints`, as `steps`, or inline."""
-    if form.endpoints is not None:
-        return dict(form.endpoints)
-    if form.steps is not None:
-        return {MAIN: EndpointParts(form.steps)}
-    inline = [(key, getattr(form, key)) for key in INLINE if getattr(form, key) is not None]
-    return {MAIN: EndpointParts(tuple(STEP_FORMS[key].model_construct(**{key: value}) for key, value in inline))}
-
-
 def shared_caches(policy: CallPolicy) -> list[str]:
     """Return the stores that a policy uses as shared caches."""
     return [use.params["in"] for use in policy.filters.get("cache", ()) if use.name == "shared"]
 
 
-def _without_cache(filters: Mapping[str, tuple[PluginChoice, ...]]) -> dict[str, tuple[PluginChoice, ...]]:
+def without_cache(filters: Mapping[str, tuple[PluginChoice, ...]]) -> dict[str, tuple[PluginChoice, ...]]:
+    """Return the filters of a call policy without its caches."""
     return {stage: uses for stage, uses in filters.items() if stage != "cache"}
 
 

@@ -9,7 +9,7 @@ from sim.model import Service
 from sim.model.forms import MistakeError, MistakesError
 from sim.model.steps.leads import Leads
 from sim.model.steps.lock import Lock, lock_steps_in
-from sim.scenario.calls import CallerScope
+from sim.scenario.caller_scope import CallerScope
 from sim.scenario.document import ScenarioForm
 from sim.scenario.findings import Findings
 from sim.systems.registries.election import Election

@@ -14,8 +14,8 @@ from sim.model.messaging import BrokerRules, Consume, Consuming, Consumption
 from sim.model.steps.call import Call
 from sim.model.steps.enqueue import Enqueue
 from sim.model.steps.step import calls_in
-from sim.scenario.calls import MAIN, EndpointDirectory
 from sim.scenario.document import ScenarioForm
+from sim.scenario.endpoints import MAIN, EndpointDirectory
 from sim.scenario.findings import Findings
 from sim.scenario.services import ServiceForm
 from sim.systems.base import System

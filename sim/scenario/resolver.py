@@ -14,11 +14,13 @@ from sim.model.forms import MistakeError, MistakesError, shares
 from sim.model.limits import bounded
 from sim.model.steps.step import max_loop_depth
 from sim.scenario.billing import check_prices, with_billing
-from sim.scenario.calls import CallerScope, CallPolicyResolver, EndpointDirectory, shared_caches
+from sim.scenario.caller_scope import CallerScope
+from sim.scenario.calls import CallPolicyResolver, shared_caches
 from sim.scenario.channels import channel_programs, report_deadlock
 from sim.scenario.cycles import unconditional_call_cycles
 from sim.scenario.document import ScenarioForm
 from sim.scenario.elections import leadership_steps, resolve_elections
+from sim.scenario.endpoints import EndpointDirectory
 from sim.scenario.faults import fault_targets, resolve_faults
 from sim.scenario.findings import Findings
 from sim.scenario.localities import check_localities

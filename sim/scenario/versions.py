@@ -13,8 +13,8 @@ from sim.model.forms import MistakeError, MistakesError, unknown
 from sim.model.forms.base import validate_form
 from sim.model.limits import bounded
 from sim.model.steps.step import calls_in
-from sim.scenario.calls import EndpointDirectory, declared_endpoints
 from sim.scenario.document import ScenarioForm
+from sim.scenario.endpoints import EndpointDirectory, declared_endpoints
 from sim.scenario.findings import Findings
 from sim.scenario.kinds import service_node
 from sim.scenario.patch import PatchProblems, apply_merge_patch

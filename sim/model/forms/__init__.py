@@ -6,7 +6,8 @@ from sim.model.forms.base import Form, MistakeError, MistakesError, inside, mist
 from sim.model.forms.declared import ArrivalsField, DistributionField, KeysField
 from sim.model.forms.fields import Reference
 from sim.model.forms.names import Names
-from sim.model.forms.policy import CallPolicyForm, merge_policies
+from sim.model.forms.policy import CallPolicyForm
+from sim.model.forms.policy_merging import merge_policies
 from sim.model.forms.steps import STEP_FORMS, Branches, StepForm, Steps, StepScope
 from sim.model.forms.weights import WeightField, shares
 
