@@ -134,14 +134,18 @@ def lost_commits(model: Model, run: Run) -> Iterator[str]:
 
 
 def stale_quorum_reads(model: Model, run: Run) -> Iterator[str]:
-    """Yield a problem for each Cassandra store that returned a stale read although its quorums overlap."""
+    """Yield a problem for each Cassandra store that returned a stale read although its quorums overlap.
+
+    A cache in front of the store may still return stale values.
+    """
     overlapping = {
         store.name
         for store in model.components
         if isinstance(store, Cassandra) and (store.read_consistency, store.write_consistency) in OVERLAPPING_LEVELS
     }
     for line in run.logged(STALE_READS):
-        if line.component in overlapping and (stale := ReadCounts.from_json(line.detail).stale):
+        counts = ReadCounts.from_json(line.detail)
+        if line.component in overlapping and (stale := counts.stale - counts.stale_cache_hits):
             yield f"stale: {stale} reads of {line.component}, although R + W > N"
 
 
