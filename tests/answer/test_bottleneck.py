@@ -41,6 +41,20 @@ def test_a_hot_partition_saturates_its_consumer() -> None:
     assert saturation_per_s(results) == pytest.approx(50 / 0.7725, rel=0.02)
 
 
+def test_the_turns_of_a_sticky_partitioner_are_not_taken_for_skew() -> None:
+    """In a short run some partitions get more turns than others, but 24 consumers finish 50 messages a second each."""
+    text = """
+run: {duration: 10s, warmup: 2s, replications: 2}
+stores: {log: {kafka: {topics: {events: {partitions: 48, partitioner: sticky}}}}}
+services:
+  web: {steps: [{publish: log.events}]}
+  worker: {io: 20ms, consume: {log.events: {consumers: 24}}}
+traffic: {users: {to: web, arrivals: poisson(100/s)}}
+"""
+    results = sim.run(sim.load_text(text, "s.yaml"), workers=1)
+    assert saturation_per_s(results) == pytest.approx(24 * 50, rel=0.05)
+
+
 def test_explain_says_that_it_does_not_count_the_hot_partition() -> None:
     explained = sim.explain(sim.load(CASES / "bottleneck-hot-kafka-partition.yaml"))
     assert "one key has 74 % of a source's requests" in str(explained)

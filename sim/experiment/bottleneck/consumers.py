@@ -57,13 +57,16 @@ def _partitioned_station(
     counts = [scope.attempts for scope in scopes]
     partitions, messages = counts[0]["partitions"], sum(count["partition_messages"] for count in counts)
     hottest = sum(count["hottest_partition_messages"] for count in counts) / messages
+    is_keyed = "sticky_partitioner" not in counts[0]
+    if not is_keyed:  # the partitions take turns, so the differences within a short run even out
+        hottest = 1.0 / partitions
     most = min(sum(service.consumes[queue] * service.max_running_instances for service in readers), partitions)
     running = min(sum(service.consumes[queue] * running_instances(runs, service) for service in readers), partitions)
     share = _expected_share(hottest, partitions, most)
     if any(service.is_elastic for service in readers):
         now = _expected_share(hottest, partitions, max(running, 1.0))
     else:
-        if all(count["active_consumers"] == most for count in counts):
+        if is_keyed and all(count["active_consumers"] == most for count in counts):
             share = sum(count["busiest_consumer_messages"] for count in counts) / messages
         balanced = math.ceil(partitions / most) / partitions
         now = share = balanced if share < balanced * (1.0 + 3.0 / math.sqrt(balanced * messages / len(runs))) else share

@@ -119,6 +119,8 @@ class KafkaRules(BrokerRules):
         for cursor, count in zip(cursors, messages, strict=True):
             if cursor["owner"] != NONE:
                 by_consumer[int(cursor["owner"])] += count
+        if own.topic[group["topic"]]["sticky"]:
+            counted["sticky_partitioner"] = 1
         return counted | {
             "partitions": len(messages),
             "partition_messages": sum(messages),
