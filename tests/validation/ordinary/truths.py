@@ -20,6 +20,7 @@ from rich.console import Console
 
 import sim
 from sim.answer import Answer, answer
+from sim.answer.trends import find_backlog_growth
 from sim.core.errors import ScenarioErrors
 from sim.core.names import BacklogName
 from sim.engine import Run, Simulation
@@ -163,6 +164,8 @@ def _saturation(text: str, scenario: Scenario, found: Answer) -> Iterator[str]:
     explained, station = sim.explain(scenario), found.bottleneck
     if any(word in text for word in NOT_COUNTED) or explained.is_steered:
         return
+    if "lambda" in text and station is not None and "busiest instance" in station.sentence:
+        return  # `explain` spreads the work over all nodes, but a function's few warm instances take most of it
     if station is not None and station.busy >= LEAST_BUSY and not station.in_calls:
         explained_per_s = sum(source.saturation_per_s for source in explained.sources)
         if not 1 / ALIKE < station.full_at_per_s / explained_per_s < ALIKE:
@@ -170,11 +173,11 @@ def _saturation(text: str, scenario: Scenario, found: Answer) -> Iterator[str]:
 
 
 def _faults(text: str, results: Results) -> Iterator[str]:
-    """A fault does not help."""
+    """A fault does not help, unless the system is overloaded without it: then it may clear the backlog."""
     if without := {section: "null" for section in ("failures", "chaos") if f"{section}:" in text}:
         calm = sim.run(load_text(text, "system.yaml", without), workers=1, replications=1)
         struck, well = (pooled_availability(compared.runs[:1]) for compared in (results, calm))
-        if struck > well + CHANCE:
+        if struck > well + CHANCE and find_backlog_growth(calm, "baseline") is None:
             yield f"availability {struck:.4f} with faults, {well:.4f} without"
 
 
