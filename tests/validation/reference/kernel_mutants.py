@@ -136,21 +136,24 @@ def planted(mutant: Mutant) -> Iterator[None]:
             setattr(place, name, staticmethod(right) if is_hook else right)
             hooked._address_cache.pop(place, None)
         return
-    own = [module for path, module in list(sys.modules.items()) if path.partition(".")[0] in ("sim", "tests")]
-    known = [(m, n) for m in dict.fromkeys(own) for n, v in list(vars(m).items()) if v is right]
     kinds = [kind for kind in vars(home).values() if isinstance(kind, type) and issubclass(kind, hooked.HookPlugin)]
     hooks = [(kind, hook) for kind in kinds for hook in kind.hooks if getattr(kind, hook, None) is right]
-    for module, name in known:
-        setattr(module, name, wrong)
+    _rebind_in_all_modules(right, wrong)
     for kind, hook in hooks:
         setattr(kind, hook, staticmethod(wrong))
     try:
         yield
     finally:
-        for module, name in known:
-            setattr(module, name, right)
+        _rebind_in_all_modules(wrong, right)  # also in the modules that were imported meanwhile
         for kind, hook in hooks:
             setattr(kind, hook, staticmethod(right))
+
+
+def _rebind_in_all_modules(old: object, new: object) -> None:
+    for path, module in list(sys.modules.items()):
+        if path.partition(".")[0] in ("sim", "tests"):
+            for name in [name for name, value in vars(module).items() if value is old]:
+                setattr(module, name, new)
 
 
 def first_seed_that_tells(mutant: Mutant) -> str | None:
