@@ -6,6 +6,7 @@ import ast
 import re
 from pathlib import Path
 
+from sim.ui.cli.commands import COMMANDS
 from tests.tidy.sources import imports_of, modules, name_of, nodes_of, project_files, python_files, tree_of
 
 BANNED = {
@@ -108,6 +109,7 @@ def test_no_module_is_dead() -> None:
     used |= {name.rpartition(".")[0] for name in used}
     whole = {name for name, path in modules().items() if "import_all_modules(__name__)" in path.read_text()}
     used |= {name for name in modules() if name.rpartition(".")[0] in whole}
+    used |= {f"sim.ui.cli.{module}" for module, _ in COMMANDS.values()}
     dead = sorted(set(modules()) - used - packages - ENTRIES - KEPT)
     assert not dead, f"nothing imports {', '.join(dead)}"
 

@@ -11,34 +11,34 @@ from sim.core.version import __version__
 
 EPILOG = "First steps: dsim run quickstart, then dsim list. For your own system: dsim fit FILES, or dsim new shop"
 COMMANDS = {
-    "run": "run.run",
-    "compare": "compare.compare",
-    "play": "play.play",
-    "fit": "fit.fit",
-    "lint": "lint.lint",
-    "check": "check.check",
-    "sweep": "sweep.sweep",
-    "capacity": "capacity.capacity",
-    "advise": "advise.advise",
-    "break": "break_.break_",
-    "rank": "rank.rank",
-    "report": "report.report",
-    "explain": "explain.explain",
-    "diff": "diff.diff",
-    "states": "states.states",
-    "trace": "trace.trace",
-    "list": "list.list_",
-    "new": "new.new",
-    "challenge": "challenge.challenge",
-    "format": "upgrade.format_",
-    "upgrade": "upgrade.upgrade",
-    "schema": "schema.schema",
+    "run": ("run", "run"),
+    "compare": ("compare", "compare"),
+    "play": ("play", "play"),
+    "fit": ("fit", "fit"),
+    "lint": ("lint", "lint"),
+    "check": ("check", "check"),
+    "sweep": ("sweep", "sweep"),
+    "capacity": ("capacity", "capacity"),
+    "advise": ("advise", "advise"),
+    "break": ("break_", "break_"),
+    "rank": ("rank", "rank"),
+    "report": ("report", "report"),
+    "explain": ("explain", "explain"),
+    "diff": ("diff", "diff"),
+    "states": ("states", "states"),
+    "trace": ("trace", "trace"),
+    "list": ("list", "list_"),
+    "new": ("new", "new"),
+    "challenge": ("challenge", "challenge"),
+    "format": ("upgrade", "format_"),
+    "upgrade": ("upgrade", "upgrade"),
+    "schema": ("schema", "schema"),
 }
 """The module and function of each command, in the order in which `--help` lists them."""
 
 
 def _import_command(name: str) -> Any:
-    module, function = COMMANDS[name].split(".")
+    module, function = COMMANDS[name]
     return getattr(import_module(f"sim.ui.cli.{module}"), function)
 
 
