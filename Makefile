@@ -62,16 +62,11 @@ browser: kernel $(VENV)/.installed-dev | $(VENV)/axe
 $(VENV)/axe:
 	-npm install --silent --no-save --prefix $@ axe-core@4
 
-lowest: kernel-engine
+lowest: kernel
 	$(BIN)/python -m tests.lowest $(VENV)/lowest
 
-# The kernel compiles in three parts, in parallel with the installation and the type check.
-KERNEL := kernel-engine kernel-messages kernel-hooks
-.PHONY: $(KERNEL)
-kernel: $(KERNEL)
-
-$(KERNEL): kernel-%: $(VENV)/.installed-run
-	$(BIN)/python -m tests.compile_all $*
+kernel: $(VENV)/.installed-run
+	$(BIN)/python -m tests.compile_all
 
 VERIFY_theory := $(addprefix tests/validation/,theory papers worked_examples real)
 VERIFY_reference := tests/validation/reference

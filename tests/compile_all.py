@@ -1,8 +1,11 @@
-"""Precompile all code that the tests run. `make test` runs this in parts, in parallel with each other and the
-linter."""
+"""Precompile all code that the tests run, or the parts that are named as arguments.
+
+One process needs the least CPU time: the parts share many functions, which each process has to compile again.
+"""
 
 from __future__ import annotations
 
+import gc
 import sys
 
 from sim.engine import prepare
@@ -49,5 +52,6 @@ def hooks() -> None:
 PARTS = {"engine": engine, "messages": messages, "hooks": hooks}
 
 if __name__ == "__main__":
+    gc.disable()  # a collection after each unit would scan everything that the compiler keeps
     for name in sys.argv[1:] or PARTS:
         PARTS[name]()

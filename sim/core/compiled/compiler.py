@@ -127,13 +127,13 @@ def compiled_version(function: Any) -> Any:
 
 def _jit_function(function: Any) -> Any:
     own = declared.get(function)
+    options, source = _numba_options(function, inner=True), _with_compiled_globals(function)
     if own is None:  # a plugin's function
-        return numba.njit(**_numba_options(function))(_with_compiled_globals(function))
-    if not own.arguments:
-        return numba.njit(inline="always", **_numba_options(function))(_with_compiled_globals(function))
-    compiled = numba.njit(forceinline=own.inline, **_numba_options(function, inner=True))(
-        _with_compiled_globals(function)
-    )
+        return numba.njit(**options)(source)
+    if not own.arguments:  # its types follow from each call
+        inlining = {"forceinline": True} if internals.pipeline() else {"inline": "always"}
+        return numba.njit(**inlining, **options)(source)
+    compiled = numba.njit(forceinline=own.inline, **options)(source)
     compiled.compile(_numba_signature(own))
     compiled.disable_compile()
     return compiled

@@ -2,7 +2,7 @@
 
   | optimization | what it saves | fallback |
   | --- | --- | --- |
-  | `pipeline` | a tenth of the run time, and unneeded compiler passes | Numba's pipeline |
+  | `pipeline` | a tenth of the run time, unneeded compiler passes, and inlining in Python | Numba's pipeline |
   | `options` | reference counting, and wrappers for Python | Numba's defaults |
   | `linking` | half of the compile time | each function is also optimized separately |
   | `objects` | compiling at each start, by caching object files | `numba.cfunc` |
@@ -85,6 +85,23 @@ def pipeline() -> Any:
         _name = "kernel_lowering"
         lowering_class = _make_lowering_class()
 
+    @register_pass(mutates_CFG=True, analysis_only=False)
+    class KernelTypeInference(typed_passes.NopythonTypeInference):  # type: ignore[misc]
+        """Type inference that lets a function return an array, which Numba forbids without reference counting.
+
+        The kernel's arrays are views of memory that outlives every call.
+        """
+
+        _name = "kernel_type_inference"
+
+        def run_pass(self, state: Any) -> Any:
+            context = state.targetctx
+            state.targetctx = context.subtarget(enable_nrt=True)
+            try:
+                return super().run_pass(state)
+            finally:
+                state.targetctx = context
+
     steps = (
         untyped_passes.TranslateByteCode,
         untyped_passes.FixupArgs,
@@ -92,7 +109,7 @@ def pipeline() -> Any:
         untyped_passes.GenericRewrites,
         untyped_passes.InlineInlinables,
         untyped_passes.ReconstructSSA,
-        typed_passes.NopythonTypeInference,
+        KernelTypeInference,
         typed_passes.PreLowerStripPhis,
         typed_passes.IRLegalization,
         KernelLowering,
@@ -216,10 +233,11 @@ def linking() -> Any:
     """Return two sets of Numba patches: one defers optimization until linking, and one skips generating machine code.
 
     All functions of a unit are linked and optimized together, once. Numba would also optimize each function separately
-    with everything that it calls. At each step it would format all argument types (the state has 400 fields), and
-    resolve operators such as integer `+` again.
+    with everything that it calls. At each step it would format all argument types (the state has 400 fields), colour
+    error messages that it discards, and resolve operators such as integer `+` again.
     """
     from numba.core.codegen import JITCodeLibrary, JITCPUCodegen
+    from numba.core.errors import termcolor
     from numba.core.types.functions import BaseFunction
 
     find, found = BaseFunction.get_call_type, {}
@@ -260,6 +278,7 @@ def linking() -> Any:
         (JITCPUCodegen, "set_env", lambda self, name, environment: None),
         (types.Record, "__repr__", lambda self: "Record"),
         (BaseFunction, "get_call_type", call_type),
+        (type(termcolor()), "errmsg", lambda self, msg: msg),
     )
     only_optimized: Methods = (
         (JITCodeLibrary, "_optimize_final_module", optimize_whole_unit),

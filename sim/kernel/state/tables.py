@@ -9,6 +9,7 @@ Tables that would overflow stop the kernel before the event that needs the room 
 from __future__ import annotations
 
 import mmap
+from functools import cache
 from typing import Any
 
 import numpy as np
@@ -281,15 +282,24 @@ def _allocate_state() -> np.ndarray:
         return np.frombuffer(np.zeros(size, "u1").data, STATE, 1)
     memory = mmap.mmap(-1, size, flags=mmap.MAP_PRIVATE | mmap.MAP_ANONYMOUS)
     memory.madvise(mmap.MADV_NOHUGEPAGE)
+    for start, length in _huge_page_ranges():
+        memory.madvise(mmap.MADV_HUGEPAGE, start, length)
+    return np.frombuffer(memory, STATE, 1)
+
+
+@cache
+def _huge_page_ranges() -> list[tuple[int, int]]:
+    """Return the offset and length, in bytes, of the part of each large table that gets 2 MB pages."""
     tables = [(field[0], field[1]) for field in (STATE.fields or {}).values()]
     tables += [(field[0], STATE.itemsize + field[1]) for field in (ANNEX.fields or {}).values()]
+    ranges = []
     for kind, offset in tables:
         start, end = (
             -(-edge // mmap.PAGESIZE) * mmap.PAGESIZE for edge in (offset + SMALL_PAGE_BYTES, offset + kind.itemsize)
         )
         if end - start > SMALL_PAGE_BYTES:
-            memory.madvise(mmap.MADV_HUGEPAGE, start, end - start)
-    return np.frombuffer(memory, STATE, 1)
+            ranges.append((start, end - start))
+    return ranges
 
 
 def new_state() -> np.record:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
+from functools import cache
 from inspect import signature
 from typing import Any, ClassVar
 
@@ -107,13 +108,18 @@ class Policy(HookPlugin):
     @classmethod
     def goes_by_key(cls) -> bool:
         """Return whether the policy picks a server by the request's key."""
-        return "key" in signature(cls.pick).parameters
+        return "key" in _parameter_names(cls.pick)
 
     @classmethod
     def needs_reports(cls) -> bool:
         """Return whether the policy needs load reports from servers."""
-        reads_report = cls.on_response is not None and "report" in signature(cls.on_response).parameters
+        reads_report = cls.on_response is not None and "report" in _parameter_names(cls.on_response)
         return reads_report or cls.probe is not None or cls.on_idle is not None
+
+
+@cache
+def _parameter_names(hook: Callable[..., Any]) -> frozenset[str]:
+    return frozenset(signature(hook).parameters)
 
 
 def register(policy: type[Policy]) -> type[Policy]:

@@ -151,7 +151,7 @@ def planted(mutant: Mutant) -> Iterator[None]:
 
 def _rebind_in_all_modules(old: object, new: object) -> None:
     for path, module in list(sys.modules.items()):
-        if path.partition(".")[0] in ("sim", "tests"):
+        if path.partition(".")[0] in ("sim", "tests") and id(old) in map(id, vars(module).values()):
             for name in [name for name, value in vars(module).items() if value is old]:
                 setattr(module, name, new)
 
