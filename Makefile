@@ -72,21 +72,27 @@ VERIFY_theory := $(addprefix tests/validation/,theory papers worked_examples rea
 VERIFY_reference := tests/validation/reference
 VERIFY_swarm := tests/validation/swarm
 VERIFY_examples := tests/validation/gallery
-VERIFY_ordinary := tests/validation/ordinary
+VERIFY_ordinary := tests/validation/ordinary/test_ordinary.py
+VERIFY_bounds := tests/validation/ordinary/test_bounds_checked.py
 VERIFY_core := tests/core
 VERIFY_engine := $(addprefix tests/,kernel model engine systems)
 VERIFY_importers := tests/importers
 PARTS := theory reference swarm examples ordinary core engine importers
-# The last part takes all that the others leave, so that no test is missed.
-VERIFY_tools := $(addprefix --ignore=,$(foreach part,$(PARTS),$(VERIFY_$(part))))
+# This part takes all that the others leave, so that no test is missed.
+VERIFY_tools := $(addprefix --ignore=,$(foreach part,$(PARTS) bounds,$(VERIFY_$(part))))
 VERIFY := $(addprefix verify-,$(PARTS) tools)
-.PHONY: $(VERIFY)
+BOUNDS := $(addprefix verify-bounds-,1 2 3 4)
+.PHONY: $(VERIFY) $(BOUNDS)
 
 verify:
-	$(MAKE) --jobs=1 --keep-going $(VERIFY)
+	$(MAKE) --jobs=1 --keep-going $(VERIFY) $(BOUNDS)
 
 $(VERIFY): verify-%: kernel $(VENV)/.installed-dev
 	$(PYTEST) -m slow $(VERIFY_$*)
+
+$(BOUNDS): verify-bounds-%: $(VENV)/.installed-dev
+	NUMBA_BOUNDSCHECK=1 $(BIN)/python -m tests.compile_all
+	$(PYTEST) $(VERIFY_bounds) -k part$*
 
 digests: $(VENV)/.installed-dev
 	$(BIN)/python -m tests.kernel.digests

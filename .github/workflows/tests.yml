@@ -48,7 +48,9 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [theory, reference, swarm, examples, ordinary, core, engine, importers, tools]
+        part:
+          [theory, reference, swarm, examples, ordinary, core, engine, importers, tools,
+           bounds-1, bounds-2, bounds-3, bounds-4]
     runs-on: ubuntu-latest
     timeout-minutes: 40
     steps:

@@ -2,11 +2,6 @@
 
 from __future__ import annotations
 
-import os
-import subprocess
-import sys
-from pathlib import Path
-
 import pytest
 
 from sim.engine import Simulation, simulate
@@ -16,7 +11,6 @@ from tests.validation.ordinary.shrink import kind_of, shrink
 from tests.validation.ordinary.systems import system, text_of
 from tests.validation.ordinary.truths import lost_commits, lost_messages, troubles
 
-ROOT = Path(__file__).resolve().parents[3]
 SEEDS = 100
 
 
@@ -26,16 +20,6 @@ def test_an_ordinary_system_gets_a_true_answer(seed: int) -> None:
     tree = system(seed)
     found = troubles(tree)
     assert not found, f"{found}\npython -m tests.validation.ordinary.shrink {seed}\n{text_of(shrink(tree))}"
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("first", range(1001, 3001, 250))
-def test_many_ordinary_systems_pass_with_bounds_checking(first: int) -> None:
-    environment = os.environ | {"NUMBA_BOUNDSCHECK": "1", "PYTHONPATH": str(ROOT)}
-    command = [sys.executable, "-m", "tests.validation.ordinary.truths", str(first), str(first + 249)]
-    done = subprocess.run(command, cwd=ROOT, env=environment, capture_output=True, text=True, timeout=3600, check=True)
-    wrong = [line for line in done.stdout.splitlines() if line.startswith(" ")]
-    assert not wrong, "\n".join(wrong)
 
 
 def test_the_systems_use_every_part_of_the_data_tier() -> None:

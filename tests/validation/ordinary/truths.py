@@ -23,6 +23,7 @@ from sim.answer import Answer, answer
 from sim.answer.trends import find_backlog_growth
 from sim.core.errors import ScenarioErrors
 from sim.core.names import BacklogName
+from sim.core.startup import enable_garbage_collector
 from sim.engine import Run, Simulation
 from sim.engine.measures.availability import pooled_availability
 from sim.engine.measures.lost_writes import EVENT as LOST_WRITES
@@ -55,22 +56,23 @@ def troubles(tree: Tree) -> list[str]:
     """A sentence for each thing that is wrong. Raises ScenarioErrors where the system is refused."""
     text = text_of(tree)
     scenario = load_text(text, "system.yaml")
-    results = sim.run(scenario, workers=1)
+    first = sim.run(scenario, workers=1, replications=1)
+    second, miscounted = _checked_run(scenario, replication=1)
+    results = replace(first, runs=[*first.runs, second])
     found = answer(results, "baseline")
-    return [*_counts(scenario), *_screens(results), *_saturation(text, scenario, found), *_faults(text, results)]
+    return [*miscounted, *_screens(results), *_saturation(text, scenario, found), *_faults(text, results)]
 
 
-def _counts(scenario: Scenario) -> Iterator[str]:
-    """Every request ends in one place, and nothing that was confirmed is lost, in one run."""
+def _checked_run(scenario: Scenario, replication: int) -> tuple[Run, list[str]]:
+    """Return a run and its violations: every request ends in one place, and nothing that was confirmed is lost."""
     model = scenario.resolve("baseline")
     model = replace(model, run=replace(model.run, record="all"))
     with TemporaryDirectory() as folder:
-        simulation = Simulation(model, requests_path=Path(folder) / "rows")
+        simulation = Simulation(model, replication, requests_path=Path(folder) / "rows")
         run = simulation.run()
-        yield from unbalanced(accounts_of(simulation, run))
-    yield from lost_messages(simulation, run)
-    yield from lost_commits(model, run)
-    yield from stale_quorum_reads(model, run)
+        found = [*unbalanced(accounts_of(simulation, run))]
+    found += [*lost_messages(simulation, run), *lost_commits(model, run), *stale_quorum_reads(model, run)]
+    return replace(run, requests=None), found
 
 
 def lost_messages(simulation: Simulation, run: Run) -> Iterator[str]:
@@ -183,6 +185,7 @@ def _faults(text: str, results: Results) -> Iterator[str]:
 
 def main() -> None:
     first, last = (int(word) for word in sys.argv[1:3])
+    enable_garbage_collector()
     for seed in range(first, last + 1):
         began_s = time.perf_counter()
         print(f"{seed}:", end=" ", flush=True)
