@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import re
 import shutil
@@ -9,12 +10,14 @@ import subprocess
 import sys
 import time
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import closing, contextmanager, nullcontext
+from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING
+from urllib.request import ProxyHandler, build_opener
 
 if TYPE_CHECKING:
-    from playwright.sync_api import Page
+    from playwright.sync_api import Browser, Page
 
 NAMES = ("chromium-headless-shell", "chromium", "chromium-browser", "google-chrome", "google-chrome-stable")
 """The headless shell is preferred: it has the same engine, but no user interface to start and draw."""
@@ -44,24 +47,56 @@ def played(file: str | Path, *options: str) -> Iterator[str]:
             server.terminate()
 
 
-@contextmanager
-def opened(
-    address: str, size: tuple[int, int] = (1280, 800), *, dark: bool = False, motion: bool = True
-) -> Iterator[tuple[Page, list[str]]]:
-    """The tab, and everything that went wrong so far in it and in further tabs of `tab.context`: errors and warnings of
-    the console, and requests to other places. If there is any in the end, the test fails.
+@dataclass(frozen=True)
+class Server:
+    """A running `dsim play`, and the file that it watches."""
 
-    Without `motion`, the page does not replay its run over and over, which keeps a core busy.
-    """
+    file: Path
+    address: str
+
+    def show(self, text: str) -> None:
+        """Write a scenario to the file, and wait until the server has loaded it."""
+        self.file.write_text(text)
+        deadline = time.monotonic() + PATIENCE_S
+        while self._loaded_text() != text:
+            assert time.monotonic() < deadline, "the server did not load the file"
+            time.sleep(0.05)
+
+    def _loaded_text(self) -> str:
+        with build_opener(ProxyHandler({})).open(f"{self.address}open") as response:
+            return str(json.load(response)["file"]["text"])
+
+
+@contextmanager
+def launched() -> Iterator[Browser]:
     from playwright.sync_api import sync_playwright
 
-    wrong: list[str] = []
     with sync_playwright() as playwright:
         browser = playwright.chromium.launch(executable_path=chromium(), args=list(QUIET))
-        scheme = "dark" if dark else "light"
-        tabs = browser.new_context(
+        yield browser
+        browser.close()
+
+
+@contextmanager
+def opened(
+    address: str,
+    size: tuple[int, int] = (1280, 800),
+    *,
+    dark: bool = False,
+    motion: bool = True,
+    browser: Browser | None = None,
+) -> Iterator[tuple[Page, list[str]]]:
+    """Open a tab with an empty profile, in `browser` or in a new one.
+
+    Yields the tab, and everything that went wrong so far in it and in further tabs of `tab.context`: errors and
+    warnings of the console, and requests to other places. If there is any in the end, the test fails.
+    Without `motion`, the page does not replay its run over and over, which keeps a core busy.
+    """
+    wrong: list[str] = []
+    with nullcontext(browser) if browser else launched() as running:
+        tabs = running.new_context(
             viewport={"width": size[0], "height": size[1]},
-            color_scheme=scheme,
+            color_scheme="dark" if dark else "light",
             reduced_motion="no-preference" if motion else "reduce",
         )
         tabs.on("console", lambda said: wrong.append(said.text) if said.type in ("error", "warning") else None)
@@ -69,13 +104,13 @@ def opened(
         own = ("/".join(address.split("/")[:4]), "data:", "blob:", "file:")
         tabs.on("request", lambda request: None if request.url.startswith(own) else wrong.append(request.url))
         tabs.set_default_timeout(1000 * PATIENCE_S)  # Playwright's 30 s are too short on a loaded machine
-        tab = tabs.new_page()
-        tab.goto(address)
-        try:
-            yield tab, wrong
-        finally:
-            assert not wrong, wrong  # also after a failure, which it may explain
-        browser.close()
+        with closing(tabs):
+            tab = tabs.new_page()
+            tab.goto(address)
+            try:
+                yield tab, wrong
+            finally:
+                assert not wrong, wrong  # also after a failure, which it may explain
 
 
 def check_access(tab: Page) -> None:

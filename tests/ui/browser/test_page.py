@@ -4,33 +4,27 @@ from __future__ import annotations
 
 import subprocess
 import sys
-from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
 pytest.importorskip("playwright", reason="needs Playwright: pip install playwright")
 
-from playwright.sync_api import Page
+from playwright.sync_api import Browser, Page
 
 import sim
 from sim.scenario.gallery import gallery_scenarios
-from tests.ui.browser.tab import AXE, check_access, chromium, opened, played, wait_for_runs, wait_until
+from tests.ui.browser.tab import AXE, Server, check_access, chromium, opened, wait_for_runs, wait_until
 
 pytestmark = pytest.mark.skipif(chromium() is None, reason="needs Chromium: apt-get install chromium")
+PAUSE = "page.play(false)"
+"""Stops the replay, which keeps a core busy."""
 
 
 @pytest.fixture(scope="module")
-def file(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    copy = tmp_path_factory.mktemp("shop") / "shop.yaml"
-    copy.write_text(gallery_scenarios()["quickstart"].read_text())
-    return copy
-
-
-@pytest.fixture(scope="module")
-def address(file: Path) -> Iterator[str]:
-    with played(file) as found:
-        yield found
+def address(server: Server) -> str:
+    server.show(gallery_scenarios()["quickstart"].read_text())
+    return server.address
 
 
 def share(tab: Page) -> float:
@@ -39,16 +33,21 @@ def share(tab: Page) -> float:
     return float(tab.evaluate(sums, "good")) / float(tab.evaluate(sums, "offered"))
 
 
-def test_a_user_changes_settings_injects_faults_undoes_traces_and_saves(address: str, file: Path) -> None:
-    with opened(f"{address}#answer") as (tab, wrong):
+def test_a_user_changes_settings_injects_faults_undoes_traces_and_saves(
+    browser: Browser, server: Server, address: str
+) -> None:
+    with opened(f"{address}#answer", browser=browser) as (tab, wrong):
         wait_for_runs(tab, 2)
         at_first = share(tab)
+        started_s = tab.evaluate("page.clock.time_s")
+        wait_until(tab, f"page.clock.time_s !== {started_s}")
 
         load_slider = tab.locator("#knobs input[type=range]").first
         load_slider.focus()
         tab.keyboard.press("End")
         wait_for_runs(tab, 1)
         assert share(tab) < at_first - 0.5
+        tab.evaluate(PAUSE)
         tab.click("[aria-label=Undo]")
         wait_for_runs(tab, 2)
         assert share(tab) == pytest.approx(at_first, abs=0.001)
@@ -65,6 +64,7 @@ def test_a_user_changes_settings_injects_faults_undoes_traces_and_saves(address:
         tab.reload()
         wait_until(tab, "Boolean(window.page?.state?.acts.length)")
         wait_for_runs(tab, 2)
+        tab.evaluate(PAUSE)
         assert "app-1 dies" in tab.inner_text("#change")
 
         tab.evaluate("page.journey(91, true)")
@@ -77,11 +77,11 @@ def test_a_user_changes_settings_injects_faults_undoes_traces_and_saves(address:
         tab.get_by_role("button", name="Save", exact=True).click()
         wait_until(tab, "page.opening.variants.includes('one_more_dies')")
         assert wrong == []
-    assert len(sim.run(file, variants=["one_more_dies"], replications=1).runs[0].faults) == 2
+    assert len(sim.run(server.file, variants=["one_more_dies"], replications=1).runs[0].faults) == 2
 
 
 @pytest.mark.skipif(not AXE.exists(), reason="needs axe-core: make browser installs it")
-def test_the_page_is_accessible(address: str) -> None:
+def test_the_page_is_accessible(browser: Browser, address: str) -> None:
     """axe-core finds nothing in either colour scheme, with the question, the evidence, a request and the editor."""
 
     def check_both_schemes(tab: Page) -> None:
@@ -89,7 +89,7 @@ def test_the_page_is_accessible(address: str) -> None:
             tab.emulate_media(color_scheme=scheme)
             check_access(tab)
 
-    with opened(address, (1024, 768), motion=False) as (tab, wrong):
+    with opened(address, (1024, 768), motion=False, browser=browser) as (tab, wrong):
         tab.wait_for_selector("dialog[open]")
         check_both_schemes(tab)
         tab.keyboard.press("Escape")
@@ -105,7 +105,7 @@ def test_the_page_is_accessible(address: str) -> None:
         assert wrong == []
 
 
-def test_a_report_opens_from_the_disk(tmp_path: Path) -> None:
+def test_a_report_opens_from_the_disk(browser: Browser, tmp_path: Path) -> None:
     report = tmp_path / "shop.html"
     over = ["--over", "run.load=50%..200%:7", "--replications", "3", "--out", str(report)]
     short = [
@@ -119,7 +119,7 @@ def test_a_report_opens_from_the_disk(tmp_path: Path) -> None:
     subprocess.run(
         [sys.executable, "-m", "sim", "report", "quickstart", *over, *short], check=True, capture_output=True
     )
-    with opened(report.as_uri(), motion=False) as (tab, wrong):
+    with opened(report.as_uri(), motion=False, browser=browser) as (tab, wrong):
         wait_for_runs(tab, 3)
         at_first = share(tab)
         tab.locator("#knobs input[type=range]").first.focus()

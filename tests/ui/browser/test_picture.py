@@ -10,12 +10,12 @@ import pytest
 
 pytest.importorskip("playwright", reason="needs Playwright: pip install playwright")
 
-from playwright.sync_api import Page
+from playwright.sync_api import Browser, Page
 
 from sim.scenario import load, load_text
 from sim.scenario.gallery import gallery_scenarios
 from sim.ui.page.structure import structure
-from tests.ui.browser.tab import AXE, chromium, opened, played, wait_for_runs, wait_until
+from tests.ui.browser.tab import AXE, Server, chromium, opened, wait_for_runs, wait_until
 from tests.ui.page.systems import STOREFRONT, tree
 
 pytestmark = pytest.mark.skipif(chromium() is None, reason="needs Chromium: apt-get install chromium")
@@ -64,21 +64,20 @@ Systems = Iterable[tuple[str, dict[str, object]]]
 
 
 @pytest.fixture(scope="module")
-def file(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    file = tmp_path_factory.mktemp("picture") / "system.yaml"
-    file.write_text(STOREFRONT)
-    return file
+def file(server: Server) -> Path:
+    server.show(STOREFRONT)
+    return server.file
 
 
 @pytest.fixture(scope="module")
-def browser(file: Path) -> Iterator[tuple[Page, list[str]]]:
-    with played(file) as address, opened(f"{address}#answer", PROJECTOR, motion=False) as found:
+def browser_tab(browser: Browser, server: Server, file: Path) -> Iterator[tuple[Page, list[str]]]:
+    with opened(f"{server.address}#answer", PROJECTOR, motion=False, browser=browser) as found:
         yield found
 
 
 @pytest.fixture
-def tab(browser: tuple[Page, list[str]]) -> Iterator[Page]:
-    tab, wrong = browser
+def tab(browser_tab: tuple[Page, list[str]]) -> Iterator[Page]:
+    tab, wrong = browser_tab
     resize(tab, PROJECTOR)
     yield tab
     assert wrong == []

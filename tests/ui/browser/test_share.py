@@ -15,10 +15,10 @@ pytest.importorskip("playwright", reason="needs Playwright: pip install playwrig
 
 import numpy as np
 from matplotlib.image import imread
-from playwright.sync_api import Locator, Page
+from playwright.sync_api import Browser, Locator, Page
 
 from sim.scenario import load
-from tests.ui.browser.tab import check_access, chromium, opened, played, wait_for_runs, wait_until
+from tests.ui.browser.tab import Server, check_access, chromium, opened, played, wait_for_runs, wait_until
 
 pytestmark = pytest.mark.skipif(chromium() is None, reason="needs Chromium: apt-get install chromium")
 STOREFRONT = Path(__file__).with_name("storefront.yaml")
@@ -32,21 +32,14 @@ IS_WHOLE = """(part) => {
 
 
 @pytest.fixture(scope="module")
-def file(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    copy = tmp_path_factory.mktemp("shop") / "storefront.yaml"
-    copy.write_text(STOREFRONT.read_text())
-    return copy
+def address(server: Server) -> str:
+    server.show(STOREFRONT.read_text())
+    return server.address
 
 
 @pytest.fixture(scope="module")
-def address(file: Path) -> Iterator[str]:
-    with played(file) as found:
-        yield found
-
-
-@pytest.fixture(scope="module")
-def browser_tab(address: str) -> Iterator[tuple[Page, list[str]]]:
-    with opened(address, (1280, 720), motion=False) as found:
+def browser_tab(browser: Browser, address: str) -> Iterator[tuple[Page, list[str]]]:
+    with opened(address, (1280, 720), motion=False, browser=browser) as found:
         yield found
 
 
@@ -150,8 +143,8 @@ def test_an_added_slider_fixes_the_problem_and_the_link_shows_it(tab: Page, addr
     assert "This link is damaged" in visit(tab, link[:-30]).inner_text()
 
 
-def test_a_link_opens_in_a_dsim_with_another_file_and_in_a_report(tab: Page, file: Path, tmp_path: Path) -> None:
-    report = tmp_path / "shop.html"
+def test_a_link_opens_in_a_dsim_with_another_file_and_in_a_report(tab: Page, server: Server, tmp_path: Path) -> None:
+    file, report = server.file, tmp_path / "shop.html"
     command = [sys.executable, "-m", "sim", "report", str(file), "--over", "run.load=[50%, 100%]", "--out", str(report)]
     subprocess.run(command, check=True, capture_output=True)
     links = {}
@@ -178,9 +171,8 @@ def test_a_link_opens_in_a_dsim_with_another_file_and_in_a_report(tab: Page, fil
         with_link.close()
 
     other = "{scenario: other, services: {api: {cpu: 1ms}}, traffic: {users: {to: api, arrivals: poisson(9/s)}}}"
-    file.write_text(other)
     try:
-        wait_for_file(tab, link, "other")
+        server.show(other)
         tab.goto(link.partition("#")[0] + "#answer")
         wait_for_runs(tab, 1)
         press(tab, "Share")
@@ -193,13 +185,7 @@ def test_a_link_opens_in_a_dsim_with_another_file_and_in_a_report(tab: Page, fil
         wait_for_runs(tab, 3)
         assert (tab.inner_text("#big"), tab.evaluate("page.can.save"), file.read_text()) == (answer, False, other)
     finally:
-        file.write_text(STOREFRONT.read_text())
-        wait_for_file(tab, link, "storefront")
-
-
-def wait_for_file(tab: Page, address: str, scenario: str) -> None:
-    while tab.request.get(address.partition("#")[0] + "open").json()["scenario"] != scenario:
-        tab.wait_for_timeout(50)
+        server.show(STOREFRONT.read_text())
 
 
 def test_tabs_keep_their_own_changes_and_the_evidence_leaves_the_curves_their_room(tab: Page, address: str) -> None:
@@ -233,7 +219,7 @@ def test_run_until_conclusive_can_be_stopped(tab: Page) -> None:
     assert tab.evaluate("[page.insisting, page.last.runs]") == [False, 1]
 
 
-def test_run_until_conclusive_finishes_and_a_fault_is_saved_to_the_file(tab: Page, file: Path) -> None:
+def test_run_until_conclusive_finishes_and_a_fault_is_saved_to_the_file(tab: Page, server: Server) -> None:
     tab.evaluate("page.change('', ({ set }) => Object.assign(set, { 'run.replications': '1', 'run.load': '50%' }))")
     wait_for_runs(tab, 1)
     press(tab, "Run until conclusive")
@@ -247,4 +233,4 @@ def test_run_until_conclusive_finishes_and_a_fault_is_saved_to_the_file(tab: Pag
     press(tab, "Write the faults into the file")
     wait_until(tab, "page.state.acts.length === 0")
     check_access(tab)
-    assert [fault.cause for fault in load(file).resolve("baseline").faults] == ["web-host-1 dies"]
+    assert [fault.cause for fault in load(server.file).resolve("baseline").faults] == ["web-host-1 dies"]

@@ -23,7 +23,11 @@ import warnings
 warnings.filterwarnings("ignore", message="Creating legend")  # which is only slow where others work too
 
 import sim
+import sim.ui.report.style
 from sim.experiment import run_scenario
+
+sim.ui.report.style.DPI = 30
+%config InlineBackend.print_figure_kwargs = {{"dpi": 30, "bbox_inches": None}}
 
 def run(scenario, *, replications=None, **options):
     own = next(iter(scenario.models.values())).run.replications
@@ -31,7 +35,8 @@ def run(scenario, *, replications=None, **options):
 
 sim.run = run
 """
-"""At most `most` replications of each experiment, in the kernel's own process: starting workers takes longer."""
+"""Small pictures, and at most `most` replications of each experiment in the kernel's own process: starting workers
+takes longer."""
 MOST_REPLICATIONS = {"09": 6} | dict.fromkeys(LONG, 200)
 """Notebooks that get more than two replications if they ask: the slow tests, and one that picks a particular run."""
 ALL = "import sim; from sim.experiment import run_scenario; sim.run = run_scenario"
