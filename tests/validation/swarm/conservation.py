@@ -145,9 +145,11 @@ def edges_and_endpoints(a: Accounts) -> Iterator[str]:
         if name in filtered:
             continue  # what a filter refused never left
         lost = sent[name] - scope.total.offered - flying[name]
-        throttled = min(max(lost, 0), had[name]["shed"]) if name.partition(".")[0] in a.functions else 0
-        lost -= throttled
-        had[name]["shed"] -= throttled
+        if name.partition(".")[0] in a.functions:  # throttled, or timed out while waiting for an instance to start
+            for outcome in ("shed", "timeout"):
+                unsent = min(max(lost, 0), had[name][outcome])
+                lost -= unsent
+                had[name][outcome] -= unsent
         if lost < 0 or (lost and not a.tables.is_wired):
             yield f"endpoint {name}: {sent[name]} sent, {scope.total.offered} arrived, {flying[name]} on the wire"
         answers = {"ok": "ok", "error": "error", "shed": "shed"}
