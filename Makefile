@@ -35,7 +35,7 @@ export MALLOC_MMAP_THRESHOLD_ ?= 4194304
 
 # The prerequisites of a single goal are built in parallel.
 ifeq ($(words $(MAKECMDGOALS)),1)
-MAKEFLAGS += --jobs=3
+MAKEFLAGS += --jobs=2
 endif
 
 .PHONY: demo digests test fast-tests notebooks outputs reports browser lowest kernel verify results pictures docs reference bench wheel lint clean
