@@ -47,12 +47,8 @@ demo: $(VENV)/.installed-run
 # The linters run beside the tests: mypy alone would leave a core idle.
 test: lint fast-tests
 
-FAST := -m "not slow" --ignore tests/ui/notebooks --ignore tests/ui/browser
-
-# Each worker would take a long time to rewrite the assertions of all tests. Failed tests run again with that done,
-# which shows the values; the goal fails even if they pass then.
 fast-tests: kernel $(VENV)/.installed-dev
-	$(PYTEST) --assert=plain $(FAST) || { $(BIN)/python -m pytest --last-failed --last-failed-no-failures=none $(FAST); exit 1; }
+	$(PYTEST) -m "not slow" --ignore tests/ui/notebooks --ignore tests/ui/browser
 
 notebooks: kernel $(VENV)/.installed-dev
 	$(BIN)/python -m pytest -m "not slow" tests/ui/notebooks
