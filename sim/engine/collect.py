@@ -140,16 +140,16 @@ def collect_gauges(observer: MetricsObserver) -> list[Gauge]:
     elapsed = after.time_s - before.time_s
     places = CombinedGrouping([grouping for grouping, _ in observer.place_groupings])
     capacities = [capacity for _, of_kind in observer.place_groupings for capacity in of_kind.tolist()]
-    areas = ("in_system", "queue", "busy", "throttled")
+    areas = ("in_system", "queue", "busy", "throttled", "held_excess")
     grown = np.array([places.sum_members((after.areas[area] - before.areas[area])[places.rows]) for area in areas])
     means = (grown / elapsed if elapsed > 0.0 else grown * np.nan).T.tolist()
     found = []
     kind: Any
-    for (kind, name), capacity, (in_system, queue, busy, throttled) in zip(
+    for (kind, name), capacity, (in_system, queue, busy, throttled, held_excess) in zip(
         places.objects, capacities, means, strict=True
     ):
         if kind == "queue":  # a queue's third integral is the age of its oldest message
-            busy = in_system - queue
+            busy = max(in_system - queue + held_excess, 0.0)
         throttled_share = throttled if kind == "instance" and elapsed > 0.0 else 0.0
         found.append(Gauge(kind, name, in_system, queue, busy, busy / capacity, throttled_share))
     return found

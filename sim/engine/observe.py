@@ -111,6 +111,8 @@ class MetricsObserver:
         areas["throttled"] = schedulers["throttled_area"] - schedulers["throttled"] * (
             schedulers["free_at"] - self.env.now
         )
+        queues = state["queue"][: int(state["queue_count"])]
+        areas["held_excess"] = np.bincount(queues["place"], queues["held_excess_area"], len(instances))
         return Totals(self.env.scenario_time_s, flow, areas)
 
     def end_warmup(self) -> None:

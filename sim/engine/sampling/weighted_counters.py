@@ -17,7 +17,7 @@ from sim.kernel.state.codes import COHORT, OK
 
 STAT_FIELDS = ("outcome", "good", "flow_total", "total", "square_total")
 EDGE_FIELDS = ("attempt", "hits", "joined", "cause")
-QUEUE_FIELDS = ("deliveries", "redeliveries", "doubled")
+QUEUE_FIELDS = ("deliveries", "redeliveries", "doubled", "held_excess_area")
 
 
 class WeightedCounters:

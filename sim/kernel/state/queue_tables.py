@@ -23,6 +23,7 @@ QUEUE = row(
     ("limit", "i4"),  # failed deliveries after which a message is not put back; -1: none
     ("dead_letters", "i4"),  # queue row; -1: they are dropped
     ("aged", "f8"),  # s, when the age of its oldest message was last integrated
+    ("held_excess_area", "f8"),  # integral of the deliveries that consumers hold, minus the messages that do not wait
     ("deliveries", "i8"),
     ("redeliveries", "i8"),
     ("doubled", "i8"),  # number of messages handled more than once

@@ -172,3 +172,15 @@ services:
     assert any("Amazon SQS" in entry.feature for entry in simplifications_used([found]))
     kinds = [broker_for_traces(names).kind for names in ({"aws_sqs"}, {"aws_sqs", "kafka"}, set())]
     assert kinds == ["sqs", "rabbitmq", "rabbitmq"]
+
+
+def test_a_failed_message_does_not_occupy_a_consumer_while_it_is_hidden() -> None:
+    """Three receives of 1 s each, although the message is hidden for 90 s."""
+    run = run_with(queues=REDRIVE, worker="io: 1s, fail: 100%", consume="prefetch: 2")
+    gauge = run.gauge_of["queue", "jobs.reports"]
+    assert (gauge.busy_cores_mean, gauge.utilization) == pytest.approx((3 / 600, 3 / 600 / 2), rel=1e-4)
+
+
+def test_a_slow_handler_occupies_its_consumer_after_the_visibility_timeout() -> None:
+    run = run_with(worker="io: 120s", consume="prefetch: 1")
+    assert run.gauge_of["queue", "jobs.reports"].utilization == pytest.approx(120 / 600, rel=1e-4)

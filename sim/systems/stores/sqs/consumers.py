@@ -28,6 +28,7 @@ from sim.systems.stores.sqs.messages import (
     delete_message,
     first_visible,
     receive_message,
+    update_queue_gauges,
 )
 from sim.systems.stores.sqs.tables import SQS, message_delay, queue_state, schedule_event
 
@@ -45,6 +46,15 @@ def can_receive(S, own, c):
     if not (is_running(S, consumer.instance) and is_running(S, server)):
         return False
     return are_mutually_reachable(S, S.instance[consumer.instance].node, S.instance[server].node)
+
+
+@kernel(void, STATE, SQS, i8, i8)
+def adjust_held_messages(S, own, c, change):
+    """Add `change` to the number of deliveries that occupy a consumer's prefetch."""
+    consumer = S.consumer[c]
+    update_queue_gauges(S, own, consumer.queue)
+    queue_state(S, own, consumer.queue).held += change
+    consumer.room -= change
 
 
 @kernel(void, STATE, SQS, i8)
@@ -75,7 +85,7 @@ def receive_batch(S, own, c, limit):
         S.message[m].call = NONE  # earlier receipt handles are now old
         if delay_s < NEVER:
             S.message[m].calls += 1
-            consumer.room -= 1
+            adjust_held_messages(S, own, c, 1)
             schedule_event(S, own, S.now + delay_s, tables.RECEIVED, m, c)
     start_long_poll(S, own, c)
 
@@ -100,7 +110,7 @@ def end_delivery(S, own, m, c, kind):
         delete_message(S, own, m, codes.ERROR if kind == tables.DISCARD else codes.OK)
     message.calls -= 1
     free_message(S, m)
-    consumer.room += 1
+    adjust_held_messages(S, own, c, -1)
     receive_batch(S, own, c, consumer.room)
     if first_visible(S, consumer.queue) != NONE:
         answer_polls_soon(S, own, consumer.queue)

@@ -30,10 +30,15 @@ def first_visible(S, q):
     return queue.ready_head if queue.returned_head == NONE else queue.returned_head
 
 
-@kernel(void, STATE, i8)
-def update_queue_gauges(S, q):
-    """Bring the integrals of a queue's length and of its first visible message's age up to date."""
-    queue, m = S.queue[q], first_visible(S, q)
+@kernel(void, STATE, SQS, i8)
+def update_queue_gauges(S, own, q):
+    """Bring the integrals of a queue's length, its consumers' load and its first visible message's age up to date.
+
+    The hidden messages are not those that consumers hold: a failed message stays hidden until its timeout, and a slow
+    handler keeps its message after the timeout.
+    """
+    queue, extra, m = S.queue[q], queue_state(S, own, q), first_visible(S, q)
+    queue.held_excess_area += (extra.held - extra.hidden) * (S.now - queue.aged)
     if m != NONE:
         mean_age_s = (S.now + queue.aged) / 2.0 - S.message[m].since
         S.instance[queue.place].busy_area += mean_age_s * (S.now - queue.aged)
@@ -46,7 +51,7 @@ def set_message_state(S, own, m, state):
     """Move a message from the list of its present state to the end of the list of `state`."""
     message = S.message[m]
     queue, extra, before = S.queue[message.queue], queue_state(S, own, message.queue), message.command
-    update_queue_gauges(S, message.queue)
+    update_queue_gauges(S, own, message.queue)
     if before == tables.NEW:
         remove_new(queue, S.message, m)
     elif before == tables.EXPIRED:

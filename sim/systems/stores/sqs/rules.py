@@ -121,5 +121,5 @@ def handle_sqs_event(address, row, key, value, unused, operation):
     elif operation == codes.DISPATCH:
         consumers.answer_long_polls(S, store_of_queue(S, row), row)
     elif operation == codes.UPDATE_AGES:
-        messages.update_queue_gauges(S, row)
+        messages.update_queue_gauges(S, store_of_queue(S, row), row)
     return 0
