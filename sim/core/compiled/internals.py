@@ -19,7 +19,6 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from functools import cache, wraps
 from inspect import signature
-from types import SimpleNamespace
 from typing import Any
 
 import llvmlite.binding as llvm
@@ -102,6 +101,7 @@ def pipeline() -> Any:
             finally:
                 state.targetctx = context
 
+    # No `IRLegalization`: it only adds `del` statements, and kernel functions own no memory to release.
     steps = (
         untyped_passes.TranslateByteCode,
         untyped_passes.FixupArgs,
@@ -111,7 +111,6 @@ def pipeline() -> Any:
         untyped_passes.ReconstructSSA,
         KernelTypeInference,
         typed_passes.PreLowerStripPhis,
-        typed_passes.IRLegalization,
         KernelLowering,
         typed_passes.NoPythonBackend,
     )
@@ -260,19 +259,19 @@ def linking() -> Any:
         for function in module.functions:
             if function.linkage == llvm.Linkage.linkonce_odr:
                 function.linkage = llvm.Linkage.internal
-        passes, builder = library._codegen._module_pass_manager()
-        passes.run(module, builder)
+        builder = library._codegen._pass_builder()
+        builder.getModulePassManager().run(module, builder)
 
-    optimize_functions = JITCodeLibrary._optimize_functions
-
-    def optimize_definitions(library: Any, module: Any) -> None:
-        """Numba would also build a pass manager for each declaration, which takes a tenth of the compile time."""
+    def simplify_functions(library: Any, module: Any) -> None:
+        """Only shrink the functions, because the whole unit is fully optimized after linking."""
         module.data_layout = library.codegen._data_layout
-        definitions = [function for function in module.functions if not function.is_declaration]
-        optimize_functions(library, SimpleNamespace(functions=definitions))
+        passes = llvm.create_new_module_pass_manager()
+        passes.add_sroa_pass()
+        passes.add_simplify_cfg_pass()
+        passes.run(module, library._codegen._pass_builder())
 
     only_lowered: Methods = (
-        (JITCodeLibrary, "_optimize_functions", optimize_definitions),
+        (JITCodeLibrary, "_optimize_functions", simplify_functions),
         (JITCodeLibrary, "finalize", leave_as_it_is),
         (JITCodeLibrary, "get_pointer_to_function", lambda self, name: 0),
         (JITCPUCodegen, "set_env", lambda self, name, environment: None),
