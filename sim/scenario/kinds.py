@@ -12,6 +12,7 @@ from types import UnionType
 from typing import Annotated, Any, Union, get_args, get_origin
 
 from pydantic import WithJsonSchema
+from pydantic.fields import FieldInfo
 
 from sim.core.readings import matching_names
 from sim.model.forms import CallPolicyForm, Form
@@ -129,7 +130,7 @@ def _schema_at(option: Schema, key: str) -> Schema | None:
     """Return the schema of a key's value, or None if the key is not allowed."""
     if "x-form" in option:
         fields = fields_by_key(option["x-form"])
-        return _schema_of_type(fields[key].annotation, tuple(fields[key].metadata)) if key in fields else None
+        return _schema_of_field(fields[key]) if key in fields else None
     if key in option.get("properties", {}):
         found: Schema | None = option["properties"][key] or None
         return found
@@ -155,6 +156,11 @@ def _named_schema(name: str) -> Schema:
     """Return the schema that is registered under this name."""
     form = FORMS.get(name.removesuffix(".mapping"))
     return {"x-form": form} if form else PARTS[name]()
+
+
+@cache
+def _schema_of_field(field: FieldInfo) -> Schema:
+    return _schema_of_type(field.annotation, tuple(field.metadata))
 
 
 def _schema_of_type(kind: Any, metadata: tuple[Any, ...] = ()) -> Schema:

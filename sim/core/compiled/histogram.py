@@ -7,6 +7,7 @@ maximum, mean and variance are kept apart). Zero falls in the first bin.
 
 from __future__ import annotations
 
+import math
 from functools import lru_cache
 
 import numpy as np
@@ -45,6 +46,25 @@ def bin_middles() -> np.ndarray:
     return middles
 
 
+class HistogramRanks:
+    """Finds ranks in a histogram: first the octave and then the bin, which avoids a cumulative sum of all bins."""
+
+    def __init__(self, counts: np.ndarray) -> None:
+        if missing := -len(counts) % BINS_PER_OCTAVE:
+            counts = np.pad(counts, (0, missing))
+        self._octaves = counts.reshape(-1, BINS_PER_OCTAVE)
+        self._cumulative = self._octaves.sum(axis=1).cumsum()
+        self.total = int(self._cumulative[-1])
+
+    def locate(self, rank: int) -> tuple[int, int]:
+        """Return the first bin at which the cumulative count reaches `rank` (at most `total`), and that count."""
+        octave = int(self._cumulative.searchsorted(rank))
+        below = int(self._cumulative[octave - 1]) if octave else 0
+        within = self._octaves[octave].cumsum()
+        offset = int(within.searchsorted(rank - below))
+        return octave * BINS_PER_OCTAVE + offset, below + int(within[offset])
+
+
 def quantile(counts: np.ndarray, q: float, failures: int = 0) -> float:
     """The q-quantile (inverse of the empirical distribution function) to the midpoint of its bin.
 
@@ -53,11 +73,11 @@ def quantile(counts: np.ndarray, q: float, failures: int = 0) -> float:
         failures: requests that rank as +∞.
     Returns: seconds; inf where the quantile falls among the failures, nan without any request.
     """
-    total = int(counts.sum()) + failures
-    if total == 0:
+    ranks = HistogramRanks(counts)
+    if ranks.total + failures == 0:
         return float("nan")
-    rank = int(np.ceil(q * total - 1e-9))
-    cumulative = np.cumsum(counts)
-    if rank > cumulative[-1]:
+    rank = max(math.ceil(q * (ranks.total + failures) - 1e-9), 1)
+    if rank > ranks.total:
         return float("inf")
-    return float(bin_middles()[np.searchsorted(cumulative, max(rank, 1))])
+    index, _ = ranks.locate(rank)
+    return float(bin_middles()[index])

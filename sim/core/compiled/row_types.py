@@ -14,6 +14,9 @@ class KernelRecord(np.record):  # type: ignore[misc]
     that arithmetic does not overflow sooner than in compiled code.
     """
 
+    # NumPy's record converts nested records on each access, which is slow and unnecessary for row types.
+    __getitem__ = np.void.__getitem__  # type: ignore[assignment]
+
     def __getattribute__(self, name: str) -> Any:
         try:
             value = np.void.__getitem__(self, name)

@@ -49,6 +49,7 @@ def _beta_quantile_by_scipy(a: float, b: float, probability: float) -> float:
     return float(special.betaincinv(a, b, probability))
 
 
+@lru_cache(maxsize=1024)
 def _solve_beta_quantile(a: float, b: float, probability: float) -> float:
     """Solve for a beta quantile by Newton's method from the normal approximation, and bisect when a step leaves the
     bracket."""

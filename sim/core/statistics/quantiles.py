@@ -22,7 +22,7 @@ from statistics import NormalDist
 
 import numpy as np
 
-from sim.core.compiled.histogram import BINS, BINS_PER_OCTAVE, bin_edges, quantile
+from sim.core.compiled.histogram import BINS, BINS_PER_OCTAVE, HistogramRanks, bin_edges, quantile
 from sim.core.statistics.availability import exact_binomial_interval
 from sim.core.statistics.estimate import Estimate, withheld_estimate
 from sim.core.statistics.inverse_cdf import beta_quantile
@@ -120,14 +120,14 @@ def interpolated_quantile(counts: np.ndarray, q: float, failures: int) -> float:
 
     Unlike `sim.core.compiled.histogram.quantile`, it varies smoothly with the counts, as the jackknife requires.
     """
-    cumulative = np.cumsum(counts)
-    rank = q * (int(cumulative[-1]) + failures)
-    if rank > cumulative[-1]:
+    ranks = HistogramRanks(counts)
+    rank = q * (ranks.total + failures)
+    if rank > ranks.total:
         return float("inf")
-    index = int(np.searchsorted(cumulative, math.ceil(rank)))  # a float would have all bins converted
+    index, cumulative = ranks.locate(math.ceil(rank))
     if counts[index] == 0:  # q = 0, below everything
         return float(_EDGES[index])
-    share = 1.0 - (cumulative[index] - rank) / counts[index]
+    share = 1.0 - (cumulative - rank) / counts[index]
     return float(_EDGES[index] + share * (_EDGES[index + 1] - _EDGES[index]))
 
 

@@ -8,7 +8,7 @@ import numpy as np
 import pytest
 from scipy import stats
 
-from sim.core.compiled.histogram import BINS, bin_edges
+from sim.core.compiled.histogram import BINS, HistogramRanks, bin_edges
 from sim.core.statistics import pooled_quantile
 from sim.core.statistics.quantiles import interpolated_quantile, jackknife_error, share_interval
 
@@ -167,3 +167,13 @@ def test_latencies_that_are_all_alike_are_known_exactly() -> None:
     for q in (0.5, 0.95, 0.99, 0.999):
         estimate = pooled_quantile(histograms, [0] * 8, q)
         assert estimate.half_width < 0.003 * estimate.value
+
+
+@pytest.mark.parametrize("bins", [4, 700, BINS])
+def test_ranks_are_found_as_in_the_cumulative_sum_of_all_bins(bins: int) -> None:
+    counts = np.bincount([0, bins - 1, *np.random.default_rng(1).integers(bins, size=60)]).astype(np.uint32)
+    cumulative, ranks = np.cumsum(counts), HistogramRanks(counts)
+    assert ranks.total == 62
+    for rank in range(63):
+        index = np.searchsorted(cumulative, rank)
+        assert ranks.locate(rank) == (index, cumulative[index])
