@@ -8,7 +8,8 @@ from sim.core.words import listed
 from sim.model.forms import STEP_FORMS, MistakeError, MistakesError
 from sim.model.forms.base import InputProblem, suggestion, unknown
 from sim.scenario.findings import Findings
-from sim.scenario.services import INLINE, EndpointParts, ServiceForm
+from sim.scenario.service_parts import EndpointParts
+from sim.scenario.services import INLINE, ServiceForm
 from sim.systems.base import System
 from sim.systems.stores import BrokerStore, usual
 

@@ -43,7 +43,8 @@ from sim.scenario.registries import (
     store_endpoints,
 )
 from sim.scenario.resources import check_clocks, check_disks, check_memory
-from sim.scenario.services import CONNECTION_KEYS, EVERY_CALLEE, EndpointParts, ServiceForm
+from sim.scenario.service_parts import EndpointParts
+from sim.scenario.services import CONNECTION_KEYS, EVERY_CALLEE, ServiceForm
 from sim.scenario.sites import Sites
 from sim.scenario.traffic import TrafficForm
 from sim.scenario.unused import check_unused_settings

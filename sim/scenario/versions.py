@@ -21,7 +21,8 @@ from sim.scenario.patch import PatchProblems, apply_merge_patch
 from sim.scenario.placement import Placement
 from sim.scenario.processors import has_synchronized_users, with_default_scheduler
 from sim.scenario.rollouts import RolloutForm
-from sim.scenario.services import INLINE, EndpointParts, ServiceForm
+from sim.scenario.service_parts import EndpointParts
+from sim.scenario.services import INLINE, ServiceForm
 from sim.scenario.tree import YamlList, YamlMapping, copy_tree, edit_tree, existing_prefix
 from sim.systems.rollouts import STRATEGIES, Rollout
 
