@@ -15,7 +15,7 @@ PROCESSES = 2
 AHEAD = 1 if (os.cpu_count() or 1) <= PROCESSES else PROCESSES
 """Number of worker processes that start together with the server, which needs a core too."""
 START = (
-    "import sys; sys.path[:] = {path!r}; from sim.core.startup import hurry; hurry(); "
+    "import sys; sys.path[:] = {path!r}; from sim.core.startup import prepare_for_imports; prepare_for_imports(); "
     "from sim.ui.page.worker import main; main()"
 )
 _ahead: list[subprocess.Popen[bytes]] = []
