@@ -42,6 +42,19 @@ def test_nothing_is_wrong_with_a_small_system() -> None:
     )
 
 
+def test_a_fault_that_helps_is_noticed() -> None:
+    """The crash hides a slow service, because the optional call to it then fails at once and meets the SLO."""
+    web = {"steps": [{"call": "ads", "optional": True}]}
+    tree = {
+        "scenario": "s",
+        "run": {"duration": "10s", "warmup": "0s"},
+        "services": {"web": web, "ads": {"io": "200ms"}},
+        "traffic": {"users": {"to": "web", "arrivals": "poisson(20/s)", "slo": {"latency": "100ms"}}},
+        "failures": {"crash": {"at": "2s", "for": "2s", "crash": {"instance": "ads-1"}}},
+    }
+    assert kind_of(tree) == "availability"
+
+
 CUT_OFF = """
 scenario: s
 run: {duration: 12s, drain: 0s}

@@ -7,6 +7,7 @@ NUMBA_BOUNDSCHECK=1 python -m tests.validation.ordinary.truths 1 200      # and 
 from __future__ import annotations
 
 import io
+import math
 import sys
 import time
 import traceback
@@ -24,11 +25,13 @@ from sim.answer.trends import find_backlog_growth
 from sim.core.errors import ScenarioErrors
 from sim.core.names import BacklogName
 from sim.core.startup import enable_garbage_collector
+from sim.core.statistics import mean_estimate
 from sim.engine import Run, Simulation
 from sim.engine.measures.availability import pooled_availability
 from sim.engine.measures.lost_writes import EVENT as LOST_WRITES
 from sim.engine.observed.stale_reads import STALE_READS, ReadCounts
 from sim.experiment import Results
+from sim.experiment.bottleneck import FULL
 from sim.kernel.state.codes import NONE
 from sim.model import Model
 from sim.scenario import Scenario, load_text
@@ -43,6 +46,7 @@ from tests.validation.swarm.conservation import accounts_of, unbalanced
 
 CHANCE = 0.03
 """By how much a system with faults may have the better availability."""
+CONFIRMING_RUNS = 8
 ALIKE = 1.25
 """Factor between the loads at which `run` and `explain` say that something is full."""
 LEAST_BUSY = 0.05
@@ -60,7 +64,12 @@ def troubles(tree: Tree) -> list[str]:
     second, miscounted = _checked_run(scenario, replication=1)
     results = replace(first, runs=[*first.runs, second])
     found = answer(results, "baseline")
-    return [*miscounted, *_screens(results), *_saturation(text, scenario, found), *_faults(text, results)]
+    return [
+        *miscounted,
+        *_screens(results),
+        *_saturation(text, scenario, found, second),
+        *_faults(text, scenario, results),
+    ]
 
 
 def _checked_run(scenario: Scenario, replication: int) -> tuple[Run, list[str]]:
@@ -161,26 +170,55 @@ def _screens(results: Results) -> Iterator[str]:
         yield "no answer"
 
 
-def _saturation(text: str, scenario: Scenario, found: Answer) -> Iterator[str]:
-    """What is full first is so at one load."""
+def _saturation(text: str, scenario: Scenario, found: Answer, run: Run) -> Iterator[str]:
+    """`run` and `explain` agree on the saturation load."""
     explained, station = sim.explain(scenario), found.bottleneck
     if any(word in text for word in NOT_COUNTED) or explained.is_steered:
         return
     if "lambda" in text and station is not None and "busiest instance" in station.sentence:
         return  # `explain` spreads the work over all nodes, but a function's few warm instances take most of it
-    if station is not None and station.busy >= LEAST_BUSY and not station.in_calls:
-        explained_per_s = sum(source.saturation_per_s for source in explained.sources)
-        if not 1 / ALIKE < station.full_at_per_s / explained_per_s < ALIKE:
-            yield f"run says: {station.sentence}; explain says: {' '.join(explained.verdict[:2])}"
+    if station is None or station.busy < LEAST_BUSY or station.in_calls or math.isnan(station.full_at_per_s):
+        return  # `run` reports no saturation load in user requests
+    ratio = station.full_at_per_s / sum(source.saturation_per_s for source in explained.sources)
+    if ratio < 1.0 and station.what.startswith("concurrency limit") and _has_timeouts(run):
+        return  # `explain` calls its figure an upper bound: it leaves out the slots that wait to retry after a timeout
+    if not 1 / ALIKE < ratio < ALIKE:
+        yield f"run says: {station.sentence}; explain says: {' '.join(explained.verdict[:2])}"
 
 
-def _faults(text: str, results: Results) -> Iterator[str]:
-    """A fault does not help, unless the system is overloaded without it: then it may clear the backlog."""
-    if without := {section: "null" for section in ("failures", "chaos") if f"{section}:" in text}:
-        calm = sim.run(load_text(text, "system.yaml", without), workers=1, replications=1)
-        struck, well = (pooled_availability(compared.runs[:1]) for compared in (results, calm))
-        if struck > well + CHANCE and find_backlog_growth(calm, "baseline") is None:
-            yield f"availability {struck:.4f} with faults, {well:.4f} without"
+def _has_timeouts(run: Run) -> bool:
+    return any(scope.attempts["timeout"] for scope in run.scopes if scope.kind == "call")
+
+
+def _faults(text: str, scenario: Scenario, results: Results) -> Iterator[str]:
+    """A fault does not help, unless the system is overloaded without it: then it may clear the backlog.
+
+    A gain in the first replication is confirmed on further ones, because a circuit breaker may open by chance.
+    """
+    without = {section: "null" for section in ("failures", "chaos") if f"{section}:" in text}
+    if not without:
+        return
+    healthy = load_text(text, "system.yaml", without)
+    calm = sim.run(healthy, workers=1, replications=1)
+    # Between regions, a failover can move a server closer to its clients, so that more requests meet the latency SLO.
+    share = _success_share if "across_regions" in text else lambda run: pooled_availability([run])
+    if not share(results.runs[0]) > share(calm.runs[0]) + CHANCE or _is_overloaded(calm):
+        return
+    fresh = (sim.run(one, workers=1, replications=1 + CONFIRMING_RUNS).runs[1:] for one in (scenario, healthy))
+    gain = mean_estimate([share(struck) - share(well) for struck, well in zip(*fresh, strict=True)])
+    if gain.value > CHANCE and gain.low > 0.0:
+        yield f"availability is higher with faults, by {gain.value:.4f} ({gain.low:.4f} to {gain.high:.4f})"
+
+
+def _success_share(run: Run) -> float:
+    cohorts = [scope.cohort for scope in run.scopes if scope.kind == "source"]
+    return sum(cohort.outcomes["ok"] for cohort in cohorts) / max(sum(cohort.offered for cohort in cohorts), 1)
+
+
+def _is_overloaded(results: Results) -> bool:
+    """Return whether a backlog grows or the bottleneck is saturated; timeouts and limits keep a backlog bounded."""
+    station = answer(results, "baseline").bottleneck
+    return find_backlog_growth(results, "baseline") is not None or (station is not None and station.busy >= FULL)
 
 
 def main() -> None:

@@ -218,15 +218,20 @@ def series(a: Accounts) -> Iterator[str]:
 
 
 def gauges(a: Accounts) -> Iterator[str]:
-    """Averages are finite, nobody is busier than possible, those who wait are present."""
+    """Averages are finite, utilization is at most 100 %, and waiting requests are counted as present.
+
+    An instance with a CPU limit uses its quota early in a period, so the measured time can hold up to one quota more.
+    """
     model = a.simulation.model
+    periods_s = dict(zip(a.simulation.tables.instance_row, a.tables.turns.period, strict=False))
     loops = {i.name for s in model.services if type(s.concurrency).__name__ == "EventLoop" for i in s.all_instances}
     for gauge in a.run.gauges:
         values = (gauge.in_system_mean, gauge.queue_mean, gauge.busy_cores_mean, gauge.utilization)
         where = f"{gauge.kind} {gauge.name}"
         if a.run.stopped_at_s > a.run.warmup_s and not all(math.isfinite(v) and v >= 0.0 for v in values):
             yield f"{where}: {gauge}"
-        if gauge.utilization > 1.0 + ROUNDING:
+        extra_quota = periods_s[gauge.name] / a.run.measured_s if gauge.throttled_share else 0.0
+        if gauge.utilization > 1.0 + extra_quota + ROUNDING:
             yield f"{where}: utilization {gauge.utilization}"
         if gauge.kind == "instance" and gauge.name not in loops and gauge.queue_mean > gauge.in_system_mean + ROUNDING:
             yield f"{where}: {gauge.queue_mean} wait of {gauge.in_system_mean} present"

@@ -40,5 +40,5 @@ def hear(simulation: Simulation, times: random.Random) -> Iterator[str]:
     service = times.choice(list(clients[client]))
     cluster.leave_out(client, service, [i for i in cluster.instances_of(service) if times.random() < 0.5])
     reserve, view = simulation.tables.reserve_instances, set(cluster.view(client, service))
-    if view & reserve and view - reserve and service not in simulation.tables.levelled.get(client, ()):
+    if view & reserve and view - reserve and service not in simulation.tables.callees_with_locality.get(client, ()):
         yield f"{client} uses {view & reserve}, which are in reserve, beside {view - reserve}"

@@ -59,12 +59,11 @@ class Rows:
     def __init__(self, table: Any, count: int) -> None:
         self._table = table
         self.count = count
-        self._columns: dict[str, list[Any]] = {}
 
     def __getattr__(self, field: str) -> list[Any]:
-        if field not in self._columns:
-            self._columns[field] = self._table[field][: self.count].tolist()
-        return self._columns[field]
+        column = self._table[field][: self.count].tolist()
+        setattr(self, field, column)
+        return column
 
     def where(self, wanted: Callable[[int], bool]) -> list[int]:
         return [row for row in range(self.count) if wanted(row)]
