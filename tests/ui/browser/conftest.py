@@ -7,8 +7,7 @@ from typing import TYPE_CHECKING
 
 import pytest
 
-from sim.scenario.gallery import gallery_scenarios
-from tests.ui.browser.tab import Server, launched, played
+from tests.ui.browser.tab import Server, launched, played, short_quickstart
 
 if TYPE_CHECKING:
     from playwright.sync_api import Browser
@@ -23,6 +22,6 @@ def browser() -> Iterator[Browser]:
 @pytest.fixture(scope="package")
 def server(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Server]:
     file = tmp_path_factory.mktemp("page") / "shop.yaml"
-    file.write_text(gallery_scenarios()["quickstart"].read_text())
+    file.write_text(short_quickstart())
     with played(file) as address:
         yield Server(file, address)

@@ -16,16 +16,28 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 from urllib.request import ProxyHandler, build_opener
 
+from typer.testing import CliRunner
+
+from sim.scenario.gallery import gallery_scenarios
+from sim.ui.cli import app
+
 if TYPE_CHECKING:
     from playwright.sync_api import Browser, Page
 
 NAMES = ("chromium-headless-shell", "chromium", "chromium-browser", "google-chrome", "google-chrome-stable")
 """The headless shell is preferred: it has the same engine, but no user interface to start and draw."""
 QUIET = ("--disable-quic", "--no-first-run", "--disable-background-networking", "--disable-component-update")
+SOFTWARE_RENDERING = ("--disable-gpu", "--disable-software-rasterizer")
+"""Draw directly on the CPU, instead of emulating a GPU."""
 PATIENCE_S = 180
 """For a kernel that has to be compiled first."""
 AXE = Path(sys.prefix) / "axe" / "node_modules" / "axe-core" / "axe.min.js"
 """Where `make browser` puts the checker of accessibility."""
+
+
+def short_quickstart() -> str:
+    """Return the quickstart with two replications. The server would run all ten after each change."""
+    return gallery_scenarios()["quickstart"].read_text().replace("replications: 10", "replications: 2")
 
 
 def chromium() -> str | None:
@@ -45,6 +57,12 @@ def played(file: str | Path, *options: str) -> Iterator[str]:
             yield found.group()
         finally:
             server.terminate()
+
+
+def write_report(*arguments: str) -> None:
+    """Run `dsim report` in this process, because starting others takes longer than the simulations."""
+    result = CliRunner().invoke(app, ["report", *arguments, "--workers", "1"])
+    assert result.exit_code == 0, result.output
 
 
 @dataclass(frozen=True)
@@ -72,7 +90,7 @@ def launched() -> Iterator[Browser]:
     from playwright.sync_api import sync_playwright
 
     with sync_playwright() as playwright:
-        browser = playwright.chromium.launch(executable_path=chromium(), args=list(QUIET))
+        browser = playwright.chromium.launch(executable_path=chromium(), args=[*QUIET, *SOFTWARE_RENDERING])
         yield browser
         browser.close()
 

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import subprocess
-import sys
 from pathlib import Path
 
 import pytest
@@ -13,8 +11,17 @@ pytest.importorskip("playwright", reason="needs Playwright: pip install playwrig
 from playwright.sync_api import Browser, Page
 
 import sim
-from sim.scenario.gallery import gallery_scenarios
-from tests.ui.browser.tab import AXE, Server, check_access, chromium, opened, wait_for_runs, wait_until
+from tests.ui.browser.tab import (
+    AXE,
+    Server,
+    check_access,
+    chromium,
+    opened,
+    short_quickstart,
+    wait_for_runs,
+    wait_until,
+    write_report,
+)
 
 pytestmark = pytest.mark.skipif(chromium() is None, reason="needs Chromium: apt-get install chromium")
 PAUSE = "page.play(false)"
@@ -23,7 +30,7 @@ PAUSE = "page.play(false)"
 
 @pytest.fixture(scope="module")
 def address(server: Server) -> str:
-    server.show(gallery_scenarios()["quickstart"].read_text())
+    server.show(short_quickstart())
     return server.address
 
 
@@ -116,9 +123,7 @@ def test_a_report_opens_from_the_disk(browser: Browser, tmp_path: Path) -> None:
         "--set",
         "failures.app-2 dies={at: 3s, for: 1s, crash: app-2}",
     ]
-    subprocess.run(
-        [sys.executable, "-m", "sim", "report", "quickstart", *over, *short], check=True, capture_output=True
-    )
+    write_report("quickstart", *over, *short)
     with opened(report.as_uri(), motion=False, browser=browser) as (tab, wrong):
         wait_for_runs(tab, 3)
         at_first = share(tab)

@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import io
-import subprocess
-import sys
 from collections.abc import Iterator
 from pathlib import Path
 from xml.etree import ElementTree
@@ -18,7 +16,7 @@ from matplotlib.image import imread
 from playwright.sync_api import Browser, Locator, Page
 
 from sim.scenario import load
-from tests.ui.browser.tab import Server, check_access, chromium, opened, played, wait_for_runs, wait_until
+from tests.ui.browser.tab import Server, check_access, chromium, opened, played, wait_for_runs, wait_until, write_report
 
 pytestmark = pytest.mark.skipif(chromium() is None, reason="needs Chromium: apt-get install chromium")
 STOREFRONT = Path(__file__).with_name("storefront.yaml")
@@ -57,12 +55,17 @@ def tab(browser_tab: tuple[Page, list[str]], address: str) -> Iterator[Page]:
 
 
 def press(tab: Page, name: str) -> None:
-    """A button, by the keys alone."""
-    button = tab.get_by_role("button", name=name, exact=True)
+    """Press a button with the keyboard alone. Finding it by its role is slow, so the element is kept while it lasts."""
+    locator = tab.get_by_role("button", name=name, exact=True)
+    button = locator.element_handle()
     for _ in range(80):
-        if button.evaluate("(button) => button === document.activeElement"):
+        has_focus, is_connected = button.evaluate("(button) => [button === document.activeElement, button.isConnected]")
+        if has_focus:
             return tab.keyboard.press("Enter")
-        tab.keyboard.press("Tab")
+        if is_connected:
+            tab.keyboard.press("Tab")
+        else:
+            button = locator.element_handle()
     pytest.fail(f"Tab does not reach {name}")
 
 
@@ -145,8 +148,7 @@ def test_an_added_slider_fixes_the_problem_and_the_link_shows_it(tab: Page, addr
 
 def test_a_link_opens_in_a_dsim_with_another_file_and_in_a_report(tab: Page, server: Server, tmp_path: Path) -> None:
     file, report = server.file, tmp_path / "shop.html"
-    command = [sys.executable, "-m", "sim", "report", str(file), "--over", "run.load=[50%, 100%]", "--out", str(report)]
-    subprocess.run(command, check=True, capture_output=True)
+    write_report(str(file), "--over", "run.load=[50%, 100%]", "--out", str(report))
     links = {}
     for load_ in ("50%", "70%"):
         tab.evaluate("(load) => page.change(load, ({ set }) => (set['run.load'] = load))", load_)

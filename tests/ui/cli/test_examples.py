@@ -79,7 +79,7 @@ def test_every_block_runs(document: Path, monkeypatch: pytest.MonkeyPatch) -> No
     monkeypatch.setattr(sim, "run", run_briefly)
     for name, value in SMALL_BUDGETS.items():
         monkeypatch.setattr(name, value)
-    assert list(execute(document, monkeypatch, longest_run="20min"))
+    assert list(execute(document, monkeypatch, briefly=True))
 
 
 @pytest.mark.slow
@@ -102,7 +102,7 @@ def test_commands_mentioned_in_prose_exist() -> None:
 
 
 def execute(
-    document: Path, monkeypatch: pytest.MonkeyPatch, longest_run: str = "24h"
+    document: Path, monkeypatch: pytest.MonkeyPatch, briefly: bool = False
 ) -> Iterator[tuple[str, list[str], str]]:
     """Run all blocks; yields each block, or command, with the output that the document shows and what it printed."""
     names: dict[str, Any] = {}
@@ -118,8 +118,14 @@ def execute(
             yield text, [], ""
         else:
             for command, shown in commands(text, "$ " if language == "console" else ""):
-                shortened = command.replace("run.duration=24h", f"run.duration={longest_run}")
-                yield command, shown, output_of(shortened, monkeypatch)
+                yield command, shown, output_of(shortened(command) if briefly else command, monkeypatch)
+
+
+def shortened(command: str) -> str:
+    """Return a command with a shorter run, and with two replications unless it asks for a number."""
+    words = shlex.split(command.replace("run.duration=24h", "run.duration=20min"), comments=True)
+    simulates = re.match(r"dsim (run|compare|sweep) ", command) and not Path(words[2]).is_dir()
+    return shlex.join([*words, "--replications", "2"] if simulates and "--replications" not in words else words)
 
 
 def read(text: str) -> None:

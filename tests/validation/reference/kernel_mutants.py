@@ -11,9 +11,10 @@ import inspect
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
+from functools import cache
 from textwrap import dedent
-from types import FunctionType
-from typing import NamedTuple
+from types import FunctionType, ModuleType
+from typing import Any, NamedTuple
 
 import numpy as np
 
@@ -149,23 +150,37 @@ def planted(mutant: Mutant) -> Iterator[None]:
             setattr(kind, hook, staticmethod(right))
 
 
-def _rebind_in_all_modules(old: object, new: object) -> None:
+def _rebind_in_all_modules(old: FunctionType, new: FunctionType) -> None:
     for path, module in list(sys.modules.items()):
-        if path.partition(".")[0] in ("sim", "tests") and id(old) in map(id, vars(module).values()):
-            for name in [name for name, value in vars(module).items() if value is old]:
-                setattr(module, name, new)
+        if path.startswith(("sim", "tests")):
+            for name in (old.__name__, *_function_aliases(module)):
+                if vars(module).get(name) is old:
+                    setattr(module, name, new)
+
+
+@cache
+def _function_aliases(module: ModuleType) -> list[str]:
+    """Return the globals of a module that hold a function with another name."""
+    return [name for name, value in vars(module).items() if callable(value) and getattr(value, "__name__", "") != name]
+
+
+@cache
+def _reference_run(seed: int, has_hedges: bool) -> tuple[Any, Any]:
+    """Return a random model and its requests in the reference model."""
+    from tests.validation.reference.generate import random_model
+    from tests.validation.reference.hedges import with_hedges
+    from tests.validation.reference.model import simulate
+
+    model = with_hedges(random_model(seed)) if has_hedges else random_model(seed)
+    return model, simulate(model)
 
 
 def first_seed_that_tells(mutant: Mutant) -> str | None:
     from tests.validation.reference.compare import differences
-    from tests.validation.reference.generate import random_model
-    from tests.validation.reference.hedges import with_hedges
     from tests.validation.reference.kernel import kernel_rows
-    from tests.validation.reference.model import simulate
 
     for seed in SEEDS:
-        model = with_hedges(random_model(seed)) if mutant.hedges else random_model(seed)
-        expected = simulate(model)
+        model, expected = _reference_run(seed, mutant.hedges)
         with planted(mutant), np.errstate(all="ignore"):
             try:
                 wrong = differences(model, expected, kernel_rows(model))
