@@ -101,7 +101,6 @@ def pipeline() -> Any:
             finally:
                 state.targetctx = context
 
-    # No `IRLegalization`: it only adds `del` statements, and kernel functions own no memory to release.
     steps = (
         untyped_passes.TranslateByteCode,
         untyped_passes.FixupArgs,
@@ -111,6 +110,7 @@ def pipeline() -> Any:
         untyped_passes.ReconstructSSA,
         KernelTypeInference,
         typed_passes.PreLowerStripPhis,
+        typed_passes.IRLegalization,
         KernelLowering,
         typed_passes.NoPythonBackend,
     )
@@ -119,7 +119,9 @@ def pipeline() -> Any:
         def define_pipelines(self) -> list[Any]:
             passes = PassManager("kernel")
             for step in steps:
-                passes.add_pass(step, step.__name__)
+                # Legalization adds the `del` statements, which only reference counting needs.
+                if step is not typed_passes.IRLegalization or self.state.flags.nrt:
+                    passes.add_pass(step, step.__name__)
             passes.finalize()
             return [passes]
 
@@ -259,11 +261,16 @@ def linking() -> Any:
         for function in module.functions:
             if function.linkage == llvm.Linkage.linkonce_odr:
                 function.linkage = llvm.Linkage.internal
-        builder = library._codegen._pass_builder()
-        builder.getModulePassManager().run(module, builder)
+        passes, builder = library._codegen._module_pass_manager()
+        passes.run(module, builder)
+
+    optimize_functions = JITCodeLibrary._optimize_functions
 
     def simplify_functions(library: Any, module: Any) -> None:
         """Only shrink the functions, because the whole unit is fully optimized after linking."""
+        if not (arrays() and options()):  # object files lack Numba's runtime, so its reference counting must be pruned
+            optimize_functions(library, module)
+            return
         module.data_layout = library.codegen._data_layout
         passes = llvm.create_new_module_pass_manager()
         passes.add_sroa_pass()
