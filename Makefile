@@ -65,8 +65,14 @@ $(VENV)/axe:
 lowest: kernel
 	$(BIN)/python -m tests.lowest $(VENV)/lowest
 
-kernel: $(VENV)/.installed-run
-	$(BIN)/python -m tests.compile_all
+# Two processes compile, so that the second core does not wait for the first.
+COMPILE_core := engine messages
+COMPILE_hooks := policies hooks
+.PHONY: compile-core compile-hooks
+kernel: compile-core compile-hooks
+
+compile-core compile-hooks: compile-%: $(VENV)/.installed-run
+	$(BIN)/python -m tests.compile_all $(COMPILE_$*)
 
 VERIFY_theory := $(addprefix tests/validation/,theory papers worked_examples real)
 VERIFY_reference := tests/validation/reference
@@ -91,7 +97,7 @@ $(VERIFY): verify-%: kernel $(VENV)/.installed-dev
 	$(PYTEST) -m slow $(VERIFY_$*)
 
 $(BOUNDS): verify-bounds-%: $(VENV)/.installed-dev
-	NUMBA_BOUNDSCHECK=1 $(BIN)/python -m tests.compile_all
+	NUMBA_BOUNDSCHECK=1 $(MAKE) --no-print-directory kernel
 	$(PYTEST) $(VERIFY_bounds) -k part$*
 
 digests: $(VENV)/.installed-dev

@@ -1,6 +1,6 @@
 """Precompile all code that the tests run, or the parts that are named as arguments.
 
-One process needs the least CPU time: the parts share many functions, which each process has to compile again.
+`engine` and `messages` share many functions, so they should be compiled by the same process.
 """
 
 from __future__ import annotations
@@ -25,8 +25,7 @@ from sim.systems.stores.rabbitmq import rules
 from sim.systems.stores.sqs import rules as sqs
 
 
-def engine() -> None:
-    prepare()
+def policies() -> None:
     for kind in POLICIES.values():
         hooked.compiled_hook_addresses(kind)
 
@@ -49,7 +48,7 @@ def hooks() -> None:
             hooked.compiled_hook_addresses(kind)
 
 
-PARTS = {"engine": engine, "messages": messages, "hooks": hooks}
+PARTS = {"engine": prepare, "policies": policies, "messages": messages, "hooks": hooks}
 
 if __name__ == "__main__":
     gc.disable()  # a collection after each unit would scan everything that the compiler keeps
