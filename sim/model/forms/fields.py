@@ -14,7 +14,7 @@ from functools import partial
 from pathlib import Path
 from typing import Annotated, Any, Literal
 
-from pydantic import Field, PlainValidator, ValidationInfo, WithJsonSchema
+from pydantic import Field, GetCoreSchemaHandler, PlainValidator, ValidationInfo, WithJsonSchema
 
 from sim.core.distributions import Parameter
 from sim.core.parameters import parameters_of, words
@@ -53,12 +53,19 @@ def require(meaning: str, example: Any, *, alias: str | None = None) -> Any:
     return declare_optional(meaning, example, ..., alias=alias)
 
 
+class _FieldParser(PlainValidator):
+    """A plain validator that skips the serialization schema of its field's type, which is slow to build and unused."""
+
+    def __get_pydantic_core_schema__(self, source_type: Any, handler: GetCoreSchemaHandler) -> Any:
+        return super().__get_pydantic_core_schema__(Any, handler)
+
+
 def custom_parser_metadata(read: Callable[..., Any], schema: Schema) -> Any:
     """Return the `Annotated` metadata for a field with a custom parser and schema.
 
     `read` takes the value, and optionally pydantic's `info`.
     """
-    return (PlainValidator(read), WithJsonSchema(schema))
+    return (_FieldParser(read), WithJsonSchema(schema))
 
 
 def scenario_folder(info: ValidationInfo) -> Path | None:
