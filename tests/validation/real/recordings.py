@@ -18,6 +18,7 @@ import pyarrow as pa
 
 import sim
 from sim.importers.fitting.fit import Fit
+from sim.scenario.analysis import explain
 
 DATA = Path(__file__).parent / "data"
 INPUTS = {
@@ -98,7 +99,7 @@ def _every_tenth_trace(file: Path) -> str:
 
 def at_rate(found: Fit, per_s: float) -> dict[str, str]:
     """Return the change that gives the scenario this many user requests a second."""
-    recorded_per_s = sum(source.rate_per_s for source in sim.explain(found.scenario).sources)
+    recorded_per_s = sum(source.rate_per_s for source in explain(found.scenario.resolve("baseline")).sources)
     return {"run.load": f"{100 * per_s / recorded_per_s:.2f}%"}
 
 
