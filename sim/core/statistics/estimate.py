@@ -21,6 +21,16 @@ class Estimate:
     high: float = NAN
     reason: str = ""
 
+    def __eq__(self, other: object) -> bool:
+        """Compare all fields. A missing number (nan) equals another missing number."""
+        return self._comparison_key() == other._comparison_key() if isinstance(other, Estimate) else NotImplemented
+
+    def __hash__(self) -> int:
+        return hash(self._comparison_key())
+
+    def _comparison_key(self) -> tuple[object, ...]:
+        return *(None if math.isnan(number) else number for number in (self.value, self.low, self.high)), self.reason
+
     @property
     def has_interval(self) -> bool:
         return not (math.isnan(self.low) or math.isnan(self.high))
