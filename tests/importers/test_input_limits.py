@@ -146,7 +146,7 @@ def test_a_damaged_scrape_is_reported_and_distorts_no_rate(tmp_path, texts, rate
         ('{"resourceSpans": [\n', "is not valid JSON"),
         (span_line(99)[:50] + span_line(98), "is not valid JSON"),
         (span_line(99, traceId=None), "malformed span"),
-        ('{"a":' * 5000 + "1" + "}" * 5000 + "\n", "500 levels deep, the limit"),
+        ('{"a":' + "[" * 200_000 + "]" * 200_000 + "}\n", "500 levels deep, the limit"),  # Python 3.14 parses 5,000
     ],
     ids=["half a line", "an open list", "a restart within a line", "a malformed span", "deep nesting"],
 )

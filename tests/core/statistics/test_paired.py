@@ -199,7 +199,8 @@ def test_a_few_failures_give_no_more_certainty_than_the_request_count_allows() -
     contrast = shares([0] * 10, [1] * 9 + [0])
     low = stats.binomtest(9, 10_000).proportion_ci(0.95, method="exact").low
     high = stats.binomtest(9, 10_000).proportion_ci(0.95, method="exact").high
-    assert contrast.interval().low <= -high < -0.0009 < -low <= contrast.interval().high
+    assert contrast.interval().low == pytest.approx(-high, rel=1e-9)
+    assert -high < -0.0009 < -low <= contrast.interval().high
     assert contrast.p_value() >= 2 / 2**9
     assert contrast.counts is not None and "fewer than 10" in contrast.reason
 
