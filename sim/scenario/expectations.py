@@ -28,7 +28,8 @@ from sim.model.forms.fields import (
     declare_optional,
     require,
 )
-from sim.model.forms.parameters import IDENTIFIER, pattern_schema, quantity_pattern, read_value
+from sim.model.forms.number_schemas import pattern_schema, quantity_pattern
+from sim.model.forms.parameters import IDENTIFIER, read_value
 from sim.model.forms.schemas import schema_reference, shared_schema
 from sim.model.forms.spellings import canonical_spelling, record_spelling
 from sim.scenario.reader import Problem

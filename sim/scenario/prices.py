@@ -10,7 +10,7 @@ from typing import Annotated, Any
 from sim.model.billing import HOURS_PER_MONTH
 from sim.model.forms import Form, MistakeError, show
 from sim.model.forms.fields import Identifier, Text, custom_parser_metadata, declare_optional
-from sim.model.forms.parameters import pattern_schema
+from sim.model.forms.number_schemas import pattern_schema
 
 GB = 1e9
 PERIODS = {"month": 1.0, "h": HOURS_PER_MONTH, "day": HOURS_PER_MONTH / 24.0, "year": 1.0 / 12.0}

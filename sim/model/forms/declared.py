@@ -34,8 +34,8 @@ from sim.model.forms.base import (
     unknown,
 )
 from sim.model.forms.fields import custom_parser_metadata, parameter_field, scenario_folder
+from sim.model.forms.number_schemas import MEASURED, pattern_schema, quantity_pattern
 from sim.model.forms.parameters import (
-    MEASURED,
     READERS,
     ValueReader,
     can_read,
@@ -43,8 +43,6 @@ from sim.model.forms.parameters import (
     is_number,
     mapping_example,
     parameters_schema,
-    pattern_schema,
-    quantity_pattern,
     read_parameters,
     read_value,
     value_schema,

@@ -19,7 +19,8 @@ from pydantic import Field, GetCoreSchemaHandler, PlainValidator, ValidationInfo
 from sim.core.distributions import Parameter
 from sim.core.parameters import parameters_of, words
 from sim.model.forms.base import Form, MistakeError, show
-from sim.model.forms.parameters import IDENTIFIER, LARGEST_NUMBER, example_value, read_value, value_schema
+from sim.model.forms.number_schemas import LARGEST_NUMBER
+from sim.model.forms.parameters import IDENTIFIER, example_value, read_value, value_schema
 from sim.model.forms.schemas import Schema
 
 LEFT_OUT = "x-left-out"

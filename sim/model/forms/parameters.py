@@ -9,7 +9,7 @@ import math
 import re
 from collections.abc import Callable, Iterable, Mapping, MutableMapping
 from pathlib import Path
-from typing import Any, Literal, NamedTuple
+from typing import Any, NamedTuple
 
 from sim.core.distributions import Parameter
 from sim.core.errors import DsimError
@@ -17,11 +17,9 @@ from sim.core.parameters import format_plain_limit, words
 from sim.core.readings import normalize_text, time_units
 from sim.core.units import (
     CORES,
-    COUNT,
     DURATIONS,
     MEASURES,
     NUMBER,
-    PREFIXES,
     AmbiguousQuantityError,
     UnitError,
     format_size,
@@ -41,6 +39,16 @@ from sim.model.forms.base import (
     suggestion,
 )
 from sim.model.forms.named_files import resolve_allowed_file
+from sim.model.forms.number_schemas import (
+    LARGEST_COUNT,
+    LARGEST_NUMBER,
+    cores_schema,
+    integer_schema,
+    number_schema,
+    pattern_schema,
+    quantity_pattern,
+    ratio_schema,
+)
 from sim.model.forms.schemas import ALSO, Schema, any_of, choices_schema, list_schema
 from sim.model.forms.spellings import is_recording_spellings, means_disabled, record_spelling
 
@@ -48,9 +56,6 @@ _ALPHABETIC = "A-Za-z_À-ÖØ-öø-\u1fff\u3040-\ud7ff"
 IDENTIFIER = re.compile(f"(?:[0-9][0-9_-]*)?[{_ALPHABETIC}][{_ALPHABETIC}0-9-]*")
 """Pattern of a name: letters of any script, digits, `-` and `_`, with at least one letter."""
 LONGEST_TIME_S = 1e9
-LARGEST_COUNT = 10**9
-LARGEST_NUMBER = 1e15
-Sign = Literal["any", "zero or above", "above zero"]
 
 
 class ValueReader(NamedTuple):
@@ -176,37 +181,7 @@ def parameters_schema(parameters: Mapping[str, Parameter], required: Iterable[st
 
 # Numbers with a unit --------------------------------------------------------------------------------------------------
 
-MEASURED = {**MEASURES, "quantity": MEASURES["duration"]}
-"""Quantity parsers by parameter kind."""
 _OFFSET = Parameter("duration", at_least=-LONGEST_TIME_S, at_most=LONGEST_TIME_S)
-_SIGNS: dict[Sign, str] = {"any": "[+-]?", "zero or above": r"\+?", "above zero": r"\+?(?=[0-9_.]*[1-9])"}
-_NUMBER = r"(?:[0-9][0-9_]*(?:\.[0-9]*)?|\.[0-9]+)(?:[eE](?:-[0-9]{1,3}|\+?[0-9]{1,2}))?"
-_PERCENTAGE = r"\+?(?:0*(?:100(?:\.0*)?|[0-9]{1,2}(?:[.,][0-9]*)?)|\.[0-9]+|[0-9.]*[eE_][0-9eE_.+-]*)\s*%"
-"""Pattern for 0% to 100%. Numbers with an exponent are not checked against these limits."""
-
-
-def quantity_pattern(rule: Parameter) -> str:
-    """Return an unanchored regular expression for a parameter's number and unit."""
-    if rule.kind == "percentage" and rule.at_most == 1.0:
-        not_zero = "(?![0.]+%)" if rule.above == 0.0 else ""
-        return f"{not_zero}(?:{_PERCENTAGE}|{MEASURES['percentage'].other})"
-    if rule.kind == "integer":
-        return rf"{_SIGNS[_allowed_sign(rule)]}{_NUMBER}\s*[{''.join(PREFIXES)}]?"
-    measure = MEASURED.get(rule.item_kind, MEASURES["percentage"])
-    return (
-        rf"(?:{_SIGNS[_allowed_sign(rule)]}{_NUMBER}\s*(?:{'|'.join(map(re.escape, measure.units))})|{measure.other})"
-    )
-
-
-def pattern_schema(pattern: str, expected: str) -> Schema:
-    """Return the schema of a string that fully matches `pattern`. Editors show `expected` if it does not."""
-    return {"type": "string", "pattern": rf"^\s*{pattern}\s*$", "patternErrorMessage": f"must be {expected}"}
-
-
-def _allowed_sign(rule: Parameter) -> Sign:
-    if (rule.above is not None and rule.above >= 0) or (rule.at_least is not None and rule.at_least > 0):
-        return "above zero"
-    return "zero or above" if rule.at_least == 0 else "any"
 
 
 def is_number(value: Any) -> bool:
@@ -391,34 +366,6 @@ def _read_outcomes(rule: Parameter, value: Any, folder: Path | None) -> tuple[st
     return tuple(outcome for outcome in allowed if outcome in given)
 
 
-def _number_schema(rule: Parameter, most: float | None = None) -> Schema:
-    highest = most if rule.at_most is None else rule.at_most
-    limits = {
-        "exclusiveMinimum": rule.above,
-        "minimum": rule.at_least,
-        "maximum": highest,
-        "exclusiveMaximum": rule.below,
-    }
-    kind = "integer" if rule.kind == "integer" else "number"
-    known = {key: limit for key, limit in limits.items() if limit is not None}
-    return {"type": [kind, "string"], "pattern": rf"^\s*{NUMBER.other}$", **known}
-
-
-def _integer_schema(rule: Parameter) -> Schema:
-    number = _number_schema(rule, LARGEST_COUNT)
-    prefixes = "|".join(prefix for prefix, factor in PREFIXES.items() if factor <= number["maximum"])
-    return number | {"pattern": rf"^\s*\+?{COUNT.other}(?:{prefixes})\s*$"}
-
-
-def _cores_schema(rule: Parameter) -> Schema:
-    return _number_schema(rule, LARGEST_NUMBER) | {"pattern": rf"^\s*{CORES.other}m?\s*$"}
-
-
-def _ratio_schema(rule: Parameter) -> Schema:
-    text = pattern_schema(quantity_pattern(rule), "a ratio such as 0.3 or 30%")
-    return {"anyOf": [_number_schema(rule), text]}
-
-
 FLAG_SCHEMA = {"type": ["boolean", "string"], "pattern": "^(?:[yY]es|[nN]o|[oO]n|[oO]ff|[tT]rue|[fF]alse)$"}
 IDENTIFIER_SCHEMA = {"type": "string", "pattern": f"^{IDENTIFIER.pattern}$", "maxLength": 64}
 TEXT_SCHEMA = {"type": ["string", "array"], "items": {"type": "string"}, "minLength": 1, "minItems": 1}
@@ -428,10 +375,10 @@ READERS: dict[str, ValueReader] = {
     "quantity": _quantity_reader("duration", LONGEST_TIME_S)._replace(example="8ms"),
     "size": _quantity_reader("size")._replace(show=_format_size_default),
     "offset": ValueReader("-500ms", _read_offset, lambda _: value_schema(_OFFSET)),
-    "ratio": ValueReader("0.3", _read_number, _ratio_schema, "{:g}".format),
-    "number": ValueReader("1.5", _read_number, lambda rule: _number_schema(rule, LARGEST_NUMBER), "{:g}".format),
-    "cores": ValueReader("1.5", _read_number, _cores_schema, "{:g}".format),
-    "integer": ValueReader("3", _read_integer, _integer_schema),
+    "ratio": ValueReader("0.3", _read_number, ratio_schema, "{:g}".format),
+    "number": ValueReader("1.5", _read_number, lambda rule: number_schema(rule, LARGEST_NUMBER), "{:g}".format),
+    "cores": ValueReader("1.5", _read_number, cores_schema, "{:g}".format),
+    "integer": ValueReader("3", _read_integer, integer_schema),
     "flag": ValueReader("true", _read_flag, lambda _: FLAG_SCHEMA),
     "text": ValueReader("latency", _read_text, lambda _: TEXT_SCHEMA),
     "word": ValueReader("", _read_word, lambda rule: choices_schema(*rule.words)),
