@@ -164,13 +164,12 @@ def _burst_sentence(outline: Outline, runs: Sequence[Run], queue: str, consumer:
 def _published_count(run: Run, queue: Endpoint, grows: Sequence[bool]) -> float:
     """Return the number of messages published during the windows in which the queue grew."""
     into = (scope for scope in run.scopes if scope.kind in CALLS and scope.call.to == queue)
-    return float(
-        sum(
-            columns["ok"][1:][grows].sum()
-            for scope in into
-            for _, columns in run.windows.columns_of_scopes(scope.kind, [scope.name])
-        )
-    )
+    counts = [
+        columns["ok"][1:][grows].sum()
+        for scope in into
+        for _, columns in run.windows.columns_of_scopes(scope.kind, [scope.name])
+    ]
+    return float(sum(counts))
 
 
 def _saturated_link(run: Run, grows: Sequence[bool]) -> str:

@@ -151,6 +151,8 @@ class Traced:
             _names_of_rows(self.instances, np.append(where, NONE)[parent]),
         )
         never = np.full(more, np.nan)
+        outcome = np.concatenate([tasks.outcome, unsent["where"], calls.outcome[silent]])
+        at_server = np.concatenate([tasks.at_server, np.full(more, NONE)])
         columns = {
             "request": calls.request[call],
             "parent": place[parent],
@@ -164,8 +166,8 @@ class Traced:
             "begun_s": np.concatenate([tasks.begun_s, never]),
             "ended_s": np.concatenate([tasks.ended_s, never]),
             "back_s": np.concatenate([tasks.back_s, unsent["time"], calls.over_s[silent]]),
-            "outcome": OUTCOME[np.concatenate([tasks.outcome, unsent["where"], calls.outcome[silent]])],
-            "at_server": OUTCOME[np.concatenate([tasks.at_server, np.full(more, NONE)])],
+            "outcome": OUTCOME[outcome],
+            "at_server": OUTCOME[at_server],
             "waited_s": np.concatenate([tasks.waited_s, np.zeros(more)]),
         }
         return {name: values[order] for name, values in columns.items()}

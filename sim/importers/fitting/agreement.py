@@ -127,7 +127,10 @@ def entry_latency_shares_within_spans(handlers: Iterable[FittedHandler]) -> tupl
     """Return the fractions of the p50 and of the p99 latency that trace spans cover, for the requests of all entry
     points together."""
     rows = [(*latency_shares_within_spans(h), h.recorded.per_s or 0.0) for h in handlers if h.label and h.recorded]
-    p50, p99 = np.average(np.array(rows)[:, :2], axis=0, weights=[row[2] for row in rows]) if rows else (1.0, 1.0)
+    if not rows:
+        return 1.0, 1.0
+    shares, rates = np.array(rows)[:, :2], [row[2] for row in rows]
+    p50, p99 = np.average(shares, axis=0, weights=rates)
     return float(p50), float(p99)
 
 

@@ -41,7 +41,8 @@ def find_functions(recording: Recording, is_invocation: np.ndarray, is_cold: np.
             continue
         cold = rows[is_cold[rows]]
         recording.functions[name] = RecordedFunction(len(rows), len(cold), _boot_time_s(recording, rows, cold))
-        visits.instance[rows] = visits.instance[rows[0]]
+        first_instance = visits.instance[rows[0]]
+        visits.instance[rows] = first_instance
 
 
 def _why_not_one_request_per_instance(recording: Recording, name: str, rows: np.ndarray) -> str:

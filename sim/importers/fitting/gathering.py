@@ -123,9 +123,10 @@ class _RecordingBuilder:
         """Split endpoints by the shapes of their SQL statements or URL paths. Each resulting part indexes `rows` and
         has one label."""
         length_s = self.spans.end_s[rows] - self.spans.start_s[rows]
+        label = self.spans.label[rows]
         found: dict[EndpointKey, list[np.ndarray]] = defaultdict(list)
         for key, parts in endpoints.items():
-            labelled = [(self.labels[self.spans.label[rows[part[0]]]], part) for part in parts]
+            labelled = [(self.labels[label[part[0]]], part) for part in parts]
             is_fixed = key[1] == "consumes" or key in self.keys
             for suffix, members in ({"": parts} if is_fixed else split_by_shape(labelled, length_s)).items():
                 found[*key[:3], key[3] + suffix] += members
@@ -230,7 +231,8 @@ class _RecordingBuilder:
             like = next(
                 (targets[key].most_common(1)[0][0] for key in _similarity_keys(call_label) if key in targets), NONE
             )
-            if like != NONE and like not in self.endpoint[self.visit[roles.owner[calls[part]]]]:
+            owners = roles.owner[calls[part]]
+            if like != NONE and like not in self.endpoint[self.visit[owners]]:
                 callee[part] = like
             else:
                 key = self._untraced_endpoint(call_label)

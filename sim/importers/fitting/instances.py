@@ -64,7 +64,9 @@ def split_slow_instances(recording: Recording) -> None:
             visits.endpoint[part] = len(recording.endpoints)
             recording.endpoints.append(recording.endpoints[endpoint]._replace(service=name))
         service_of = np.append(service_of, np.full(len(recording.endpoints) - len(service_of), -1))
-        attempts.callee[attempts.served >= 0] = visits.endpoint[attempts.served[attempts.served >= 0]]
+        is_served = attempts.served >= 0
+        serving_visits = attempts.served[is_served]
+        attempts.callee[is_served] = visits.endpoint[serving_visits]
         recording.notes.append(f"{said}: {name}.")
 
 
@@ -105,7 +107,8 @@ def infer_balancing(
     owner, is_first = np.append(attempts.visit[made], nobody), np.append(first[made] == made, nobody < 0)
     caller, server, found = np.where(owner >= 0, service_of[visits.endpoint[owner]], -1), visits.instance[served], {}
     for (one, other), rows in group_rows(caller, service_of[visits.endpoint[served]], among=server >= 0):
-        count, role = waiting.instance_count(names[other]), recording.endpoints[visits.endpoint[served[rows[0]]]].role
+        first_visit = int(served[rows[0]])
+        count, role = waiting.instance_count(names[other]), recording.endpoints[visits.endpoint[first_visit]].role
         if (
             count < 2
             or len(rows) < MIN_VISITS * count

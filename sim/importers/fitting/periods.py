@@ -65,14 +65,15 @@ def steady_periods(recording: Recording, traffic: TracedTraffic) -> list[Period]
         if len(part) >= MIN_REQUESTS and np.ptp(start_s[part])
     ]
     names = tuple(str(recording.endpoints[entry.endpoint]) for entry in traffic.entries)
-    length_s, per_s = visits.duration_s, sum(entry.per_s for entry in traffic.entries)
+    length_s, succeeded = visits.duration_s[rows], ~visits.failed[rows]
+    per_s = sum(entry.per_s for entry in traffic.entries)
     return [
         Period(
             float(start_s[part[0]]),
             float(start_s[part[-1]]),
             per_s if len(parts) < 2 else traffic.scale * (len(part) - 1) / float(np.ptp(start_s[part])),
             recording.trace[order][part],
-            length_s[rows[part][~visits.failed[rows[part]]]],
+            length_s[part][succeeded[part]],
             names,
         )
         for part in parts or [np.arange(len(rows))]

@@ -45,7 +45,9 @@ def group_processes(
     segments = cache(lambda: SelfTimeSegments(replace(recording, visits=replace(visits, instance=process))))
     for (number,), rows in group_rows(service_of[visits.endpoint], among=is_traced & (process >= 0)):
         name, parts = names[number], rows_by_group(process[rows])
-        members = [recording.processes[process[rows[part[0]]]] for part in parts]
+        first_rows = rows[[part[0] for part in parts]]
+        part_processes = process[first_rows]
+        members = [recording.processes[member] for member in part_processes]
         part, count = (
             known.parts.get(name, SystemPart(name, "")),
             count_instances(recording, [rows[part] for part in parts]),
@@ -59,7 +61,7 @@ def group_processes(
             is_one_server = is_synchronous or (not is_sampled and _processes_contend_for_cpu(segments(), name))
             replica = np.unique([member.host for member in members], return_inverse=True)[1] if is_one_server else None
         if replica is not None:
-            first = process[rows[[part[0] for part in parts]]][np.unique(replica, return_index=True)[1]]
+            first = part_processes[np.unique(replica, return_index=True)[1]]
             for members_rows, number_of_replica in zip(parts, replica, strict=True):
                 visits.instance[rows[members_rows]] = first[number_of_replica]
         each = math.ceil(

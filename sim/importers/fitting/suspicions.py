@@ -43,7 +43,8 @@ def _service_with_failing_instance(handlers: HandlerFitter, number: int) -> str:
     visits = handlers.recording.visits
     for endpoint in (number, *sorted(handlers.called.get(number, ()))):
         rows = handlers.visits_of.get(endpoint, np.zeros(0, np.int64))
-        at, failures = np.unique(visits.instance[rows[visits.failed[rows]]], return_counts=True)
+        failed_rows = rows[visits.failed[rows]]
+        at, failures = np.unique(visits.instance[failed_rows], return_counts=True)
         is_one = failures.sum() >= 20 and failures.max() > 0.85 * failures.sum() and at[failures.argmax()] >= 0
         if is_one and np.mean(visits.instance[rows] == at[failures.argmax()]) < 0.6:
             return handlers.recording.endpoints[endpoint].service

@@ -96,7 +96,8 @@ class TraceCpuModel:
         is_contended = np.array([endpoint.service in contended for endpoint in self.recording.endpoints])
         endpoint = self.recording.visits.endpoint
         is_affected = is_contended.copy()
-        is_affected[endpoint[self.handlers.owner[is_contended[self.handlers.callee]]]] = True
+        calling_visits = self.handlers.owner[is_contended[self.handlers.callee]]
+        is_affected[endpoint[calling_visits]] = True
         for _, rows in group_rows(endpoint, among=is_affected[endpoint] & (np.abs(away_s) > 1e-6)):
             excess_s = np.maximum(away_s[rows] - np.quantile(away_s[rows], 0.7), 0.0)
             self.work_s[rows] = np.maximum(self.work_s[rows] - excess_s, 0.0)

@@ -225,7 +225,8 @@ class OperationalAnalysis:
             [c - _weighted_load(row, others) for c, row in zip(self.stations.capacity, demands, strict=True)]
         )
         own = demands[:, number]
-        return max(float(np.min(left[own > 0.0] / own[own > 0.0], initial=np.inf)), 0.0)
+        station_limits = left[own > 0.0] / own[own > 0.0]
+        return max(float(station_limits.min(initial=np.inf)), 0.0)
 
     def _station_loads(self) -> tuple[StationLoad, ...]:
         demands = np.nan_to_num(self.stations.demands(), nan=np.inf, posinf=np.inf)
