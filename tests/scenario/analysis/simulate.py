@@ -46,6 +46,6 @@ def plateau(model: Model) -> float:
 
 def carried(model: Model, rate_per_s: float) -> float:
     """Completions per arrival of an open load, while it lasts."""
-    run = run_for(sending(model, Poisson(rate_per_s)), duration_s=70.0, warmup_s=10.0, drain_s=0.0)
+    run = run_for(sending(model, Poisson(rate_per_s)), duration_s=35.0, warmup_s=5.0, drain_s=0.0)
     scope = run.scope("source", model.sources[0].name)
-    return scope.throughput_per_s * 60.0 / scope.cohort.offered
+    return scope.throughput_per_s * 30.0 / scope.cohort.offered

@@ -180,14 +180,16 @@ def _saturation(text: str, scenario: Scenario, found: Answer, run: Run) -> Itera
     if station is None or station.busy < LEAST_BUSY or station.in_calls or math.isnan(station.full_at_per_s):
         return  # `run` reports no saturation load in user requests
     ratio = station.full_at_per_s / sum(source.saturation_per_s for source in explained.sources)
-    if ratio < 1.0 and station.what.startswith("concurrency limit") and _has_timeouts(run):
+    if ratio < 1.0 and station.what in {f"concurrency limit of {name}" for name in _retrying_services(run)}:
         return  # `explain` calls its figure an upper bound: it leaves out the slots that wait to retry after a timeout
     if not 1 / ALIKE < ratio < ALIKE:
         yield f"run says: {station.sentence}; explain says: {' '.join(explained.verdict[:2])}"
 
 
-def _has_timeouts(run: Run) -> bool:
-    return any(scope.attempts["timeout"] for scope in run.scopes if scope.kind == "call")
+def _retrying_services(run: Run) -> set[str]:
+    """Return the callers that had failed attempts and made more attempts than calls."""
+    failing = (s for s in run.scopes if s.kind == "call" and s.attempts["timeout"] + s.attempts["error"])
+    return {scope.call.caller.client for scope in failing if scope.attempts["started"] > scope.total.offered}
 
 
 def _faults(text: str, scenario: Scenario, results: Results) -> Iterator[str]:
