@@ -59,20 +59,18 @@ outputs: kernel $(VENV)/.installed-dev
 browser: kernel $(VENV)/.installed-dev | $(VENV)/axe
 	$(BIN)/python -m pytest -rs tests/ui/browser
 
-$(VENV)/axe:
+$(VENV)/axe: | $(BIN)/pip
 	-npm install --silent --no-save --prefix $@ axe-core@4
 
 lowest: kernel
 	$(BIN)/python -m tests.lowest $(VENV)/lowest
 
 # Two processes compile, so that the second core does not wait for the first.
-COMPILE_core := engine messages
-COMPILE_hooks := policies hooks
 .PHONY: compile-core compile-hooks
 kernel: compile-core compile-hooks
 
 compile-core compile-hooks: compile-%: $(VENV)/.installed-run
-	$(BIN)/python -m tests.compile_all $(COMPILE_$*)
+	$(BIN)/python -m tests.compile_all $*
 
 VERIFY_theory := $(addprefix tests/validation/,theory papers worked_examples real)
 VERIFY_reference := tests/validation/reference
@@ -132,8 +130,9 @@ lint: $(VENV)/.installed-dev
 
 # The stamps say what is installed; they are renewed when pyproject.toml changes. Python compiles the modules that it
 # imports; pip would compile all of them, which takes half of its time.
-INSTALLER ?= $(BIN)/python -m pip install --quiet --no-compile
-INSTALL := $(INSTALLER) --editable
+PIP_INSTALL := $(BIN)/python -m pip install --quiet --no-compile
+INSTALLER ?= $(PIP_INSTALL)
+INSTALL = $(INSTALLER) --editable
 
 $(VENV)/.installed-run: pyproject.toml | $(BIN)/pip
 	$(INSTALL) .

@@ -1,6 +1,6 @@
 """Precompile all code that the tests run, or the parts that are named as arguments.
 
-`engine` and `messages` share many functions, so they should be compiled by the same process.
+The two parts take about equally long and share few functions, so two processes can compile them side by side.
 """
 
 from __future__ import annotations
@@ -25,12 +25,8 @@ from sim.systems.stores.rabbitmq import rules
 from sim.systems.stores.sqs import rules as sqs
 
 
-def policies() -> None:
-    for kind in POLICIES.values():
-        hooked.compiled_hook_addresses(kind)
-
-
-def messages() -> None:
+def core() -> None:
+    prepare()
     wire.TRANSPORT_UNIT.address(wire.handle_transport_operation)
     log.LOG.address(log.handle_raft_log_operation)
     wal.WAL.address(wal.handle_wal_operation)
@@ -43,12 +39,12 @@ def hooks() -> None:
     go_channels.GO_CHANNELS.address(go_channels.handle_go_channel_operation)
     rules.RULES.address(rules.handle_rabbitmq_event)
     sqs.RULES.address(sqs.handle_sqs_event)
-    for kinds in (*FILTERS.values(), EVICTIONS, LIMITS, STEPS):
+    for kinds in (POLICIES, *FILTERS.values(), EVICTIONS, LIMITS, STEPS):
         for kind in kinds.values():
             hooked.compiled_hook_addresses(kind)
 
 
-PARTS = {"engine": prepare, "policies": policies, "messages": messages, "hooks": hooks}
+PARTS = {"core": core, "hooks": hooks}
 
 if __name__ == "__main__":
     gc.disable()  # a collection after each unit would scan everything that the compiler keeps

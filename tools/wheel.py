@@ -20,13 +20,12 @@ from zipfile import ZIP_DEFLATED, ZipFile, ZipInfo
 
 from sim.core.compiled import jit, prebuilt
 from sim.experiment.jobs import available_cores
+from tests.compile_all import PARTS
 
 ROOT = Path(__file__).resolve().parents[1]
 PURE_TAG = "py3-none-any"
 BASELINE_CPUS = {"x86_64": "x86-64", "aarch64": "generic", "arm64": "generic"}
 """LLVM's name of the oldest CPU of each architecture."""
-PARTS = ("engine", "policies", "messages", "hooks")
-"""The parts of `tests.compile_all`, which together compile every built-in unit."""
 
 
 def platform_tag() -> str:
