@@ -184,3 +184,19 @@ def test_a_failed_message_does_not_occupy_a_consumer_while_it_is_hidden() -> Non
 def test_a_slow_handler_occupies_its_consumer_after_the_visibility_timeout() -> None:
     run = run_with(worker="io: 120s", consume="prefetch: 1")
     assert run.gauge_of["queue", "jobs.reports"].utilization == pytest.approx(120 / 600, rel=1e-4)
+
+
+def test_consumer_utilization_follows_littles_law_in_a_sampled_run() -> None:
+    """A message is received 1 / 0.95 times, and each receive occupies one of ten slots for 100 ms."""
+    text = """
+scenario: s
+run: {duration: 1h, window: 5min, sampling: always}
+stores: {jobs: {sqs: {queues: {reports: {visibility_timeout: 2s}}}}}
+services:
+  web: {steps: [{publish: jobs.reports}]}
+  worker: {io: 100ms, fail: 5%, consume: {jobs.reports: {prefetch: 10}}}
+traffic: {users: {to: web, arrivals: poisson(50/s)}}
+"""
+    run = simulate(load_text(text, "s.yaml").resolve("baseline"))
+    assert run.sampled
+    assert run.gauge_of["queue", "jobs.reports"].utilization == pytest.approx(50 / 0.95 * 0.1 / 10, rel=0.05)
