@@ -5,6 +5,7 @@ from __future__ import annotations
 import gzip
 import json
 import os
+import sys
 from pathlib import Path
 
 import pytest
@@ -22,6 +23,8 @@ from sim.importers.telemetry.reading import read_spans
 from sim.ui.cli.commands import app
 from tests.ui.cli.command import CachingRunner
 
+TOO_DEEP = 5000 if sys.version_info < (3, 12) else 200_000
+"""A nesting that Python's JSON parser rejects. Newer versions parse deeper."""
 LOG_LINE = '10.0.0.1 - - [10/Oct/2025:00:00:{:02} +0000] "GET /a HTTP/1.1" 200 512 "-" "curl" 0.020 0.004\n'
 DEPLOYMENT = (
     "---\napiVersion: apps/v1\nkind: Deployment\nmetadata: {name: NAME}\n"
@@ -138,6 +141,13 @@ def test_a_damaged_scrape_is_reported_and_distorts_no_rate(tmp_path, texts, rate
     assert len(facts.warnings) == 1 and "left out" in facts.warnings[0]
 
 
+def test_a_span_with_json_nested_to_the_limit_is_read(tmp_path) -> None:
+    levels = input_limits.MAX_JSON_DEPTH - 1
+    (file := tmp_path / "t.jsonl").write_text('{"a":' + "[" * levels + "]" * levels + "," + span_line(0)[1:])
+    spans = read_spans([file])
+    assert len(spans) == 1 and not spans.notes
+
+
 @pytest.mark.parametrize("position", [0, 5])
 @pytest.mark.parametrize(
     "line, reason",
@@ -146,7 +156,7 @@ def test_a_damaged_scrape_is_reported_and_distorts_no_rate(tmp_path, texts, rate
         ('{"resourceSpans": [\n', "is not valid JSON"),
         (span_line(99)[:50] + span_line(98), "is not valid JSON"),
         (span_line(99, traceId=None), "malformed span"),
-        ('{"a":' + "[" * 200_000 + "]" * 200_000 + "}\n", "500 levels deep, the limit"),  # Python 3.14 parses 5,000
+        ('{"a":' + "[" * TOO_DEEP + "]" * TOO_DEEP + "}\n", "500 levels deep, the limit"),
     ],
     ids=["half a line", "an open list", "a restart within a line", "a malformed span", "deep nesting"],
 )
