@@ -10,7 +10,6 @@ from collections.abc import Iterator
 from itertools import islice
 
 import pytest
-from _pytest.runner import runtestprotocol
 from hypothesis import settings
 
 import sim.experiment.jobs
@@ -48,22 +47,6 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
             if seen[test] % mark.args[0]:
                 item.add_marker(pytest.mark.slow)
             seen[test] += 1
-
-
-def pytest_runtest_protocol(item: pytest.Item, nextitem: pytest.Item | None) -> bool | None:
-    """In a worker, send no report of a set-up or teardown that passed, unless an option needs its duration.
-
-    Sending and receiving these two reports takes longer than most tests do.
-    """
-    options = item.config.option
-    if not hasattr(item.config, "workerinput") or options.durations is not None or options.xmlpath:
-        return None
-    item.ihook.pytest_runtest_logstart(nodeid=item.nodeid, location=item.location)
-    for report in runtestprotocol(item, log=False, nextitem=nextitem):
-        if report.when == "call" or not report.passed:
-            item.ihook.pytest_runtest_logreport(report=report)
-    item.ihook.pytest_runtest_logfinish(nodeid=item.nodeid, location=item.location)
-    return True
 
 
 def pytest_collection_finish() -> None:
