@@ -15,7 +15,7 @@ from sim.core.errors import DsimError
 from sim.core.traffic import Poisson
 from sim.engine.observed.outline import Outline, build_outline
 from sim.engine.observed.run import Counts, Gauge, LatencyStats, Run, Scope, ScopeKind
-from sim.engine.observed.series import series_from_frame
+from sim.engine.observed.series import Series, SeriesBlock
 from sim.model import (
     BalancerChoice,
     CallPolicy,
@@ -95,21 +95,12 @@ def run(
         Gauge("node", "app-1", 6.0, 1.0, 4.0, 0.6),
         Gauge("node", "db-1", 1.0, 0.0, 7.2, 0.9),
     ]
-    series = pd.DataFrame(
-        {
-            "window_start_s": [0.0, 1.0],
-            "kind": "source",
-            "name": "users",
-            "offered": [100, 101],
-            "ok": 100,
-            "good": 100,
-            "failed": 0,
-            "cancelled": 0,
-        }
-    )
+    counts = {"offered": [100, 101], "ok": [100, 100], "good": [100, 100], "failed": [0, 0], "cancelled": [0, 0]}
+    block = SeriesBlock("source", ["users"], {name: np.array([values]).T for name, values in counts.items()})
+    windows = Series(np.array([0.0, 1.0]), [block])
     return Run(
         scenario="fake", variant=variant, replication=replication, seed=7, warmup_s=2.0, duration_s=12.0,
-        stopped=stopped, stopped_at_s=12.5, scopes=[users, robots], gauges=gauges, windows=series_from_frame(series),
+        stopped=stopped, stopped_at_s=12.5, scopes=[users, robots], gauges=gauges, windows=windows,
         requests=None, events=1000, wall_s=0.01, faults=[("db dies", 4.0, 6.0)],
     )  # fmt: skip
 

@@ -15,6 +15,7 @@ import subprocess
 import sys
 from collections.abc import Callable, Sequence
 from dataclasses import replace
+from functools import cache
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
@@ -23,6 +24,7 @@ import numpy as np
 import pyarrow as pa
 import pyarrow.parquet as pq
 
+from sim.core.plugins import load_plugin
 from sim.engine import Simulation
 from sim.engine.clock import SLICE_EVENTS
 from sim.engine.observed.run import Run
@@ -39,6 +41,13 @@ Fingerprint = dict[str, str]
 
 
 def everything() -> Scenario:
+    """Return the scenario that uses every feature. It is read once, but plugins are forgotten after each test."""
+    load_plugin(EVERYTHING / "shop.py")
+    return _read_everything()
+
+
+@cache
+def _read_everything() -> Scenario:
     return load(EVERYTHING / "everything.yaml", plugins=[EVERYTHING / "shop.py"])
 
 

@@ -202,17 +202,22 @@ def latencies(a: Accounts, name: str, scope: Scope, rows: pd.DataFrame) -> Itera
 
 def series(a: Accounts) -> Iterator[str]:
     """Windows add up to the whole of what began and ended before the end."""
-    table = a.run.series
+    table = {column: a.run.series[column].to_numpy() for column in ("kind", "name", "offered", "ok", "failed")}
+
+    def rows_of(kind: str, name: str) -> dict[str, np.ndarray]:
+        selected = (table["kind"] == kind) & (table["name"] == name)
+        return {column: values[selected] for column, values in table.items()}
+
     for kind in ("source", "call"):
         for name, scope in a.of(kind).items():
-            rows = table[(table["kind"] == kind) & (table["name"] == name)]
+            rows = rows_of(kind, name)
             if (rows["offered"] < 0).any() or rows["offered"].sum() > scope.total.offered:
                 yield f"series of {kind} {name}: {rows['offered'].sum()} offered, {scope.total.offered} in all"
             if rows["ok"].sum() > scope.total.outcomes["ok"] or (rows["failed"] < 0).any():
                 yield f"series of {kind} {name}: {rows['ok'].sum()} ok, {scope.total.outcomes['ok']} in all"
     for name, scope in a.of("source").items():
         begun = (a.rows["source"] == name) & (a.rows["intended_s"] <= a.run.duration_s)
-        rows = table[(table["kind"] == "source") & (table["name"] == name)]
+        rows = rows_of("source", name)
         if a.run.stopped is None and not begun.sum() <= rows["offered"].sum() <= begun.sum() + scope.total.unfinished:
             yield f"series of source {name}: {rows['offered'].sum()} offered, {begun.sum()} rows"
 
