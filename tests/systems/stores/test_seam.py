@@ -29,7 +29,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from sim.core.compiled.jit import Unit
-from sim.kernel import codes
+from sim.kernel.state import codes
 from sim.kernel.state.events import wake
 from sim.kernel.state.hooks import HOOK, state_at
 from sim.kernel.messaging.completion import release_message_from_request
