@@ -8,6 +8,7 @@ from dataclasses import dataclass
 
 import numpy as np
 
+from sim.core.equality import equal_nan
 from sim.core.names import BacklogName
 from sim.core.numbers import format_quantity
 from sim.engine.observed.outline import Outline
@@ -21,6 +22,7 @@ BACKLOG = 20.0
 """Smallest backlog, in messages, for which the time to drain it is reported."""
 
 
+@equal_nan
 @dataclass(frozen=True, slots=True)
 class QueueSummary:
     """The backlog and message outcomes of one queue. `longest` and `oldest_s` are maxima; the rest are means over

@@ -6,6 +6,7 @@ import math
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING
 
+from sim.core.equality import equal_nan
 from sim.core.numbers import format_quantity
 from sim.experiment.bottleneck import FULL, MeasuredStation
 
@@ -17,6 +18,7 @@ AGREEMENT = 0.05
 has no sampling noise."""
 
 
+@equal_nan
 @dataclass(frozen=True, slots=True)
 class SaturationLoad:
     """The saturation load in user requests per second, over all traffic; inf if unbounded, nan if not computable."""

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from itertools import islice
 from typing import Literal
 
+from sim.core.equality import equal_nan
 from sim.core.statistics import (
     Contrast,
     Estimate,
@@ -36,6 +37,7 @@ Side = tuple[Replications, str]
 ENDPOINT_METRICS = ("availability", "answered_share", "latency_p99_s")
 
 
+@equal_nan
 @dataclass(frozen=True, slots=True)
 class Difference:
     """The difference that one variant makes to one metric of one traffic class. All values are in the metric's unit."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 from dataclasses import dataclass
 
+from sim.core.equality import equal_nan
 from sim.core.statistics.availability import FEW, exact_binomial_interval
 from sim.core.statistics.estimate import NAN, Estimate
 from sim.core.statistics.means import CONFIDENCE, student_factor
@@ -47,6 +48,7 @@ def _scale_counts(counts: tuple[int, int], factor: float) -> tuple[int, int]:
     return round(counts[0] * factor), round(counts[1] * factor)
 
 
+@equal_nan
 @dataclass(frozen=True, slots=True)
 class Contrast:
     """The difference of a metric between two variants, other − base, with a confidence interval at any level.

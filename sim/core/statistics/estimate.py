@@ -5,9 +5,12 @@ from __future__ import annotations
 import math
 from dataclasses import dataclass, replace
 
+from sim.core.equality import equal_nan
+
 NAN = float("nan")
 
 
+@equal_nan
 @dataclass(frozen=True, slots=True)
 class Estimate:
     """A value with its closed confidence interval [low, high].
@@ -20,16 +23,6 @@ class Estimate:
     low: float = NAN
     high: float = NAN
     reason: str = ""
-
-    def __eq__(self, other: object) -> bool:
-        """Compare all fields. A missing number (nan) equals another missing number."""
-        return self._comparison_key() == other._comparison_key() if isinstance(other, Estimate) else NotImplemented
-
-    def __hash__(self) -> int:
-        return hash(self._comparison_key())
-
-    def _comparison_key(self) -> tuple[object, ...]:
-        return *(None if math.isnan(number) else number for number in (self.value, self.low, self.high)), self.reason
 
     @property
     def has_interval(self) -> bool:

@@ -12,6 +12,7 @@ from typing import Any
 
 import numpy as np
 
+from sim.core.equality import equal_nan
 from sim.core.names import BacklogName, Endpoint
 from sim.engine.observed.amplifiers import (
     CacheOutline,
@@ -50,6 +51,7 @@ class PlacedName:
     node: str = ""
 
 
+@equal_nan
 @dataclass(frozen=True, slots=True)
 class ServiceOutline:
     name: str

@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 from dataclasses import dataclass
 
+from sim.core.equality import equal_nan
 from sim.core.numbers import format_quantity
 from sim.engine.observed.peaks import LoadPeak
 
@@ -20,6 +21,7 @@ def is_cpu_bound(cpu: float, workers: float) -> bool:
     return cpu >= min(0.99 * workers, CPU_BOUND)
 
 
+@equal_nan
 @dataclass(frozen=True, slots=True)
 class MeasuredStation:
     """A resource that can saturate. `busy` is its mean utilization in the measured time, all runs together.

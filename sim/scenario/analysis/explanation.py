@@ -5,6 +5,8 @@ from __future__ import annotations
 from dataclasses import asdict, dataclass
 from typing import Any, Literal
 
+from sim.core.equality import equal_nan
+
 StationKind = Literal["node", "instance", "event loop", "workers", "disk", "link", "queue", "rate limit", "pool"]
 """The kind of a queueing station.
 
@@ -19,6 +21,7 @@ StationKind = Literal["node", "instance", "event loop", "workers", "disk", "link
 """
 
 
+@equal_nan
 @dataclass(frozen=True, slots=True)
 class SourceLoad:
     """The load, latency and saturation rate of a traffic source.
@@ -146,6 +149,7 @@ class FaultSummary:
     """The fault's schedule in words."""
 
 
+@equal_nan
 @dataclass(frozen=True)
 class Explanation:
     """The operational analysis of one variant, without simulation.

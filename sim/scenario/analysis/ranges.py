@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
+from sim.core.equality import equal_nan
 from sim.core.names import NumberedName
 from sim.core.traffic import Closed, Diurnal
 from sim.core.traffic.varying import PiecewiseLinearRate
@@ -46,6 +47,7 @@ class SaturationPoint:
     """Whether a worker pool saturates below the bound of the utilization law."""
 
 
+@equal_nan
 @dataclass(frozen=True, slots=True)
 class SaturationRange:
     """The saturation load in user requests a second, all traffic together; inf where there is no bound.
