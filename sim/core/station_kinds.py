@@ -36,6 +36,7 @@ STATION_KINDS: dict[str, ResourceKind] = {
     "partition": ResourceKind("partition limit", "requests a second per partition", is_rate=True),
     "connections": ResourceKind("connection limit", "connections", is_held=True),
     "concurrency limit": ResourceKind("concurrency limit", "requests at once", is_held=True),
+    "ports": ResourceKind("local port range", "new connections a second", is_rate=True),
     "batch": ResourceKind("batch processing", "batches at once"),
 }
 

@@ -22,7 +22,7 @@ _SERVER_NAMES = _server_outcomes(OUTCOMES)
 CALL_KINDS = ("source", "request", "call")
 CLIENT_KINDS = (*CALL_KINDS, "done")
 INTERNAL_KINDS = ("call", "endpoint", "service", "instance", "node")
-EDGE_COUNTERS = ("attempt", "started", "cause", "hits", "joined")
+EDGE_COUNTERS = ("attempt", "started", "cause", "hits", "joined", "opened", "dropped")
 
 
 def collect_scopes(tables: KernelTables, observer: MetricsObserver, *, is_brief: bool = False) -> list[Scope]:
@@ -50,6 +50,7 @@ def collect_scopes(tables: KernelTables, observer: MetricsObserver, *, is_brief:
             scope.attempts = _attempt_counts(edges["started"][index], edges["attempt"][index])
         if kind in CALL_KINDS:
             scope.causes = {key: n for key, n in zip(CAUSES, edges["cause"][index], strict=True) if n}
+            scope.connections = {key: n for key in ("opened", "dropped") if (n := edges[key][index])}
             if edges["caches"][index]:
                 scope.cached = {key: edges[key][index] for key in ("hits", "joined")}
         scopes.append(scope)

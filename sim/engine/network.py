@@ -14,6 +14,7 @@ from sim.kernel.state.codes import EVENT_LOOP, GOROUTINES, IDEAL, NONE, TCP, UDP
 from sim.kernel.state.tables import annex
 from sim.kernel.transport.packets import AT_ONCE, NO_ROUTE
 from sim.model import Ideal, Link, Model, Network, Tcp, Transport, Udp
+from sim.model.clients import LOCAL_PORTS
 from sim.model.network.routes import next_hops
 
 UNBOUNDED = 2**31 - 1
@@ -68,6 +69,10 @@ def add_transport(S: Any, row: int, transport: Transport) -> None:
                 to.probe_every = transport.keep_alive_every_s
             to.least_open, to.most_requests = transport.min_connections, transport.max_requests_per_connection or 0
             to.most_age, to.user_timeout = transport.max_connection_age_s or 0.0, transport.unacknowledged_s or 0.0
+            to.connect_cpu, to.time_wait = transport.connect_cpu_s, transport.time_wait_s
+            to.instance_ports, to.source_ports = transport.local_ports or LOCAL_PORTS, transport.local_ports or 0
+            keeps_own_dial = transport.waits_for_own_dial and not transport.min_connections
+            to.own_dial = transport.streams == 1 and (transport.max_idle == 0 or keeps_own_dial)
             if transport.streams != 1:
                 to.ping_after, to.ping_for = transport.ping_s or 0.0, transport.ping_timeout_s
 
@@ -81,6 +86,7 @@ def add_listeners(S: Any, model: Model) -> None:
         to["most_accepted"], to["most_requests"] = rules.max_connections or 0, rules.max_requests or 0
         to["idle_for"], to["most_age"] = rules.keep_alive_s or 0.0, rules.max_age_s or 0.0
         to["most_sessions"], to["session_wait"] = rules.sessions or 0, rules.session_wait_s
+        to["accept_cpu"], to["backlog"] = rules.accept_cpu_s or 0.0, rules.backlog or 0
 
 
 @dataclass

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 from sim.core.traffic import Trace
 from sim.model import Model, Threads
 from sim.model.limits import LIMITS
-from sim.model.steps.step import walk_steps
+from sim.model.steps.step import calls_in, walk_steps
 
 if TYPE_CHECKING:
     from sim.scenario import Scenario
@@ -38,6 +38,7 @@ def _has_unmeasured_limits(model: Model) -> bool:
     return any(
         service.accepting.max_connections
         or any(limit.name == "limit_req" or LIMITS[limit.name].max_concurrent(limit.params) for limit in service.limits)
+        or any(getattr(call.policy.transport, "closes_spare_connections", False) for call in calls_in(service.steps))
         or any(step.has_unmeasured_limit for step in walk_steps(service.steps))
         for service in model.services
     )

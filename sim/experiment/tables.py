@@ -52,6 +52,7 @@ def scope_numbers(scope: Scope) -> dict[str, float]:
     numbers |= {f"latency_{moment}": getattr(scope.latency, moment) for moment in LATENCIES}
     numbers |= {f"attempts_{outcome}": count for outcome, count in scope.attempts.items()}
     numbers |= {f"cause_{cause}": count for cause, count in scope.causes.items()}
+    numbers |= {f"connections_{name}": count for name, count in scope.connections.items()}
     numbers |= {"unasked": scope.unasked} if scope.unasked else {}
     return numbers | {f"cache_{name}": count for name, count in scope.cached.items()}
 

@@ -136,6 +136,7 @@ def _read_scope(subject: ObjectKey, values: Mapping[str, float], bins: tuple[np.
         _counts_with_prefix(values, "cache_"),
         values.get("unasked", 0.0),
         _counts_with_prefix(values, "cause_"),
+        _counts_with_prefix(values, "connections_"),
     )
     return Scope(kind, subject[1], cohort, total, latency, throughput, goodput, *counted)
 

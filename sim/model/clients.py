@@ -13,6 +13,8 @@ from sim.core.units import format_duration
 MAX_PREOPENED, MAX_COUNT = 1000, 10**9
 """Upper limits for the connections that a pool opens in advance, and for the kernel's connection and request
 counters."""
+LOCAL_PORTS = 28232
+"""The size of Linux's default `ip_local_port_range`, 32768 to 60999."""
 
 
 @dataclass(frozen=True)
@@ -43,12 +45,14 @@ class Tcp(Settings):
     - Go: `http.DefaultTransport` keeps two idle connections per host for 90 s, has a 30 s dial timeout, and uses
       HTTP/1.1 without TLS. Its `KeepAlive: 30s` sets both keep-alive times up to Go 1.22. Since 1.23 it sets only the
       idle time, and the probe interval is 15 s (`newTCPConn` in net/tcpsock.go).
+    - Go's database/sql keeps two idle connections (`defaultMaxIdleConns`) without a time limit, and opens any number.
     - gRPC: one HTTP/2 connection per server, a minimum connect timeout of 20 s, and an idle timeout of 30 min. The
       client allows 100 streams until the server's initial settings arrive, and a grpc-go server sets no limit
       (`handleSettings` in http2_client.go, `MaxConcurrentStreams`). It uses the system's keep-alive times
       (grpc-go#6834), so on Linux the first probe is sent after two hours.
     - HAProxy: `http-reuse safe`, `pool-purge-delay 5s`, `timeout connect` unset.
-    - nginx: `proxy_connect_timeout 60s`, no `keepalive` to upstreams.
+    - nginx: `proxy_connect_timeout 60s`, no `keepalive` to upstreams. It asks the server to close each connection, so
+      its own ports are taken not to enter TIME_WAIT, which lasts 60 s on Linux (`TCP_TIMEWAIT_LEN`).
 
     The ping timeout is 15 s in Go's HTTP/2 client (x/net 0.20) and 20 s in gRPC's, which also uses it as the socket's
     `TCP_USER_TIMEOUT` (`newHTTP2Client`).
@@ -68,6 +72,7 @@ class Tcp(Settings):
             "keep_alive_s": 30.0,
             "keep_alive_every_s": 15.0,
         },
+        "go-database-sql@1.23": {"max_idle": 2, "idle_timeout_s": 365 * 86400.0, "waits_for_own_dial": True},
         "grpc-go@1.60": {
             "streams": None,
             "max_connections": 1,
@@ -79,7 +84,7 @@ class Tcp(Settings):
             "pings_set_user_timeout": True,
         },
         "haproxy@2.8": {"idle_timeout_s": 5.0},
-        "nginx@1.24": {"max_idle": 0, "idle_timeout_s": 60.0, "connect_timeout_s": 60.0},
+        "nginx@1.24": {"max_idle": 0, "idle_timeout_s": 60.0, "connect_timeout_s": 60.0, "time_wait_s": 0.0},
     }
 
     streams: int | None = setting("integer", "concurrent requests per connection", 1, at_least=1, words=NEVER)
@@ -169,11 +174,33 @@ class Tcp(Settings):
         also=("tcp user timeout",),
     )
     pings_set_user_timeout: bool = False
+    connect_cpu_s: float = setting(
+        "duration", "the client's CPU work for each new connection", 0.0, at_least=0, example="1ms"
+    )
+    local_ports: int | None = setting(
+        "integer",
+        "local ports per client instance and address",
+        None,
+        at_least=1,
+        at_most=65535,
+        example="64512",
+        left_out=f"{LOCAL_PORTS:,}; unlimited for traffic",
+        also=("ephemeral ports", "ip local port range"),
+    )
+    time_wait_s: float = setting(
+        "duration", "how long a port stays in use after the client closes its connection", 60.0, at_least=0
+    )
+    waits_for_own_dial: bool = False
 
     @property
     def unacknowledged_s(self) -> float | None:
         """The socket's `TCP_USER_TIMEOUT`: how long sent data may remain unacknowledged, in seconds."""
         return self.user_timeout_s or (self.ping_timeout_s if self.ping_s and self.pings_set_user_timeout else None)
+
+    @property
+    def closes_spare_connections(self) -> bool:
+        """Whether the pool can open more connections than it keeps, so that it reconnects under load."""
+        return closes_spare_connections(self.streams, self.max_idle, self.max_connections)
 
     def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
         if self.receive_window_bytes < self.segment_bytes:
@@ -195,6 +222,11 @@ class Tcp(Settings):
                 yield InputProblem(("min_connections",), text)
 
 
+def closes_spare_connections(streams: int | None, max_idle: int | None, max_connections: int | None) -> bool:
+    """Return whether a pool with these settings opens a connection per concurrent call, and keeps fewer."""
+    return streams == 1 and max_idle is not None and max_idle < (max_connections or MAX_COUNT)
+
+
 Transport = Ideal | Udp | Tcp
 
 
@@ -211,6 +243,10 @@ class ServerConnectionLimits:
     max_requests: int | None = None
     sessions: int | None = None
     session_wait_s: float = 0.0
+    accept_cpu_s: float | None = None
+    """The CPU work for each new connection, in core-seconds."""
+    backlog: int | None = None
+    """The limit of the accept queue, as given to listen(2)."""
 
 
 @dataclass(frozen=True)

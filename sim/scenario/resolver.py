@@ -170,7 +170,9 @@ def _resolve_service(name: str, scope: CallerScope, placement: Placement, sessio
             if scope.channels.has_workers(channel)
         },
         workers=scope.channels.workers(parts),
-        accepting=ServerConnectionLimits(*(getattr(form, key) for key in CONNECTION_KEYS)),
+        accepting=ServerConnectionLimits(
+            *(getattr(form, key) for key in CONNECTION_KEYS), accept_cpu_s=form.accept_cpu, backlog=form.backlog
+        ),
         standby=standby,
         request_cores=requested_cores(form.cores),
         budget=form.disruption_budget,

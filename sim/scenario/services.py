@@ -224,6 +224,12 @@ class ServiceForm(Form):
     max_requests_per_connection: Counted | None = declare_optional(
         "the server closes a connection after this many requests", 1000, left_out="unlimited"
     )
+    accept_cpu: Duration | None = declare_optional(
+        "the server's CPU work for each new connection, such as a TLS handshake or a fork", "2ms"
+    )
+    backlog: Counted | None = declare_optional(
+        "the limit of the accept queue; further handshakes are dropped", 511, left_out="unlimited"
+    )
     registry: OwnRegistry | None = declare_optional(
         "`static`: clients know all instances of the service and ignore the registry",
         "static",

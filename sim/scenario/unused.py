@@ -70,7 +70,7 @@ def _check_connections(
     calls += [(policy.mirror.service, policy) for _, policy in calls if policy.mirror is not None]
     dialled = {service for service, policy in calls if isinstance(policy.transport, Tcp)}
     for name, service in form.services.items():
-        for key in CONNECTION_KEYS:
+        for key in (*CONNECTION_KEYS, "accept_cpu", "backlog"):
             if getattr(service, key) is not None:
                 text = f"no client opens connections to {name}; remove it, or write transport: tcp in its callers"
                 findings.record_setting_effect(form, ("services", name, key), name in dialled, text)

@@ -14,6 +14,7 @@ from sim.accounting.resource import (
     INHERENT,
     LIKELY,
     POSSIBLE,
+    SOURCE_OF_LOAD,
     STRUCTURAL,
     Changes,
     Relaxation,
@@ -24,6 +25,10 @@ from sim.accounting.settings import Edge, called_services
 from sim.core.numbers import format_configured_duration
 from sim.core.units import ascii_duration, format_size
 from sim.model import Tcp
+from sim.model.clients import LOCAL_PORTS
+
+NOTABLE_CORES = 0.2
+"""Connection setup that keeps this many cores busy has the full priority of a source of load."""
 
 
 def _tcp_edges(account: Account) -> list[tuple[str, list[Edge]]]:
@@ -94,29 +99,95 @@ def poolers(account: Account) -> Iterator[Resource]:
             yield Resource((name,), text, [relaxation], HELD * evidence, "", busy, account.waiting_s([name], "queue"))
 
 
+def _connections(account: Account, edges: list[Edge], counter: str) -> float:
+    """Return the connections per run that these calls `opened`, or that were `dropped`."""
+    return sum(scope.connections.get(counter, 0) for scope in account.call_scopes(edges)) / len(account.runs)
+
+
+def _reuse(account: Account, name: str, edges: list[Edge]) -> tuple[list[str], Relaxation]:
+    """Return the keys that limit the reuse of connections to a service, and the relaxation that lifts them."""
+    lifetimes = ("max_connection_age", "max_requests_per_connection")
+    tcp = _tcp(max(edges, key=lambda edge: _connections(account, [edge], "opened")))
+    limits = {
+        "max_idle": (tcp.max_idle is not None, 1000),
+        "idle_timeout": ((tcp.idle_timeout_s or math.inf) < min(account.outline.run.duration_s, 60.0), "1h"),
+        lifetimes[0]: (tcp.max_connection_age_s, "1h"),
+        lifetimes[1]: (tcp.max_requests_per_connection, 1_000_000),
+    }
+    reuse = {key: value for key, (is_set, value) in limits.items() if is_set}
+    closing = [key for key in (*lifetimes, "keep_alive") if key in account.tree.get("services", {}).get(name, {})]
+    changes = dict(account.calls.change_parameters(edges if reuse else [], "transport", reuse))
+    changes |= {f"services.{name}.{key}": None for key in closing}
+    return [*reuse, *closing], Relaxation(f"connections to {name} kept open", changes)
+
+
+def _setup_cpu_s(account: Account, name: str, edges: list[Edge]) -> dict[str, float]:
+    """Return the CPU time of a new connection at each end that spends any."""
+    costs = {edge.client: _tcp(edge).connect_cpu_s for edge in edges if edge.section == "services"}
+    server_s = account.services[name].accepting.accept_cpu_s if name in account.services else None
+    return {service: cost_s for service, cost_s in ({name: server_s} | costs).items() if cost_s}
+
+
 @mechanism("connection setup", keys="service.max_connection_age service.max_requests_per_connection")
 def handshakes(account: Account) -> Iterator[Resource]:
-    lifetimes = ("max_connection_age", "max_requests_per_connection")
     for name, edges in _tcp_edges(account):
-        tcp, server = _tcp(edges[0]), account.tree.get("services", {}).get(name, {})
-        limits = {
-            "max_idle": (tcp.max_idle is not None, 1000),
-            "idle_timeout": ((tcp.idle_timeout_s or math.inf) < min(account.outline.run.duration_s, 60.0), "1h"),
-            lifetimes[0]: (tcp.max_connection_age_s, "1h"),
-            lifetimes[1]: (tcp.max_requests_per_connection, 1_000_000),
-        }
-        reuse = {key: value for key, (is_set, value) in limits.items() if is_set}
-        closing = [key for key in (*lifetimes, "keep_alive") if key in server]
-        if reuse or closing:
-            changes = dict(account.calls.change_parameters(edges if reuse else [], "transport", reuse))
-            changes |= {f"services.{name}.{key}": None for key in closing}
-            handshake = "TCP and TLS handshakes" if tcp.tls else "a TCP handshake"
+        keys, kept_open = _reuse(account, name, edges)
+        if keys and not _setup_cpu_s(account, name, edges) and not account.attempts(edges, "no_port"):
+            handshake = "TCP and TLS handshakes" if _tcp(edges[0]).tls else "a TCP handshake"
+            text = f"{calls(edges)} need {handshake} for each new connection, and reuse is limited by {names(keys)}"
+            yield Resource((name,), text, [kept_open], LIKELY * max(account.share([name], "way", "line"), POSSIBLE))
+
+
+@mechanism("connection churn", keys="service.accept_cpu store.accept_cpu")
+def churn(account: Account) -> Iterator[Resource]:
+    for name, edges in _tcp_edges(account):
+        costs, opened = _setup_cpu_s(account, name, edges), _connections(account, edges, "opened")
+        keys, kept_open = _reuse(account, name, edges)
+        if not (costs and opened and keys):
+            continue
+        share = min(opened / account.attempts(edges, "started"), 1.0)
+        ends = names([f"{format_configured_duration(cost_s)} of CPU at {end}" for end, cost_s in costs.items()])
+        text = (
+            f"{percent(share)} of the {calls(edges)} open a new connection (connection churn), which costs {ends}; "
+            f"reuse is limited by {names(keys)}"
+        )
+        cores = opened * sum(costs.values()) / account.runs[0].end_s
+        services = tuple(dict.fromkeys([name, *(edge.client for edge in edges if edge.section == "services")]))
+        evidence = max(min(cores / NOTABLE_CORES, 1.0), account.share([name], "way", "line") * share, POSSIBLE)
+        yield Resource(services, text, [kept_open], SOURCE_OF_LOAD * evidence)
+
+
+@mechanism("port exhaustion")
+def local_ports(account: Account) -> Iterator[Resource]:
+    for name, all_edges in _tcp_edges(account):
+        if edges := [edge for edge in all_edges if account.attempts([edge], "no_port")]:
+            tcp, failed = _tcp(edges[0]), account.attempts(edges, "no_port")
+            keys, kept_open = _reuse(account, name, edges)
             text = (
-                f"{calls(edges)} need {handshake} for each new connection, and reuse is "
-                f"limited by {names([*reuse, *closing])}"
+                f"{calls(edges)} use up all {counted(tcp.local_ports or LOCAL_PORTS, 'local port')}, since a closed "
+                f"connection stays in TIME_WAIT for {format_configured_duration(tcp.time_wait_s)}"
             )
-            priority = LIKELY * max(account.share([name], "way", "line"), POSSIBLE)
-            yield Resource((name,), text, [Relaxation(f"connections to {name} kept open", changes)], priority)
+            text += f" and reuse is limited by {names(keys)}" if keys else ""
+            changes = account.calls.change_parameters(edges, "transport", {"time_wait": "1s", "local_ports": 64512})
+            relaxations = [*([kept_open] if keys else []), Relaxation("more ports, reused after 1 s", changes)]
+            yield Resource((name,), text, relaxations, CONTENDED * account.significance(failed), rejections=failed)
+
+
+@mechanism("accept queue", keys="service.backlog store.backlog")
+def accept_queues(account: Account) -> Iterator[Resource]:
+    for name, edges in _tcp_edges(account):
+        if (dropped := _connections(account, edges, "dropped")) and name in account.services:
+            backlog = account.services[name].accepting.backlog or 0
+            larger = max(4 * backlog, 4096)
+            changes: Changes = {f"services.{name}.backlog": larger}
+            if name in account.form.stores:
+                changes = account.change_store(name, {"backlog": larger})
+            text = (
+                f"the accept queue of {name} (backlog {backlog:,}) drops {dropped:,.0f} handshakes per run, "
+                f"which are retransmitted after {format_configured_duration(_tcp(edges[0]).rto_initial_s)} or more"
+            )
+            longer = Relaxation(f"a backlog of {larger:,} at {name}", changes)
+            yield Resource((name,), text, [longer], CONTENDED * account.significance(dropped))
 
 
 @mechanism("TCP window")

@@ -30,6 +30,7 @@ from sim.engine.observed.pools import (
     find_client_limits,
     function_limits,
     reachable_instances,
+    reconnecting_services,
 )
 from sim.model import RunPlan
 from sim.model.balancing import POLICIES
@@ -102,6 +103,8 @@ class ServiceOutline:
     """The instances that start as replicas or on reserve nodes, and so get other calls than the rest, or none."""
     worker_noun: str = field(default="worker", kw_only=True)
     """What one of `workers` is called: `connection` in a database."""
+    has_connection_churn: bool = field(default=False, kw_only=True)
+    """Whether its CPU time per request grows with the load, because pools reconnect more often."""
 
     @property
     def all_placed_instances(self) -> tuple[PlacedName, ...]:
@@ -230,6 +233,10 @@ def build_outline(model: Mapping[str, Any]) -> Outline:
     )
     limits = function_limits(model)
     services = (replace(service, function_limit=limits.get(service.name)) for service in services)
+    churn = reconnecting_services(model, calls)  # their handlers declare only a part of their CPU time
+    services = (
+        replace(one, cpu_s={}, has_connection_churn=churn[one.name]) if one.name in churn else one for one in services
+    )
     return Outline(
         model["scenario"],
         RunPlan(**model["run"] | {"spans": tuple(map(tuple, model["run"]["spans"]))}),

@@ -14,6 +14,7 @@ from typing import Any, Literal
 
 from sim.engine.observed.run import Run, Scope
 from sim.model import RESOLVERS
+from sim.model.clients import closes_spare_connections
 from sim.model.filters.filter import Bound, client_bounds
 
 MANY = 1000
@@ -135,3 +136,21 @@ def reachable_instances(model: Mapping[str, Any], steps: Steps) -> dict[str, flo
         by_client[scopes, client] = max(by_client.get((scopes, client), 0.0), clients * (each or math.inf))
     reached = {service: sum(by_client.values()) for service, by_client in found.items()}
     return reached | dict.fromkeys(function_limits(model), math.inf)  # the platform picks the instance
+
+
+def reconnecting_services(model: Mapping[str, Any], steps: Steps) -> dict[str, bool]:
+    """Return the services that keep spending CPU time on new connections, each with whether that time per request
+    grows with the load."""
+    accepting = {service["name"]: service.get("accepting", {}) for service in model["services"]}
+    found: dict[str, bool] = {}
+    for scopes, client, _, call in all_client_calls(model, steps):
+        tcp, server = call["policy"]["transport"], call["service"]
+        closes = closes_spare_connections(tcp.get("streams"), tcp.get("max_idle"), tcp.get("max_connections"))
+        if closes or tcp.get("max_requests_per_connection") or accepting[server].get("max_requests"):
+            costs = (
+                (server, accepting[server].get("accept_cpu_s")),
+                (client, scopes == "call" and tcp.get("connect_cpu_s")),
+            )
+            for name in (name for name, cost in costs if cost):
+                found[name] = found.get(name, False) or (closes and tcp["max_idle"] > 0)
+    return found

@@ -112,6 +112,9 @@ class Scope:
     response. They count as unsuccessful."""
     causes: dict[str, int] = field(default_factory=dict)
     """The attempts that failed because of their connection, by cause (`sim.kernel.state.codes.CAUSES`)."""
+    connections: dict[str, int] = field(default_factory=dict)
+    """For calls over TCP, in the whole run: the connections `opened`, and the handshakes that a full accept queue
+    `dropped`."""
 
     @property
     def call(self) -> CallName:

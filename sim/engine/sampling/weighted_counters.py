@@ -16,7 +16,7 @@ from sim.engine.observe import MetricsObserver
 from sim.kernel.state.codes import COHORT, OK
 
 STAT_FIELDS = ("outcome", "good", "flow_total", "total", "square_total")
-EDGE_FIELDS = ("attempt", "hits", "joined", "cause")
+EDGE_FIELDS = ("attempt", "hits", "joined", "cause", "opened", "dropped")
 QUEUE_FIELDS = ("deliveries", "redeliveries", "doubled", "held_excess_area")
 
 

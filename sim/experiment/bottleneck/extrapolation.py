@@ -40,6 +40,7 @@ def nonlinearity_reason(runs: Sequence[Run], outline: Outline, ranked: Sequence[
     reasons = (
         *_slowdown_reasons(outline, ranked),
         *_batch_reasons(outline, ranked[0]),
+        *_churn_reasons(outline, ranked[0]),
         *(reason for cache in outline.caches for reason in _cache_reasons(runs, outline, cache, ranked)),
         *_retry_reasons(runs, outline.retries, ranked[0]),
     )
@@ -72,6 +73,12 @@ def _batch_reasons(outline: Outline, bottleneck: MeasuredStation) -> Iterator[st
     for service in outline.services:
         if service.has_batches and service.name in bottleneck.services and bottleneck.kind != "batch":
             yield f"the batches of {service.name} grow with the load"
+
+
+def _churn_reasons(outline: Outline, bottleneck: MeasuredStation) -> Iterator[str]:
+    for service in outline.services if bottleneck.busy < FULL else ():
+        if service.name in bottleneck.services and (service.has_connection_churn or bottleneck.kind == "ports"):
+            yield f"the new connections per request at {service.name} can grow with the load"
 
 
 def _cache_reasons(

@@ -69,7 +69,7 @@ REQUEST, RESPONSE, CANCELLATION, RESETTING, GOAWAY, PING, PONG, PROBE, PROBED, S
 keep-alive probe and its reply; both halves of a handshake; a DNS lookup; a message between members of a replica
 group."""
 
-CLOSED_IDLE, TOO_MANY, NO_SESSION, DEAD_END, GIVEN_UP, NO_ADDRESS, SLOW_LOOKUP = range(7)
+CLOSED_IDLE, TOO_MANY, NO_SESSION, DEAD_END, GIVEN_UP, NO_ADDRESS, SLOW_LOOKUP, NO_PORT, BACKLOG_FULL = range(9)
 CAUSES = {
     "closed_idle": "reset",  # the server had just closed the idle connection
     "too_many": "refused",  # the server had reached its connection limit
@@ -78,6 +78,8 @@ CAUSES = {
     "given_up": "reset",  # closed by a ping timeout or the TCP user timeout
     "no_address": "unavailable",  # the DNS lookup failed
     "slow_lookup": "timeout",  # a DNS lookup waited for a lost response
+    "no_port": "refused",  # the client had no free local port
+    "backlog_full": "timeout",  # the server's accept queue was full
 }
 """Connection-level causes of failed attempts, in code order, each with the outcome that the caller sees."""
 

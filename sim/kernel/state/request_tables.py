@@ -151,6 +151,8 @@ EDGE = row(
     ("hits", "i8"),  # calls of the cohort that the client's cache answered
     ("joined", "i8"),  # calls of the cohort that were coalesced with another call
     ("cause", "i8", (len(CAUSES),)),  # attempts that failed because of their connection, by `codes.CAUSES`
+    ("opened", "i8"),  # connections
+    ("dropped", "i8"),  # handshakes that found the accept queue full
 )
 
 TIMER = row(("head", "i4"), ("tail", "i4"), ("armed", "i4"))

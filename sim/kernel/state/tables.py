@@ -53,7 +53,17 @@ from sim.kernel.state.service_tables import (  # noqa: F401 (re-exported)
     SERVICE,
     WAITER,
 )
-from sim.kernel.state.transport_tables import CONNECTION, IMPAIRMENT, LINK, LISTENER, PACKET, POOL, RESOLVER, TRANSPORT
+from sim.kernel.state.transport_tables import (
+    CONNECTION,
+    IMPAIRMENT,
+    LINK,
+    LISTENER,
+    PACKET,
+    POOL,
+    RESOLVER,
+    TIME_WAIT,
+    TRANSPORT,
+)
 from sim.kernel.state.version_tables import TASK_VERSIONS, WRITE, WRITE_INDEX
 
 ATTEMPTS, TASKS, NODES, SOURCES = 1 << 17, 1 << 20, 1 << 17, 1 << 12
@@ -233,6 +243,7 @@ TABLES: dict[str, tuple[Any, Any]] = {
 ANNEXED: dict[str, tuple[Any, Any]] = {
     "route": ("i4", 1 << 24),  # next link by site × site; -1: immediate, -2: no route
     "connection": (CONNECTION, 1 << 20),
+    "time_wait": (TIME_WAIT, 1 << 20),  # by pool
 }
 """Tables in a second record directly after the state, because NumPy limits a record to 2 GiB: `annex(S).connection`."""
 CAPACITY: dict[str, int] = {name: count for name, (_, count) in (TABLES | ANNEXED).items()}

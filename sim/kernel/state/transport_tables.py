@@ -47,6 +47,18 @@ TRANSPORT = row(
     ("ping_after", "f8"),  # s without anything to read
     ("ping_for", "f8"),  # s that an answer may take
     ("user_timeout", "f8"),  # s that what was sent may go without an acknowledgement
+    ("connect_cpu", "f8"),  # core-s of the client for each new connection
+    ("time_wait", "f8"),  # s
+    ("instance_ports", "i4"),  # local ports of an instance
+    ("source_ports", "i4"),  # local ports of a source's client group; 0: no limit
+    ("own_dial", "i4"),  # 1: an attempt that dials waits for that connection, even if another becomes free
+)
+
+TIME_WAIT_TICKS = 60
+TIME_WAIT = row(  # a timer wheel of the ports in TIME_WAIT, from one client to one address
+    ("tick", "i8"),  # up to which ports have been freed
+    ("ports", "i8"),
+    ("closed", "u2", (TIME_WAIT_TICKS,)),  # ports by the tick in which they were closed
 )
 
 LISTENER = row(  # an instance's connection limits and counts; a limit of 0 means none
@@ -62,6 +74,11 @@ LISTENER = row(  # an instance's connection limits and counts; a limit of 0 mean
     ("first", "i4"),  # handshakes (packets) that wait for a session
     ("last", "i4"),
     ("stopping", "i4"),  # 1: it was told to stop
+    ("backlog", "i4"),  # of listen(2)
+    ("in_setup", "i4"),  # connections whose `accept_cpu` is not done
+    ("in_pause", "i4"),  # connections that arrived during the current pause
+    ("accept_cpu", "f8"),  # core-s for each new connection
+    ("dropped_until", "f8"),  # s, when the last handshake that the accept queue dropped is retransmitted
 )
 
 RESOLVER = row(  # how a client looks a service up before it dials
@@ -139,6 +156,10 @@ CONNECTION = row(
     ("requests", "i4"),  # so far
     ("retired", "i4"),  # 1: it takes no more requests, and closes after its last one
     ("asked", "i4"),  # 1: its server has a request of it that it has not answered
+    ("edge", "i4"),  # of the attempt that it was dialled for
+    ("setup_packet", "i4"),  # handshake packet that waits for CPU work; -1
+    ("setup_host", "i4"),  # instance that does this work
+    ("client_closes", "i4"),  # 0: it is reset, or its server closes it first
     ("ends", "f8"),  # s, when it is too old for its client; inf
     ("dismissed", "f8"),  # s, when it is too old for its server; inf
     ("pinged", "f8"),  # s, when the unanswered ping was sent; inf

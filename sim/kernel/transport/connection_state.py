@@ -11,6 +11,7 @@ from sim.kernel.state.lists import doubly_linked_list
 from sim.kernel.state.rows import schedule_disconnect
 from sim.kernel.state.tables import STATE, annex
 from sim.kernel.transport import listeners, packets
+from sim.kernel.transport._ports import enter_time_wait
 from sim.kernel.transport.congestion import shrink_window
 from sim.kernel.transport.streams import (
     BACK,
@@ -106,6 +107,8 @@ def close_connection(S, c):
     mark_unavailable(S, connection.pool, c)
     if not is_connection_replaced(S, c):
         S.pool[connection.pool].open -= 1
+    if connection.client_closes:
+        enter_time_wait(S, c)
     listeners.release_slot(S, c)
     connection.state = codes.CLOSING
     clear_backlog(S, c, OUT)
@@ -124,6 +127,7 @@ def abort_connection(S, c):
         unbind_attempt(S, c, row)
         count_failure_cause(S, row, connection.cause)
         schedule_disconnect(S, row)
+    connection.client_closes = 0
     close_connection(S, c)
 
 

@@ -3,7 +3,7 @@
 A client keeps one pool per server. A request takes a connection with a free stream, or waits. New connections are
 dialled when those being opened are too few for the waiting requests, which are served in FIFO order (as in Go's
 net/http). A connection with one stream carries one request at a time (HTTP/1.1); with more it multiplexes (HTTP/2,
-gRPC).
+gRPC). In Go's database/sql, a request that dials waits for that very connection (`DB.conn`).
 
 Without idle connections, each request dials and closes its own, however many are waiting (nginx without `keepalive`;
 net/http with `DisableKeepAlives`). With per-connection balancing, all servers share one address: the connection limit
@@ -76,6 +76,8 @@ def use_connection(S, c, row):
         call_compiled_unit(S, S.tracer, traces.MOVED, row, task.instance)
     bind_attempt(S, c, row)
     connection.requests += 1
+    if connection.requests == S.listener[task.instance].most_requests:
+        connection.client_closes = 0
     if connection.requests in (
         S.transport[connection.transport].most_requests,
         S.listener[task.instance].most_requests,
@@ -91,7 +93,9 @@ def serve_waiting_attempts(S, c):
     pool_row = connection.pool
     pool, rules = S.pool[pool_row], S.transport[connection.transport]
     while pool.waiting_head != NONE and connection.streams < rules.streams and not connection.retired:
-        row = pool.waiting_head
+        if rules.own_dial and pool.waiting <= pool.dialling:
+            break
+        row = next_attempt_to_dial_for(S, pool_row, connection.transport) if rules.own_dial else pool.waiting_head
         remove_from_connection_queue(S, pool_row, row)
         use_connection(S, c, row)
     if connection.streams < rules.streams and not connection.retired:
@@ -190,6 +194,8 @@ def timeout_cause(S, pool_row, row):
     if task.state == codes.DIALLING:
         if S.now < S.resolver[S.pool[pool_row].resolver].stalled_until:
             return codes.SLOW_LOOKUP
+        if S.pool[pool_row].dialling > 0 and S.now <= S.listener[task.instance].dropped_until:
+            return codes.BACKLOG_FULL
         return codes.NO_SESSION if S.pool[pool_row].dialling > 0 and S.listener[task.instance].first != NONE else NONE
     if task.connection < 0 or S.transport[channel.transport].streams == 1:
         return NONE

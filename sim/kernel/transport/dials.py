@@ -14,6 +14,7 @@ from sim.kernel.state.lists import doubly_linked_list
 from sim.kernel.state.rows import allocate_row, crash_count
 from sim.kernel.state.tables import STATE, annex
 from sim.kernel.transport import listeners, packets
+from sim.kernel.transport._ports import has_free_port
 from sim.kernel.transport.connection_state import count_failure_cause
 from sim.kernel.transport.listeners import DIAL_SALT
 
@@ -79,6 +80,9 @@ def new_connection(S, pool_row, transport, row, server):
     connection.dialled_for = row
     connection.dialled_generation = task.generation
     connection.rounds = 0
+    connection.edge = task.edge
+    connection.setup_packet = NONE
+    connection.client_closes = 1
     for direction in range(2):
         flow = connection.flow[direction]
         flow.window = rules.initial
@@ -118,14 +122,17 @@ def dial_connection(S, pool_row, row, server, key):
     packet = S.packet[p]
     annex(S).connection[c].client = packet.sender
     annex(S).connection[c].key = packet.key
-    if is_single_use(S, transport):
+    if S.transport[transport].own_dial:
         task.connection = c
     packets.attach_to_connection(S, p, c)
     limit = S.transport[transport].dial_for
     if limit < NEVER:
         schedule(S, S.now + limit, 1, codes.GIVE_UP, c, annex(S).connection[c].generation)
     resolver = S.resolver[pool.resolver]
-    if resolver.count > 0:
+    if not has_free_port(S, c):
+        annex(S).connection[c].cause = codes.NO_PORT
+        schedule(S, S.now, DATA, codes.RESEND, p, packet.generation)
+    elif resolver.count > 0:
         packet.kind = codes.LOOKUP
         schedule(S, S.now, DATA, codes.RESEND, p, packet.generation)
     elif S.service[S.instance[server].service].unresolved > 0:
@@ -161,7 +168,7 @@ def next_attempt_to_dial_for(S, pool_row, transport):
     """Return the queued call attempt on whose behalf a pool opens its next connection: the newest, or the oldest for
     which none is being opened yet."""
     row = S.pool[pool_row].waiting_tail
-    if is_single_use(S, transport) and S.transport[transport].most_open >= 0:
+    if S.transport[transport].own_dial and S.transport[transport].most_open >= 0:
         row = S.pool[pool_row].waiting_head
         while S.task[row].connection != NONE:
             row = S.task[row].next

@@ -62,6 +62,7 @@ def send_response(S, row):
     answered = task.result in (OK, codes.ERROR, codes.SHED)
     pool = attempt_connection_pool(S, row)
     if pool != NONE and answered and task.connection >= 0:
+        S.listener[task.instance].in_pause = 0
         streams.send_message(S, task.connection, row, codes.RESPONSE)
         return
     p = streams.new_message(S, row, codes.RESPONSE)
@@ -80,6 +81,9 @@ def disconnect_attempt(S, row):
         schedule_disconnect(S, row)
     elif S.task[row].state == codes.DIALLING:
         dials.fail_waiting_attempt(S, pool, row, codes.RESET, NONE)
+        if c >= 0:
+            dials.abort_dial(S, c)
+            dials.dial_for_waiting_attempts(S, pool)
     elif c >= 0:
         connection_state.abort_connection(S, c)
 
@@ -216,6 +220,16 @@ def fire_connection_timer(S, c):
         lifetimes.check_lifetime(S, c)
 
 
+@kernel(void, STATE, i8)
+def resume_packet(S, p):
+    """Continue with a packet that has waited for a link's transmitter, or for the CPU work of a handshake."""
+    c = S.packet[p].connection
+    if c != NONE and annex(S).connection[c].setup_packet == p:
+        handshakes.resume_handshake(S, p)
+    else:
+        packets.propagate_over_link(S, p)
+
+
 TRANSPORT_UNIT = CompilationUnit("wire")
 
 
@@ -240,7 +254,7 @@ def handle_transport_operation(address, row, key, value, unused, operation):
             connections.release_connection(S, pool, row, value)
     elif operation == codes.TRANSMITTED:
         if S.packet[row].generation == value:
-            packets.propagate_over_link(S, row)
+            resume_packet(S, row)
     elif operation == codes.ACKED:
         if S.packet[row].generation == value:
             streams.receive_ack(S, row)

@@ -14,9 +14,10 @@ from sim.kernel.resources.pauses import is_paused
 from sim.kernel.state import codes
 from sim.kernel.state.codes import DATA, NONE
 from sim.kernel.state.events import schedule
-from sim.kernel.state.rows import is_instance_up
+from sim.kernel.state.rows import crash_count, is_instance_up
 from sim.kernel.state.tables import STATE, annex
 from sim.kernel.transport import lifetimes, listeners, packets
+from sim.kernel.transport._setup_work import end_setup_work, start_setup_work
 from sim.kernel.transport.congestion import update_rtt
 from sim.kernel.transport.connections import serve_waiting_attempts, use_connection
 from sim.kernel.transport.dials import (
@@ -92,18 +93,38 @@ def finish_handshake(S, c):
         abort_dial(S, c)
         return
     connection.state = codes.OPEN
+    connection.flow[OUT].busy = S.now
+    connection.flow[BACK].busy = S.now
     connection.heard = S.now
     connection.probes = 0
     S.pool[connection.pool].dialling -= 1
     rules = S.transport[connection.transport]
     if rules.probes > 0:
         schedule(S, S.now + rules.probe_after, DATA, codes.KEEP_ALIVE, c, connection.generation)
-    if is_single_use(S, connection.transport):
+    S.edge[connection.edge].opened += 1
+    if not is_single_use(S, connection.transport):
+        lifetimes.start_lifetime_timers(S, c)
+    if rules.own_dial:
         remove_from_connection_queue(S, connection.pool, connection.dialled_for)
         use_connection(S, c, connection.dialled_for)
     else:
-        lifetimes.start_lifetime_timers(S, c)
         serve_waiting_attempts(S, c)
+
+
+@kernel(void, STATE, i8)
+def resume_handshake(S, p):
+    """Continue a handshake after the server's or the client's CPU work."""
+    c, is_at_server = S.packet[p].connection, S.packet[p].kind == codes.SYN
+    connection = annex(S).connection[c]
+    end_setup_work(S, c)
+    S.listener[connection.server].in_setup -= is_at_server
+    if connection.state == codes.CLOSING:
+        packets.free_packet(S, p)
+    elif is_at_server:
+        listeners.send_syn_ack(S, p, 1)
+    else:
+        packets.free_packet(S, p)
+        finish_handshake(S, c)
 
 
 @kernel(void, STATE, i8)
@@ -126,14 +147,15 @@ def receive_handshake(S, p):
             update_rtt(S, c, OUT, S.now - connection.flow[OUT].busy)
             update_rtt(S, c, BACK, S.now - connection.flow[OUT].busy)
         connection.rounds += 1
+        work, caller = S.transport[connection.transport].connect_cpu, connection.caller
         if connection.rounds < S.transport[connection.transport].rounds:
             packet.kind = codes.SYN
             packet.key = derive(packet.key, DIAL_SALT)
             packets.send_reply(S, p)
+        elif work > 0.0 and caller != NONE and crash_count(S, caller) == connection.client_deaths:
+            start_setup_work(S, p, caller, work)
         else:
             packets.free_packet(S, p)
-            connection.flow[OUT].busy = S.now
-            connection.flow[BACK].busy = S.now
             finish_handshake(S, c)
 
 
@@ -144,6 +166,9 @@ def resend_handshake(S, p):
     c = packet.connection
     connection = annex(S).connection[c]
     if connection.state == codes.CLOSING:
+        packets.free_packet(S, p)
+    elif connection.cause == codes.NO_PORT:
+        handle_dial_failure(S, c, codes.REFUSED)
         packets.free_packet(S, p)
     elif packet.kind != codes.SYN_ACK and packets.is_host_down(S, packet.sender):
         handle_dial_failure(S, c, codes.CONNECT_TIMEOUT)

@@ -65,6 +65,7 @@ def receive_control_frame(S, p):
         if connection.cause == codes.CLOSED_IDLE:
             abort_connection(S, c)
         elif packet.kind == codes.GOAWAY:
+            connection.client_closes = 0
             retire_connection(S, c)
         packets.free_packet(S, p)
     elif is_paused(S, connection.server) and not is_server_gone(S, c):

@@ -10,7 +10,7 @@ from __future__ import annotations
 import numpy as np
 
 from sim.core.compiled.draws import derive
-from sim.core.compiled.jit import i8, kernel, void
+from sim.core.compiled.jit import b1, i8, kernel, void
 from sim.kernel.resources.pauses import is_paused
 from sim.kernel.state import codes
 from sim.kernel.state.codes import LATE, NONE
@@ -19,6 +19,7 @@ from sim.kernel.state.lists import fifo_list
 from sim.kernel.state.rows import crash_count
 from sim.kernel.state.tables import STATE, annex
 from sim.kernel.transport import packets
+from sim.kernel.transport._setup_work import lose_setup_work, start_setup_work
 
 UNCOUNTED, DIALLED, ACCEPTED, SERVED = range(4)
 """States of a connection at the server's connection limit: not counted; being opened, and counted only by load
@@ -53,7 +54,26 @@ def assign_free_sessions(S, server):
             connection.slot_state = SERVED
             listener.sessions += 1
         connection.cause = NONE
-        send_syn_ack(S, p, 1)
+        if listener.accept_cpu > 0.0:
+            listener.in_setup += 1
+            start_setup_work(S, p, server, listener.accept_cpu)
+        else:
+            send_syn_ack(S, p, 1)
+
+
+@kernel(b1, STATE, i8)
+def is_accept_queue_full(S, server):
+    """Return whether a server drops handshakes. The queue holds `backlog` + 1 (Linux, `sk_acceptq_is_full`).
+
+    Requests that wait for a worker count as connections in it, as in a server whose workers call accept(2).
+    """
+    listener, instance = S.listener[server], S.instance[server]
+    if listener.backlog == 0:
+        return False
+    if not is_paused(S, server):
+        listener.in_pause = 0
+    waiting = instance.queue_length if instance.workers > 0 else 0
+    return waiting + max(listener.in_setup, listener.in_pause) > listener.backlog
 
 
 @kernel(void, STATE, i8)
@@ -64,10 +84,17 @@ def accept_connection(S, p):
     server, listener = S.instance[connection.server], S.listener[connection.server]
     connection.server_deaths = server.deaths
     connection.server_silent = server.silent_deaths
+    if connection.cause == codes.BACKLOG_FULL:
+        connection.cause = NONE
     if server.down > 0:
         send_syn_ack(S, p, 0)
     elif connection.slot_state != DIALLED or crash_count(S, connection.caller) != connection.client_deaths:
         send_syn_ack(S, p, 1)
+    elif is_accept_queue_full(S, connection.server):
+        connection.cause = codes.BACKLOG_FULL
+        S.edge[connection.edge].dropped += 1
+        listener.dropped_until = max(listener.dropped_until, S.now + packets.retransmission_timeout(S, p))
+        packets.lose_packet(S, p)
     elif 0 < listener.most_accepted <= listener.accepted:
         if is_paused(S, connection.server):  # a paused process cannot refuse
             packets.lose_packet(S, p)
@@ -77,6 +104,7 @@ def accept_connection(S, p):
     else:
         connection.slot_state = ACCEPTED
         listener.accepted += 1
+        listener.in_pause += is_paused(S, connection.server)
         listener.peak = max(listener.peak, listener.accepted)
         if 0 < listener.most_sessions <= listener.sessions:
             connection.cause = codes.NO_SESSION
@@ -111,13 +139,14 @@ def release_slots_after_crash(S, host, silent):
     host is down too, in which case no server notices.
     """
     listener = S.listener[host]
-    listener.stopping = 0
+    listener.stopping = listener.in_setup = listener.in_pause = 0
     while listener.first != NONE:
         p = take_handshake(listener, S.packet)
         annex(S).connection[S.packet[p].connection].cause = NONE
         packets.schedule_retransmission(S, p)
     for c in range(S.connections.length):
         connection = annex(S).connection[c]
+        lose_setup_work(S, c, host)
         if connection.server == host and connection.slot_state >= ACCEPTED:
             remove_connection_from_counts(S, c)
             if connection.state == codes.OPENING:

@@ -49,6 +49,10 @@ def connection_caveats(model: Model) -> Iterator[str]:
             yield f"{text}. Idle connections that keep other clients out are not counted."
         if service.accepting.keep_alive_s is not None:
             yield f"Requests that are reset when {service.name} closes an idle connection are not counted."
+        if service.accepting.backlog:
+            yield f"Handshakes that the accept queue of {service.name} drops are not counted; each costs seconds."
+        if service.accepting.accept_cpu_s:
+            yield f"The rate of new connections to {service.name} is an estimate, and latencies leave out their setup."
         if service.name in looked_up:
             yield f"Lookups before a connection to {service.name} are not counted; one that is lost takes seconds."
 

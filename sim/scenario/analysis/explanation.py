@@ -22,6 +22,7 @@ StationKind = Literal[
     "connections",
     "concurrency limit",
     "batch",
+    "ports",
 ]
 """The kind of a queueing station. `sim.core.station_kinds` has their labels.
 

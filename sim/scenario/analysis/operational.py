@@ -14,8 +14,10 @@ from sim.core.traffic import Closed
 from sim.model import CallPolicy, Model, Service
 from sim.model.filters import FILTERS
 from sim.scenario.analysis import words
+from sim.scenario.analysis._churn import solve_with_churn
 from sim.scenario.analysis.caches import cache_hit_ratios
 from sim.scenario.analysis.connections import connection_warnings
+from sim.scenario.analysis.demand import ModelFlows
 from sim.scenario.analysis.discovery_text import describe_discovery
 from sim.scenario.analysis.explanation import (
     CallLoad,
@@ -110,7 +112,9 @@ class OperationalAnalysis:
         self.latencies = [self._mean_latency(number) for number in range(len(model.sources))]
         self.asked = [self._offered_rate(number) for number in range(len(model.sources))]
         self.wanted = np.array([rate.mean_per_s for rate in self.asked])
-        self.saturation: Saturation = solve_saturation(self.stations, self.wanted)
+        flows = ModelFlows(model, self.handlers, self.traffic, self.times)
+        self.stations, saturation = solve_with_churn(flows, self.stations, self.wanted)
+        self.saturation: Saturation = saturation
         self.rates = self._limit_closed_users(self.wanted)
 
     def loads(self) -> Loads:
@@ -219,6 +223,8 @@ class OperationalAnalysis:
     def _saturation_rate_alone(self, number: int) -> float:
         if self.traffic.endless or self.saturation.spread:
             return float("nan")
+        if len(self.rates) == 1 and self.wanted[0] > 0.0:  # churn makes demands depend on the load
+            return float(self.wanted[0] * self.saturation.factor)
         demands = self.stations.demands()
         others = np.where(np.arange(len(self.rates)) == number, 0.0, self.rates)
         left = np.array(

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from statistics import fmean
 from typing import NamedTuple
 
 from sim.answer.bimodal import bimodal_sentences
 from sim.core.grid import TextTable
-from sim.core.numbers import format_estimate
+from sim.core.numbers import format_estimate, format_quantity
 from sim.core.statistics import Estimate, Shares
 from sim.engine.observed.run import Scope
 from sim.experiment import Results
@@ -23,6 +24,7 @@ def full_details(results: Results) -> Iterator[TextTable | str]:
     known, footnotes = discovery_grids(results)
     yield from grids
     yield from caches_grid(results)
+    yield from _connections_grid(results)
     yield from known
     yield from (*sentences, *footnotes, *measurement_remarks(results))
 
@@ -112,3 +114,23 @@ def _cache_shares(variant: str, name: str, scopes: list[Scope]) -> CacheShares:
     hits, joined = ([scope.cached[counter] for scope in scopes] for counter in ("hits", "joined"))
     missed = [every - hit - other for every, hit, other in zip(calls, hits, joined, strict=True)]
     return CacheShares(variant, name, *(Shares(part, calls).estimate() for part in (hits, joined, missed)))
+
+
+def _connections_grid(results: Results) -> Iterator[TextTable]:
+    """Yield the table of new connections, if any calls use TCP."""
+    found: dict[tuple[str, str], list[tuple[float, float]]] = {}
+    for run in (run for run in results.runs if run.end_s > 0.0):
+        for scope in run.scopes:
+            if scope.kind in ("request", "call") and (opened := scope.connections.get("opened")):
+                figures = opened / run.end_s, opened / max(scope.attempts["started"], 1)
+                found.setdefault((run.variant, scope.name), []).append(figures)
+    columns = {
+        "variant": (lambda key: key[0]) if len(results.variants) > 1 else None,
+        "calls": lambda key: key[1],
+        "opened": lambda key: format_quantity(fmean(rate for rate, _ in found[key]), "rate", 3),
+        "per attempt": lambda key: format_quantity(fmean(share for _, share in found[key]), "share", 2),
+    }
+    if found:
+        yield TextTable.of(
+            "New connections, over the whole run", list(found), columns, names=1 + (len(results.variants) > 1)
+        )

@@ -44,6 +44,8 @@ TCP = {
     "max_connection_age": ("100ms", "400ms"),
     "max_requests_per_connection": ("1", "5"),
     "user_timeout": ("100ms", "400ms"),
+    "connect_cpu": ("1ms", "5ms"),
+    "local_ports": ("1", "2"),
 }
 LONGER = "services.db.io=300ms;run.duration=6s;failures.host.for=4s;network.across_zones.loss=null;"
 LONGER += "traffic.users.timeout=none"
@@ -60,6 +62,7 @@ DIALLING = WIRED.replace("TRANSPORT", "{tcp: {max_idle: 0}}").rpartition("  host
 RESOLVED = DIALLING + "  x: {at: 800ms, dns_outage: db, for: 1s}\n"
 AT_RANDOM = DIALLING + "  x: {dns_outage: [db, api], mtbf: 500ms, mttr: 6s, common_cause: 50%}\n"
 SERVER = {
+    "accept_cpu": ("1ms", "5ms"),
     "max_connections": ("1", "3"),
     "keep_alive": ("30ms", "200ms"),
     "max_connection_age": ("100ms", "400ms"),
@@ -73,9 +76,16 @@ run: {duration: 2s, warmup: 0s, drain: 1s, window: 500ms}
 stores: {db: {postgres: {replicas: 0, read_cpu: 20ms, pgbouncer: {default_pool_size: 2, query_wait_timeout: 200ms}}}}
 traffic: {users: {to: db.read, arrivals: poisson(40/s), transport: tcp}}
 """
+FORKING = POOLED.replace("pgbouncer: {default_pool_size: 2, query_wait_timeout: 200ms}", "accept_cpu: 200ms")
 POOLER = "stores.db.postgres.pgbouncer"
 TRANSPORT: dict[str, Case] = {
     **{f"ServiceForm.{key}": case(wired("tcp"), f"services.db.{key}", *values) for key, values in SERVER.items()},
+    "Tcp.time_wait": case(wired("{tcp: {max_idle: 0, local_ports: 9}}"), f"{PLACE}.tcp.time_wait", "1s"),
+    "ServiceForm.backlog": case(
+        wired("{tcp: {max_idle: 0}}"), "services.db.backlog", "1", also="services.db.accept_cpu=50ms"
+    ),
+    "Postgres.accept_cpu": case(FORKING, "stores.db.postgres.accept_cpu", "5ms"),
+    "Postgres.backlog": case(FORKING, "stores.db.postgres.backlog", "1"),
     "Tcp.ping": case(PINGED, f"{PLACE}.tcp.ping", "400ms"),
     "Tcp.ping_timeout": case(PINGED, f"{PLACE}.tcp.ping_timeout", "50ms"),
     "Dns.resolver": case(NAMED, "registry.dns.resolver", "musl"),

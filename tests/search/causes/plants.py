@@ -266,6 +266,24 @@ def connection_setup(at: Site) -> None:
     at.policy(transport={"tcp": {"tls": True, "max_idle": 0}})
 
 
+@plant("connection churn")
+def connection_churn(at: Site) -> None:
+    at.serve(cores=1, cpu=at.time(0.2), accept_cpu=at.overload(0.85))
+    at.policy(transport={"tcp": {"max_idle": 0}})
+
+
+@plant("port exhaustion")
+def port_exhaustion(at: Site) -> None:
+    at.serve(io="3ms")
+    at.policy(transport={"tcp": {"max_idle": 0, "local_ports": 3 * at.rate}})
+
+
+@plant("accept queue")
+def accept_queue(at: Site) -> None:
+    at.serve(io=at.time(0.7), concurrency={"threads": {"workers": 1}}, backlog=1)
+    at.policy(transport={"tcp": {"max_idle": 0}})
+
+
 @plant("TCP window", "network latency")
 def tcp_window(at: Site) -> None:
     at.serve(io="3ms", zone=at.link(latency="30ms"), response="30kB")

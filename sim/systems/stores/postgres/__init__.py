@@ -114,6 +114,18 @@ class Postgres(Store):
     lag: Distribution | None = setting(
         "distribution", "additional time until a write is visible at a replica", None, example="exponential(50ms)"
     )
+    accept_cpu_s: float = setting(
+        "duration", "CPU work of starting a backend for a new `tcp` connection", 0.0, at_least=0, example="5ms"
+    )
+    backlog: int | None = setting(
+        "integer",
+        "the limit of the accept queue",
+        None,
+        at_least=1,
+        at_most=MAX_COUNT,
+        example="200",
+        left_out="unlimited",
+    )
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "members", 1 + self.replicas)
@@ -152,6 +164,9 @@ class Postgres(Store):
         if self.lag is not None and self.synchronous == "remote_apply" and self.replicas > 1:
             text = "with synchronous: remote_apply, it is supported only for one replica"
             yield InputProblem(("lag",), f"{text}; remove it, and delay the replicas with a latency fault")
+        for key in ("accept_cpu", "backlog"):
+            if key in given and self.pgbouncer is not None:
+                yield InputProblem((key,), "PgBouncer keeps its server connections open; remove it", is_idle=True)
         least_s = self.loop_wait_s + 2.0 * self.retry_timeout_s
         if self.ttl_s < least_s:
             text = f"got {format_duration(self.ttl_s)}; must be at least {format_duration(least_s)}"
@@ -172,7 +187,10 @@ class Postgres(Store):
     def serving(self, servers: Service) -> Service:
         commit = "local" if self.synchronous == "off" else self.synchronous
         log = StreamedLog(commit if self.wait_for_disk else "off", REPLAY_S)
-        threads, accepting = Threads(self.max_connections, queue=0), ServerConnectionLimits(self.max_connections)
+        threads = Threads(self.max_connections, queue=0)
+        accepting = ServerConnectionLimits(
+            self.max_connections, accept_cpu_s=self.accept_cpu_s or None, backlog=self.backlog
+        )
         if self.pgbouncer is not None:
             threads, accepting = self.pgbouncer.limits_seen_by_clients(self.max_connections)
         return replace(servers, endpoints=self.endpoints(), log=log, concurrency=threads, accepting=accepting)
