@@ -29,7 +29,7 @@ runs:
   using: composite
   steps:
     - id: python
-      uses: actions/setup-python@v5
+      uses: actions/setup-python@v7
       with:
         python-version: "3.11"
         update-environment: false
@@ -53,7 +53,7 @@ runs:
         echo "key=dsim-$(basename "$folder")-" >> "$GITHUB_OUTPUT"
 
     - id: restore
-      uses: actions/cache/restore@v4
+      uses: actions/cache/restore@v6
       with:
         path: ${{ steps.kernel.outputs.folder }}
         key: ${{ steps.kernel.outputs.key }}
@@ -83,7 +83,7 @@ runs:
         fi
 
     - if: steps.compare.outputs.key != '' && steps.compare.outputs.key != steps.restore.outputs.cache-matched-key
-      uses: actions/cache/save@v4
+      uses: actions/cache/save@v6
       with:
         path: ${{ steps.kernel.outputs.folder }}
         key: ${{ steps.compare.outputs.key }}
