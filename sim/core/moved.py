@@ -1,10 +1,12 @@
 """Keep the module paths and names of earlier releases working. `moved.json` lists them:
 
-- `packages`: a package or module that moved into one of the top-level packages, with everything in it. Plugins import
-  these paths, so they give no warning.
-- `modules`: a module that was renamed, by its released path. Importing it gives a `DeprecationWarning`.
+- `packages`: a package or module that moved into one of the top-level packages, with everything in it.
+- `modules`: a module that was renamed, or merged into another, by its released path.
 - `names`: a class, function or constant that was renamed or moved, under the current path of the module that had it.
 - `members`: a renamed method or attribute of a public class, under the current path of that class.
+- `keywords`: a renamed parameter, under the current path of its class and the released name of its method.
+
+Each use gives a `DeprecationWarning` that names the replacement.
 """
 
 from __future__ import annotations
@@ -13,17 +15,24 @@ import json
 import os
 import sys
 import warnings
-from collections.abc import Sequence
-from functools import cache
+from collections.abc import Callable, Sequence
+from functools import cache, wraps
 from importlib import import_module
 from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
-from operator import attrgetter
-from types import ModuleType
+from types import FunctionType, ModuleType
+from typing import Any
 
 with open(os.path.join(os.path.dirname(__file__), "moved.json"), encoding="utf-8") as _file:
     _TABLES: dict[str, dict[str, str]] = json.load(_file)
 MOVED_PACKAGES, MOVED, MOVED_CLASSES = _TABLES["packages"], _TABLES["modules"], _TABLES["names"]
-MOVED_MEMBERS = _TABLES["members"]
+MOVED_MEMBERS, _MOVED_KEYWORDS = _TABLES["members"], _TABLES["keywords"]
+_PUBLIC_SHORTCUTS = ("sim.network", "sim.report")
+"""Earlier paths that remain the documented ones."""
+
+
+def _warn(old: str, new: str) -> None:
+    """Warn at the line that called the caller."""
+    warnings.warn(f"{old} is now {new}; the old name still works", DeprecationWarning, stacklevel=3)
 
 
 def _path_in_current_package(path: str) -> str:
@@ -49,6 +58,7 @@ _MOVED_SUBMODULES = {
 }
 _HAVE_OLD_NAMES = {path.rpartition(".")[0] for path in (*_RENAMED_MODULES, *_MOVED_SUBMODULES, *MOVED_CLASSES)}
 _HAVE_OLD_MEMBERS = {path.rsplit(".", 2)[0] for path in MOVED_MEMBERS}
+_HAVE_OLD_MEMBERS |= {path.rsplit(".", 3)[0] for path in _MOVED_KEYWORDS}
 _HAVE_OLD_NAMES |= _HAVE_OLD_MEMBERS
 
 
@@ -66,10 +76,13 @@ def keep_old_classes(module: str) -> None:
     def find(name: str) -> object:
         path = f"{module}.{name}"
         if path in MOVED_CLASSES:
+            _warn(path, MOVED_CLASSES[path])
             home, _, new = MOVED_CLASSES[path].rpartition(".")
             return getattr(import_module(home), new)
         if path in _RENAMED_MODULES or path in _MOVED_SUBMODULES:
-            return import_module(_MOVED_SUBMODULES.get(path, path))
+            current = current_path(_MOVED_SUBMODULES.get(path, path))
+            _warn(path, current)
+            return import_module(current)
         if fallback is not None:
             return fallback(name)
         raise AttributeError(f"module {module!r} has no attribute {name!r}")
@@ -78,11 +91,58 @@ def keep_old_classes(module: str) -> None:
 
 
 def _keep_old_members(module: ModuleType) -> None:
-    """Add a read-only property for each renamed member of the module's classes."""
-    for path, new in MOVED_MEMBERS.items():
-        home, owner, old = path.rsplit(".", 2)
-        if home == module.__name__:
-            setattr(getattr(module, owner), old, property(attrgetter(new), doc=f"The earlier name of `{new}`."))
+    """Add the earlier names of members and keywords to the module's classes."""
+    for (owner, old), new in _entries_of(module, MOVED_MEMBERS, 2):
+        kind = getattr(module, owner)
+        setattr(kind, old, _member_alias(kind, old, new))
+    for (owner, method, old), new in _entries_of(module, _MOVED_KEYWORDS, 3):
+        kind = getattr(module, owner)
+        setattr(kind, method, _accept_old_keyword(getattr(kind, method), old, new))
+
+
+def _entries_of(module: ModuleType, table: dict[str, str], depth: int) -> list[tuple[list[str], str]]:
+    """Return a module's entries in a table, each as the `depth` names after the module's path, and the new name."""
+    entries = ((path.rsplit(".", depth), new) for path, new in table.items() if path.startswith(module.__name__))
+    return [(names, new) for (home, *names), new in entries if home == module.__name__]
+
+
+def _member_alias(kind: type, old: str, new: str) -> object:
+    """Return a method or property that forwards to the member `new`, also where a subclass overrides it."""
+    names = f"{kind.__name__}.{old}", f"{kind.__name__}.{new}"
+
+    def call(self: object, /, *arguments: Any, **keywords: Any) -> Any:
+        _warn(*names)
+        return getattr(self, new)(*arguments, **keywords)
+
+    def read(self: object) -> Any:
+        _warn(*names)
+        return getattr(self, new)
+
+    def write(self: object, value: object) -> None:
+        _warn(*names)
+        setattr(self, new, value)
+
+    current = next((vars(base)[new] for base in kind.__mro__ if new in vars(base)), None)
+    if isinstance(current, classmethod | staticmethod):
+        return classmethod(call)
+    if isinstance(current, FunctionType):
+        return wraps(current, updated=())(call)
+    return property(read, write, doc=f"The earlier name of `{new}`.")
+
+
+def _accept_old_keyword(method: Callable[..., Any], old: str, new: str) -> Callable[..., Any]:
+    from inspect import Parameter, signature
+
+    @wraps(method)
+    def call(*arguments: Any, **keywords: Any) -> Any:
+        if old in keywords and new not in keywords:
+            _warn(f"{method.__qualname__}({old}=)", f"{new}=")
+            keywords[new] = keywords.pop(old)
+        return method(*arguments, **keywords)
+
+    current, alias = signature(method), Parameter(old, Parameter.KEYWORD_ONLY, default=None)
+    vars(call)["__signature__"] = current.replace(parameters=[*current.parameters.values(), alias])
+    return call
 
 
 class _LoaderWithOldNames(SourceFileLoader):
@@ -114,8 +174,8 @@ class OldNames:
 
     def exec_module(self, module: ModuleType) -> None:
         old, new = module.__name__, current_path(module.__name__)
-        if new != _path_in_current_package(old):
-            warnings.warn(f"{old} is now {new}; the old name still works", DeprecationWarning, stacklevel=2)
+        if old not in _PUBLIC_SHORTCUTS:
+            _warn(old, new)
         sys.modules[old] = import_module(new)
         # Importing a submodule binds it in its package, which could replace a function of the same name.
         for name, submodule in list(sys.modules.items()):

@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import math
-import sys
-from collections.abc import Iterator
 from dataclasses import replace
 from importlib import import_module
 from importlib.util import find_spec
@@ -15,10 +13,8 @@ import pytest
 import sim
 from sim.answer import metrics
 from sim.answer.without_effect import without_effect
-from sim.forms import listed
-from sim.moved import MOVED
+from sim.core.statistics import Estimate
 from sim.report import Comparison
-from sim.statistics import Estimate
 
 HERE = Path(__file__).parent
 IDLE_HEDGE = """
@@ -28,16 +24,6 @@ traffic: {users: {to: api, arrivals: constant(10/s), timeout: 100ms, hedge: {aft
 """
 
 
-@pytest.fixture
-def forget_old_paths() -> Iterator[None]:
-    """An old path warns only when it is first imported, which another test checks."""
-    yield
-    for old in MOVED:
-        sys.modules.pop(old, None)
-
-
-@pytest.mark.filterwarnings("ignore:.*the old name still works:DeprecationWarning")
-@pytest.mark.usefixtures("forget_old_paths")
 def test_released_modules_keep_their_exported_names() -> None:
     missing = []
     for line in (HERE / "exports.txt").read_text().splitlines():
@@ -65,6 +51,8 @@ def test_names_that_the_report_package_offered_without_exporting_them() -> None:
 
 
 def test_listed() -> None:
+    from sim.forms import listed
+
     assert listed("abc", "or") == "a, b or c"
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import inspect
+import sys
 from importlib import import_module
 from importlib.util import find_spec
 from pathlib import Path
@@ -10,9 +11,9 @@ from pkgutil import resolve_name
 
 import pytest
 
+from sim.core.moved import MOVED, MOVED_CLASSES, MOVED_MEMBERS, MOVED_PACKAGES
+from sim.core.plugins import load_plugin
 from sim.engine import Simulation, simulate
-from sim.moved import MOVED, MOVED_CLASSES, MOVED_MEMBERS, MOVED_PACKAGES
-from sim.plugins import load_plugin
 from sim.scenario import load_text
 from tests.compatibility.surface import surface
 
@@ -59,6 +60,7 @@ def today() -> set[str]:
     return surface()
 
 
+@pytest.mark.filterwarnings("ignore:.*the old name still works")
 @pytest.mark.parametrize("file", ["surface.txt", "surface-6d931c04.txt"])
 def test_every_public_name_is_still_there(file: str, today: set[str]) -> None:
     """The list only grows. Who has to give something new breaks callers, too."""
@@ -68,10 +70,13 @@ def test_every_public_name_is_still_there(file: str, today: set[str]) -> None:
     assert sorted(line for line in more if line.partition(NEEDS)[0] in released) == []
 
 
-@pytest.mark.parametrize("old", MOVED)
-def test_modules_that_moved_are_found_by_their_old_names(old: str) -> None:
-    with pytest.warns(DeprecationWarning, match=f"is now {MOVED[old]}"):
-        assert import_module(old) is import_module(MOVED[old])
+def test_an_old_path_gives_the_module_and_a_warning_with_its_new_path() -> None:
+    for old, new in (MOVED_PACKAGES | MOVED).items():
+        if old not in ("sim.report", "sim.network"):
+            sys.modules.pop(old, None)
+            with pytest.warns(DeprecationWarning, match=f"{old} is now {new};"):
+                assert import_module(old) is import_module(new)
+    assert import_module("sim.steps.hooked") is import_module("sim.model.steps.hooked")
 
 
 def test_a_broker_written_as_the_released_one_runs(tmp_path: Path) -> None:
@@ -102,10 +107,10 @@ def test_plugins_run() -> None:
     assert all(run.stopped is None for run in results.runs)
 
 
-def test_packages_that_moved_give_no_warning(recwarn: pytest.WarningsRecorder) -> None:
-    for old, new in MOVED_PACKAGES.items():
-        assert import_module(old) is import_module(new)
-    assert import_module("sim.steps.hooked") is import_module("sim.model.steps.hooked")
+def test_documented_shortcuts_give_no_warning(recwarn: pytest.WarningsRecorder) -> None:
+    for path in ("sim.report", "sim.network"):
+        sys.modules.pop(path, None)
+        assert import_module(path) is import_module(MOVED_PACKAGES[path])
     assert not recwarn.list
 
 
@@ -126,8 +131,10 @@ def test_renamed_members_are_found_by_their_old_names() -> None:
     for path, new in MOVED_MEMBERS.items():
         module, owner, old = path.rsplit(".", 2)
         kind = getattr(import_module(module), owner)
-        assert isinstance(getattr(kind, old), property)
-        assert hasattr(kind, new) or f"self.{new}" in inspect.getsource(kind), path
+        assert hasattr(kind, old)
+        assert hasattr(kind, new) or new in inspect.get_annotations(kind) or f"self.{new}" in inspect.getsource(kind), (
+            path
+        )
     text = "services: {api: {cpu: 1ms}}\ntraffic: {users: {to: api, arrivals: poisson(1/s)}}"
     simulation = Simulation(load_text(text, "small.yaml").resolve("baseline"))
     assert simulation.cluster.mail is simulation.cluster.messages

@@ -17,11 +17,11 @@ import pytest
 from pandas.testing import assert_frame_equal
 
 from sim.answer import answers
-from sim.cli import app
 from sim.experiment import Results, load_results
 from sim.experiment.migrations import OLDEST, STEPS, upgrade_manifest
 from sim.experiment.store import FORMAT
 from sim.report import document
+from sim.ui.cli import app
 from tests.ui.cli.command import CachingRunner
 
 FOLDER = Path(__file__).parent / "results"

@@ -8,7 +8,7 @@ import sim
 from sim.answer.answer import answer
 from sim.core.errors import ScenarioErrors
 from sim.experiment.fingerprint import model_digest
-from sim.experiment.judging import judge_all
+from sim.experiment.judging import judge_all_claims
 
 SHOP = """
 run: {duration: 10s, warmup: 0s, replications: 2}
@@ -78,7 +78,7 @@ def test_the_answer_names_the_currency_and_what_has_no_price():
 def test_claims_about_cost_survive_a_result_folder(tmp_path):
     text = SHOP + "prices: {nodes: {app: 100/month}}\nexpect: [cost < 400.5, cost < 399]"
     sim.run(sim.load_text(text, "shop.yaml"), workers=1, directory=tmp_path / "out")
-    assert [claim.status for claim in judge_all(sim.load_results(tmp_path / "out"))] == ["holds", "fails"]
+    assert [claim.status for claim in judge_all_claims(sim.load_results(tmp_path / "out"))] == ["holds", "fails"]
 
 
 def test_prices_do_not_invalidate_stored_runs():

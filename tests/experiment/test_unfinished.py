@@ -19,8 +19,8 @@ WRITER = """
 import sys, time
 from pathlib import Path
 from sim.experiment.folder import atomic_output_folder
-from sim.experiment.unfinished import Scratch
-with atomic_output_folder(Path("out")) as folder, Scratch() as scratch:
+from sim.experiment.unfinished import ScratchFolder
+with atomic_output_folder(Path("out")) as folder, ScratchFolder() as scratch:
     (folder / "half").write_text("half")
     print("writes", flush=True)
     time.sleep(60)

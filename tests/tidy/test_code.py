@@ -6,6 +6,7 @@ import ast
 import re
 from pathlib import Path
 
+from sim.core.moved import MOVED_CLASSES
 from sim.ui.cli.commands import COMMANDS
 from tests.tidy.sources import imports_of, modules, name_of, nodes_of, project_files, python_files, tree_of
 
@@ -110,6 +111,7 @@ def test_no_module_is_dead() -> None:
     whole = {name for name, path in modules().items() if "import_all_modules(__name__)" in path.read_text()}
     used |= {name for name in modules() if name.rpartition(".")[0] in whole}
     used |= {f"sim.ui.cli.{module}" for module, _ in COMMANDS.values()}
+    used |= {path.rpartition(".")[0] for path in MOVED_CLASSES.values() if path.startswith("sim._legacy.")}
     dead = sorted(set(modules()) - used - packages - ENTRIES - KEPT)
     assert not dead, f"nothing imports {', '.join(dead)}"
 

@@ -28,9 +28,9 @@ PILE = '''
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from sim.core.compiled.jit import Unit
+from sim.core.compiled.jit import CompilationUnit
 from sim.kernel.state import codes
-from sim.kernel.state.events import wake
+from sim.kernel.state.events import wake_task
 from sim.kernel.state.hooks import HOOK, state_at
 from sim.kernel.messaging.completion import release_message_from_request
 from sim.engine.measures import Measure, register
@@ -39,14 +39,14 @@ from sim.model import Endpoint
 from sim.model.steps.enqueue import Enqueue
 from sim.systems.stores import BrokerStore
 
-RULES = Unit("pile", Path(__file__).read_bytes())
+RULES = CompilationUnit("pile", Path(__file__).read_bytes())
 
 
 @RULES.entry(*HOOK)
 def rules(address, row, key, value, unused, what):
     S = state_at(address)
     if what == codes.PUBLISH:
-        wake(S, S.message[row].task)
+        wake_task(S, S.message[row].task)
         release_message_from_request(S, row, 1)
     return 0
 

@@ -30,10 +30,10 @@ traffic: {users: {arrivals: poisson(500/s), to: api}}
 """
 SERVER = """
 import asyncio
-from sim.ui.page.workers import Workers
+from sim.ui.page.workers import WorkerPool
 
 async def serve():
-    workers = Workers()
+    workers = WorkerPool()
     await workers.start()
     print("ready", flush=True)
     await asyncio.sleep(60)

@@ -1,0 +1,4 @@
+"""Released names that dsim no longer uses and that have no direct successor. `sim/core/moved.json` points here.
+
+`constants` has their values, `startup` a cache of compiled code, and `fitting` and `configured` steps of `dsim fit`.
+"""

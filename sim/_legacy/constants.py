@@ -1,0 +1,23 @@
+"""Constants and type aliases of 0.1.0, with their released values."""
+
+import re
+from collections.abc import Callable, Mapping, Sequence
+from typing import TypeVar
+
+from sim.engine.observed.run import Gauge
+
+LEAST_SHARE = 1e-6
+TRIED_AGAIN = 1.15
+FEW = 3
+SMALL = 8
+Use = Callable[[Gauge], float]
+Uses = Mapping[str, Sequence[float]]
+FEW_REQUESTS = 100
+MOST_WORK = 400_000
+LEAST_REQUESTS = 3000
+DURATIONS_S = (10, 30, 60, 120, 300, 600, 1800, 3600, 4 * 3600, 86400)
+BUDGET_S = 20.0
+Value = TypeVar("Value")
+IS_NOT_CALLED = re.compile("(.*[-_])?(consumer|worker)s?")
+APART = 0.05
+NOTHING = "–"
