@@ -13,16 +13,13 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, fields
 from functools import partial
 from math import floor, inf
-from typing import TYPE_CHECKING, Any, Literal
+from typing import Any, Literal, Protocol
 
 from sim.engine.cluster import Cluster
 from sim.engine.groups import LogSegment
 from sim.model.checks.events import LogEntry, MemberRestarted, MemberState
-from sim.systems.protocols.raft import HashicorpRaft, Raft, RaftConfig
+from sim.systems.protocols.raft import HashicorpRaft, Message, Raft, RaftConfig
 from sim.systems.protocols.raft.config import ElectionRules
-
-if TYPE_CHECKING:
-    from sim.systems.registries.raft_member import RaftMember
 
 MESSAGE_BYTES = 100.0
 """Size of a heartbeat, and of any other election message."""
@@ -140,13 +137,46 @@ class RaftTicker:
         return floor((clock_s - self._start_s) / self._tick_s + 1e-6)
 
 
+class _GroupMember(Protocol):
+    """What a group needs from its members. `RaftMember` implements and documents it."""
+
+    host: str
+    cluster: Cluster
+    group: RaftGroup
+    kept: dict[str, Any]
+    heard_s: dict[str, float]
+
+    @property
+    def raft(self) -> Raft: ...
+    @property
+    def now(self) -> float: ...
+    @property
+    def tick(self) -> int: ...
+    @property
+    def is_up(self) -> bool: ...
+    @property
+    def is_running(self) -> bool: ...
+    @property
+    def is_leader(self) -> bool: ...
+    @property
+    def leader(self) -> str | None: ...
+    @property
+    def last_quorum_contact_s(self) -> float: ...
+    def time_s(self, ticks: Any) -> Any: ...
+    def create_state_machine(self) -> None: ...
+    def start_bootstrapped(self) -> None: ...
+    def process_instantly(self) -> list[Message]: ...
+    def cancel_timer(self) -> None: ...
+    def resume_timers(self, since_s: float | None) -> None: ...
+
+
 class RaftGroup:
     """A Raft cluster. `name` is that of its registry or store; `hosts` are its server instances."""
 
     def __init__(self, cluster: Cluster, name: str, hosts: Sequence[str], timers: RaftTimers) -> None:
         self.cluster, self.name, self.hosts, self.timers = cluster, name, tuple(hosts), timers
-        self.members: dict[str, RaftMember] = {}
-        self._leader: RaftMember | None = None
+        self.members: dict[str, _GroupMember] = {}
+        self._leader: _GroupMember | None = None
         self.is_unwritable = False
         self._is_founded = False
         self._applied_index = 0
@@ -201,7 +231,7 @@ class RaftGroup:
     # Then no heartbeat is sent and no follower times out, until an event wakes the system
     # (`sim.engine.quiescence`).
 
-    def try_skip_heartbeats(self, leader: RaftMember) -> bool:
+    def try_skip_heartbeats(self, leader: _GroupMember) -> bool:
         """Start skipping the simulation of heartbeats, beginning with the one that is due, if the Raft group is idle
         and stable. Return whether skipping started."""
         raft, quiescence = leader.raft, self.cluster.quiescence
@@ -229,7 +259,7 @@ class RaftGroup:
     def resume_heartbeats(self) -> None:
         self.cluster.quiescence.wake(self)
 
-    def _is_steady(self, leader: RaftMember) -> bool:
+    def _is_steady(self, leader: _GroupMember) -> bool:
         """Return whether all members are running, follow the leader and have acknowledged its last heartbeat."""
         raft = leader.raft
         if self.is_unwritable or raft.transfer_target is not None or len(leader.heard_s) < len(raft.progress):
@@ -241,7 +271,7 @@ class RaftGroup:
             and all(progress.acknowledged_tick == last for progress in raft.progress.values())
         )
 
-    def _heartbeats_until_failure(self, leader: RaftMember, follower: str, first: int) -> float:
+    def _heartbeats_until_failure(self, leader: _GroupMember, follower: str, first: int) -> float:
         """Return the number of heartbeats that a follower acknowledges in time before the first that it does not."""
         period, find = leader.raft.config.heartbeat_ticks, self.cluster.hosts.find_host
         stops, limit_s = (find(leader.host), find(follower)), self.timers.heartbeat_s
@@ -249,7 +279,7 @@ class RaftGroup:
             0, lambda k: leader.time_s(first + k * period), stops, MESSAGE_BYTES, limit_s
         )
 
-    def _replay_heartbeats(self, leader: RaftMember) -> None:
+    def _replay_heartbeats(self, leader: _GroupMember) -> None:
         """Replay the last two skipped Raft heartbeats, whose replies may still be in flight. All earlier ones count as
         acknowledged."""
         raft = leader.raft
@@ -269,13 +299,13 @@ class RaftGroup:
     def record(self, event: str, host: str, term: int) -> None:
         self.cluster.record(self.name, event, host, f"term {term}")
 
-    def on_leader_elected(self, member: RaftMember, term: int) -> None:
+    def on_leader_elected(self, member: _GroupMember, term: int) -> None:
         if self._leader is not None:
             self.mark_unwritable(self._leader)
         self._leader = member
         self.record("elected", member.host, term)
 
-    def mark_unwritable(self, member: RaftMember) -> None:
+    def mark_unwritable(self, member: _GroupMember) -> None:
         """Mark the group unwritable: its leader died, stepped down, was superseded, or lost its quorum."""
         if member is self._leader and not self.is_unwritable:
             self.is_unwritable = True
@@ -283,7 +313,7 @@ class RaftGroup:
                 self.name, "unwritable", self.name, f"led by {member.host}", at_s=member.last_quorum_contact_s
             )
 
-    def mark_writable(self, member: RaftMember) -> None:
+    def mark_writable(self, member: _GroupMember) -> None:
         """Mark the group writable: a quorum answers the leader, which has committed in its term."""
         if member is self._leader and self.is_unwritable:
             self.is_unwritable = False
@@ -293,7 +323,7 @@ class RaftGroup:
 class RaftLogReporter:
     """Reports a member's log to the invariant checkers whenever it applies entries or changes its role."""
 
-    def __init__(self, member: RaftMember) -> None:
+    def __init__(self, member: _GroupMember) -> None:
         self._member, self._groups = member, member.cluster.groups
         self._ends: dict[int, int] = {}
         """For each leader epoch, its last index in the Raft log as last reported to the invariant checkers."""

@@ -12,13 +12,13 @@ from typing import TYPE_CHECKING, Any
 
 from sim.core.names import SOURCE
 from sim.engine.cluster import Cluster
-from sim.engine.daemons import Daemon, RpcResult
+from sim.engine.daemons import RpcResult
 from sim.model.checks.events import InstanceRegistered
 from sim.systems.protocols.swim import SERF
 from sim.systems.registries.consul.agent import ConsulAgent
 from sim.systems.registries.consul.calls import JITTER_FRACTION, RpcFailed, ServerPool, Then
 from sim.systems.registries.consul.catalog import Catalog, CatalogInstance, Command, Deregister, NodeHealth, Register
-from sim.systems.registries.consul.locks import ConsulLocks
+from sim.systems.registries.consul.locks import ConsulLocks, _SessionClient
 from sim.systems.registries.consul.server import ConsulServer, ServiceQuery, ServiceQueryResult
 from sim.systems.registries.gossip_member import GossipPool
 from sim.systems.registries.locks import lock_user_instances
@@ -116,7 +116,7 @@ class Datacenter:
                 del self._entries[instance]
 
 
-class ConsulClient(Daemon):
+class ConsulClient(_SessionClient):
     """A process that uses Consul: it registers with the agent of its node, and follows services by blocking queries.
     `agent` is the address of that agent, or None if the process queries the servers directly."""
 

@@ -8,17 +8,20 @@ holder, and retries after 5 s. The key's LockIndex is the fencing token. Consul 
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from typing import TYPE_CHECKING, Any
+from abc import ABC, abstractmethod
+from collections.abc import Callable, Mapping
+from typing import TYPE_CHECKING, Any, Protocol
 
+from sim.engine.cluster import Cluster
+from sim.engine.daemons import Daemon
 from sim.model.checks.events import UNKNOWN, LockLease
-from sim.systems.registries.consul.calls import RpcFailed
+from sim.systems.registries.consul.calls import RpcFailed, Then
 from sim.systems.registries.consul.catalog import AcquireLock, CreateSession, DestroySession, ReleaseLock
 from sim.systems.registries.consul.server import CatalogWrite, KeyQuery, KeyQueryResult, RenewSession
 from sim.systems.registries.locks import LockAttempt, SessionLocks
 
 if TYPE_CHECKING:
-    from sim.systems.registries.consul.datacenter import ConsulClient, Datacenter
+    from sim.systems.registries.consul import Consul
 
 LOCK_DELAY_S = 15.0
 LOCK_WAIT_S = 15.0
@@ -26,8 +29,31 @@ LOCK_RETRY_S = 5.0
 RENEW_RETRY_S = 1.0
 
 
+class _SessionClient(Daemon, ABC):
+    """A process that can hold Consul sessions."""
+
+    @abstractmethod
+    def new_session(self) -> str: ...
+
+    @abstractmethod
+    def owns_session(self, session: str) -> bool: ...
+
+    @abstractmethod
+    def request(self, message: Any, then: Then, wait_s: float = 0.0) -> None: ...
+
+
+class _ClientDirectory(Protocol):
+    """The part of a datacenter that locks use."""
+
+    cluster: Cluster
+    consul: Consul
+
+    @property
+    def clients(self) -> Mapping[str, _SessionClient]: ...
+
+
 class ConsulLocks(SessionLocks):
-    def __init__(self, datacenter: Datacenter) -> None:
+    def __init__(self, datacenter: _ClientDirectory) -> None:
         super().__init__(datacenter.cluster, datacenter.consul.name)
         self.datacenter = datacenter
 
@@ -38,7 +64,7 @@ class ConsulLocks(SessionLocks):
 class ConsulAttempt(LockAttempt):
     """An attempt to take a Consul lock: waits until the key is free, then acquires it."""
 
-    def __init__(self, locks: ConsulLocks, client: ConsulClient, name: str, ttl_s: float) -> None:
+    def __init__(self, locks: ConsulLocks, client: _SessionClient, name: str, ttl_s: float) -> None:
         super().__init__(locks, client, name)
         self.client = client
         self.session = client.new_session()

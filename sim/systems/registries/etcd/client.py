@@ -11,8 +11,8 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
 from sim.engine.cluster import Cluster
-from sim.engine.daemons import Daemon, RpcResult
-from sim.systems.registries.etcd.connections import Connection, MemberStream
+from sim.engine.daemons import RpcResult
+from sim.systems.registries.etcd.connections import Connection, MemberStream, _ConnectionOwner
 from sim.systems.registries.etcd.renewals import LeaseKeeper
 from sim.systems.registries.etcd.server import (
     CancelWatch,
@@ -47,7 +47,7 @@ class ClientWatch:
     """The watch's ID on the stream; it changes each time the watch is reopened."""
 
 
-class EtcdClient(Daemon):
+class EtcdClient(_ConnectionOwner):
     """The etcd client of one process. `begin(client)` is called at each start of the process.
 
     At time 0 all connections are already open.

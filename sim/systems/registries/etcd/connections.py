@@ -7,6 +7,7 @@ backoff is as in gRPC's connection-backoff.md. gRPC keep-alives are off by defau
 
 from __future__ import annotations
 
+from abc import ABC, abstractmethod
 from collections.abc import Callable
 from functools import partial
 from typing import TYPE_CHECKING, Literal
@@ -17,7 +18,6 @@ from sim.systems.registries.etcd.server import ConnectionHello
 
 if TYPE_CHECKING:
     from sim.systems.registries.etcd import Etcd
-    from sim.systems.registries.etcd.client import EtcdClient
 
 DIAL_TIMEOUT_S, BACKOFF_S, BACKOFF_FACTOR, MAX_BACKOFF_S, BACKOFF_JITTER = 20.0, 1.0, 1.6, 120.0, 0.2
 """grpc-go's connection settings: the dial timeout, and the initial value, growth factor, maximum and jitter of the
@@ -157,6 +157,14 @@ class Connection:
         messages.send_message(here, there, PROBE_BYTES, arrive)
 
 
+class _ConnectionOwner(Daemon, ABC):
+    """A process with connections to the members, on which streams are opened."""
+
+    @abstractmethod
+    def with_connection(self, go: Callable[[Connection | None], None]) -> None:
+        """Call `go` with a ready connection, or with None if there is none."""
+
+
 class MemberStream:
     """A client's stream to one etcd member, over a ready connection. When the stream ends, it is reopened after a short
     delay.
@@ -165,7 +173,7 @@ class MemberStream:
     """
 
     def __init__(
-        self, client: EtcdClient, retry_s: float, opened: Callable[[Connection], None], ended: Callable[[], None]
+        self, client: _ConnectionOwner, retry_s: float, opened: Callable[[Connection], None], ended: Callable[[], None]
     ) -> None:
         self.on: Connection | None = None
         """The connection that carries the stream; None while it is closed."""

@@ -9,15 +9,11 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import partial
 from math import ceil, inf
-from typing import TYPE_CHECKING
 
 from sim.engine.daemons import MESSAGE_BYTES, RpcResult
 from sim.engine.timers import SkippablePeriodicRequest
-from sim.systems.registries.etcd.connections import Connection, MemberStream
+from sim.systems.registries.etcd.connections import Connection, MemberStream, _ConnectionOwner
 from sim.systems.registries.etcd.server import TCP_GIVES_UP_S, EtcdServer, LeaseKeepAlive, LeaseKeepAliveReply
-
-if TYPE_CHECKING:
-    from sim.systems.registries.etcd.client import EtcdClient
 
 SEND_CHECK_S = 0.5
 """Interval between checks for due keep-alives, and delay before a broken stream is reopened (`retryConnWait`)."""
@@ -31,7 +27,7 @@ sends it."""
 class LeaseKeeper:
     """Renews all etcd leases of one process, from the start of the process until it dies."""
 
-    def __init__(self, client: EtcdClient) -> None:
+    def __init__(self, client: _ConnectionOwner) -> None:
         self._client = client
         self.leases: dict[str, LeaseRenewal] = {}
         self.stream = MemberStream(client, SEND_CHECK_S, self._start_renewals, self._end)
@@ -99,7 +95,7 @@ class LeaseRenewal:
     def __init__(
         self,
         owner: LeaseKeeper,
-        client: EtcdClient,
+        client: _ConnectionOwner,
         lease: str,
         lost: Callable[[], None],
         kept: Callable[[float], None] | None,
