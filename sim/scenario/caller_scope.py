@@ -7,6 +7,8 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any
 
+from sim.core.distributions import Distribution
+from sim.core.distributions.composed import Scaled
 from sim.core.plugins import PLUGIN_OPTION, loaded_plugins
 from sim.core.words import listed
 from sim.model import CallPolicy, Ideal
@@ -15,13 +17,14 @@ from sim.model.forms import CallPolicyForm, MistakeError, MistakesError, StepFor
 from sim.model.forms.base import InputProblem, suggestion, unknown
 from sim.model.steps.cached import Cached
 from sim.model.steps.call import Call
+from sim.model.steps.cpu import Cpu
+from sim.model.steps.io import Io, IoRemainder
 from sim.model.steps.protected_cache import ProtectedCached
 from sim.model.steps.step import Step
 from sim.scenario.calls import CallPolicyResolver, shared_caches, without_cache
 from sim.scenario.channels import ChannelResolver
 from sim.scenario.endpoints import EndpointDirectory
 from sim.scenario.findings import Findings
-from sim.scenario.scales import scaled_steps
 from sim.scenario.services import EVERY_CALLEE, ServiceForm
 
 
@@ -149,3 +152,26 @@ class CallerScope:
                     self.callees.check_service(reference)
             except MistakesError as error:
                 self.findings.add_error(self.caller, error, "calls", reference)
+
+
+def scaled_steps(step: Step, service: ServiceForm) -> tuple[Step, ...]:
+    """Return the steps that replace one step after `cpu_scale`, `io_scale` and `cpu_share` are applied: the step
+    itself, a scaled copy, or a CPU step and a wait that share one random draw."""
+    if isinstance(step, Cpu):
+        duration, scale, share = step.work, service.cpu_scale, 1.0
+    elif isinstance(step, Io):
+        duration, scale, share = step.wait, service.io_scale, 0.0
+    else:
+        return (step,)
+    if service.cpu_share is not None:
+        share = service.cpu_share
+    if share == 1.0:
+        return (Cpu(_scale_duration(duration, scale), step.draw),)
+    if share == 0.0:
+        return (Io(_scale_duration(duration, scale), step.draw),)
+    work, wait = _scale_duration(duration, scale * share), _scale_duration(duration, scale * (1.0 - share))
+    return Cpu(work, step.draw), IoRemainder(wait, step.draw)
+
+
+def _scale_duration(duration: Distribution, factor: float) -> Distribution:
+    return duration if factor == 1.0 else Scaled(duration, factor)

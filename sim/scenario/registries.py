@@ -10,13 +10,13 @@ from sim.model import Component, Directory, Endpoint, Goroutines, HealthCheck, I
 from sim.model.forms import MistakeError, MistakesError
 from sim.model.forms.base import Location
 from sim.model.machines import ReadinessProbe
+from sim.model.steps.cached import Cached
 from sim.model.steps.guard import Guard
 from sim.model.steps.leads import Leads
 from sim.model.steps.lock import Lock, lock_steps_in
-from sim.model.steps.step import calls_in, walk_steps
+from sim.model.steps.step import EndpointName, calls_in, walk_steps
 from sim.model.steps.transaction import TRANSACTION_ENDPOINT, TransactionSession
 from sim.scenario.billing import provider_names
-from sim.scenario.cached_endpoints import find_cached_endpoints
 from sim.scenario.calls import CallPolicyResolver, iter_calls_with_policies
 from sim.scenario.document import ScenarioForm
 from sim.scenario.findings import Findings
@@ -344,3 +344,20 @@ def _check_invariants(form: ScenarioForm, services: Sequence[Service], findings:
     for position, check in enumerate(form.invariants):
         text = _why_inapplicable(check, form, services)
         findings.record_setting_effect(form, ("invariants", position), not text, f"{text}, or remove it")
+
+
+def find_cached_endpoints(services: Sequence[Service], sources: Sequence[Source]) -> set[EndpointName]:
+    """Return the endpoints that are called through a cache, and all that they call, directly or not."""
+    versions = [*services, *(service.version for service in services if service.version)]
+    calls = iter_calls_with_policies(versions, sources)
+    pending = [callee for _, callee, policy in calls if "cache" in policy.filters]
+    pending += [step.call.callee for one in versions for step in walk_steps(one.steps) if isinstance(step, Cached)]
+    callees: dict[EndpointName, list[EndpointName]] = {}
+    for service in services if pending else ():
+        for endpoint in (*service.endpoints, *(service.version.endpoints if service.version else ())):
+            callees.setdefault((service.name, endpoint.name), []).extend(c.callee for c in calls_in(endpoint.steps))
+    found: set[EndpointName] = set()
+    while pending:
+        found.add(callee := pending.pop())
+        pending += callees.pop(callee, ())
+    return found

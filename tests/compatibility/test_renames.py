@@ -7,11 +7,11 @@ from pathlib import Path
 import pytest
 from jsonschema import Draft202012Validator
 
-from sim.cli import app
-from sim.errors import DsimError, ScenarioErrors
+from sim.core.errors import DsimError, ScenarioErrors
 from sim.scenario import load, load_text, schema
 from sim.scenario.notes import raise_notes_as_errors
 from sim.scenario.renames import RENAMES, upgraded
+from sim.ui.cli import app
 from tests.scenario.files.texts import data_of
 from tests.ui.cli.command import CachingRunner
 

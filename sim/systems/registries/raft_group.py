@@ -145,6 +145,7 @@ class _GroupMember(Protocol):
     group: RaftGroup
     kept: dict[str, Any]
     heard_s: dict[str, float]
+    is_ready: bool
 
     @property
     def raft(self) -> Raft: ...

@@ -10,6 +10,7 @@ import asyncio
 import json
 import math
 import mimetypes
+import re
 import secrets
 import socket
 import traceback
@@ -30,10 +31,11 @@ from starlette.routing import Mount, Route
 from starlette.staticfiles import StaticFiles
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
-from sim.core.errors import DsimError
+from sim.core.errors import DsimError, ScenarioErrors
+from sim.core.plugins import loaded_plugins
+from sim.scenario.loader import load_untrusted_text
 from sim.ui.page.bundle import bundle_script
-from sim.ui.page.editor import problems_of_text
-from sim.ui.page.link import LinkContent
+from sim.ui.page.link import MAX_BYTES, LinkContent
 from sim.ui.page.session import BUG, Line, PageSession, TabQuery
 from sim.ui.page.source_file import WatchedFile
 from sim.ui.page.state_cache import State
@@ -58,6 +60,9 @@ HEADERS = {
 }
 
 mimetypes.add_type("text/javascript", ".js")  # some systems know another type, with which browsers run no module
+
+MOST_PROBLEMS = 20
+PLUGIN_LOADED = "Edited text may not use plugins, and this dsim has loaded one. Edit the file instead."
 
 
 class AccessGuard:
@@ -292,3 +297,24 @@ def _respond(line: Line, status: int = 200) -> Response:
 
 def _to_json(line: Line) -> str:
     return json.dumps(line, allow_nan=False, separators=(",", ":"))
+
+
+def problems_of_text(edited: LinkContent) -> list[dict[str, Any]]:
+    """Return the errors of an edited scenario, each with its `text` and its `line`, which is None if it has none."""
+    if loaded_plugins():
+        return [{"line": None, "text": PLUGIN_LOADED}]
+    try:
+        if len(edited.text.encode()) > MAX_BYTES:
+            raise DsimError(f"The text has more than {MAX_BYTES:,} bytes. Edit the file instead.")
+        load_untrusted_text(edited.text, edited.name, edited.changes)
+    except UnicodeError:
+        return [{"line": None, "text": "The text contains a character that is not valid Unicode."}]
+    except DsimError as error:
+        messages = error.messages if isinstance(error, ScenarioErrors) else [str(error)]
+        return [_locate_message(message, edited.name) for message in messages[:MOST_PROBLEMS]]
+    return []
+
+
+def _locate_message(message: str, file: str) -> dict[str, Any]:
+    found = re.match(rf"{re.escape(file)}:(\d+)(?::\d+)?: ", message)
+    return {"line": int(found[1]), "text": message[found.end() :]} if found else {"line": None, "text": message}
