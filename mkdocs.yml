@@ -47,6 +47,7 @@ nav:
           - guide/sweeps.md
       - guide/challenges.md
       - guide/extending.md
+      - guide/mcp.md
   - Gallery: gallery/index.md  # from results/
   - Reference:
       - reference/commands.md

@@ -18,6 +18,8 @@ from sim.core.moved import OldNames, current_path
 from sim.core.version import __version__
 
 if TYPE_CHECKING:
+    from sim.core._confinement import confined
+    from sim.core.errors import DsimError
     from sim.experiment import Results, load_results
     from sim.experiment import run_scenario as run
     from sim.experiment.changes import compare_results as compare
@@ -25,36 +27,48 @@ if TYPE_CHECKING:
     from sim.experiment.live import trace_requests as trace
     from sim.experiment.state_runs import weigh
     from sim.experiment.states import failure_states
+    from sim.experiment.states import failure_states as states
     from sim.experiment.sweep import run_sweep as sweep
     from sim.importers.calibration.files import calibrate_file as calibrate
     from sim.importers.fitting.fit import fit_traces as fit
     from sim.model import network
-    from sim.scenario import load, load_text
+    from sim.scenario import Scenario, load, load_text
     from sim.scenario.analysis import explain_scenario as explain
+    from sim.scenario.schema import schema
     from sim.search.capacity.highest_load import find_capacity as capacity
     from sim.search.capacity.least import find_least as least
     from sim.search.causes.why import find_causes as why
     from sim.search.challenges.challenge import load_challenge as challenge
     from sim.search.challenges.predictions import check_prediction
     from sim.search.decisions.advise import find_cheapest_design as advise
+    from sim.search.decisions.fault_search import find_breaking_points as break_
     from sim.search.decisions.fault_search import find_breaking_points as breaking_points
     from sim.search.decisions.rank import rank_numbers as rank
     from sim.search.linting.lint import lint_scenario as lint
     from sim.ui import report
+    from sim.ui._functions import check, diff, new, play, upgrade, write_report
+    from sim.ui._mcp import serve as mcp
     from sim.ui.page.structure import structure_of as structure
 
 sys.meta_path.insert(0, OldNames())
 
+# `list` and `format` are left out, because `from sim import *` would replace the built-in functions.
 __all__ = [
+    "DsimError",
     "Results",
+    "Scenario",
     "__version__",
     "advise",
+    "break_",
     "breaking_points",
     "calibrate",
     "capacity",
     "challenge",
+    "check",
     "check_prediction",
     "compare",
+    "confined",
+    "diff",
     "explain",
     "failure_states",
     "fit",
@@ -64,42 +78,64 @@ __all__ = [
     "load",
     "load_results",
     "load_text",
+    "mcp",
     "network",
+    "new",
+    "play",
     "rank",
     "report",
     "run",
+    "schema",
+    "states",
     "structure",
     "sweep",
     "trace",
+    "upgrade",
     "weigh",
     "why",
+    "write_report",
 ]
 
 _HOMES = {
+    "DsimError": ("sim.core.errors", "DsimError"),
     "Results": ("sim.experiment", "Results"),
+    "Scenario": ("sim.scenario", "Scenario"),
     "advise": ("sim.search.decisions.advise", "find_cheapest_design"),
+    "break_": ("sim.search.decisions.fault_search", "find_breaking_points"),
     "breaking_points": ("sim.search.decisions.fault_search", "find_breaking_points"),
     "calibrate": ("sim.importers.calibration.files", "calibrate_file"),
     "capacity": ("sim.search.capacity.highest_load", "find_capacity"),
     "challenge": ("sim.search.challenges.challenge", "load_challenge"),
+    "check": ("sim.ui._functions", "check"),
     "check_prediction": ("sim.search.challenges.predictions", "check_prediction"),
     "compare": ("sim.experiment.changes", "compare_results"),
+    "confined": ("sim.core._confinement", "confined"),
+    "diff": ("sim.ui._functions", "diff"),
     "explain": ("sim.scenario.analysis", "explain_scenario"),
     "failure_states": ("sim.experiment.states", "failure_states"),
     "fit": ("sim.importers.fitting.fit", "fit_traces"),
     "follow": ("sim.experiment.live", "follow"),
+    "format": ("sim.ui._functions", "format_files"),
     "least": ("sim.search.capacity.least", "find_least"),
     "lint": ("sim.search.linting.lint", "lint_scenario"),
+    "list": ("sim.ui._functions", "list_entries"),
     "load": ("sim.scenario", "load"),
     "load_results": ("sim.experiment", "load_results"),
     "load_text": ("sim.scenario", "load_text"),
+    "mcp": ("sim.ui._mcp", "serve"),
+    "new": ("sim.ui._functions", "new"),
+    "play": ("sim.ui._functions", "play"),
     "rank": ("sim.search.decisions.rank", "rank_numbers"),
     "run": ("sim.experiment", "run_scenario"),
+    "schema": ("sim.scenario", "schema"),
+    "states": ("sim.experiment.states", "failure_states"),
     "structure": ("sim.ui.page.structure", "structure_of"),
     "sweep": ("sim.experiment.sweep", "run_sweep"),
     "trace": ("sim.experiment.live", "trace_requests"),
+    "upgrade": ("sim.ui._functions", "upgrade"),
     "weigh": ("sim.experiment.state_runs", "weigh"),
     "why": ("sim.search.causes.why", "find_causes"),
+    "write_report": ("sim.ui._functions", "write_report"),
 }
 
 
@@ -115,4 +151,4 @@ def __getattr__(name: str) -> Any:
 
 
 def __dir__() -> list[str]:
-    return sorted(__all__)
+    return sorted({*__all__, *_HOMES})

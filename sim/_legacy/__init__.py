@@ -1,4 +1,5 @@
 """Released names that dsim no longer uses and that have no direct successor. `sim/core/moved.json` points here.
 
-`constants` has their values, `startup` a cache of compiled code, and `fitting` and `configured` steps of `dsim fit`.
+`constants` has their values, `budget` earlier budgets,
+`startup` a cache of compiled code, and `fitting` and `configured` steps of `dsim fit`.
 """

@@ -19,6 +19,7 @@ from pkgutil import iter_modules
 from types import CodeType, ModuleType
 from typing import NamedTuple
 
+from sim.core._confinement import refuse_if_confined
 from sim.core.errors import PluginError
 
 PLUGIN_OPTION = "--plugin"
@@ -51,6 +52,8 @@ def load_plugin(path: str | Path, source: bytes | None = None) -> ModuleType:
     Raises: PluginError, with the file and the line, for a file that is missing or that fails at import.
     """
     given = Path(path)
+    if given.resolve() not in _loaded:
+        refuse_if_confined(f"the plugin {given}")
     resolved = given.resolve()
     if resolved in _loaded:
         if source not in (None, _sources[resolved]):

@@ -8,43 +8,19 @@ their replications (docs/reference/statistics.md).
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
-from sim.core.statistics.means import CONFIDENCE
+from sim.experiment import _budget
 from sim.experiment.comparison import compare
 from sim.experiment.execution import without_recording
-from sim.experiment.judging import ClaimJudgement, claim_variant_pairs, judge_claim
+from sim.experiment.judging import ClaimJudgement, Status, claim_variant_pairs, judge_claim
 from sim.experiment.results import Results
 from sim.model.claims import Claim
 from sim.scenario import Scenario
 
-FIRST_LOOK = 5
-MOST_REPLICATIONS = 160
-BUDGET_S = 60.0
-
 Run = Callable[[Scenario, Sequence[str], int], Results]
 """A function that runs the given variants of a scenario, with the given number of replications each."""
-
-
-@dataclass(frozen=True, slots=True)
-class ReplicationBudget:
-    """The budget for testing claims: at most `replications` per variant, and no further round of runs that would end
-    after `seconds`."""
-
-    replications: int = MOST_REPLICATIONS
-    seconds: float = BUDGET_S
-
-    def interim_analyses(self) -> Iterator[tuple[int, float]]:
-        """Yield the number of replications for each interim analysis, and the confidence level of its intervals."""
-        sizes = [self.replications]
-        while sizes[0] >= 2 * FIRST_LOOK:
-            sizes.insert(0, -(-sizes[0] // 2))
-        started_s = time.perf_counter()
-        for size in sizes:
-            yield size, 1.0 - (1.0 - CONFIDENCE) * size / sum(sizes)
-            if 2.0 * (time.perf_counter() - started_s) > self.seconds:  # the next look takes as long as all before it
-                return
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,8 +31,14 @@ class CheckResult:
     judged: Sequence[ClaimJudgement]
     wall_s: float
 
+    @property
+    def status(self) -> Status:
+        """`fails` if any claim fails, `holds` if all hold, and otherwise `undecided`."""
+        statuses = {judgement.status for judgement in self.judged}
+        return "fails" if "fails" in statuses else "holds" if statuses == {"holds"} else "undecided"
 
-def check_scenario(scenario: Scenario, run: Run, budget: ReplicationBudget) -> CheckResult:
+
+def check_scenario(scenario: Scenario, run: Run, budget: _budget.Budget) -> CheckResult:
     """Judge each claim for each variant that it applies to. A decided claim is not simulated again."""
     lines = claim_variant_pairs(scenario.expectations, scenario.variants)
     judged: dict[tuple[Claim, str], ClaimJudgement] = {}
@@ -71,7 +53,7 @@ def check_scenario(scenario: Scenario, run: Run, budget: ReplicationBudget) -> C
     return CheckResult(scenario, [judged[line] for line in lines], time.perf_counter() - started_s)
 
 
-def replications_to_decide(run: Callable[..., Results], margin: float, budget: ReplicationBudget) -> tuple[int, float]:
+def replications_to_decide(run: Callable[..., Results], margin: float, budget: _budget.Budget) -> tuple[int, float]:
     """Return the number of replications that decides a comparison on its main metrics, and the confidence level to use.
 
     `run(replications=…)` must run all variants, the baseline first.

@@ -171,6 +171,12 @@ def _edit_path(scenario: Scenario, variant: str, key: str) -> Sequence[str]:
     assert scenario.file is not None
     tree, path = scenario.file.document.tree, key_path(key)
     patch = read_variants(tree)[0][variant]
+    for dotted in reversed([name for name in patch if "." in name]):  # these are applied last, in order
+        above = key_path(dotted)
+        if path[: len(above)] == above:
+            return ("variants", variant, dotted, *path[len(above) :])
+        if above[: len(path)] == path:
+            return ("variants", variant, key)
     is_replaced = path[0] in patch and (
         path[0] in str(patch.get("replace")) or value_at_dotted_key(tree, ".".join(path[:2])) is None
     )

@@ -8,6 +8,7 @@ import re
 import sys
 from pathlib import Path
 
+from sim.core._confinement import check_readable
 from sim.core.encodings import encoding_of
 from sim.core.errors import ScenarioErrors
 
@@ -18,6 +19,7 @@ SUFFIXES = (".yaml", ".yml")
 
 def read_scenario(path: str | Path) -> str:
     """Return the text of a scenario file. Raises: ScenarioErrors."""
+    check_readable(path)
     file = Path(path)
     try:
         if str(path) == STANDARD_INPUT:

@@ -10,6 +10,7 @@ import os
 from functools import cache
 from pathlib import Path
 
+from sim.core._confinement import allow_own_folder, check_readable, is_confined
 from sim.core.errors import ScenarioErrors
 from sim.scenario.files import STANDARD_INPUT, SUFFIXES, similar_scenario_file
 
@@ -30,12 +31,15 @@ def locate_scenario_file(given: str | Path) -> Path:
 
     Raises: ScenarioErrors with the nearest name if there is none.
     """
+    if is_confined():
+        allow_own_folder(gallery_scenarios()[FIRST].parent)
     for path in (str(given) or ".", *(f"{given}{suffix}" for suffix in SUFFIXES)):
         if os.path.exists(path) or path == STANDARD_INPUT:
             return Path(path)
     name = Path(given).stem
     if name in gallery_scenarios() and gallery_scenarios()[name].as_posix().endswith(f"/{Path(given).as_posix()}.yaml"):
         return gallery_scenarios()[name]
+    check_readable(given)
     close = similar_scenario_file(Path(given)) or next(
         iter(difflib.get_close_matches(name, gallery_scenarios(), 1)), ""
     )
@@ -47,5 +51,7 @@ def locate_scenario_file(given: str | Path) -> Path:
 
 def plugins_of(file: Path) -> list[Path]:
     """Return the plugin of a gallery scenario: the Python file of the same name beside it, if there is one."""
+    if is_confined():
+        return []
     plugin = file.resolve().with_suffix(".py")
     return [plugin] if file.resolve() in gallery_scenarios().values() and plugin.exists() else []

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Mapping
 from contextlib import suppress
+from dataclasses import replace
 from typing import Any
 
 from sim.core.errors import ScenarioErrors
@@ -118,11 +119,28 @@ def apply_variant(base: YamlMapping, patch: YamlMapping) -> tuple[YamlMapping, P
     changes = copy_tree(patch)
     if "replace" in changes:
         changes.drop("replace")
+    dotted = [key for key in changes if "." in key]
     for path, why in FIXED.items():
         if existing_prefix(changes, path) == path:
             problems.append((locate_mark(changes, path), f"cannot be changed by a variant: {why}; remove it"))
-    apply_merge_patch(result, changes, scenario_node(), problems)
+    apply_merge_patch(result, without_keys(changes, *dotted), scenario_node(), problems)
+    for key in dotted:
+        _apply_dotted_key(result, key, changes[key], changes.marks[key], problems)
     return result, problems
+
+
+def _apply_dotted_key(tree: YamlMapping, key: str, value: Any, mark: SourceMark, problems: PatchProblems) -> None:
+    """Apply a variant's entry such as `services.api.instances: 3`, as `--set` would."""
+    parts = tuple(rename_path(key.split(".")))
+    section = scenario_node().canonical_key(parts[0])
+    canonical = section, scenario_node().child_node(section).canonical_key(parts[1])
+    if not all(parts):
+        problems.append((mark, "has an empty part; write e.g. services.api.instances: 3"))
+    elif why := FIXED.get(canonical[:1]) or FIXED.get(canonical):
+        problems.append((mark, f"cannot be changed by a variant: {why}; remove it"))
+    else:
+        mark = replace(mark, path=(*mark.path[:-1], *parts))
+        problems.add(apply_override(tree, ".".join(parts), copy_tree(value, mark.path), mark))
 
 
 def apply_merge_patch(

@@ -37,6 +37,8 @@ class PatchSchemas:
         sections = [key for key in patch["properties"] if key not in FILE_ONLY]
         names = choices_schema(*sections)
         patch["properties"]["replace"] = {"anyOf": [names, {"type": "array", "items": names}]}
+        dotted = rf"^({'|'.join(sections)})\."
+        patch.setdefault("patternProperties", {})[dotted] = {"description": "sets one value, as --set does"}
         self.parts["Variant"] = patch
         return schema_reference("Variant")
 

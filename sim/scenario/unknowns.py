@@ -137,7 +137,7 @@ def key_path(key: str) -> KeyPath:
 def _leaf_keys(patch: YamlMapping, prefix: str = "") -> Iterator[str]:
     """Yield the dotted keys that a merge patch sets or deletes."""
     for key, value in patch.items():
-        if isinstance(value, YamlMapping):
+        if isinstance(value, YamlMapping) and (prefix or "." not in key):  # a dotted key replaces its whole value
             yield from _leaf_keys(value, f"{prefix}{key}.")
         else:
             yield prefix + key

@@ -1,4 +1,4 @@
-"""Execute the runs of a search within a budget that counts runs, so that its answer is the same on every machine."""
+"""Execute the runs of a search within its budget. If that counts runs, the answer is the same on every machine."""
 
 from __future__ import annotations
 
@@ -10,6 +10,7 @@ from dataclasses import dataclass, field, replace
 from sim.core.errors import DsimError
 from sim.core.numbers import format_configured_duration
 from sim.engine.observed.run import Run
+from sim.experiment._budget import MAX_BUDGET, parse_budget
 from sim.experiment.execution import Experiment, Progress, run_experiments
 from sim.experiment.jobs import Workers
 from sim.experiment.results import Results, build_results
@@ -17,7 +18,8 @@ from sim.model import Model
 from sim.scenario import Scenario
 from sim.search.trials import with_plan
 
-MAX_BUDGET = 1_000_000
+_PLANNED_SHARE = 0.8
+"""The share of the remaining wall time for which runs are planned; later runs may be slower than earlier ones."""
 
 
 class BudgetSpentError(Exception):
@@ -49,6 +51,31 @@ class RunBudget:
     """The time on `time.perf_counter` at which runs are aborted."""
     watch: Callable[[Progress], None] = lambda reached: None
     """Called repeatedly with the progress of the current batch."""
+    seconds: float = math.inf
+    """The wall time from which `limit` is estimated after each batch, once `start_pacing` has been called."""
+    _ends_s: float = math.inf
+
+    @classmethod
+    def parse(cls, given: int | str, default: int, workers: Workers, progress: Callable[[str], None]) -> RunBudget:
+        """Return the budget for `200`, `200runs`, `60s`, or `5x` the `default` number of runs. Raises: DsimError."""
+        budget = parse_budget(given, is_unit_optional=True)
+        if math.isinf(budget.seconds):
+            return cls(math.ceil(min(budget.runs, budget.work * default, MAX_BUDGET)), workers, progress)
+        from sim.engine import prepare
+
+        prepare()  # compile time does not count against the budget
+        return cls(MAX_BUDGET, workers, progress, _began_s=time.perf_counter(), seconds=budget.seconds)
+
+    def start_pacing(self) -> None:
+        """Enforce the wall time from now on. The runs so far, which measure the unchanged scenario, always finish."""
+        self._ends_s = self._began_s + self.seconds
+        self._estimate_limit()
+
+    def _estimate_limit(self) -> None:
+        if math.isfinite(self._ends_s):
+            now_s = time.perf_counter()
+            affordable = _PLANNED_SHARE * max(self._ends_s - now_s, 0.0) * self.spent / (now_s - self._began_s)
+            self.limit = min(self.spent + int(affordable), MAX_BUDGET)
 
     def __post_init__(self) -> None:
         if not 1 <= self.limit <= MAX_BUDGET:
@@ -106,12 +133,20 @@ class RunBudget:
                 raise EventLimitError
             if time.perf_counter() > self.deadline_s:
                 raise TimeLimitError
+            if time.perf_counter() > self._ends_s and reached.done < count:
+                self.limit = self.spent
+                raise BudgetSpentError
             self.watch(reached)
             self._report(self.spent)
 
         run_experiments([[model] for model in models], finish, self.workers, watch, first=first)
+        self._estimate_limit()
 
     def _report(self, done: int) -> None:
+        if math.isfinite(self.seconds):
+            left_s = max(self._began_s + self.seconds - time.perf_counter(), 0.0)
+            self.progress(f"{self.activity}: run {done:,}, {format_configured_duration(round(left_s))} left")
+            return
         left_s = (time.perf_counter() - self._began_s) / max(done, 1) * (self.limit - done)
         estimate = f", at most {format_configured_duration(round(left_s))} left" if done else ""
         self.progress(f"{self.activity}: run {done:,} of at most {self.limit:,}{estimate}")
@@ -119,4 +154,4 @@ class RunBudget:
 
 def resume_advice(limit: int, *, is_interrupted: bool) -> str:
     """Return what resumes an unfinished search, whose finished runs are in the run store."""
-    return "the same command" if is_interrupted else f"--budget {3 * limit}"
+    return "the same command" if is_interrupted else f"--budget {max(3 * limit, 60)}runs"

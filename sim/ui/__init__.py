@@ -1,5 +1,5 @@
 """User interfaces. They present scenarios, results and answers; nothing below imports them at load time.
 
 `cli` has one file per command, `report` the tables and plots for terminals and notebooks, `page` the interactive web
-page, and `testing` the pytest plugin.
+page, `_mcp` the MCP server, `_functions` the Python forms of some commands, and `testing` the pytest plugin.
 """

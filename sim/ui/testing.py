@@ -54,12 +54,13 @@ class ScenarioFile(pytest.File):
     def claim_results(self) -> list[ClaimLine]:
         from sim.answer.claims import checked_claim_lines
         from sim.experiment import run_scenario
-        from sim.experiment.checking import ReplicationBudget, check_scenario
+        from sim.experiment._budget import BUDGET_S, Budget
+        from sim.experiment.checking import check_scenario
 
         def run(scenario: Any, variants: Any, replications: int) -> Any:
             return run_scenario(scenario, variants=variants, replications=replications)
 
-        return checked_claim_lines(check_scenario(self.scenario, run, ReplicationBudget()))
+        return checked_claim_lines(check_scenario(self.scenario, run, Budget(BUDGET_S)))
 
 
 class ClaimItem(pytest.Item):

@@ -7,7 +7,8 @@ from collections.abc import Sequence
 import pytest
 
 from sim.experiment import Results
-from sim.experiment.checking import ReplicationBudget, check_scenario, replications_to_decide
+from sim.experiment._budget import Budget
+from sim.experiment.checking import check_scenario, replications_to_decide
 from sim.scenario import Scenario, load_text
 from tests.experiment import fakes
 
@@ -35,19 +36,19 @@ class Runner:
 
 
 def test_each_interim_analysis_doubles_the_runs_and_shares_the_error_rate() -> None:
-    looks = list(ReplicationBudget().interim_analyses())
+    looks = list(Budget().interim_analyses())
     assert [size for size, _ in looks] == [5, 10, 20, 40, 80, 160]
     assert sum(1.0 - confidence for _, confidence in looks) == pytest.approx(0.05)
-    assert [size for size, _ in ReplicationBudget(3).interim_analyses()] == [3]
+    assert [size for size, _ in Budget(replications=3).interim_analyses()] == [3]
 
 
 def test_an_interim_analysis_that_would_take_too_long_is_not_started() -> None:
-    assert len(list(ReplicationBudget(seconds=1e-9).interim_analyses())) == 1
+    assert len(list(Budget(seconds=1e-9).interim_analyses())) == 1
 
 
 def test_only_what_is_undecided_is_run_again() -> None:
     run = Runner()
-    checked = check_scenario(load_text(TEXT, "fake.yaml"), run, ReplicationBudget(20))
+    checked = check_scenario(load_text(TEXT, "fake.yaml"), run, Budget(replications=20))
     assert [judged.status for judged in checked.judged] == ["holds", "undecided"]
     assert run.asked == [(["base", "other"], 5), (["other"], 10), (["other"], 20)]
     assert [judged.runs for judged in checked.judged] == [5, 20]
@@ -58,7 +59,7 @@ def test_a_comparison_ends_when_its_verdict_is_known() -> None:
 
     def enough(margin: float, most: int) -> int:
         return replications_to_decide(
-            lambda replications: run(None, ["base", "other"], replications), margin, ReplicationBudget(most)
+            lambda replications: run(None, ["base", "other"], replications), margin, Budget(replications=most)
         )[0]
 
     assert (enough(0.9, 160), enough(1e-4, 10)) == (10, 10)

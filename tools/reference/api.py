@@ -47,7 +47,10 @@ FUNCTIONS = """\
 # Python API: functions
 
 All names on this page are available after `import sim`. The functions return the [result classes](results.md).
-`sim.__version__` is the version of dsim, as a string.
+`sim.__version__` is the version of dsim, as a string. Each command has a function of its name (`break_` for `break`).
+
+These three pages list the public interface. Anything with a leading underscore in its path is internal. Other released
+names keep working; an outdated one gives a `DeprecationWarning` that names its replacement.
 """
 RESULTS = """\
 # Python API: result classes
@@ -65,10 +68,14 @@ Definition = tuple[ast.stmt, str]
 
 
 def functions_page() -> str:
-    values = {f"sim.{name}": getattr(sim, name) for name in sim.__all__}
+    values = {f"sim.{name}": getattr(sim, name) for name in dir(sim)}
     blocks = [FUNCTIONS]
     for name, value in values.items():
-        if inspect.isfunction(value):
+        if (first := next(other for other in values if values[other] is value)) != name:
+            blocks += [f"## `{name}`", f"The same as `{first}`."]
+        elif inspect.isclass(value) and value not in result_classes():
+            blocks += _class("##", name, value)
+        elif inspect.isfunction(value):
             blocks += _function("##", name, _definition(value))
             if returned := _returned_class(value):
                 blocks.append(f"Result class: [`{returned.__name__}`](results.md#{returned.__name__.lower()}).")
@@ -195,7 +202,7 @@ def _find(module: str, name: str) -> Definition:
     body = _source(module)
     if found := _definitions(body).get(name):
         return found
-    for node in body:
+    for node in (*body, *(inner for outer in body if isinstance(outer, ast.If) for inner in outer.body)):
         if isinstance(node, ast.ImportFrom):
             for alias in node.names:
                 if (alias.asname or alias.name) == name:
@@ -205,7 +212,19 @@ def _find(module: str, name: str) -> Definition:
 
 @cache
 def _source(module: str) -> list[ast.stmt]:
-    return ast.parse(Path(import_module(module).__file__).read_text("utf-8")).body
+    """Return the statements of a module, with the values of constants in place of their names as defaults."""
+    namespace = vars(import_module(module))
+    body = ast.parse(Path(namespace["__file__"]).read_text("utf-8")).body
+
+    def resolved(default: ast.expr | None) -> ast.expr | None:
+        value = namespace.get(default.id) if isinstance(default, ast.Name) else None
+        return ast.Constant(value) if isinstance(value, str | int | float) else default
+
+    for node in (*body, *(inner for outer in body if isinstance(outer, ast.ClassDef) for inner in outer.body)):
+        if isinstance(node, ast.FunctionDef):
+            node.args.defaults = list(map(resolved, node.args.defaults))
+            node.args.kw_defaults = list(map(resolved, node.args.kw_defaults))
+    return body
 
 
 def _definitions(body: list[ast.stmt]) -> dict[str, Definition]:

@@ -16,6 +16,7 @@ from pathlib import Path
 from tempfile import mkdtemp
 from typing import TYPE_CHECKING
 
+from sim.core._confinement import allow_own_folder
 from sim.core.errors import DsimError
 from sim.core.units import UnitError, parse_duration, parse_rate, parse_share
 from sim.experiment.display import NotebookDisplay
@@ -223,6 +224,7 @@ def _temporary_folder(files: Mapping[str, bytes]) -> Path | None:
     if not files:
         return None
     folder = Path(mkdtemp(prefix="dsim-"))
+    allow_own_folder(folder)
     atexit.register(shutil.rmtree, folder, ignore_errors=True)
     for name, content in files.items():
         (folder / name).write_bytes(content)

@@ -7,6 +7,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from sim.core._confinement import check_readable, refuse_if_confined
 from sim.core.errors import DsimError
 from sim.core.words import truncate_names
 from sim.importers.fitting.corrections import SECTION, Correction, parse_corrections
@@ -116,7 +117,9 @@ class _SourceClassifier:
 
     def add_location(self, location: str | Path) -> None:
         if ADDRESS.match(str(location)):
+            refuse_if_confined("a server's address")
             return self.monitoring.ask(str(location))
+        check_readable(location)
         path = Path(location)
         if not path.is_dir():
             if str(path) != STANDARD_INPUT and not path.exists():

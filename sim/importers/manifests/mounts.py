@@ -10,6 +10,7 @@ import re
 from collections.abc import Iterator, Mapping
 from pathlib import Path
 
+from sim.core._confinement import check_readable
 from sim.importers.manifests.compose_builds import ImageBuild
 from sim.importers.manifests.compose_files import ComposeFiles
 from sim.importers.manifests.documents import ManifestMap
@@ -76,6 +77,7 @@ def usual_nginx_file(folders: list[Path]) -> dict[str, Path]:
 
 
 def _files_of_mount(target: str, path: Path) -> Iterator[tuple[str, Path]]:
+    check_readable(path)
     if os.path.isdir(path):
         inside = [file for file in (*sorted(path.glob("*")), *sorted(path.glob("*/*"))) if file.is_file()]
         named = [file for file in inside if _CONFIGURATION.fullmatch(file.name) or file.parent.name == "sites-enabled"]

@@ -23,6 +23,7 @@ from itertools import chain
 from pathlib import Path
 from typing import IO, Any, cast
 
+from sim.core._confinement import check_readable
 from sim.core.encodings import encoding_of
 from sim.core.errors import DsimError
 from sim.importers.input_limits import MAX_JSON_DEPTH, TRACES_SIZE, SizeLimit
@@ -59,6 +60,7 @@ class MalformedJsonError(DsimError):
 
 def first_bytes(file: Path, most: int) -> bytes:
     """Return the first `most` decompressed bytes of a file, without consuming standard input. Raises: DsimError."""
+    check_readable(file)
     if str(file) == STANDARD_INPUT:
         return standard_input().peek(most)[:most]
     try:
@@ -234,6 +236,7 @@ def _buffered_reader(raw: Any) -> io.BufferedReader:
 
 @contextmanager
 def _open_input(file: Path) -> Iterator[io.BufferedReader]:
+    check_readable(file)
     if str(file) == STANDARD_INPUT:
         yield standard_input()
     else:

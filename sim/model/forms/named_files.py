@@ -12,6 +12,7 @@ from contextlib import contextmanager
 from contextvars import ContextVar
 from pathlib import Path
 
+from sim.core._confinement import is_readable
 from sim.model.forms.base import MistakeError, show
 from sim.model.forms.scalar import base_folder_of_text
 
@@ -22,6 +23,8 @@ _allowed: ContextVar[frozenset[str] | None] = ContextVar("allowed", default=None
 def resolve_allowed_file(text: str, folder: Path | None) -> Path:
     """Return the path of a file named in a scenario. Raise MistakeError if access to it is not allowed."""
     path = base_folder_of_text(text, folder) / text
+    if not is_readable(path):
+        raise MistakeError(f"got {show(text)}, which is outside the allowed folder; copy it there")
     absolute, noted, allowed = os.path.abspath(path), _noted.get(), _allowed.get()
     if noted is not None:
         noted.add(absolute)

@@ -100,7 +100,7 @@ READERS["delay"] = ValueReader(
     "10ms",
     _read_delay,
     lambda rule: any_of(value_schema(replace(rule, kind="duration")), PERCENTILE_SCHEMA),
-    format_duration,
+    lambda delay: f"p{-100.0 * delay:g}" if delay < 0.0 else format_duration(delay),
 )
 READERS["budget"] = ValueReader(
     "envoy", _read_budget, lambda _: shared_schema("Budget", lambda: plugin_choice_schema(FILTERS["budget"]))

@@ -44,7 +44,7 @@ def find_cheapest_design(
     vary: str | Iterable[str] | Mapping[str, Any],
     *,
     variant: str | None = None,
-    budget: int = DEFAULT_BUDGET,
+    budget: int | str = DEFAULT_BUDGET,
     replications: int | None = None,
     seed: int | None = None,
     workers: int | None = None,
@@ -62,15 +62,16 @@ def find_cheapest_design(
         vary: the keys that may change, each as `KEY` or `KEY=RANGE`; `*` matches any entry, as in
             `services.*.instances`.
         variant: the variant to start from; by default the baseline.
-        budget: the maximum number of runs, including the confirmation.
+        budget: runs (`200` or `200runs`), a wall time (`60s`) or a multiple (`5x`), including the confirmation.
         replications: the number of fresh runs that confirm a design; by default 10 to 40, depending on their size.
         seed, workers, executor: as for `sim.run`.
         progress: called repeatedly with a line about the state of the search.
     Raises: DsimError if the claim, a key or a range is invalid.
     """
     check_plan(replications, seed)
-    runs = RunBudget(budget, check_workers(workers, executor), progress, activity="measuring the file's design")
-    if budget < (least := 2 * LOOKS[-1] + max(replications or 0, FEWEST_RUNS)):
+    runs = RunBudget.parse(budget, DEFAULT_BUDGET, check_workers(workers, executor), progress)
+    runs.activity = "measuring the file's design"
+    if runs.limit < (least := 2 * LOOKS[-1] + max(replications or 0, FEWEST_RUNS)):
         raise DsimError(f"budget: got {budget}; must be at least {least} runs, to try a design and to confirm it")
     scenario = scenario_of(scenario)
     name = variant or scenario.baseline
@@ -82,7 +83,8 @@ def find_cheapest_design(
     )
     _check_variables(trials)
     own = _measure_current_design(trials)
-    affordable = min(EVENTS // max(own.events, 1), MAX_CONFIRMING_RUNS, budget // 4)
+    runs.start_pacing()
+    affordable = min(EVENTS // max(own.events, 1), MAX_CONFIRMING_RUNS, runs.limit // 4)
     trials.reserve = max(replications or max(affordable, FEWEST_RUNS), 2)
     current = _judged_design(trials, own, {})
     advice = _build_advice(claim, current, _search_across_unknowns(trials))

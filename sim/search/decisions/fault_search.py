@@ -54,7 +54,7 @@ def find_breaking_points(
     claim: str = DEFAULT_CLAIM,
     *,
     variant: str | None = None,
-    budget: int = DEFAULT_BUDGET,
+    budget: int | str = DEFAULT_BUDGET,
     replications: int | None = None,
     seed: int | None = None,
     workers: int | None = None,
@@ -68,16 +68,16 @@ def find_breaking_points(
     Args:
         claim: `[source.]metric < quantity`, several joined by `and`. It is judged over the whole run of a trial.
         variant: by default the baseline.
-        budget: the maximum number of runs, including the confirmations.
+        budget: runs (`200` or `200runs`), a wall time (`60s`) or a multiple (`5x`), including the confirmations.
         replications: the number of fresh runs that confirm each finding; by default 6.
         seed, workers, executor: as for `sim.run`.
         progress: called repeatedly with a line about the state of the search.
     Raises: DsimError if the claim or the budget is invalid.
     """
     check_plan(replications, seed)
-    runs = RunBudget(budget, check_workers(workers, executor), progress)
+    runs = RunBudget.parse(budget, DEFAULT_BUDGET, check_workers(workers, executor), progress)
     confirming_runs = replications or CONFIRMING_RUNS
-    if budget < (least := 3 * confirming_runs + 2 * MINIMIZING_RUNS):
+    if runs.limit < (least := 3 * confirming_runs + 2 * MINIMIZING_RUNS):
         raise DsimError(f"budget: got {budget}; must be at least {least} runs, to find a fault and to confirm it")
     scenario = scenario_of(scenario)
     system = LintedSystem(scenario, variant or scenario.baseline, scenario.name)
@@ -127,6 +127,7 @@ class _FaultSearch:
         budget.activity = "running without faults"
         self.reference = trials.prepare_trial(())
         trials.simulate([self.reference], max(self.confirming_runs // 2, 1), keep_runs=True)
+        budget.start_pacing()
         if self.reference.collapsed_runs:
             return
         budget.activity = "screening faults"

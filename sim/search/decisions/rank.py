@@ -29,7 +29,7 @@ from sim.model import Model
 from sim.scenario import Scenario, scenario_of
 from sim.scenario.tree import YamlList, YamlMapping
 from sim.scenario.unknowns import Corner
-from sim.search.budget import RunBudget
+from sim.search.budget import BudgetSpentError, RunBudget
 from sim.search.confirmation import fresh_seed
 from sim.search.decisions.ranking import STEP, NumberEffect, Ranking
 from sim.search.objectives import measure_input, read_metric
@@ -64,7 +64,7 @@ def rank_numbers(
     metric: str,
     *,
     variant: str | None = None,
-    budget: int = DEFAULT_BUDGET,
+    budget: int | str = DEFAULT_BUDGET,
     seed: int | None = None,
     workers: int | None = None,
     executor: Executor | None = None,
@@ -77,26 +77,28 @@ def rank_numbers(
     Args:
         metric: a metric of claims, optionally of one traffic class: `p99`, `shoppers.availability`.
         variant: by default the baseline.
-        budget: the maximum number of runs. More runs screen more thoroughly and narrow the intervals.
+        budget: runs (`200` or `200runs`), a wall time (`60s`) or a multiple (`5x`). More narrows the intervals.
         seed, workers, executor: as for `sim.run`.
         progress: called repeatedly with a line about the state of the search.
     Raises: DsimError if the metric is unknown, or cannot be measured in this scenario.
     """
     check_plan(None, seed)
-    runs = RunBudget(budget, check_workers(workers, executor), progress, activity="measuring the file's design")
+    runs = RunBudget.parse(budget, DEFAULT_BUDGET, check_workers(workers, executor), progress)
+    runs.activity = "measuring the file's design"
     scenario = scenario_of(scenario)
     name = variant or scenario.baseline
     model = trial_model(scenario, name, seed=seed)
     measure, source = read_metric(metric, [entry.name for entry in model.sources])
-    if budget < 3 * PAIRED_RUNS:
+    if runs.limit < 3 * PAIRED_RUNS:
         raise DsimError(f"budget: got {budget}; must be at least {3 * PAIRED_RUNS} runs")
     study = _SensitivityStudy(scenario, name, runs.settle_warmup(model), measure, source, runs)
     (values,) = study.values([study.model], range(PAIRED_RUNS))
     if not np.isfinite(values).all():
         reason = measure.infinite if np.isinf(values).any() else "not measured in this scenario"
         raise DsimError(f"{metric}: is {reason}, so no effect on it can be measured; rank by availability instead")
+    runs.start_pacing()
     factors = list(study.factors())
-    ranking = Ranking(scenario.name, metric, measure, mean_estimate(values.tolist()), len(factors), budget)
+    ranking = Ranking(scenario.name, metric, measure, mean_estimate(values.tolist()), len(factors), runs.limit)
     try:
         ranking = replace(ranking, unknowns=study.unknown_effects())
         screening = study.screen(factors)
@@ -105,6 +107,8 @@ def rank_numbers(
             factors.sort(key=lambda factor: -screening[factor.key])
         if screening is not None or 2 * PAIRED_RUNS * len(factors) <= runs.left:
             ranking = replace(ranking, effects=study.effects(factors))
+    except BudgetSpentError:
+        pass  # the wall time is over; the ranking says that it is incomplete
     except KeyboardInterrupt:
         ranking = replace(ranking, is_interrupted=True)
     return replace(ranking, runs=runs.spent)
@@ -225,6 +229,8 @@ class _SensitivityStudy:
         count = min(PAIRED_RUNS, self.budget.left * 2 // 3 // max(2 * len(unknowns), 1))
         if unknowns and count < 2:
             needed = 6 * len(unknowns) + PAIRED_RUNS
+            if math.isfinite(self.budget.seconds):
+                raise BudgetSpentError
             raise DsimError(f"budget: got {self.budget.limit}; {len(unknowns)} unknowns need at least {needed} runs")
         self.budget.activity = f"measuring {len(unknowns)} unknowns"
         corners: tuple[Corner, ...] = ("optimistic", "pessimistic")

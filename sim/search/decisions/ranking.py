@@ -99,7 +99,7 @@ class Ranking(NotebookDisplay):
                 return f"No number changes {self.metric} when it moves by 10 %"
             cause = "Interrupted" if self.is_interrupted else "Cannot tell within this budget"
             screened = sorted(self.screening or {}, key=lambda key: -(self.screening or {})[key])[:3]
-            advice = "the same command resumes it" if self.is_interrupted else f"try --budget {self._enough_runs()}"
+            advice = "the same command resumes it" if self.is_interrupted else f"try --budget {self._enough_runs()}runs"
             return f"{cause}; screening suggests {listed(screened)}" if screened else f"{cause}; {advice}"
         rivals = [e.key for e in self.effects if e is not first and e.size_interval[1] >= first.size_interval[0]]
         certainty = f"; {listed(rivals[:3])}{' and others' if rivals[3:] else ''} may matter as much" if rivals else ""

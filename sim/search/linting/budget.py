@@ -6,13 +6,13 @@ import math
 import time
 from dataclasses import dataclass, field
 
-from sim.core.errors import DsimError
 from sim.core.numbers import format_configured_duration
-from sim.core.units import UnitError, parse_duration
+from sim.experiment._budget import Budget
 from sim.model import Model
 from sim.model.steps.mutex import Mutex
 from sim.model.steps.step import Step, walk_steps
 from sim.scenario.analysis.operational import analyse_loads
+from sim.search.budget import BudgetSpentError
 from sim.search.system import LintedSystem
 
 DEFAULT_EVENTS = 100_000_000
@@ -30,13 +30,19 @@ EVENTS_PER_EXECUTION = 5.0
 
 
 @dataclass
-class LintBudget:
-    """A limit on wall time in `seconds`, or on `work` as a multiple of `DEFAULT_EVENTS`; the other one is infinite."""
+class LintBudget(Budget):
+    """A budget with what lint has spent of it. `work` is a multiple of `DEFAULT_EVENTS`."""
 
-    seconds: float = math.inf
     work: float = 1.0
     spent_events: float = 0.0
     began_s: float = field(default_factory=time.perf_counter)
+    spent_runs: int = 0
+
+    def charge_runs(self, count: int) -> None:
+        """Count runs that are about to start. Raises: BudgetSpentError if they do not fit."""
+        if self.spent_runs + count > self.runs:
+            raise BudgetSpentError
+        self.spent_runs += count
 
     def next_trial_allowance(self, share: float = 1.0) -> tuple[float, float]:
         """Return the limits of the next lint simulation: its deadline on `time.perf_counter`, and its number of
@@ -50,6 +56,8 @@ class LintBudget:
         """Return the lint budget in words, to complete the sentence "Not tried within …"."""
         if math.isfinite(self.seconds):
             return format_configured_duration(self.seconds)
+        if math.isfinite(self.runs):
+            return f"{self.runs:,.0f} runs"
         return "the default budget" if self.work == 1.0 else f"{self.work:g} times the default budget"
 
     @property
@@ -57,6 +65,8 @@ class LintBudget:
         """Return the option that gives a larger budget of the same kind."""
         if math.isfinite(self.seconds):
             return f"--budget {max(round(5.0 * self.seconds), 20)}s gives more time"
+        if math.isfinite(self.runs):
+            return f"--budget {max(5 * self.runs, 50):.0f}runs allows more"
         return f"--budget {max(5.0 * self.work, 1.0):g}x allows more work"
 
 
@@ -87,19 +97,3 @@ def python_events_per_run(model: Model) -> float:
         for reached, step in handler.executions
         if math.isfinite(endpoint.rate_per_s)
     )
-
-
-def read_budget(text: str) -> tuple[float | None, float]:
-    """Parse a lint budget, such as `5x` or `2min`, into seconds of wall time (None for no limit) and a multiple of the
-    default simulation work. Raises: DsimError."""
-    is_work = text.strip().endswith("x")
-    try:
-        amount = float(text.strip()[:-1]) if is_work else parse_duration(text)
-    except (UnitError, ValueError):
-        amount = math.nan
-    if not amount > 0.0:
-        raise DsimError(
-            f"--budget: got {text}; must be a multiple of the default work or a time, above 0; "
-            "write e.g. --budget 5x or --budget 60s"
-        )
-    return (None, amount) if is_work else (amount, 1.0)

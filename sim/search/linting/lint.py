@@ -11,6 +11,7 @@ from pathlib import Path
 
 from sim.core.errors import DsimError
 from sim.core.plugins import PLUGIN_OPTION, loaded_plugins
+from sim.experiment._budget import parse_budget
 from sim.experiment.display import NotebookDisplay
 from sim.experiment.execution import check_plan, check_workers
 from sim.model.forms import unknown
@@ -45,6 +46,8 @@ class Lint(NotebookDisplay):
     """Extra options that `dsim run` needs to reproduce the figures."""
     work: float = math.inf
     """Limit on simulated work, as a multiple of the default; infinite if the budget is a wall time."""
+    max_runs: float = math.inf
+    """Limit on the number of runs; infinite if the budget has another unit."""
 
     def __repr__(self) -> str:
         return f"<Lint of {self.system.scenario.name}: {[finding.suspicion.title for finding in self.findings]}>"
@@ -52,7 +55,7 @@ class Lint(NotebookDisplay):
     @property
     def budget(self) -> LintBudget:
         """Return the limits on wall time and on work."""
-        return LintBudget(self.budget_s, self.work)
+        return LintBudget(self.budget_s, self.work, runs=self.max_runs)
 
     @property
     def not_tried(self) -> list[DroppedSuspicion]:
@@ -68,6 +71,7 @@ def lint_scenario(
     *,
     variant: str | None = None,
     rules: Sequence[str] | None = None,
+    budget: str | None = None,
     budget_s: float | None = None,
     work: float = 1.0,
     seed: int | None = None,
@@ -82,6 +86,7 @@ def lint_scenario(
         scenario: a scenario, the path of its file, or the name of a gallery scenario.
         variant: the variant to check; by default the baseline.
         rules: the names of the rules to apply; by default all.
+        budget: `200runs`, `60s` or `5x`; it replaces `budget_s` and `work`.
         budget_s: a limit on wall time in seconds, instead of the limit on work.
         work: the simulation budget, in units of 100 million events. Suspicions beyond it are in `not_tried`.
         progress: called repeatedly with the suspicion that is being tried.
@@ -92,6 +97,7 @@ def lint_scenario(
     from sim.engine import prepare
 
     _check_arguments(rules or (), budget_s, work)
+    given = None if budget is None else parse_budget(budget)
     check_plan(None, seed)
     check_workers(workers, executor)
     read = scenario_of(scenario)
@@ -101,8 +107,10 @@ def lint_scenario(
     suspected = [suspicion for suspicion in collect_suspicions(system) if not rules or suspicion.rule in rules]
     suspected.sort(key=lambda suspicion: suspicion.rule == OBVIOUS_RULE)
     prepare()  # compile time does not count against the budget
-    budget = LintBudget(work=work) if budget_s is None else LintBudget(budget_s, math.inf)
-    prover = TrialRunner(system, budget, {"seed": seed, "workers": workers, "executor": executor})
+    allowed = LintBudget(work=work) if budget_s is None else LintBudget(budget_s, math.inf)
+    if given is not None:
+        allowed = LintBudget(given.seconds, given.work, runs=given.runs)
+    prover = TrialRunner(system, allowed, {"seed": seed, "workers": workers, "executor": executor})
     outcomes: dict[int, LintFinding | DroppedSuspicion] = {}
     for skips_large_trials in (True, False):
         prover.skips_large_trials = skips_large_trials
@@ -126,10 +134,11 @@ def lint_scenario(
         system,
         tuple(findings),
         dropped,
-        budget.seconds,
+        allowed.seconds,
         prover.baseline_availability(),
         _command_options(seed),
-        budget.work,
+        allowed.work,
+        allowed.runs,
     )
 
 

@@ -147,6 +147,7 @@ class TrialRunner:
         def simulate(model: Model, replication: int) -> Run:
             deadline_s, allowed = self.budget.next_trial_allowance(MAX_TRIAL_SHARE)
             runs = RunBudget(workers=1, watch=lambda _: self._tick(), deadline_s=deadline_s, events_per_run=allowed)
+            self.budget.charge_runs(1)
             run = runs.run_one(model, replication)
             self.budget.spent_events += run.events
             return run
@@ -221,6 +222,7 @@ class TrialRunner:
             is_large = expected > LARGE_TRIAL_SHARE * budget.work * DEFAULT_EVENTS
             if expected > allowed or (is_large and is_first and self.skips_large_trials):
                 raise BudgetSpentError
+            budget.charge_runs(count)
             budget.spent_events += setup
             self._done[texts, count] = self._simulate(model, allowed - setup, deadline_s)
         if (found := self._done[texts, count]) is None:

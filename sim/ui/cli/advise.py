@@ -26,7 +26,7 @@ def advise(
         ),
     ] = None,
     variant: options.OneVariant = None,
-    budget: options.RunLimit = 500,
+    budget: options.RunLimit = "500runs",
     *,
     given: options.RunOptions,
     out: Annotated[

@@ -20,7 +20,7 @@ def break_(
     file: options.ScenarioFile,
     claim: Annotated[str, typer.Argument(help="The claim to violate, e.g. 'p99 < 300ms'.")] = "errors < 1%",
     variant: options.OneVariant = None,
-    budget: options.RunLimit = 200,
+    budget: options.RunLimit = "200runs",
     *,
     given: options.RunOptions,
     out: Annotated[

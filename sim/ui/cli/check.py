@@ -66,7 +66,7 @@ def check(
 
         checked: dict[str, CheckResult] = {}
         for path, scenario in scenarios.items():
-            checked[path] = check_scenario(scenario, run, allowed)
+            checked[path] = check_scenario(scenario, run, allowed.for_sequential_test(len(scenario.variants)))
             if not given.quiet and not as_markdown:
                 heading = [f"{path}:"] if len(scenarios) > 1 else []
                 print(

@@ -33,8 +33,17 @@ COMMANDS = {
     "format": ("upgrade", "format_"),
     "upgrade": ("upgrade", "upgrade"),
     "schema": ("schema", "schema"),
+    "mcp": ("_mcp", "mcp"),
 }
-"""The module and function of each command, in the order in which `--help` lists them."""
+"""The module and function of each command."""
+_GROUPS = {
+    "Simulate": ("run", "compare", "check", "sweep", "explain", "states", "trace"),
+    "Search": ("capacity", "advise", "lint", "break", "rank"),
+    "Model a real system": ("fit", "verify"),
+    "Explore and share": ("play", "report", "challenge", "mcp"),
+    "Scenario files": ("new", "list", "diff", "format", "upgrade", "schema"),
+}
+"""The headings and the order of the commands in `--help`."""
 
 
 def _import_command(name: str) -> Any:
@@ -66,8 +75,9 @@ def build_app(wanted: str | None = None) -> typer.Typer:
         epilog=EPILOG,
     )
     built.callback()(_global_options)
-    for name in [wanted] if wanted in COMMANDS else COMMANDS:
-        built.command(name)(_import_command(name))
+    headings = {name: heading for heading, names in _GROUPS.items() for name in names}
+    for name in [wanted] if wanted in COMMANDS else sorted(COMMANDS, key=list(headings).index):
+        built.command(name, rich_help_panel=headings[name])(_import_command(name))
     return built
 
 

@@ -156,7 +156,8 @@ def _plan_until_known(
     def look(replications: int) -> Results:
         return simulate(without_recording(scenario), variants, stage, replace(given, replications=replications))
 
-    enough, confidence = replications_to_decide(look, margin, read_budget(given.replications, budget))
+    allowed = read_budget(given.replications, budget).for_sequential_test(len(variants))
+    enough, confidence = replications_to_decide(look, margin, allowed)
     return replace(given, replications=enough), confidence
 
 

@@ -20,10 +20,7 @@ def lint(
     rule: Annotated[
         list[str] | None, typer.Option(help="Only this rule, e.g. single_replica. May be repeated.", metavar="NAME")
     ] = None,
-    budget: Annotated[
-        str,
-        typer.Option(help="How much to simulate: a multiple of the default work (5x), or a time.", metavar="AMOUNT"),
-    ] = "1x",
+    budget: options.RunLimit = "1x",
     *,
     given: options.RunOptions,
     full: Annotated[bool, typer.Option("--full", help="Print every finding and every trial.")] = False,
@@ -36,21 +33,20 @@ def lint(
     The exit status is 1 with findings, and 4 without any if a trial was skipped.
     """
     with exit_status() as stage:
-        from sim.search.linting.budget import read_budget
+        from sim.experiment._budget import parse_budget
         from sim.search.linting.lint import lint_scenario
         from sim.ui.cli.progress import search_arguments
         from sim.ui.report.lint import lint_document, print_lint
 
         options.check_output_format(as_json, as_markdown)
-        budget_s, work = read_budget(budget)
+        parse_budget(budget)  # fails before the scenario is loaded
         scenario = given.load_scenario(file)
         with search_arguments(given, stage) as search:
             found = lint_scenario(
                 scenario,
                 variant=variant,
                 rules=rule,
-                budget_s=budget_s,
-                work=work,
+                budget=budget,
                 seed=given.seed,
                 workers=given.workers,
                 file=str(file),

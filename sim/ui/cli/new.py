@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Callable
 from pathlib import Path
 from typing import Annotated
 
@@ -32,24 +33,32 @@ def new(
 ) -> None:
     """Write a ready-to-run scenario for you to edit. Nothing is overwritten."""
     with exit_status("nothing was written"):
-        from sim.core.errors import DsimError
-        from sim.scenario.gallery import locate_scenario_file
-
-        file = Path(name).with_suffix(SUFFIX) if name.endswith(SUFFIX) else Path(name + SUFFIX)
-        scenario = _scenario_name(file)
+        *others, file = _create_scenario(name, source, lambda file: fit([source], file))
         if source not in TEMPLATES and _is_fit_input(Path(source)):
-            if file.exists():
-                raise DsimError(f"{file}: already exists; nothing is overwritten, choose another name")
-            fit([source], file)
             return
-        copies = _files_to_copy(TEMPLATES.get(source) or locate_scenario_file(source), file, scenario)
-        _write_scenario_files(file, copies)
-        command = " --plugin ".join(map(str, [file, *(path for path in copies if path.suffix == ".py")]))
+        command = " --plugin ".join(map(str, [file, *(path for path in others if path.suffix == ".py")]))
         print(f"{file} is written. Open it in an editor, then:")
         print(f"  dsim run {command}        simulate it")
         print(f"  dsim play {command}       explore it in the browser; the page reloads when the file changes")
         print(f"  dsim explain {command}    find its bottleneck without simulating")
         print("For completion and checks in the editor, once in each folder: dsim schema --out schema.json")
+
+
+def _create_scenario(name: str, source: str, write_fitted: Callable[[Path], None]) -> list[Path]:
+    """Write a new scenario, and return its files, the scenario last. Raises: DsimError."""
+    from sim.core.errors import DsimError
+    from sim.scenario.gallery import locate_scenario_file
+
+    file = Path(name).with_suffix(SUFFIX) if name.endswith(SUFFIX) else Path(name + SUFFIX)
+    scenario = _scenario_name(file)
+    if source not in TEMPLATES and _is_fit_input(Path(source)):
+        if file.exists():
+            raise DsimError(f"{file}: already exists; nothing is overwritten, choose another name")
+        write_fitted(file)
+        return [file]
+    copies = _files_to_copy(TEMPLATES.get(source) or locate_scenario_file(source), file, scenario)
+    _write_scenario_files(file, copies)
+    return [*(path for path in copies if path != file), file]
 
 
 def _is_fit_input(path: Path) -> bool:

@@ -14,7 +14,7 @@ import typer
 from sim.core.errors import DsimError
 
 if TYPE_CHECKING:
-    from sim.experiment.checking import ReplicationBudget
+    from sim.experiment._budget import Budget
     from sim.scenario import Scenario
 
 ScenarioFile = Annotated[
@@ -27,7 +27,8 @@ Variants = Annotated[list[str] | None, typer.Option(help="Run only this variant.
 OneVariant = Annotated[
     str | None, typer.Option("--variant", help="The variant to study; by default the baseline.", metavar="NAME")
 ]
-RunLimit = Annotated[int, typer.Option("--budget", help="The maximum number of runs.", metavar="RUNS")]
+_BUDGET_HELP = "How much to simulate: runs (200runs), wall time (60s), or a multiple of the default (5x)."
+RunLimit = Annotated[str, typer.Option("--budget", help=_BUDGET_HELP, metavar="AMOUNT")]
 PlotFile = Annotated[
     Path | None,
     typer.Option("--plot", help="Write a plot to this PNG or SVG file.", metavar="FILE", show_default=False),
@@ -39,7 +40,7 @@ MostReplications = Annotated[
 ]
 BudgetTime = Annotated[
     str | None,
-    typer.Option("--budget", help="The wall-time limit for adding runs; by default 60s.", metavar="TIME"),
+    typer.Option("--budget", help=f"{_BUDGET_HELP} Default: 60s.", metavar="AMOUNT"),
 ]
 Changes = Annotated[
     list[str] | None,
@@ -178,19 +179,8 @@ def write_plot(path: Path | None, draw: Callable[[], Any]) -> None:
         write_picture(draw(), path)
 
 
-def read_budget(replications: int | None, time: str | None) -> ReplicationBudget:
+def read_budget(replications: int | None, time: str | None) -> Budget:
     """Return the limits on adding runs, from `--replications` and `--budget`. Raises: DsimError."""
-    from sim.core.units import UnitError, parse_duration
-    from sim.experiment.checking import BUDGET_S, MOST_REPLICATIONS, ReplicationBudget
-    from sim.experiment.execution import check_plan
+    from sim.experiment._budget import sequential_budget
 
-    check_plan(replications, None)
-    if replications == 1:
-        raise DsimError("--replications: got 1; must be at least 2, since one run gives no confidence interval")
-    try:
-        seconds = BUDGET_S if time is None else parse_duration(time)
-    except UnitError as error:
-        raise DsimError(f"--budget: {error}; write e.g. --budget 60s") from error
-    if seconds <= 0.0:
-        raise DsimError(f"--budget: got {time}; must be above 0s, e.g. --budget 60s")
-    return ReplicationBudget(replications or MOST_REPLICATIONS, seconds)
+    return sequential_budget(time, replications)

@@ -16,7 +16,7 @@ def rank(
     file: options.ScenarioFile,
     metric: Annotated[str, typer.Argument(help="A metric of claims, e.g. p99, availability or cost.")] = "p99",
     variant: options.OneVariant = None,
-    budget: options.RunLimit = 240,
+    budget: options.RunLimit = "240runs",
     *,
     given: options.RunOptions,
     plot: options.PlotFile = None,

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable, Sequence
+from functools import partial
 from pathlib import Path
 from typing import Annotated
 
@@ -23,14 +24,9 @@ def upgrade(
     is up to date is not touched.
     """
     with exit_status("nothing was written"):
-        from sim.core.encodings import encode_like
-        from sim.scenario.renames import upgrade_key_names
-
-        def rewrite(text: str, file: Path) -> tuple[bytes, list[str]]:
-            new, changes = upgrade_key_names(text, str(file))
-            return encode_like(file.read_bytes(), new), changes
-
-        _rewrite_files(files, rewrite, check, "old names, which still work. dsim upgrade writes the current ones.")
+        _rewrite_files(
+            files, _with_current_names, check, "old names, which still work. dsim upgrade writes the current ones."
+        )
 
 
 def format_(
@@ -43,23 +39,33 @@ def format_(
     Comments, layout and the meaning of the file are preserved.
     """
     with exit_status("nothing was written"):
-        from sim.core.plugins import load_plugin
-        from sim.scenario.formatting import canonicalize_spellings
-        from sim.scenario.gallery import plugins_of
-
-        def rewrite(text: str, file: Path) -> tuple[bytes, list[str]]:
-            for plugin in (*plugins_of(file), *(plugins or ())):
-                load_plugin(plugin)
-            new, changes = canonicalize_spellings(text, file)
-            return new.encode(), changes
-
-        _rewrite_files(files, rewrite, check, "other spellings, which work too. dsim format writes the usual ones.")
+        _rewrite_files(
+            files,
+            partial(_with_standard_spellings, plugins=plugins or ()),
+            check,
+            "other spellings, which work too. dsim format writes the usual ones.",
+        )
 
 
 def _rewrite_files(
     files: list[Path], rewrite: Callable[[str, Path], tuple[bytes, list[str]]], check: bool, has: str
 ) -> None:
     """Rewrite or check files. `rewrite` returns a file's new content, and a sentence for each change."""
+    found = _apply_rewrite(files, rewrite, check)
+    old = [file for file, changes in found.items() if changes]
+    for changes in found.values():
+        for sentence in changes:
+            print(escape_control_characters(sentence))
+    count = f"{len(found)} file{'s' if len(found) > 1 else ''}"
+    print(f"{len(old)} of {count}: {has if check else 'changed.'}" if old else f"{count}: up to date.")
+    if old and check:
+        raise typer.Exit(ExitStatus.VIOLATED)
+
+
+def _apply_rewrite(
+    files: Iterable[Path], rewrite: Callable[[str, Path], tuple[bytes, list[str]]], check: bool
+) -> dict[Path, list[str]]:
+    """Return the changes of each file, and write them unless `check` is true."""
     from sim.experiment.folder import check_file_writable, write_atomically
     from sim.scenario.files import read_scenario
 
@@ -69,10 +75,23 @@ def _rewrite_files(
         check_file_writable(file)
     for file in () if check else old:
         write_atomically(file, old[file])
-    for _, changes in found.values():
-        for sentence in changes:
-            print(escape_control_characters(sentence))
-    count = f"{len(found)} file{'s' if len(found) > 1 else ''}"
-    print(f"{len(old)} of {count}: {has if check else 'changed.'}" if old else f"{count}: up to date.")
-    if old and check:
-        raise typer.Exit(ExitStatus.VIOLATED)
+    return {file: changes for file, (_, changes) in found.items()}
+
+
+def _with_current_names(text: str, file: Path) -> tuple[bytes, list[str]]:
+    from sim.core.encodings import encode_like
+    from sim.scenario.renames import upgrade_key_names
+
+    new, changes = upgrade_key_names(text, str(file))
+    return encode_like(file.read_bytes(), new), changes
+
+
+def _with_standard_spellings(text: str, file: Path, plugins: Sequence[Path] = ()) -> tuple[bytes, list[str]]:
+    from sim.core.plugins import load_plugin
+    from sim.scenario.formatting import canonicalize_spellings
+    from sim.scenario.gallery import plugins_of
+
+    for plugin in (*plugins_of(file), *plugins):
+        load_plugin(plugin)
+    new, changes = canonicalize_spellings(text, file)
+    return new.encode(), changes

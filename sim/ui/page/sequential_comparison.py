@@ -6,11 +6,10 @@ inflate the error rate.
 
 from __future__ import annotations
 
-import math
 from collections.abc import Sequence
 
 from sim.core.statistics.means import CONFIDENCE
-from sim.experiment.checking import BUDGET_S, MOST_REPLICATIONS, ReplicationBudget
+from sim.experiment._budget import BUDGET_S, MOST_REPLICATIONS, Budget
 
 GROWTH = 4
 """The maximum number of runs is at least this multiple of the file's own number."""
@@ -19,7 +18,7 @@ GROWTH = 4
 def confidence_by_runs(replications: int) -> dict[int, float]:
     """Return the confidence level for each number of runs at which a sequential comparison is evaluated, starting with
     the scenario's own number of replications."""
-    budget = ReplicationBudget(max(MOST_REPLICATIONS, GROWTH * replications), math.inf)
+    budget = Budget(replications=max(MOST_REPLICATIONS, GROWTH * replications))
     return {replications: CONFIDENCE} | {
         runs: level for runs, level in budget.interim_analyses() if runs > replications
     }

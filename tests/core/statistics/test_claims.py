@@ -9,7 +9,8 @@ import pytest
 
 from sim.engine import Run
 from sim.experiment import Results
-from sim.experiment.checking import ReplicationBudget, check_scenario
+from sim.experiment._budget import Budget
+from sim.experiment.checking import check_scenario
 from sim.scenario import Scenario, load_text
 from tests.core.statistics import mm1
 
@@ -32,7 +33,7 @@ def statuses(seed: int, most: int) -> dict[str, str]:
         runs.extend(mm1.replicate(system, range(len(runs), replications)))
         return mm1.results([system], runs)
 
-    checked = check_scenario(scenario, run, ReplicationBudget(most, seconds=1e9))
+    checked = check_scenario(scenario, run, Budget(replications=most, seconds=1e9))
     return {name: judged.status for name, judged in zip(LIMITS, checked.judged, strict=True)}
 
 

@@ -1,4 +1,4 @@
-"""What `pip install` brings: the package with its gallery, and nothing else."""
+"""What `pip install` brings: the package with its gallery and manual, and nothing else."""
 
 from __future__ import annotations
 
@@ -26,7 +26,9 @@ def test_an_installed_package_has_the_gallery(tmp_path: Path) -> None:
         names = {name for name in wheel.namelist() if ".dist-info/" not in name}
         wheel.extractall(installed)
     gallery = {f"sim/gallery/{name}" for name in files("scenarios")}
-    assert names == {f"sim/{name}" for name in files("sim")} | gallery
+    pages = {name for name in files("docs") if name.startswith(("guide/", "reference/")) and name.endswith(".md")}
+    manual = {f"sim/manual/{name}" for name in pages if "/python/" not in name}
+    assert names == {f"sim/{name}" for name in files("sim")} | gallery | manual
 
     script = "import sim\nprint(sim.__file__, sim.load('quickstart').name)"
     ran = subprocess.run([sys.executable, "-c", script], cwd=installed, env={}, capture_output=True, text=True)

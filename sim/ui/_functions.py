@@ -1,0 +1,149 @@
+"""The Python functions of those commands that have none in a lower package. They raise errors instead of exiting."""
+
+from __future__ import annotations
+
+import atexit
+import subprocess
+import sys
+from collections.abc import Sequence
+from concurrent.futures import Executor
+from dataclasses import asdict
+from pathlib import Path
+from typing import Any
+
+from sim.core.errors import DsimError
+from sim.experiment import Results, run_scenario
+from sim.experiment._budget import sequential_budget
+from sim.experiment.checking import CheckResult, check_scenario
+from sim.experiment.execution import check_workers, run_experiments
+from sim.scenario import Scenario, scenario_of
+from sim.scenario.changes import ComparedVariant, KeyChange, diff_documents
+from sim.scenario.editing import with_overrides
+from sim.ui.cli.list import KINDS, _folder_to_list, _gallery_folder, _gallery_scenarios, _scenarios_in_folder
+from sim.ui.cli.new import _create_scenario
+from sim.ui.cli.options import RunOptions
+from sim.ui.cli.play import _open_scenario_source, listen_on_loopback
+from sim.ui.cli.report import _write_report
+from sim.ui.cli.upgrade import _apply_rewrite, _with_current_names, _with_standard_spellings
+
+
+def check(
+    scenario: Scenario | str | Path,
+    *,
+    budget: str = "60s",
+    replications: int | None = None,
+    seed: int | None = None,
+    workers: int | None = None,
+    executor: Executor | None = None,
+) -> CheckResult:
+    """Judge the claims under `expect:`, adding runs until all are decided or the budget is spent.
+
+    Args:
+        budget: `200runs`, `60s` or `5x`.
+        replications: the maximum number of runs per variant.
+    Raises: DsimError if the scenario has no claims.
+    """
+    scenario = scenario_of(scenario)
+    if not scenario.expectations:
+        raise DsimError(f"{scenario.name}: expects nothing; add e.g. expect: [availability >= 99.5%]")
+
+    def run(tested: Scenario, variants: Sequence[str], count: int) -> Results:
+        return run_scenario(
+            tested, variants=variants, replications=count, seed=seed, workers=workers, executor=executor
+        )
+
+    allowed = sequential_budget(budget, replications).for_sequential_test(len(scenario.variants))
+    return check_scenario(scenario, run, allowed)
+
+
+def diff(
+    before: Scenario | str | Path, now: Scenario | str | Path | None = None, variant: str | None = None
+) -> list[KeyChange]:
+    """Return the keys that another scenario or a variant changes, each with its `path`, `old` and `new` value."""
+    if now is None and variant is None:
+        raise DsimError("got one scenario; give a second one to compare it with, or a variant")
+
+    def side(given: Scenario | str | Path, name: str | None) -> dict[str, Any]:
+        scenario = scenario_of(given)
+        name = name or scenario.baseline
+        written = with_overrides(scenario, name, {}) if scenario.overrides else scenario
+        return ComparedVariant(written, name, variant is None).tree
+
+    return list(diff_documents(side(before, None), side(now or before, variant)))
+
+
+def format_files(*files: str | Path, check: bool = False) -> dict[Path, list[str]]:
+    """Rewrite scenario files with standard spellings, and return each file's changes. `check` writes nothing."""
+    return _apply_rewrite(map(Path, files), _with_standard_spellings, check)
+
+
+def upgrade(*files: str | Path, check: bool = False) -> dict[Path, list[str]]:
+    """Replace outdated names in scenario files, and return each file's changes. `check` writes nothing."""
+    return _apply_rewrite(map(Path, files), _with_current_names, check)
+
+
+def list_entries(subject: str | Path | None = None) -> list[dict[str, Any]]:
+    """Return the scenarios of the gallery or of a folder, or the components of one kind, such as `faults`."""
+    if isinstance(subject, str) and subject in KINDS:
+        return [asdict(entry) for entry in KINDS[subject]()]
+    gallery = [] if subject and Path(subject).exists() else _gallery_scenarios()
+    found = [entry for entry in gallery if subject in (None, _gallery_folder(entry))]
+    return [asdict(entry) for entry in found or _scenarios_in_folder(_folder_to_list(str(subject)))]
+
+
+def new(name: str | Path, source: str | Path = "minimal") -> Path:
+    """Write `NAME.yaml` from a template, a scenario or an input of `sim.fit`, and return its path.
+
+    Raises: DsimError if it exists.
+    """
+
+    def write_fitted(file: Path) -> None:
+        from sim.importers.fitting.fit import fit_traces
+
+        fitted = fit_traces(source, name=file.stem)
+        if taken := [path for path in map(file.with_name, fitted.files) if path.exists()]:
+            raise DsimError(f"{taken[0]}: already exists; nothing is overwritten, choose another name")
+        fitted.save(file)
+
+    return _create_scenario(str(name), str(source), write_fitted)[-1]
+
+
+def play(file: str | Path, *, port: int | None = None, browser: bool = True) -> subprocess.Popen[str]:
+    """Serve a scenario's page from another process, and print its address. `terminate()` on the result stops it."""
+    _open_scenario_source(Path(file), (), ())
+    listen_on_loopback(port).close()
+    options = [*(["--port", str(port)] if port else []), *([] if browser else ["--no-browser"])]
+    start = f"import sys; sys.path[:] = {sys.path!r}; from sim.ui.cli import main; main()"
+    server = subprocess.Popen(
+        [sys.executable, "-c", start, "play", *options, "--", str(file)], stdout=subprocess.PIPE, text=True
+    )
+    assert server.stdout is not None
+    atexit.register(server.terminate)
+    print(server.stdout.readline().partition("  (")[0])
+    return server
+
+
+def write_report(
+    file: str | Path,
+    out: str | Path | None = None,
+    *,
+    over: Sequence[str] = (),
+    ask: bool = False,
+    replications: int | None = None,
+    seed: int | None = None,
+    workers: int | None = None,
+) -> Path:
+    """Write the page of a scenario file or a results folder as one HTML file, and return its path.
+
+    `sim.report(…)` does the same. `over` adds sliders, each as `KEY=RANGE`; `ask` shows the question first.
+    """
+    if not isinstance(file, str | Path):
+        raise DsimError(f"file: got {type(file).__name__}; must be the path of a scenario or of a folder of results")
+
+    def run_all(groups: Any, finish: Any) -> None:
+        run_experiments(groups, finish, check_workers(workers, None))
+
+    options = RunOptions(replications, seed, workers, quiet=True)
+    return _write_report(
+        Path(file), [over] if isinstance(over, str) else over, ask, Path(out) if out else None, options, run_all
+    )
