@@ -11,12 +11,15 @@ from typing import Any
 
 import numpy as np
 
+from sim.core.moved import class_names
 from sim.engine.observed.journal import JournalEntry
 from sim.engine.observed.run import Blame, Counts, Gauge, LatencyStats, Run, SampledPeriod, Scope
 from sim.engine.observed.series import Series, SeriesBlock
 
 KINDS: dict[str, type[Any]] = {
-    kind.__name__: kind for kind in (Run, Scope, Counts, LatencyStats, Gauge, Series, SeriesBlock, Blame)
+    name: kind
+    for kind in (Run, Scope, Counts, LatencyStats, Gauge, Series, SeriesBlock, Blame)
+    for name in class_names(kind)
 }
 FIELDS = {kind: [field.name for field in fields(kind) if field.name != "fault_free"] for kind in KINDS.values()}
 KIND, ARRAY = "\0kind", "\0array"

@@ -3,13 +3,24 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import Annotated
+from pathlib import Path
+from typing import Annotated, Any
 
-from sim.model.forms import Form
+from sim.core.distributions import Parameter
+from sim.model.forms import Form, MistakeError, show
 from sim.model.forms.base import InputProblem, unknown
 from sim.model.forms.clients import TransportField
-from sim.model.forms.fields import Cores, Flag, Identifier, PositiveNumber, Size, count_field, declare_optional
+from sim.model.forms.fields import (
+    Cores,
+    Flag,
+    Identifier,
+    PositiveNumber,
+    Size,
+    count_field,
+    declare_optional,
+)
 from sim.model.forms.names import Names, Vertices
+from sim.model.forms.parameters import READERS, ValueReader, read_value, value_schema
 from sim.model.forms.schemas import ONLY_PATCHES
 from sim.model.forms.settings import settings_field
 from sim.model.machines import Clock, Disk, Growth
@@ -124,3 +135,26 @@ class NetworkForm(Form):
     def region_by_zone(self) -> dict[str, str]:
         """The region of each zone that belongs to one."""
         return {zone: region for region, zones in self.regions.items() for zone in zones}
+
+
+_SHARE = Parameter("percentage", at_least=0.0, at_most=1.0)
+_PODS = Parameter("integer", at_least=0, at_most=MAX_NODES)
+
+
+def _read_pods(rule: Parameter, value: Any, folder: Path | None) -> int | float:
+    """Read a number of pods as Kubernetes does: `1` is one pod, `25%` a quarter of them."""
+    if isinstance(value, str) and "%" in value:
+        return float(read_value(_SHARE, value))
+    try:
+        return int(read_value(_PODS, value))
+    except MistakeError:
+        text = f"got {show(value)}; must be a number of instances such as 1, or a share such as 25%"
+        raise MistakeError(text) from None
+
+
+READERS["pods"] = ValueReader(
+    "1",
+    _read_pods,
+    lambda _: {"anyOf": [value_schema(_SHARE), value_schema(_PODS)]},
+    lambda value: str(value) if isinstance(value, int) else f"{100.0 * value:g}%",
+)

@@ -15,10 +15,10 @@ from sim.model.claims import Claim
 from sim.model.forms import Form, MistakeError, show, suggestion
 from sim.model.forms.fields import DurationOrZero, Identifier, custom_parser_metadata, declare_optional, require
 from sim.model.forms.hooked import plugin_choice_schema, read_plugin_choice
-from sim.model.forms.parameters import READERS, ValueReader, read_value, value_schema
+from sim.model.forms.parameters import READERS, ValueReader
 from sim.model.forms.schemas import schema_reference, shared_schema
+from sim.scenario import machines  # noqa: F401 (registers the reader of pod counts)
 from sim.scenario.expectations import parse_claims
-from sim.scenario.machines import MAX_NODES
 from sim.scenario.tree import SourceMark, YamlMapping
 from sim.systems.rollouts import STRATEGIES
 from sim.systems.rollouts.prometheus import MEASURES
@@ -55,29 +55,6 @@ def _read_claims(rule: Parameter, value: Any, folder: Path | None) -> tuple[Clai
 
 
 READERS["claims"] = ValueReader("errors < 1%", _read_claims, lambda _: schema_reference("Claim"))
-
-
-_SHARE = Parameter("percentage", at_least=0.0, at_most=1.0)
-_PODS = Parameter("integer", at_least=0, at_most=MAX_NODES)
-
-
-def _read_pods(rule: Parameter, value: Any, folder: Path | None) -> int | float:
-    """Read a number of pods as Kubernetes does: `1` is one pod, `25%` a quarter of them."""
-    if isinstance(value, str) and "%" in value:
-        return float(read_value(_SHARE, value))
-    try:
-        return int(read_value(_PODS, value))
-    except MistakeError:
-        text = f"got {show(value)}; must be a number of instances such as 1, or a share such as 25%"
-        raise MistakeError(text) from None
-
-
-READERS["pods"] = ValueReader(
-    "1",
-    _read_pods,
-    lambda _: {"anyOf": [value_schema(_SHARE), value_schema(_PODS)]},
-    lambda value: str(value) if isinstance(value, int) else f"{100.0 * value:g}%",
-)
 
 
 class VersionPatch(NamedTuple):

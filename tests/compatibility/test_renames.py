@@ -10,7 +10,7 @@ from jsonschema import Draft202012Validator
 from sim.core.errors import DsimError, ScenarioErrors
 from sim.scenario import load, load_text, schema
 from sim.scenario.notes import raise_notes_as_errors
-from sim.scenario.renames import RENAMES, upgraded
+from sim.scenario.renames import RENAMES, upgrade_key_names
 from sim.ui.cli import app
 from tests.scenario.files.texts import data_of
 from tests.ui.cli.command import CachingRunner
@@ -91,11 +91,11 @@ def test_upgrade_changes_only_the_names(tmp_path: Path, end: str, encoding: str)
 
 def test_upgrade_leaves_unrelated_keys_of_the_same_name() -> None:
     fenced = f"```yaml\n{OLD}```\n".replace("{api: {cpu: 1ms}}", "{api: {cpu: 1ms}, checks: {cpu: 1ms}}")
-    text, told = upgraded(fenced, "shop.yaml")
+    text, told = upgrade_key_names(fenced, "shop.yaml")
     assert text == fenced.replace('"checks"', '"invariants"').replace("other: {checks", "other: {invariants")
     assert len(told) == 2
     with pytest.raises(DsimError, match="checks is called invariants now; write it by hand"):
-        upgraded("scenario: s\nvariants: {a: {services: {checks: {cpu: 2ms}}, checks: [raft]}}", "shop.yaml")
+        upgrade_key_names("scenario: s\nvariants: {a: {services: {checks: {cpu: 2ms}}, checks: [raft]}}", "shop.yaml")
 
 
 def test_upgrade_writes_nothing_where_a_file_is_none(tmp_path: Path) -> None:

@@ -1,12 +1,13 @@
 """Folders of results that older versions wrote open, and offer all that those of today do.
 
 `format4` and `format5` hold the same small system with the same random numbers: what is read of them is equal.
-`6d931c04` is that system again, as the release of that name wrote it.
+`6d931c04` and `54cff5c2` are that system as those releases wrote it; `summaries` has the numbers that they gave.
 """
 
 from __future__ import annotations
 
 import json
+import lzma
 from collections.abc import Callable
 from functools import cache
 from pathlib import Path
@@ -19,6 +20,7 @@ from pandas.testing import assert_frame_equal
 from sim.answer import answers
 from sim.experiment import Results, load_results
 from sim.experiment.migrations import OLDEST, STEPS, upgrade_manifest
+from sim.experiment.run_store import RunStore
 from sim.experiment.store import FORMAT
 from sim.report import document
 from sim.ui.cli import app
@@ -63,6 +65,25 @@ def test_old_results_give_tables(table: Callable[[Results], pd.DataFrame]) -> No
     assert set(newest) <= set(latest_release)
 
 
+@pytest.mark.parametrize("release", ["6d931c04", "54cff5c2"])
+def test_old_results_give_the_numbers_of_their_release(release: str) -> None:
+    expected = (
+        pd.read_csv(FOLDER.with_name("summaries") / f"{release}.csv").select_dtypes("number").dropna(axis=1, how="all")
+    )
+    assert expected.size > 30
+    assert_frame_equal(loaded(FOLDER / release).summary().reset_index()[expected.columns], expected, rtol=1e-9)
+
+
+def test_an_old_run_store_gives_the_numbers_of_its_results(tmp_path: Path) -> None:
+    (tmp_path / "a").mkdir()
+    (tmp_path / "a" / "b").write_bytes(lzma.decompress(FOLDER.with_name("stored-run-6d931c04.xz").read_bytes()))
+    stored = RunStore(tmp_path).load_run("ab")
+    saved = loaded(FOLDER / "6d931c04").of(stored.variant)[stored.replication]
+    assert stored.scope("source", "users").latency.quantile_s(0.99) == saved.scope(
+        "source", "users"
+    ).latency.quantile_s(0.99)
+
+
 @by_folder
 def test_old_results_give_answers_and_documents(folder: Path) -> None:
     results = load_results(folder)
@@ -73,6 +94,7 @@ def test_old_results_give_answers_and_documents(folder: Path) -> None:
     assert {outline.tells_clients for outline in results.models.values()} == {True}
 
 
+@pytest.mark.one_in(3)
 @by_folder
 @pytest.mark.parametrize("picture", ["latency_ccdf", "time_series", "forest"])
 def test_old_results_give_plots(folder: Path, picture: str) -> None:

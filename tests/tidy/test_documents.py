@@ -78,5 +78,5 @@ def _is_defined(name: str) -> bool:
 
 
 def _is_offered(module: str, rest: list[str]) -> bool:
-    """`sim` imports its names when they are used; they stand in its `__all__`."""
-    return module == "sim" and len(rest) == 1 and f'"{rest[0]}"' in modules()[module].read_text()
+    """These modules import names when they are used; those are in their `__all__`."""
+    return module in ("sim", "sim.ui.report") and len(rest) == 1 and f'"{rest[0]}"' in modules()[module].read_text()

@@ -156,8 +156,8 @@ def test_the_number_of_included_files_is_limited(folder: Path) -> None:
 
 def test_all_files_together_have_one_limit(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Of fewer values than in earnest, which take seconds to read."""
-    for module in ("includes", "reader"):
-        monkeypatch.setattr(f"sim.scenario.{module}.MAX_VALUES", 1000)
+    for module in ("sim.scenario.includes", "sim.scenario.reader"):
+        monkeypatch.setattr(f"{module}.MAX_VALUES", 1000)
     (folder / "long.yaml").write_text("#" * (MAX_FILE_BYTES - 100) + "\nrun: {seed: 3}\n")
     (folder / "wide.yaml").write_text(f"failures: [{', '.join(['1'] * 995)}]\n")
     assert loaded(folder, "include: [parts/shop.yaml]\nrun: {seed: 2}").name == "shop"

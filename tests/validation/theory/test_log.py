@@ -31,7 +31,7 @@ class Led(Component):
     name: str = "led"
 
     def start(self, cluster: Any) -> None:
-        cluster.groups.leads(name(0), 1)
+        cluster.groups.set_leader(name(0), 1)
         cluster.publish("source:users", "etcd", [name(0)])
 
 
