@@ -49,6 +49,8 @@ class CommandLine:
     """The image that a Dockerfile builds on."""
     settings_files: dict[str, tuple[str, str]] = field(default_factory=dict)
     """The text and location of the server's own configuration files, by their usual names: `gunicorn.conf.py`."""
+    limits: dict[str, Fact] = field(default_factory=dict, kw_only=True)
+    """The limits on workers and connections in its configuration, by `sets` of the table in `products.toml`."""
 
     @property
     def image_short_name(self) -> str:
@@ -123,7 +125,7 @@ def infer_server(line: CommandLine) -> ServerRuntime:
     elif line.runs_program("uvicorn"):
         processes = processes or Fact(1, f"{line.where} uvicorn has one worker by default", Basis.GUESSED)
     elif language == "php" and processes:
-        threads = Fact(1, f"{processes.why}: a PHP-FPM child serves one request at a time")
+        threads = Fact(1, f"{processes.why}: a PHP process serves one request at a time")
     return ServerRuntime(language, processes, None if is_event_loop else threads, is_event_loop)
 
 
@@ -132,7 +134,11 @@ def configured_workers(line: CommandLine) -> tuple[Fact | None, Fact | None]:
     threads = line.integer_option("--threads", *_TOMCAT_THREADS) or line.integer_variable(
         "SERVER_TOMCAT_THREADS_MAX", "SERVER_TOMCAT_MAX_THREADS", "RAILS_MAX_THREADS", "PUMA_MAX_THREADS"
     )
-    processes = line.integer_variable("PHP_FPM_MAX_CHILDREN")
+    processes = line.integer_variable("PHP_FPM_MAX_CHILDREN") or line.limits.get("processes")
+    if "threads" in line.limits and _infer_language(line) == "php":  # Apache forks a process for each worker
+        processes = processes or line.limits["threads"]
+    else:
+        threads = threads or line.limits.get("threads")
     has_workers = re.search(r"\b(gunicorn|uwsgi|puma|unicorn|uvicorn|hypercorn|fastapi|rails)\b", line.command)
     if has_workers or line.variables.keys() & {"GUNICORN_CMD_ARGS", "RAILS_MAX_THREADS"}:
         threads = (line.integer_option("-t") if "puma" in line.command else None) or threads
@@ -182,4 +188,4 @@ def _infer_language(line: CommandLine) -> str:
         return str(by_image)
     by_script = "nodejs" if _PACKAGE_SCRIPT.search(line.command) else ""
     by_variable = next((language for name, language in _VARIABLES.items() if name in line.variables), "")
-    return str(by_command or by_image or by_script or by_variable)
+    return str(by_command or by_image or by_script or by_variable or ("php" if "processes" in line.limits else ""))

@@ -254,6 +254,8 @@ class SystemPart:
     observed: ObservedConcurrency | None = None
     per_s: float = math.nan
     """Requests per second in the scenario, or NaN if no rate is known."""
+    max_connections: Fact | None = field(default=None, kw_only=True)
+    """The configured connection limit of a database."""
 
     @property
     def cpu_limit(self) -> Fact | None:

@@ -45,7 +45,7 @@ from sim.scenario.registries import (
 )
 from sim.scenario.resources import check_clocks, check_disks, check_memory
 from sim.scenario.service_parts import EndpointParts
-from sim.scenario.services import CONNECTION_KEYS, EVERY_CALLEE, ServiceForm
+from sim.scenario.services import EVERY_CALLEE, ServiceForm
 from sim.scenario.sites import Sites
 from sim.scenario.traffic import TrafficForm
 from sim.scenario.unused import check_unused_settings
@@ -171,7 +171,12 @@ def _resolve_service(name: str, scope: CallerScope, placement: Placement, sessio
         },
         workers=scope.channels.workers(parts),
         accepting=ServerConnectionLimits(
-            *(getattr(form, key) for key in CONNECTION_KEYS), accept_cpu_s=form.accept_cpu, backlog=form.backlog
+            form.max_connections,
+            form.keep_alive,
+            form.max_connection_age,
+            form.max_requests_per_connection,
+            accept_cpu_s=form.accept_cpu,
+            backlog=form.backlog,
         ),
         standby=standby,
         request_cores=requested_cores(form.cores),

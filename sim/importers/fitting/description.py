@@ -10,6 +10,7 @@ from pathlib import Path
 from sim.core.numbers import format_quantity
 from sim.core.words import listed, truncate_names
 from sim.importers.fitting import clocks
+from sim.importers.fitting._connections import add_database_connections
 from sim.importers.fitting.agreement import entry_latency_shares_within_spans
 from sim.importers.fitting.arrivals import peak_rate_note, significant_variation
 from sim.importers.fitting.assumptions import Assumption
@@ -79,7 +80,9 @@ class SystemDescription:
     """The call graph, if it does not come from traces."""
 
     def __post_init__(self) -> None:
-        self.writer = ScenarioWriter(self.name, self.system, SettingsMerger(self.system, self.known).settings)
+        settings = SettingsMerger(self.system, self.known).settings
+        self.assumptions[:0] = add_database_connections(self.system, self.known)
+        self.writer = ScenarioWriter(self.name, self.system, settings)
 
     @property
     def describe_input(self) -> str:

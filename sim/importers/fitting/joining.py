@@ -218,6 +218,7 @@ def _merge_system_parts(old: SystemPart, new: SystemPart) -> SystemPart:
     }
     for key in ("store", "rollout", "cpu_s", "routes", "outside", "weights", "is_entry", "host", "lock_timeout"):
         found[key] = getattr(old, key) or getattr(new, key)
+    found["max_connections"] = old.max_connections or new.max_connections
     found["is_outside_mesh"] = old.is_outside_mesh or new.is_outside_mesh
     found["is_behind_gateway"] = old.is_behind_gateway or new.is_behind_gateway
     found["server"] = new.server if old.server == ServerRuntime() else old.server

@@ -17,6 +17,7 @@ from sim.importers.known import SystemFacts
 from sim.importers.loadtests.reading import NEEDED as LOAD_TESTS
 from sim.importers.loadtests.reading import detect_load_test_format, distinct_stages, read_load_test
 from sim.importers.loadtests.stage import Stage
+from sim.importers.manifests._limit_files import is_limit_file
 from sim.importers.manifests.compose import read_compose
 from sim.importers.manifests.compose_files import is_compose, referenced_files
 from sim.importers.manifests.documents import ManifestMap, decoded, file_label, parse_documents, read_manifest_text
@@ -37,6 +38,7 @@ _YAML = re.compile(r"^[ \"']*(apiVersion|kind|services|version|include|image|bui
 _JSON = re.compile(
     r'\s*\{(?:\s*"(?:apiVersion|kind|metadata|spec|items|services|networks)"\s*:|\s*"name"\s*:\s*"[^"]*",\s*"(?:services|networks)")'
 )
+_NGINX_BLOCK = re.compile(r"^[ \t]*(server|http|upstream \S+)\s*\{", re.MULTILINE)
 _TABLE = re.compile(r"\.(csv|tsv|jtl)(\.|$)", re.IGNORECASE)
 _PLAIN_COMPOSE = re.compile(r"(docker-)?compose\.ya?ml")
 
@@ -106,6 +108,8 @@ class _SourceClassifier:
         self.compose: list[tuple[Path, ManifestMap]] = []
         self.nginx: list[Path] = []
         """Configurations of nginx that were named; they belong to a service of the Compose files."""
+        self.limit_files: list[Path] = []
+        """Configurations of other programs that were named."""
         self.objects: list[ManifestMap] = []
         """The Kubernetes objects."""
         self.load_tests: list[list[Stage]] = []
@@ -170,8 +174,10 @@ class _SourceClassifier:
         if is_load_test(file):
             return self.load_tests.append(read_load_test(file))
         head = decoded(first_bytes(file, HEAD_BYTES))
-        if is_named and is_nginx_file(file, head):
+        if is_named and is_nginx_file(file, head) and (not is_limit_file(file) or _NGINX_BLOCK.search(head)):
             return self.nginx.append(file)
+        if is_limit_file(file) and not re.search(r"^(apiVersion|services):", head, re.MULTILINE):
+            return self.limit_files.append(file) if is_named else None
         if self.monitoring.read_if_recognized(file, head):
             return None
         if is_named and _TABLE.search(file.name):
@@ -226,9 +232,13 @@ class _SourceClassifier:
     def build_sources(self) -> Sources:
         if self.nginx and not self.compose:
             raise DsimError(f"{self.nginx[0]}: is an nginx configuration; also give the Compose file with its services")
+        if self.limit_files and not self.compose:
+            raise DsimError(
+                f"{self.limit_files[0]}: is a configuration file; also give the Compose file with its service"
+            )
         names = {name for _, document in self.compose for name in document.map("services")}
         check_service_count(len(names), "Compose services", "give the files of one application")
-        known = [read_compose(self.compose, self.nginx)] if self.compose else []
+        known = [read_compose(self.compose, self.nginx, self.limit_files)] if self.compose else []
         stages = distinct_stages(self.load_tests)
         known = [
             *self._kubernetes_facts(is_alone=not (known or self.traces or stages or self.monitoring.has_read)),

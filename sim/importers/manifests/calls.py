@@ -8,7 +8,9 @@ from collections.abc import Iterable, Iterator, Mapping
 from sim.core.units import UnitError, format_duration, parse_duration
 from sim.core.words import service_name_stem
 from sim.importers.known import Basis, Fact, Keys, ServiceLink, SystemPart
+from sim.importers.manifests._limits import database_transport
 from sim.importers.manifests.containers import OWN_STORE, Container
+from sim.importers.manifests.store_settings import LOCKING_STORE_IMAGES
 from sim.importers.products import name_suggests
 from sim.systems.stores.store import is_cache
 
@@ -34,6 +36,7 @@ _SETTING = re.compile(
     r"|(?P<pool>POOL(?:_?SIZE|_MAX|_MAX_SIZE)?|MAXIMUMPOOLSIZE|MAX_CONNECTIONS|MAX_CONNS|MAX_OPEN_CONN(?:ECTION)?S))"
 )
 _DATABASE = ("db", "database", "springdatasource", "datasource", "sql", "sqlalchemy", "pg")
+_SQL_OR_UNKNOWN = re.compile(f"|.*(sql|mariadb|percona|cockroach).*|{LOCKING_STORE_IMAGES}")
 MAX_BARE_SECONDS = 200
 """A timeout without a unit is taken as seconds below this number, and else as milliseconds."""
 
@@ -112,6 +115,12 @@ def infer_links(
             link.keys, link.is_doubtful = link.keys | keys, False
         elif not target and "transport" not in keys:
             part.calling |= {key: Fact(fact.value, fact.why, Basis.GUESSED) for key, fact in keys.items()}
+    pooled = [name for name in links if hosts.parts[name].is_pooler]
+    pooled += [name for name in databases if _SQL_OR_UNKNOWN.fullmatch(hosts.parts[name].product)]
+    if pooled and (transport := database_transport(container)):
+        sized = [name for name in pooled if "transport" in links[name].keys]
+        if not sized or (len(sized) == 1 and transport.basis > Basis.ASSUMED):
+            links[(sized or pooled)[0]].keys["transport"] = transport
     return list(links.values())
 
 

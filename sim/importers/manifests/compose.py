@@ -11,6 +11,7 @@ from sim.core.errors import DsimError
 from sim.core.words import listed, truncate_names
 from sim.importers.command_lines import expand_shell_variables, one_line_command
 from sim.importers.known import ServiceLink, SystemFacts, SystemPart
+from sim.importers.manifests._limit_files import add_limit_files
 from sim.importers.manifests.calls import HostResolver, infer_links, links_to_own_stores
 from sim.importers.manifests.compose_builds import BuildReader, add_settings_files, apply_build
 from sim.importers.manifests.compose_files import ComposeFiles, unread_override_notes
@@ -31,17 +32,22 @@ RUNS_ONCE = re.compile(r"(.*[-_])?(init|migrate|migrations?|seed|seeder|setup|te
 _LOOPBACK = re.compile(r"127\.|localhost|\[?::1\b")
 
 
-def read_compose(files: Sequence[tuple[Path, ManifestMap]], nginx: Sequence[Path] = ()) -> SystemFacts:
+def read_compose(
+    files: Sequence[tuple[Path, ManifestMap]], nginx: Sequence[Path] = (), limit_files: Sequence[Path] = ()
+) -> SystemFacts:
     """Read Compose files. Later files override earlier ones; `.env` is read from the first one's folder. Raises:
     DsimError.
 
     `nginx` are configuration files that the user named; they are read as if the nginx service mounted them.
+    `limit_files` are those of other programs, such as `www.conf`.
     """
-    return _ComposeReader(files, nginx).known
+    return _ComposeReader(files, nginx, limit_files).known
 
 
 class _ComposeReader:
-    def __init__(self, files: Sequence[tuple[Path, ManifestMap]], nginx: Sequence[Path]) -> None:
+    def __init__(
+        self, files: Sequence[tuple[Path, ManifestMap]], nginx: Sequence[Path], limit_files: Sequence[Path]
+    ) -> None:
         self.known, self.folder = SystemFacts(), files[0][0].parent
         self.files = ComposeFiles(self.known.notes)
         everything = self.files.services(files)
@@ -53,6 +59,10 @@ class _ComposeReader:
             name: bind_mounts(service, self.files.configs, self.files) for name, service in self.services.items()
         }
         self.containers = {name: self._read_container(name) for name in self.services}
+        sources = {
+            name: (copied_files(build) if build else {}) | self.mounts[name] for name, build in self.builds.items()
+        }
+        self.known.notes += add_limit_files(self.containers, sources, self.folder, limit_files)
         self.settings, self.once = self._settings_reader(), self._one_off_services()
         self.disabled = self._disabled_services()
         self.known.parts = {name: self._service_part(name, everything.where(name)) for name in self.services}

@@ -15,6 +15,7 @@ from sim.importers.command_lines import (
 )
 from sim.importers.command_lines import Variable as Variable
 from sim.importers.known import Basis, Fact, SystemPart
+from sim.importers.manifests._limits import ConfigFile, read_limits
 from sim.importers.manifests.store_settings import (
     describe_quorum_store,
     is_quorum_product,
@@ -33,6 +34,8 @@ class Container(CommandLine):
     """The mounted configuration files as (text, location). They may hold secrets."""
     file_targets: dict[str, str] = field(default_factory=dict)
     """The path of each of these files inside the container, by its location."""
+    limit_files: list[ConfigFile] = field(default_factory=list)
+    """Further files, in which only limits are looked for."""
 
 
 TOOLS = re.compile(f"{product_pattern('images', 'tools').pattern}|{names_of('tools')}")
@@ -69,6 +72,8 @@ def describe_container(part: SystemPart, container: Container, *, needs_others: 
     product = next(filter(_is_known_product, names), container.image_short_name)
     part.also += [value for value, _ in [container.variables.get("OTEL_SERVICE_NAME", (None, ""))] if value]
     part.program = part.program or container.image
+    mounted = [ConfigFile(container.file_targets.get(where, ""), text, where) for text, where in container.files]
+    container.limits = read_limits(container, [*mounted, *container.limit_files], part.remarks)
     if is_tool(container, part.name):
         part.role = "tool"
     elif LOADS.fullmatch(product) or LOADS.fullmatch(part.name.lower()):
@@ -90,6 +95,8 @@ def describe_container(part: SystemPart, container: Container, *, needs_others: 
         part.role = "tool"
     else:
         _describe_application(part, container)
+    if part.role == "database":
+        part.max_connections = container.limits.get("max_connections")
     if part.background and part.role in ("database", "broker") and (needs_others or container.command):
         part.role, part.store = "tool", None
 
@@ -115,7 +122,10 @@ def describe_store(part: SystemPart, product: str, settings: str, where: str) ->
 def _store_settings(container: Container) -> str:
     """Return the configuration files, options and variables of a store as one text, those with precedence first."""
     variables = (f"{name}={variable.value}" for name, variable in container.variables.items())
-    return " ".join([container.command, *variables, *(re.sub(r"#.*", "", text) for text, _ in container.files)])
+    limits = (f"{name}={fact.value}" for name, fact in container.limits.items())
+    return " ".join(
+        [*limits, container.command, *variables, *(re.sub(r"#.*", "", text) for text, _ in container.files)]
+    )
 
 
 def _has_language(container: Container) -> bool:
@@ -163,7 +173,7 @@ def _add_concurrency(part: SystemPart, container: Container) -> None:
     if server.language == "nodejs" and (server.processes is None or server.processes.value == 1):
         part.keys["concurrency"] = Fact("event_loop", f"{container.where} runs node")
     elif not server.is_event_loop and (workers := _worker_count(container)):
-        part.keys["concurrency"] = Fact({"threads": {"workers": workers.value}}, workers.why)
+        part.keys["concurrency"] = Fact({"threads": {"workers": workers.value}}, workers.why, workers.basis)
     if procs := container.integer_variable("GOMAXPROCS"):
         part.keys["scheduler"] = Fact({"go": {"gomaxprocs": procs.value}}, procs.why)
 

@@ -9,12 +9,15 @@ from sim.core.units import format_duration
 from sim.importers.known import Basis, Fact, SystemPart
 from sim.importers.products import product_pattern
 from sim.systems.registries.form import MAX_SERVERS
-from sim.systems.stores import STORES
+from sim.systems.stores import STORES, Store
 
 QUORUM_STORE = next(name for name, kind in STORES.items() if kind.is_partitioned and not kind.has_queues)
 """The kind of store that keeps partitioned, replicated rows."""
 LOCKING_STORE = next(name for name, kind in STORES.items() if kind.has_transactions)
 """The kind of store in which `lock` steps are transactions."""
+LOCKING_STORE_IMAGES = next(
+    kind.images for kind in STORES.values() if issubclass(kind, Store) and kind.has_transactions
+)
 REPLICATION_FACTOR = 3
 """The assumed number of replicas. It is set in the schema, which neither manifests nor traces show."""
 EVEN_KEYS = "keys are assumed to be evenly spread (for hot keys, write key: zipf(1000) in the traffic)"

@@ -61,14 +61,13 @@ class _Pools:
     fan_out: float = 1.0
     """The calls that one request makes at once."""
 
-    def reconnects(self, rates: np.ndarray, utilization: float, share: float) -> float:
-        """Return the share of calls that connect, given the server's CPU utilization and the last estimate."""
+    def reconnects(self, rates: np.ndarray, utilization: float) -> float:
+        """Return the share of calls that connect, given the server's CPU utilization."""
         tcp, accepting = self.tcp, self.server.accepting
         retired = 1.0 / min(tcp.max_requests_per_connection or np.inf, accepting.max_requests or np.inf)
         if not tcp.closes_spare_connections:
             return retired
-        setup_s = share * (tcp.connect_cpu_s + (accepting.accept_cpu_s or 0.0))
-        mean = float((self.held_s + self.attempts * setup_s) @ rates) * self.address_share / self.clients
+        mean = float(self.held_s @ rates) * self.address_share / self.clients
         most = MAX_CONCURRENCY
         if self.client and isinstance(self.client.concurrency, Threads):
             most = min(most, round(self.client.concurrency.workers * self.fan_out))
@@ -154,26 +153,27 @@ class _Churn:
             np.add.at(cost, places[places != NOWHERE], (work_s / rows.speed)[places != NOWHERE])
 
     def _utilization(self, pools: _Pools, use: np.ndarray, rates: np.ndarray, shares: np.ndarray) -> float:
-        """Return how much a server uses of the cores that it can get: those left by others, or its fair share."""
+        """Return the utilization of the cores that a server has for its calls.
+
+        It gets the cores that others leave, or its fair share, and connection setup takes its part of them first.
+        """
         server, stations, at = pools.server, self.stations, int(pools.server_shares.argmax())
         rows, is_own = stations.by_service[server.name], np.array([one.server is server for one in self.pools])
         work = sum(channel.core_s @ rates for channel in stations.channels if channel.service == server.name)
-        work += (server.accepting.accept_cpu_s or 0.0) * (shares * is_own) @ self.attempts @ rates
-        busy, node = work * pools.server_shares[at] / rows.speed[at], rows.node[at]
+        setup = (server.accepting.accept_cpu_s or 0.0) * (shares * is_own) @ self.attempts @ rates
+        work, setup = (part * pools.server_shares[at] / rows.speed[at] for part in (work, setup))
+        busy, node = work + setup, rows.node[at]
         cores = max(stations.capacity[node] - use[node] + busy, stations.capacity[node] / self.residents[node])
         if rows.own[at] != NOWHERE:
             cores = min(cores, stations.capacity[rows.own[at]])
-        return min(float(busy / cores), 1.0)
+        return float(work / (cores - setup)) if busy < cores else 1.0
 
     def shares(self, rates: np.ndarray) -> np.ndarray:
         """Return each pool's share of calls that connect. Connecting adds load, so this is a fixed point."""
         shares = np.zeros(len(self.pools))
         for _ in range(ITERATIONS):
             use = (self.base + self.demands(shares)) @ rates
-            pairs = zip(self.pools, shares, strict=True)
-            new = np.array(
-                [one.reconnects(rates, self._utilization(one, use, rates, shares), old) for one, old in pairs]
-            )
+            new = np.array([one.reconnects(rates, self._utilization(one, use, rates, shares)) for one in self.pools])
             if np.abs(new - shares).max() < TOLERANCE:
                 return new
             shares = np.where(new < shares, (shares + new) / 2.0, new)  # a pool that fills up stops reconnecting

@@ -1,0 +1,70 @@
+"""A fit accounts for reconnecting to a database. The figures are those of Gitea 1.25 on PostgreSQL 15 and two cores."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from sim.engine import simulate
+from sim.importers.fitting.description import FitOptions, describe_metrics
+from sim.importers.fitting.sources import read_sources
+from sim.importers.known import Fact, MeasuredLoad, SystemFacts, SystemPart
+from sim.scenario import load_text
+from sim.scenario.analysis import saturation_range
+
+PER_S, WEB_S, DB_S, CAPACITY_PER_S = 5.9, 0.0506, 0.0155, 21.1
+GITEA = "image: gitea/gitea"
+
+
+def fitted(folder: Path, web: str) -> tuple[str, bool]:
+    """Return the scenario, and whether the fit asks about the pool."""
+    compose = f"services:\n  web: {{ports: [80], depends_on: [db], {web}}}\n  db: {{image: postgres}}\n"
+    (folder / "compose.yaml").write_text(compose)
+    metrics = SystemFacts(
+        parts={"web": SystemPart("web", "log", routes={"": MeasuredLoad("log", 354, PER_S)})},
+        busy_cores={"web": Fact(PER_S * WEB_S, "cpu"), "db": Fact(PER_S * DB_S, "cpu")},
+        machine_cores=Fact(2, "cpu"),
+    )
+    description = describe_metrics([*read_sources([folder]).known, metrics], FitOptions("s"))
+    return description.write("s.yaml").text, any("keep idle" in one.question for one in description.assumptions)
+
+
+def run(text: str, per_s: float, *changes: str):
+    load = [f"traffic.users.arrivals=poisson({per_s}/s)", "traffic.users.timeout=10s", "run.duration=10min"]
+    return simulate(load_text(text, "s.yaml", [*load, *changes]).resolve("baseline"))
+
+
+@pytest.mark.parametrize("web", [GITEA, "image: shop"])
+def test_the_range_of_an_unknown_pool_covers_churn_and_reuse(tmp_path, web: str) -> None:
+    text, asks = fitted(tmp_path, web)
+    found = saturation_range(load_text(text, "s.yaml"))
+    assert asks and found.low < CAPACITY_PER_S and found.high > 2 / (WEB_S + DB_S)
+
+
+@pytest.mark.parametrize(
+    "web", ["image: openjdk", "image: wordpress", f"{GITEA}, environment: [GITEA__database__MAX_OPEN_CONNS=2]"]
+)
+def test_other_clients_get_no_unknown_and_no_cost(tmp_path, web: str) -> None:
+    text, asks = fitted(tmp_path, web)
+    assert not asks and "accept_cpu" not in text and "calls.db.transport: {" not in text
+
+
+@pytest.mark.parametrize("idle", [0, 1, 2])
+def test_the_recorded_cpu_time_is_not_counted_twice(tmp_path, idle: int) -> None:
+    text, asks = fitted(tmp_path, f"{GITEA}, environment: [GITEA__database__MAX_IDLE_CONNS={idle}]")
+    gauges = run(text, PER_S, "run.duration=1h").gauge_of
+    cores = [gauges["instance", name].busy_cores_mean for name in ("web-1", "db-1")]
+    assert not asks and cores == pytest.approx([PER_S * WEB_S, PER_S * DB_S], rel=0.08)
+
+
+def test_the_default_pool_collapses_and_a_pool_of_two_does_not(tmp_path) -> None:
+    text, _ = fitted(tmp_path, GITEA)
+    collapsed = run(text, 23.6)
+    users = collapsed.scope("source", "users")
+    assert users.unsuccessful_count > 0.2 * users.cohort.offered
+    assert collapsed.scope("call", "web.main → db.main").causes["too_many"]
+    small = run(text, 23.6, "services.web.calls.db.transport.go-database-sql.max_connections=2").scope(
+        "source", "users"
+    )
+    assert small.unsuccessful_count < 0.01 * small.cohort.offered
