@@ -148,7 +148,7 @@ def churn(account: Account) -> Iterator[Resource]:
         share = min(opened / account.attempts(edges, "started"), 1.0)
         ends = names([f"{format_configured_duration(cost_s)} of CPU at {end}" for end, cost_s in costs.items()])
         text = (
-            f"{percent(share)} of the {calls(edges)} open a new connection (connection churn), which costs {ends}; "
+            f"{percent(share)} of the {calls(edges)} open a new connection, which costs {ends}; "
             f"reuse is limited by {names(keys)}"
         )
         cores = opened * sum(costs.values()) / account.runs[0].end_s
