@@ -29,6 +29,7 @@ if TYPE_CHECKING:
     from sim.experiment.states import failure_states
     from sim.experiment.states import failure_states as states
     from sim.experiment.sweep import run_sweep as sweep
+    from sim.importers._verification.verify import verify
     from sim.importers.calibration.files import calibrate_file as calibrate
     from sim.importers.fitting.fit import fit_traces as fit
     from sim.model import network
@@ -91,6 +92,7 @@ __all__ = [
     "sweep",
     "trace",
     "upgrade",
+    "verify",
     "weigh",
     "why",
     "write_report",
@@ -134,6 +136,7 @@ _HOMES = {
     "trace": ("sim.experiment.live", "trace_requests"),
     "upgrade": ("sim.ui._functions", "upgrade"),
     "weigh": ("sim.experiment.state_runs", "weigh"),
+    "verify": ("sim.importers._verification.verify", "verify"),
     "why": ("sim.search.causes.why", "find_causes"),
     "write_report": ("sim.ui._functions", "write_report"),
 }

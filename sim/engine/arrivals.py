@@ -38,7 +38,7 @@ def choose_target(S, source_row, number, key):
     return the row of that branch of the mix."""
     source = S.source[source_row]
     if source.scripted >= 0:
-        return source.targets + int(distribution_data(S)[source.scripted + number])
+        return source.targets + int(distribution_data(S)[source.scripted + number % source.arrival.length])
     target = source.targets
     if source.target_count == 1:
         return target

@@ -92,5 +92,8 @@ class RequestLogWriter:
                 continue
             chosen = self._source_of[rows["source"]] == number
             if source.arrivals.sizes_bytes is not None:
-                sizes[chosen], no_size[chosen] = source.arrivals.sizes_bytes[rows["index"][chosen]], False
+                sizes[chosen], no_size[chosen] = (
+                    source.arrivals.sizes_bytes.take(rows["index"][chosen], mode="wrap"),
+                    False,
+                )
         return pa.array(rows["key"], mask=no_key), pa.array(sizes, mask=no_size)

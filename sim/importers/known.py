@@ -10,7 +10,7 @@ from __future__ import annotations
 import math
 from dataclasses import dataclass, field
 from enum import IntEnum
-from typing import TYPE_CHECKING, Any, Literal
+from typing import TYPE_CHECKING, Any, Literal, NamedTuple
 
 if TYPE_CHECKING:
     import numpy as np
@@ -100,6 +100,24 @@ class MeasuredLoad:
     """Request rate as a time series: Unix timestamps in seconds, and the rate in each interval between them."""
     times_s: np.ndarray | None = None
     """Arrival time of each request."""
+
+
+class RequestTimes(NamedTuple):
+    """The start, the duration and a number for the route of each successful user request."""
+
+    start_s: np.ndarray
+    duration_s: np.ndarray
+    route: np.ndarray
+
+
+@dataclass(frozen=True, eq=False)
+class CpuCounter:
+    """One measurement of a workload's mean number of busy cores. The most complete kind has the lowest `rank`."""
+
+    workload: str
+    busy: Fact
+    rank: int
+    series: tuple[np.ndarray, np.ndarray] | None = None
 
 
 @dataclass(frozen=True)
@@ -314,3 +332,10 @@ class SystemFacts:
     """Uncertain values other than service settings, by key path."""
     warnings: list[str] = field(default_factory=list)
     notes: list[str] = field(default_factory=list)
+    cpu_counters: list[CpuCounter] = field(default_factory=list)
+    """All measurements of CPU usage, from which `busy_cores` is chosen."""
+    cpu_conflicts: dict[str, list[float]] = field(default_factory=dict)
+    """The factors on a workload's CPU time per request that other evidence implies."""
+    logged_at_s: np.ndarray | None = None
+    """The Unix times of all logged requests, ascending."""
+    requests: RequestTimes | None = None

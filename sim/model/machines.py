@@ -149,6 +149,28 @@ class Clock(Settings):
 
 
 @dataclass(frozen=True, slots=True)
+class SpeedVariation(Settings):
+    """Random changes of a machine's speed around its mean."""
+
+    cv: float = setting("number", "standard deviation of the speed ÷ its mean", 0.15, above=0, at_most=1, example="0.2")
+    over_s: float = setting("duration", "the correlation time of the speed", 5.0, at_least=0.1, example="10s")
+
+
+@dataclass(frozen=True, slots=True)
+class CoreContention(Settings):
+    """CPU time that the threads of an instance lose to each other: Amdahl's law for throughput."""
+
+    each: float = setting(
+        "number", "the share of CPU time that each further core adds", 0.05, at_least=0, at_most=1, example="0.1"
+    )
+    above: float = setting("number", "the cores for which the `cpu` steps are written", 1.0, at_least=1, example="2")
+
+    def factor(self, cores: float) -> float:
+        """Return the factor on the CPU time of an instance that can use this many cores."""
+        return max((1.0 + self.each * (cores - 1.0)) / (1.0 + self.each * (self.above - 1.0)), 1.0)
+
+
+@dataclass(frozen=True, slots=True)
 class WarmUp(Settings):
     """CPU bursts run at `speed` times their full speed until `for_s` has passed and `requests` have been served."""
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
@@ -11,7 +11,7 @@ from sim.core.distributions import Distribution
 from sim.core.distributions.composed import Scaled
 from sim.core.plugins import PLUGIN_OPTION, loaded_plugins
 from sim.core.words import listed
-from sim.model import CallPolicy, Ideal
+from sim.model import CallPolicy, EventLoop, Ideal, Instance, Node, Threads
 from sim.model.cache_protection import CacheProtection
 from sim.model.forms import CallPolicyForm, MistakeError, MistakesError, StepForm
 from sim.model.forms.base import InputProblem, suggestion, unknown
@@ -40,7 +40,9 @@ class CallerScope:
         stores: Sequence[str],
         findings: Findings,
         databases: Sequence[str] = (),
+        contention: float = 1.0,
     ) -> None:
+        self._contention = contention
         self.name = name
         self._databases = databases
         self._open_transactions: list[str] = []
@@ -56,7 +58,7 @@ class CallerScope:
         result: list[Step] = []
         for form in forms:
             try:
-                result += scaled_steps(self._wrap_with_shared_cache(form.resolve(self)), self.caller)
+                result += scaled_steps(self._wrap_with_shared_cache(form.resolve(self)), self.caller, self._contention)
             except (MistakeError, MistakesError) as error:
                 self.findings.add_error(form, error)
         return tuple(result)
@@ -154,9 +156,10 @@ class CallerScope:
                 self.findings.add_error(self.caller, error, "calls", reference)
 
 
-def scaled_steps(step: Step, service: ServiceForm) -> tuple[Step, ...]:
+def scaled_steps(step: Step, service: ServiceForm, contention: float = 1.0) -> tuple[Step, ...]:
     """Return the steps that replace one step after `cpu_scale`, `io_scale` and `cpu_share` are applied: the step
-    itself, a scaled copy, or a CPU step and a wait that share one random draw."""
+    itself, a scaled copy, or a CPU step and a wait that share one random draw. `contention` multiplies CPU
+    time only."""
     if isinstance(step, Cpu):
         duration, scale, share = step.work, service.cpu_scale, 1.0
     elif isinstance(step, Io):
@@ -166,11 +169,22 @@ def scaled_steps(step: Step, service: ServiceForm) -> tuple[Step, ...]:
     if service.cpu_share is not None:
         share = service.cpu_share
     if share == 1.0:
-        return (Cpu(_scale_duration(duration, scale), step.draw),)
+        return (Cpu(_scale_duration(duration, scale * contention), step.draw),)
     if share == 0.0:
         return (Io(_scale_duration(duration, scale), step.draw),)
-    work, wait = _scale_duration(duration, scale * share), _scale_duration(duration, scale * (1.0 - share))
+    work, wait = _scale_duration(duration, scale * share * contention), _scale_duration(duration, scale * (1.0 - share))
     return Cpu(work, step.draw), IoRemainder(wait, step.draw)
+
+
+def contention_factor(service: ServiceForm, instances: Sequence[Instance], nodes: Mapping[str, Node]) -> float:
+    """Return the factor by which `core_contention` lengthens the CPU steps of a service, judged by its first
+    instance."""
+    if service.core_contention is None or not instances or isinstance(service.concurrency, EventLoop):
+        return 1.0
+    first = instances[0]
+    limits = [first.cores, nodes[first.node].cores, *([first.scheduler.at_once] if first.scheduler else [])]
+    limits += [service.concurrency.workers] if isinstance(service.concurrency, Threads) else []
+    return service.core_contention.factor(min(filter(None, limits)))
 
 
 def _scale_duration(duration: Distribution, factor: float) -> Distribution:

@@ -13,7 +13,7 @@ from sim.scenario.tree import YamlMapping, copy_tree, value_at
 from sim.scenario.unknowns import KEY, Corner, Unknown
 from sim.scenario.validation import ValidationResult, validate_variant
 
-PLAIN_KEYS = frozenset({"concurrency", "cores", "cpu_scale", "cpu_share", "io_scale", "scheduler"})
+PLAIN_KEYS = frozenset({"concurrency", "core_contention", "cores", "cpu_scale", "cpu_share", "io_scale", "scheduler"})
 """Service keys that conflict with no other key. They can be set directly, which avoids the 2 ms per key that
 `apply_override` takes."""
 Assignment = Mapping[Unknown, Corner]

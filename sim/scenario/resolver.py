@@ -14,7 +14,7 @@ from sim.model.forms import MistakeError, MistakesError, shares
 from sim.model.limits import bounded
 from sim.model.steps.step import max_loop_depth
 from sim.scenario.billing import check_prices, with_billing
-from sim.scenario.caller_scope import CallerScope
+from sim.scenario.caller_scope import CallerScope, contention_factor
 from sim.scenario.calls import CallPolicyResolver, shared_caches
 from sim.scenario.channels import channel_programs, report_deadlock
 from sim.scenario.cycles import unconditional_call_cycles
@@ -51,6 +51,7 @@ from sim.scenario.traffic import TrafficForm
 from sim.scenario.unused import check_unused_settings
 from sim.scenario.versions import RolloutResolver
 from sim.scenario.vertices import GraphSites
+from sim.systems._speed_variation import VaryingSpeed
 from sim.systems.scaling import SCALERS, Autoscaling
 
 DEFAULT_BYTES = 1000.0
@@ -80,7 +81,8 @@ def resolve(form: ScenarioForm, variant: str, findings: Findings) -> Model | Non
     stores, sessions = lock_stores(form), session_stores(form)
 
     def scope_of(name: str, service: ServiceForm) -> CallerScope:
-        return CallerScope(name, service, callees, policies, stores, findings, database_stores(form))
+        contention = contention_factor(service, placement.instances[name], placement.nodes)
+        return CallerScope(name, service, callees, policies, stores, findings, database_stores(form), contention)
 
     services = [
         _resolve_service(name, scope_of(name, service), placement, sessions) for name, service in form.services.items()
@@ -135,7 +137,14 @@ def resolve(form: ScenarioForm, variant: str, findings: Findings) -> Model | Non
         sources=sources,
         faults=faults,
         chaos=chaos,
-        components=(*added.components, *elected, *checks, *_resolve_autoscalers(form, placement), *versions.rollouts),
+        components=(
+            *added.components,
+            *elected,
+            *checks,
+            *_resolve_autoscalers(form, placement),
+            *versions.rollouts,
+            *_varying_speeds(form, services),
+        ),
         directories=tuple(added.directories),
         probes=(*added.probes, *(probe for health in checks for probe in health.probes)),
         checks=applicable_invariants(form, services),
@@ -209,6 +218,19 @@ def _resolve_autoscalers(form: ScenarioForm, placement: Placement) -> Iterator[C
     for name, service in form.services.items():
         if service.autoscale is not None and service.is_elastic:
             yield Autoscaling(f"autoscaler of {name}", name, service.autoscale)
+
+
+def _varying_speeds(form: ScenarioForm, services: Iterable[Service]) -> list[Component]:
+    """Return a component for each node whose speed varies. Where services share a node, the largest variation
+    applies."""
+    wanted = [
+        (instance.node, variation)
+        for service in services
+        if (variation := form.services[service.name].speed_variation)
+        for instance in service.all_instances
+    ]
+    by_node = dict(sorted(wanted, key=lambda pair: pair[1].cv))
+    return [VaryingSpeed(f"speed of {node}", node, variation) for node, variation in by_node.items()]
 
 
 def _check_scalers(form: ScenarioForm, services: Iterable[Service], findings: Findings) -> None:

@@ -45,10 +45,12 @@ from sim.model.limits import LIMITS, bounded
 from sim.model.machines import (
     UNPROBED,
     ContainerProbe,
+    CoreContention,
     DisruptionBudget,
     EventLoop,
     Memory,
     ReadinessProbe,
+    SpeedVariation,
     Start,
     Stop,
     Threads,
@@ -164,6 +166,12 @@ class ServiceForm(Form):
         "the share of every `cpu` and `io` step (after scaling) that needs a core; the rest is a wait",
         "60%",
         left_out="steps are as written",
+    )
+    core_contention: Annotated[CoreContention | None, *settings_field(CoreContention)] = declare_optional(
+        "how CPU time grows with the cores that an instance can use", "{each: 0.1, above: 2}"
+    )
+    speed_variation: Annotated[SpeedVariation | None, *settings_field(SpeedVariation)] = declare_optional(
+        "how the speed of its nodes changes over time", "{cv: 0.2, over: 5s}"
     )
     calls: dict[Reference, CallPolicyForm] = declare_optional(
         "its call policies, by callee", "{orders: {timeout: 500ms}}", {}

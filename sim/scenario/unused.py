@@ -77,10 +77,16 @@ def _check_connections(
 
 
 def _check_scales(form: ScenarioForm, services: Sequence[Service], findings: Findings) -> None:
-    """Warn about `cpu_scale`, `io_scale` and `cpu_share` in a service that has no step to apply them to."""
+    """Warn about `cpu_scale`, `io_scale` and similar keys in a service that has no step to apply them to."""
     for service in services:
         written = form.services[service.name]
-        for key, kind, kinds in (("cpu_scale", "cpu", Cpu), ("io_scale", "io", Io), ("cpu_share", "cpu or io", Cpu)):
+        for key, kind, kinds in (
+            ("cpu_scale", "cpu", Cpu),
+            ("io_scale", "io", Io),
+            ("cpu_share", "cpu or io", Cpu),
+            ("core_contention", "cpu", Cpu),
+            ("speed_variation", "cpu", Cpu),
+        ):
             if key in written.given:
                 wanted = kinds if written.cpu_share is None else (Cpu, Io)
                 applies = any(isinstance(step, wanted) for step in walk_steps(service.steps))

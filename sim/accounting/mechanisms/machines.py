@@ -157,6 +157,26 @@ def slowdowns(account: Account) -> Iterator[Resource]:
             yield Resource((name,), text, [linear], SOURCE_OF_LOAD * min(2.0 * (factor - 1.0), 1.0))
 
 
+@mechanism("contention between cores", keys="service.core_contention")
+def contending_cores(account: Account) -> Iterator[Resource]:
+    for name, service, _ in account.written_services():
+        if account.form.services[name].core_contention and service.instances and service.instances[0].cores > 1:
+            text = f"the threads of {name} contend with each other, so its CPU time per request grows with its cores"
+            change = Relaxation(f"no contention in {name}", {f"services.{name}.core_contention": None})
+            busy = account.during_harm("instance", account.instances(name))
+            yield Resource((name,), text, [change], SOURCE_OF_LOAD * pressure(busy))
+
+
+@mechanism("varying machine speed", keys="service.speed_variation")
+def varying_speeds(account: Account) -> Iterator[Resource]:
+    if varying := tuple(
+        name for name, _, _ in account.written_services() if account.form.services[name].speed_variation
+    ):
+        text = f"the machines of {names(varying)} have slow periods, during which requests queue"
+        steady = Relaxation("a steady speed", {f"services.{name}.speed_variation": None for name in varying})
+        yield Resource(varying, text, [steady], 0.5 * SOURCE_OF_LOAD)
+
+
 @mechanism("node contention", keys="node.cores node.count service.nodes")
 def shared_nodes(account: Account) -> Iterator[Resource]:
     for group, nodes, hosted in account.node_groups():

@@ -37,6 +37,8 @@ def _next_renewal(arrival, gap, data):
 
 @kernel(f8, ARRIVAL, f8s)
 def _next_recorded(arrival, data):
+    if arrival.a > 0.0:  # the period at which the trace repeats
+        return arrival.a * (arrival.index // arrival.length) + data[arrival.start + arrival.index % arrival.length]
     return data[arrival.start + arrival.index] if arrival.index < arrival.length else math.inf
 
 

@@ -38,8 +38,9 @@ class Trace(Arrivals):
         "endpoint": Parameter("text", "column of the endpoints' names"),
         "key": Parameter("text", "column of the requests' keys"),
         "size": Parameter("text", "column of the requests' sizes in bytes"),
+        "repeat": Parameter("duration", "the period after which the trace starts again", above=0.0),
     }
-    forms = (Signature(("file",), ("column", "unit", "from_zero", "endpoint", "key", "size")),)
+    forms = (Signature(("file",), ("column", "unit", "from_zero", "endpoint", "key", "size", "repeat")),)
     single = "file"
 
     times_s: np.ndarray = field(repr=False, compare=False)
@@ -54,6 +55,8 @@ class Trace(Arrivals):
     origin: str = field(default="times", compare=False)
     speed: float = field(default=1.0, compare=False)
     """Playback speed relative to the recording."""
+    repeat_s: float | None = field(default=None, compare=False)
+    """The period after which the trace starts again, or None if it is played once."""
     digest: str = field(init=False, repr=False)
 
     @classmethod
@@ -70,6 +73,7 @@ class Trace(Arrivals):
             keys=_read_keys(frame, path, values["key"]),
             sizes_bytes=_read_sizes(frame, path, values["size"]),
             origin=str(path),
+            repeat_s=values.get("repeat"),
         )
 
     def __post_init__(self) -> None:
@@ -83,25 +87,37 @@ class Trace(Arrivals):
                 f"trace {self.origin}: request number {at + 2} (at {times_s[at + 1]:.9g} s) is earlier than the one "
                 f"before it (at {times_s[at]:.9g} s); must be sorted by time"
             )
+        if self.repeat_s is not None and self.repeat_s < times_s[-1]:
+            raise DsimError(
+                f"trace.repeat: got {self.repeat_s:g} s; must be at least "
+                f"{times_s[-1]:.9g} s, the time of the last request"
+            )
         object.__setattr__(self, "times_s", times_s)
         digest = hashlib.blake2b(times_s.tobytes(), digest_size=16)
         for column in (self.endpoints, self.keys, self.sizes_bytes):
             digest.update(b"|" if column is None else column.tobytes())
+        if self.repeat_s:
+            digest.update(np.float64(self.repeat_s).tobytes())
         object.__setattr__(self, "digest", digest.hexdigest())
 
     def scaled(self, load: float) -> Trace:
         """Return the same trace, played `load` times as fast."""
-        return replace(self, times_s=self.times_s / load, speed=self.speed * load)
+        return replace(
+            self, times_s=self.times_s / load, speed=self.speed * load, repeat_s=self.repeat_s and self.repeat_s / load
+        )
 
     def mean_rate(self, until_s: float) -> float:
-        return float(np.searchsorted(self.times_s, until_s, side="right")) / until_s
+        passes, rest_s = divmod(until_s, self.repeat_s) if self.repeat_s else (0.0, until_s)
+        return float(passes * self.times_s.size + np.searchsorted(self.times_s, rest_s, side="right")) / until_s
 
     def active_mean_rate(self, until_s: float) -> float:
         """Return the mean rate, without the idle time that playing the trace faster leaves at the end of a run."""
+        if self.repeat_s:
+            return self.mean_rate(until_s)
         return self.mean_rate(min(until_s, max(float(self.times_s[-1]), until_s / self.speed)))
 
     def lower(self) -> CompiledArrivals:
-        return CompiledArrivals(TRACE, data=self.times_s, length=self.times_s.size)
+        return CompiledArrivals(TRACE, self.repeat_s or 0.0, data=self.times_s, length=self.times_s.size)
 
 
 def _read_sizes(frame: pd.DataFrame, path: Path, column: str | None) -> np.ndarray | None:

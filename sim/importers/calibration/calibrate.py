@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
 from pathlib import Path
 
 import numpy as np
@@ -59,12 +60,20 @@ def calibrate(
         raise DsimError(f"{name}: there is no stage of a load test to calibrate it against")
     scenario = load_text(text, name, folder=folder, tries_play=False)
     saturation_before = saturation_range(scenario)
-    evidence = LoadTestEvidence(_representative_stages(stages))
+    evidence = LoadTestEvidence(representative_stages(stages))
     evaluator = CalibrationEvaluator(scenario, evidence, progress)
     candidates = CandidateParameters(scenario, evaluator)
-    solution = _best_solution(evaluator, candidates)
+    solution = best_solution(evaluator, candidates)
     best = _widen_scales_at_range_ends(candidates, solution.point) if evidence.is_near_saturation else solution.point
-    ends = narrow_unknown_ranges(evaluator, best, _capacity_scales(evaluator, candidates, best))
+    spare = _capacity_scales(evaluator, candidates, best)
+    spare = [scale for scale in spare if evidence.is_near_saturation or not candidates.is_measured(scale)]
+    kept = [] if evidence.is_near_saturation else [parameter for parameter in best if candidates.is_measured(parameter)]
+    ends = narrow_unknown_ranges(evaluator, best, spare)
+    if (
+        kept
+        and evaluator.capacity_per_s(lowest := {**ends.pessimistic, **dict.fromkeys(kept, 0)}) > evidence.carried_per_s
+    ):
+        ends = ends._replace(pessimistic=lowest)  # a low load does not show what a request costs at a high one
     calibrated, warnings = write_calibration(scenario, best, ends, evaluator.load_per_s, evidence.is_near_saturation)
     results = tuple(
         StageResult(
@@ -82,6 +91,11 @@ def calibrate(
         )
     )
     notes = [note for stage in stages for note in stage.notes]
+    if (evidence.background_errors or 0.0) > 0.05:
+        notes.append(
+            ("Requests failed without signs of queueing, which does not count as saturation. If a limit "
+"rejected them, add a stage at a lower load.")
+        )
     if len(results) < len(stages):
         notes.append(f"Of {len(stages)} stages, {len(results)} typical ones across the loads were used.")
     return Calibration(
@@ -97,12 +111,16 @@ def calibrate(
         saturation=saturation_range(calibrated),
         saturation_before=saturation_before,
         is_near_saturation=evidence.is_near_saturation,
-        warnings=(*_calibration_warnings(evaluator, best, results), *warnings),
+        warnings=(
+            *_calibration_warnings(evaluator, best, results),
+            *_measured_cpu_conflicts(candidates, best),
+            *warnings,
+        ),
         notes=tuple(dict.fromkeys(notes)),
     )
 
 
-def _representative_stages(stages: Sequence[Stage]) -> list[Stage]:
+def representative_stages(stages: Sequence[Stage]) -> list[Stage]:
     """Return all load-test stages or, if there are too many, the stage with the median latency in each of several load
     ranges."""
     if len(stages) <= MAX_STAGES:
@@ -113,21 +131,47 @@ def _representative_stages(stages: Sequence[Stage]) -> list[Stage]:
     return [ordered[n] for n in (0, *middles, -1)]
 
 
-def _best_solution(evaluator: CalibrationEvaluator, candidates: CandidateParameters) -> CalibrationSolution:
-    """Fit more and more kinds of parameters, until the simulation reproduces the load-test stages."""
-    parameters = candidates.declared_parameters()
+def best_solution(evaluator: CalibrationEvaluator, candidates: CandidateParameters) -> CalibrationSolution:
+    """Fit more and more kinds of parameters, until the simulation reproduces the load-test stages.
+
+    Latency alone does not tell CPU time from waiting, so only a test near saturation moves a measured CPU time.
+    """
+
+    def movable(parameters: Sequence[CalibrationParameter]) -> list[CalibrationParameter]:
+        is_driven = (
+            evaluator.evidence.is_near_saturation
+            or evaluator.evidence.carried_per_s > 0.9 * evaluator.capacity_per_s({})
+        )
+        return [parameter for parameter in parameters if is_driven or not candidates.is_measured(parameter)]
+
+    declared = candidates.declared_parameters()
+    parameters = movable(declared)
+    fixed = {parameter: parameter.start for parameter in declared if parameter not in parameters}
     best = search_best_parameters(evaluator, parameters, reserve=0.45)
     for more, reserve in ((candidates.scale_parameters, 0.2), (candidates.cpu_share_parameters, 0.05)):
         figures = evaluator.simulate_stages(best.point) or ()
         pairs = zip(evaluator.evidence.observations, figures, strict=True)
-        if parameters and not any(_describe_mismatch(evaluator, entry, simulated, 0.6) for entry, simulated in pairs):
+        if declared + parameters and not any(
+            _describe_mismatch(evaluator, entry, simulated, 0.6) for entry, simulated in pairs
+        ):
             break
-        if added := more(_bottleneck_names(evaluator, best.point)):
+        if added := movable(more(_bottleneck_names(evaluator, best.point))):
             is_first, parameters = not parameters, merge_parameter_groups(parameters, added)
             solution = search_best_parameters(evaluator, parameters, reserve)
             if is_first or solution.cost < best.cost - MIN_COST_IMPROVEMENT:
                 best = solution
-    return best
+    return replace(best, point={**best.point, **fixed})
+
+
+def _measured_cpu_conflicts(candidates: CandidateParameters, best: Point) -> Iterator[str]:
+    """Warn of each measured CPU time that had to leave its declared range to explain the throughput."""
+    for parameter, position in best.items():
+        if candidates.is_measured(parameter) and parameter.is_open_ended and abs(parameter.deviations[position]) > 0.35:
+            yield (
+                f"The load test conflicts with the measured CPU time: {parameter.key} had to become "
+                f"{parameter.candidate_text(position)}. The scenario follows the test. If a pool or a lock limited it, "
+                "forecasts for other cores are wrong; CPU usage during the test would tell."
+            )
 
 
 def _bottleneck_names(evaluator: CalibrationEvaluator, point: Point) -> tuple[str, ...]:
@@ -191,6 +235,14 @@ def _calibration_warnings(
     evaluator: CalibrationEvaluator, best: Point, results: Sequence[StageResult]
 ) -> Iterator[str]:
     evidence, misses = evaluator.evidence, [result for result in results if result.miss]
+    if evidence.retrograde:
+        worst = min(evidence.retrograde, key=lambda entry: entry.served_per_s or 0.0)
+        yield (
+            f"Throughput fell from {format_quantity(evidence.carried_per_s, 'rate')} to "
+            (f"{format_quantity(worst.served_per_s or 0.0, 'rate')} with "
+f"{worst.stage.load}. The scenario is calibrated to ")
+            "the peak; a service's slowdown: models such a decline."
+        )
     for result in misses[:MAX_REPORTED_MISSES]:
         yield f"The scenario still misses the stage at {result.stage.load} ({result.stage.source}): {result.miss}."
     if len(misses) > MAX_REPORTED_MISSES:

@@ -49,6 +49,18 @@ class CandidateParameters:
                 io_s += visits * sum(step.wait.mean() for step in walk_steps(endpoint.steps) if isinstance(step, Io))
             if service.name in self.form.services and cpu_s + io_s > 0.0:
                 self.work[service.name] = SelfTime(cpu_s, io_s)
+        self.measured = {name for name in self.work if self._has_measured_cpu(scenario, name)}
+        """The services whose CPU time was measured."""
+
+    def _has_measured_cpu(self, scenario: Scenario, name: str) -> bool:
+        origins = (scenario.origins.lookup(f"services.{name}.{key}") for key in ("cpu", "steps", "endpoints"))
+        is_split_known = self.work[name].cpu_s > 0.0 and ("services", name, "cpu_share") not in self.unknowns
+        return is_split_known and any(origin and origin.basis == "measured" for origin in origins)
+
+    def is_measured(self, parameter: CalibrationParameter) -> bool:
+        """Return whether a parameter changes a CPU time that was measured."""
+        path = key_path(parameter.key)
+        return path[0] == "services" and path[-1] in ("cpu_scale", "cpu_share") and path[1] in self.measured
 
     def _value_in_file(self, key: str) -> str | None:
         section, _, rest = ".".join(key_path(key)).partition(".")
@@ -77,7 +89,9 @@ class CandidateParameters:
             path = key_path(unknown.key)
             return sum(self.work.get(path[1], ())) if path[0] == "services" and path[1:] else float("inf")
 
-        ranked = sorted(self.unknowns.values(), key=time_s, reverse=True)
+        # A test of the present cores says nothing about more cores.
+        testable = [entry for path, entry in self.unknowns.items() if path[-1] != "core_contention"]
+        ranked = sorted(testable, key=time_s, reverse=True)
         found = [
             parameters.parameter_from_unknown(entry, self._value_in_file(entry.key), self._default_value(entry))
             for entry in ranked

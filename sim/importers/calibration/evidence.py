@@ -24,6 +24,8 @@ TAIL_FACTORS = {0.9: 2.0, 0.95: 2.5, 0.99: 4.0}
 """The standard error of each tail quantile, as a multiple of the median's."""
 SATURATED_SLOWDOWN = 2.0
 """Factor over the lowest measured latency above which a closed-loop load test stage counts as saturated."""
+QUICK_S = 0.5
+"""Errors beside a tail latency below this are not taken for timeouts of queued requests."""
 MEAN = 0.0
 """Sentinel that selects the mean where a quantile is expected."""
 
@@ -91,11 +93,17 @@ class LoadTestEvidence:
         self.lowest_latency_s = min(filter(None, latencies_s), default=None)
         self.carried_per_s = max(filter(None, served), default=0.0)
         """The highest throughput of any stage."""
+        self._peak_users = next(
+            (stage.users for stage, rate in zip(stages, served, strict=True) if rate == self.carried_per_s), None
+        )
         self.observations = [
             self._observe_stage(stage, served_per_s, latency_s)
             for stage, served_per_s, latency_s in zip(stages, served, latencies_s, strict=True)
         ]
         saturated = [entry.served_per_s for entry in self.observations if entry.is_saturated and entry.served_per_s]
+        self.retrograde = [entry for entry in self.observations if self._is_past_peak(entry.stage, entry.served_per_s)]
+        """The stages in which more users got clearly less throughput than fewer did."""
+        saturated += [self.carried_per_s] if self.retrograde else []
         self.capacity_per_s = float(np.median(saturated)) if saturated else None
         """The throughput at saturation, if a stage measured it."""
         self.may_be_saturated = any(
@@ -117,14 +125,19 @@ class LoadTestEvidence:
         is_slow = is_overloaded or (not stage.is_open and slowdown >= SATURATED_SLOWDOWN)
         fails = (stage.error_share or 0.0) > (self.background_errors or 0.0) + 0.05
         is_collapsed = is_slow and (fails or not served_per_s) and (served_per_s or 0.0) <= 0.8 * self.carried_per_s
+        is_collapsed = is_collapsed or self._is_past_peak(stage, served_per_s)
         return StageObservation(stage, served_per_s, slowdown, is_overloaded, is_collapsed)
+
+    def _is_past_peak(self, stage: Stage, served_per_s: float | None) -> bool:
+        has_more_users = (stage.users or 0) > (self._peak_users or math.inf) and _users_mostly_wait(stage)
+        return has_more_users and served_per_s is not None and served_per_s < 0.85 * self.carried_per_s
 
     def latency_standard_error(self, entry: StageObservation) -> float:
         """Return the assumed measurement error of a load-test stage's median or mean latency, as the standard deviation
         of its logarithm."""
         sampling = 1.0 / math.sqrt(entry.stage.count or 1000)
         if not entry.stage.is_open or entry.stage.max_in_flight:
-            return math.hypot(2.0 * LATENCY_ERROR, sampling)
+            return math.hypot(0.7 if entry in self.retrograde else 2.0 * LATENCY_ERROR, sampling)
         utilization = (entry.stage.rate_per_s or 0.0) / self.capacity_per_s if self.capacity_per_s else 0.0
         amplification = min(max(entry.slowdown, 1.0 / max(1.0 - utilization, 0.1)), 10.0)
         return amplification * math.hypot(LATENCY_ERROR, sampling)
@@ -201,6 +214,25 @@ def _background_errors(stages: Sequence[Stage]) -> float | None:
     counted = [stage for stage in stages if stage.error_share is not None]
     if not counted:
         return None
+    lightest = min(counted, key=lambda stage: stage.error_share or 0.0)
+    if _fails_without_queueing(lightest) and not _is_throughput_flat(lightest, counted):
+        return min(lightest.error_share or 0.0, 0.99)
     shares = sorted(stage.error_share or 0.0 for stage in counted)
     is_steady = shares[1] - shares[0] < 0.03 if len(shares) > 1 else not counted[0].is_open
     return shares[0] if shares[0] < (0.25 if is_steady else 0.05) else 0.0
+
+
+def _fails_without_queueing(stage: Stage) -> bool:
+    """Return whether a stage's requests were answered too quickly for its errors to be those of an overload."""
+    slowest_s = max([*stage.quantiles_s.values(), stage.mean_s or 0.0])
+    return not stage.max_in_flight and 0.0 < slowest_s < min(QUICK_S, 0.5 * (stage.timeout_s or math.inf))
+
+
+def _is_throughput_flat(lightest: Stage, stages: Sequence[Stage]) -> bool:
+    """Return whether a clearly higher load gave no more successes, as behind a rate limit."""
+
+    def successes_per_s(stage: Stage) -> float:
+        return (stage.rate_per_s or 0.0) * (1.0 - (stage.error_share or 0.0))
+
+    higher = [stage for stage in stages if (stage.rate_per_s or 0.0) > 1.2 * (lightest.rate_per_s or math.inf)]
+    return bool(higher) and max(map(successes_per_s, higher)) < 1.1 * successes_per_s(lightest)

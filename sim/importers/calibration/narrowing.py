@@ -89,7 +89,7 @@ def _capacity_range(evaluator: CalibrationEvaluator, best: Point) -> tuple[float
     low, high = capacity * (1.0 - DRIFT), capacity * (1.0 + DRIFT)
     if evidence.capacity_per_s:
         measured = [entry.served_per_s for entry in evidence.observations if entry.is_saturated and entry.served_per_s]
-        return min(low, *measured), max(high, *measured)
+        return min([low, *measured]), max(high, evidence.carried_per_s)
     carried = min(evidence.carried_per_s or evaluator.load_per_s, capacity)
     headroom = capacity - carried
     return min(low, carried + headroom / QUEUEING_ERROR), max(high, carried + headroom * QUEUEING_ERROR)

@@ -195,7 +195,7 @@ def _take_from_handlers(part: SystemPart, cost_s: float, connects_per_s: float, 
     if cores and (share := cost_s * connects_per_s / cores) > NEGLIGIBLE_SHARE:
         part.remarks.append(f"an estimated {100 * share:.0f} % of its measured CPU time opens connections")
         for handler in part.handlers.values():
-            handler.steps = _scaled_cpu(handler.steps, round(1.0 - share, 2))
+            handler.steps = _scaled_cpu(handler.steps, round(float(1.0 - share), 2))
     return cost_s
 
 

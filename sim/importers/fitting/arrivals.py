@@ -11,7 +11,7 @@ from sim.core.numbers import format_quantity
 from sim.importers.fitting.counts import percentages
 from sim.importers.fitting.distributions import format_duration
 from sim.importers.fitting.measured import MetricsHandlerFitter
-from sim.importers.fitting.traffic import format_rough_duration, rate_text, run_duration_s
+from sim.importers.fitting.traffic import MIN_REQUESTS, RUN_REQUESTS, format_rough_duration, rate_text, run_duration_s
 from sim.importers.fitting.yaml_text import CommentedValue
 from sim.importers.known import Basis, Fact, MeasuredLoad
 from sim.importers.monitoring.loads import RateSeries, rate_or_count
@@ -75,6 +75,10 @@ class TrafficBuilder:
         most_s, notes = MAX_VISITS / self.visits_per_s, self.flows.graph.known.notes
         if self.logged_s:
             whole_s = math.floor(self.logged_s) + 1.0
+            per_s = sum(self.flows.users.values())
+            if per_s * whole_s < RUN_REQUESTS:
+                duration = format_duration(max(run_duration_s(per_s, self.visits_per_s), whole_s))
+                return CommentedValue({"duration": duration, "warmup": "0s"}, f"the log has {whole_s:.0f}s")
             if whole_s < 2.0 * most_s:
                 return CommentedValue({"duration": f"{whole_s:.0f}s", "warmup": "0s"}, "as long as the log")
             notes.append(
@@ -112,6 +116,9 @@ class TrafficBuilder:
                 self._logged_arrivals(entry, routes),
                 f"{basis.why}: as logged" + (", at --rate" if self.is_given else ""),
             )
+            if _is_short_and_steady(self._logged_arrival_times_s(entry)):
+                why = f"{basis.why}: steady; {arrivals['trace']['file']} has the logged times"
+                arrivals = f"poisson({rate_text(per_s)})"
         elif entry in self.profiles:
             arrivals, why = (
                 self._stepped_arrivals(entry),
@@ -144,7 +151,9 @@ class TrafficBuilder:
         self.peak = max(
             self.peak, float(np.bincount((times_s // 10.0).astype(int)).max()) / 10.0 / self.flows.users[entry]
         )
-        return {"trace": {"file": file, "column": "time_s", "endpoint": "endpoint", "from_zero": False}}
+        period_s = math.ceil(1e3 * max(len(times_s) / self.flows.users[entry], self.logged_s + 1e-6)) / 1e3
+        columns = {"column": "time_s", "endpoint": "endpoint"}
+        return {"trace": {"file": file, **columns, "from_zero": False, "repeat": f"{period_s:.3f}s"}}
 
     def _stepped_arrivals(self, entry: str) -> Any:
         at, rates = self.profiles[entry]
@@ -156,6 +165,18 @@ class TrafficBuilder:
                 for start_s, rate in zip(starts_s, rates, strict=True)
             ]
         }
+
+
+def _is_short_and_steady(times_s: np.ndarray) -> bool:
+    """Return whether arrivals look like a Poisson process, and are so few that repeating their chance bursts would bias
+    the tail latency. The index of dispersion is tested at three time scales."""
+    if not MIN_REQUESTS <= len(times_s) < RUN_REQUESTS:
+        return False
+    for windows in (5, max(len(times_s) // 20, 5), len(times_s) // 2):
+        counts = np.histogram(times_s, windows)[0]
+        if abs(counts.var(ddof=1) / counts.mean() - 1.0) > 3.5 * math.sqrt(2.0 / (windows - 1)):
+            return False
+    return True
 
 
 def peak_rate_note(peak: float) -> str:

@@ -28,6 +28,15 @@ class MeasuredCpu:
     """Number of cores that all replicas together use without any load."""
     by_route: Mapping[str, float] = field(default_factory=dict)
     """Each route's demand as a factor on `cpu_s`, where the mix of routes varied enough to tell."""
+    is_idle_known: bool = False
+    """Whether the load varied enough to tell background CPU usage from that of requests."""
+    conflicts: tuple[float, ...] = ()
+    """The factors on `cpu_s` that other evidence implies."""
+
+    @property
+    def is_of_one_process(self) -> bool:
+        """Whether the counter misses child processes and other workers."""
+        return self.why.rpartition(" ")[2].startswith("process_")
 
 
 def entry_for_part(values: Mapping[str, T], part: SystemPart) -> T | None:
@@ -54,17 +63,34 @@ def measured_cpu(
         return None
     series = entry_for_part(known.cpu_series, part)
     served = combine_loads(list(part.routes.values())) if part.routes else users
-    if series is None or len(series[1]) < MIN_WINDOWS or served is None or served.rate_series is None or not busy:
-        return MeasuredCpu(cpu_s, why)
+    conflicts = tuple(entry_for_part(known.cpu_conflicts, part) or ())
+    total = None if series is None or len(series[1]) < MIN_WINDOWS else _request_rates(known, served, series[0])
+    if series is None or total is None or not busy:
+        return MeasuredCpu(cpu_s, why, conflicts=conflicts)
     rates = {
         route: resample_rates(load.rate_series, series[0]) for route, load in part.routes.items() if load.rate_series
     }
-    total = resample_rates(served.rate_series, series[0])
     if len(rates) > 1 and len(rates) == len(part.routes) and (found := _demand_by_route(series[1], rates)):
         idle, factors = found
     else:
         idle, factors = _idle_cores(series[1], total), {}
-    return MeasuredCpu(cpu_s * (1.0 - idle / busy.value), why, idle, factors)
+    return MeasuredCpu(cpu_s * (1.0 - idle / busy.value), why, idle, factors, _load_varies(total, series[0]), conflicts)
+
+
+def _request_rates(known: SystemFacts, served: MeasuredLoad | None, edges_s: np.ndarray) -> np.ndarray | None:
+    """Return the request rate between each two of these times, from a counter or else from a log that covers them."""
+    if served and served.rate_series:
+        return resample_rates(served.rate_series, edges_s)
+    if known.logged_at_s is None or known.logged_at_s[0] > edges_s[1] or known.logged_at_s[-1] < edges_s[-2]:
+        return None
+    rates = np.asarray(np.diff(np.searchsorted(known.logged_at_s, edges_s)) / np.diff(edges_s))
+    return rates if _load_varies(rates, edges_s) else None
+
+
+def _load_varies(per_s: np.ndarray, edges_s: np.ndarray) -> bool:
+    """Return whether a rate at least doubled, and by more than chance."""
+    chance_per_s = math.sqrt(per_s.mean() / np.diff(edges_s).mean())
+    return bool(per_s.min() <= 0.5 * per_s.max() and np.ptp(per_s) > 6.0 * chance_per_s)
 
 
 def resample_rates(series: RateSeries, edges_s: np.ndarray) -> np.ndarray:

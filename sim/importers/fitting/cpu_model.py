@@ -9,10 +9,13 @@ from __future__ import annotations
 import math
 from collections import defaultdict
 from collections.abc import Sequence
+from dataclasses import replace
 
+from sim.core.numbers import format_quantity
+from sim.importers.fitting._machine_speed import estimate_speed_variation
 from sim.importers.fitting.contention import CpuContentionEstimate
 from sim.importers.fitting.cpu_plan import CoreCount, CpuPlan, ServiceWorkload
-from sim.importers.fitting.cpu_range import add_cpu_range
+from sim.importers.fitting.cpu_range import add_core_contention, add_cpu_range
 from sim.importers.fitting.names import to_valid_identifier, unique_name
 from sim.importers.fitting.slowdown import SlowdownEstimator
 from sim.importers.known import Basis, Fact, SharedHost, SystemFacts, UncertainRange
@@ -22,6 +25,8 @@ UNDECIDED = 0.92
 ROUND_TRIP_S = 5e-4
 """Assumed time per database call for the network and the client library."""
 MANY_CORES = 8
+MOSTLY_WAITING = 0.05
+"""CPU share of self time below which the speed and the number of cores hardly matter."""
 
 
 def plan_service_cpu(
@@ -39,10 +44,34 @@ def plan_service_cpu(
             if host is None:
                 _add_cores_setting(known, workload, plan)
     highest = max((plan.utilization for plan in plans.values()), default=0.0)
+    busiest = max(plans.values(), key=lambda plan: plan.utilization, default=CpuPlan())
+    amplification = 1.0 + queueing_factor(min(highest, 0.95), busiest.cores.count)
+    variation = estimate_speed_variation(known.requests, amplification) if known.requests else None
     for workload in workloads:
         plan = plans[workload.part.name]
-        add_cpu_range(workload, plan, is_bottleneck=plan.utilization > 0.7 * highest)
+        is_bottleneck = plan.utilization > 0.7 * highest
+        _compare_counter_with_traces(known, workload)
+        add_cpu_range(workload, plan, is_bottleneck=is_bottleneck)
+        is_notable = plan.cpu_s * workload.per_s > 0.1 * plan.utilization * plan.cores.count
+        if is_bottleneck and is_notable and plan.cpu_s > MOSTLY_WAITING * workload.self_s:
+            if variation:
+                plan.keys["speed_variation"] = variation
+            if plan.cores.basis == Basis.CONFIGURED and not workload.server.is_event_loop:
+                add_core_contention(plan, workload.part.name, plan.cores.count)
     return plans
+
+
+def _compare_counter_with_traces(known: SystemFacts, workload: ServiceWorkload) -> None:
+    """Record a conflict if requests slowed each other much more than their measured CPU time explains."""
+    measured, traced = workload.measured, workload.contention
+    if measured and traced and traced.is_observed and traced.cpu_s - 3.0 * traced.error_s > 1.3 * measured.cpu_s:
+        workload.measured = replace(measured, conflicts=(*measured.conflicts, traced.cpu_s / measured.cpu_s))
+        known.warnings.append(
+            (f"A request in {workload.part.name} takes "
+f"{format_quantity(measured.cpu_s, 'time')} of CPU ({measured.why}), ")
+            f"but traced requests slow each other as if it took {format_quantity(traced.cpu_s, 'time')}. The scenario "
+            "uses the counter, and its range covers both."
+        )
 
 
 def _cpu_demand(workload: ServiceWorkload) -> CpuPlan:
@@ -97,7 +126,8 @@ def _shared_host(known: SystemFacts, workload: ServiceWorkload) -> SharedHost | 
     if "autoscale" in part.keys or (contention and contention.is_observed and not known.machine_cores):
         return None
     host = part.host or (SharedHost("host", f"the spans name {workload.host}") if workload.host else None)
-    if host and known.machine_cores:
+    is_local = workload.measured and not workload.measured.is_of_one_process and not part.keys and not contention
+    if (host or is_local) and known.machine_cores:
         return SharedHost("host", known.machine_cores.why, known.machine_cores.value)
     return None if part.cpu_limit or contention else host
 

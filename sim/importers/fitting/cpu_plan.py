@@ -29,6 +29,8 @@ class ServiceWorkload:
     """The highest recorded request rate, as a multiple of the mean rate `per_s`."""
     measured: MeasuredCpu | None = None
     contention: CpuContentionEstimate | None = None
+    is_timed: bool = True
+    """Whether `self_s` comes from measured latencies."""
 
     @property
     def max_usable_cores(self) -> int | None:

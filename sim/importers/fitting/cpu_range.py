@@ -5,15 +5,23 @@ from __future__ import annotations
 import math
 
 from sim.importers.fitting.contention import CpuContentionEstimate
+from sim.importers.fitting.cpu_metrics import MeasuredCpu
 from sim.importers.fitting.cpu_plan import CpuPlan, ServiceWorkload
 from sim.importers.fitting.slowdown import SlowdownEstimator
-from sim.importers.known import Basis, Fact, UncertainRange
+from sim.importers.known import Basis, Fact, SystemPart, UncertainRange
 
-DRIFT = 1.10, 0.82
-"""Upper and lower factor on a request's CPU time at saturation, relative to its measurement at a low load."""
+DRIFT = 1.25, 0.75
+"""Upper and lower factor on a request's CPU time at saturation, relative to its measurement at a low load.
+docs/reference/accuracy.md derives them from the errors of blind forecasts."""
 LOADED_EVENT_LOOP = 0.9
 """An event loop needs less CPU for a request when it is busy than at a low load (docs/reference/accuracy.md)."""
-EVENT_LOOP_DRIFT = 1.05, 0.74
+EVENT_LOOP_DRIFT = 1.125, 0.675
+BACKGROUND_CORES, MOST_BACKGROUND = 0.05, 0.8
+"""The cores that an idle instance is assumed to use at most, and their largest share of the measured usage."""
+UNCOUNTED_PROCESSES = 3.0
+"""Upper factor on the CPU time of a single process's counter, for child processes that it misses."""
+CORE_CONTENTION = 0.35, 0.08
+"""The pessimistic and the assumed value of `core_contention.each`."""
 SYSTEMATIC = 0.07
 """Relative error of a demand that is estimated from traces, beyond its statistical error."""
 OUTSIDE_SPANS, OUTSIDE_CALLS = 1.3, 1.15
@@ -39,18 +47,48 @@ def add_cpu_range(workload: ServiceWorkload, plan: CpuPlan, *, is_bottleneck: bo
         scale, why = LOADED_EVENT_LOOP, "assumed: a busy event loop needs less CPU for a request than the recorded one"
         plan.keys["cpu_scale"] = Fact(format_percentage(scale), why, Basis.ASSUMED)
     if workload.measured:
-        high, low = DRIFT if scale == 1.0 else EVENT_LOOP_DRIFT
-        about = f"how the CPU time of a request in {workload.part.name} changes with the load"
-        plan.unknowns["cpu_scale"] = UncertainRange(
-            format_percentage(high), format_percentage(low), about, "one load test"
-        )
-        plan.worst_utilization = utilization * high
+        plan.worst_utilization = utilization * _add_measured_range(workload, workload.measured, plan, scale, headroom)
     elif contention and contention.is_observed:
         plan.worst_utilization = utilization * _add_estimated_range(workload, plan, contention, scale, headroom)
     elif plan.share:
         plan.worst_utilization = utilization * _add_assumed_range(workload, plan, headroom, is_bottleneck)
     elif contention and contention.evidence and not workload.is_external:
         plan.worst_utilization = _add_io_bound_range(workload, plan, contention.evidence)
+
+
+def _add_measured_range(
+    workload: ServiceWorkload, measured: MeasuredCpu, plan: CpuPlan, scale: float, headroom: float
+) -> float:
+    """Add the range of a CPU demand that a counter measured, and return its pessimistic factor. The range is named
+    after the reason that widens it most."""
+    name, (high, low) = workload.part.name, DRIFT if scale == 1.0 else EVENT_LOOP_DRIFT
+    ends = [
+        (end, f"how the CPU time of a request in {name} changes with the load", "one load test") for end in (high, low)
+    ]
+    if not measured.is_idle_known and (busy := measured.cpu_s * workload.per_s / workload.replicas):
+        about, narrow = f"how much CPU {name} uses without requests", "its CPU metric at a second load or one load test"
+        ends.append((1.0 - min(BACKGROUND_CORES / busy, MOST_BACKGROUND), about, narrow))
+    if measured.is_of_one_process:
+        unexplained = workload.self_s / measured.cpu_s if workload.is_timed else math.inf
+        about, narrow = f"the CPU time of other processes of {name}", "its container's CPU metric"
+        ends.append((min(UNCOUNTED_PROCESSES, high * unexplained, headroom), about, narrow))
+    about, narrow = (
+        f"which measurement of the CPU time of {name} is right",
+        "its CPU usage and request rate of one period",
+    )
+    ends += [(factor, about, narrow) for factor in measured.conflicts]
+    high, low = min(max(ends)[0], 1000.0), max(min(ends)[0], 0.001)
+    _, about, narrow = max(ends, key=lambda end: abs(math.log(end[0])))
+    plan.unknowns["cpu_scale"] = UncertainRange(format_percentage(high), format_percentage(low), about, narrow)
+    return high
+
+
+def add_core_contention(service: SystemPart | CpuPlan, name: str, cores: float) -> None:
+    """Assume that more cores than the recorded ones add less than their share of capacity."""
+    pessimistic, assumed, optimistic = ({"each": each, "above": max(round(cores), 1)} for each in (*CORE_CONTENTION, 0))
+    service.keys["core_contention"] = Fact(assumed, "assumed; it applies only if you add cores", Basis.ASSUMED)
+    about, narrow = f"how well {name} scales to more cores", "a measurement with more cores"
+    service.unknowns["core_contention"] = UncertainRange(pessimistic, optimistic, about, narrow)
 
 
 def _add_estimated_range(
@@ -64,7 +102,8 @@ def _add_estimated_range(
     reach = [estimate.cores / max(estimate.cpu_share, 0.05) for estimate in contention.candidates]
     all_cpu = [reach[0] / estimate.cores for estimate in contention.candidates if estimate.cores > 1]
     high = min(max([(1.0 + error) * reach[0] / min(reach), *all_cpu]), max(headroom, 1.0 + SYSTEMATIC))
-    low = scale * reach[0] / max(reach) / (1.0 + 1.3 * error)
+    low = scale * min(reach[0] / max(reach) / (1.0 + 1.3 * error), DRIFT[1])
+    high = max(high, min(scale * DRIFT[0], headroom))
     about = f"the CPU time of a request in {workload.part.name}"
     plan.unknowns["cpu_scale"] = UncertainRange(format_percentage(high), format_percentage(low), about, BY_METRIC)
     return high

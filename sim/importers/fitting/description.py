@@ -11,10 +11,12 @@ from sim.core.numbers import format_quantity
 from sim.core.words import listed, truncate_names
 from sim.importers.fitting import clocks
 from sim.importers.fitting._connections import add_database_connections
+from sim.importers.fitting._reconciliation import complete_from_load_tests, warn_of_unused_counters
 from sim.importers.fitting.agreement import entry_latency_shares_within_spans
 from sim.importers.fitting.arrivals import peak_rate_note, significant_variation
 from sim.importers.fitting.assumptions import Assumption
 from sim.importers.fitting.corrections import Correction, apply_corrections
+from sim.importers.fitting.cpu_range import add_core_contention
 from sim.importers.fitting.database_times import add_measured_databases
 from sim.importers.fitting.functions import describe_functions
 from sim.importers.fitting.gathering import build_recording
@@ -41,7 +43,7 @@ from sim.importers.fitting.transactions import add_transactions, note_unused_loc
 from sim.importers.fitting.waiting import find_limits
 from sim.importers.fitting.writer import ScenarioWriter, ServiceSummaryRow, WrittenScenario
 from sim.importers.fitting.yaml_text import count_with_noun
-from sim.importers.known import Basis, Fact, SystemFacts
+from sim.importers.known import Basis, Fact, RequestTimes, SystemFacts, SystemPart
 from sim.importers.loadtests.stage import Stage
 from sim.importers.telemetry.spans import SpanTable
 
@@ -56,6 +58,7 @@ class FitOptions:
     same: Mapping[str, str] = field(default_factory=dict)
     corrections: Sequence[Correction] = ()
     has_load_tests: bool = False
+    stages: Sequence[Stage] = ()
 
 
 @dataclass
@@ -140,8 +143,13 @@ class SystemDescription:
 
 def describe_metrics(sources: Sequence[SystemFacts], options: FitOptions) -> SystemDescription:
     """Describe a system of which no traces exist."""
+    if options.stages and not any(source.parts for source in sources):
+        sources = [SystemFacts(parts={"": SystemPart("", options.stages[0].source, is_entry=True)}), *sources]
     known = join_sources(sources, (), options.same)
+    if options.stages and (tested := _tested_service(known)):
+        complete_from_load_tests(known, tested, options.stages, options.per_s)
     add_measured_databases(known)
+    warn_of_unused_counters(known)
     entries = apply_corrections(known, options.corrections)
     is_measured = (
         options.has_load_tests
@@ -155,6 +163,9 @@ def describe_metrics(sources: Sequence[SystemFacts], options: FitOptions) -> Sys
     else:
         add_proxy_caches(sketch.described, known)
     note_unused_lock_timeouts(known)
+    for name, service in sketch.described.parts.items() if options.has_load_tests else ():
+        if (limit := known.parts[name].cpu_limit) and name not in sketch.workloads and "cpu_scale" in service.unknowns:
+            add_core_contention(service, name, limit.value)
     if sketch.flows.has_rates and sketch.flows.basis:
         per_s = sum(sketch.flows.users.values()) / sketch.flows.scale
         _add_recorded_load(sketch.described, per_s, per_s * sketch.arrivals.peak)
@@ -165,6 +176,16 @@ def describe_metrics(sources: Sequence[SystemFacts], options: FitOptions) -> Sys
     return SystemDescription(
         options.name, sketch.described, known, sketch.assumptions, sketch.arrivals.files, rows=rows, graph=sketch.graph
     )
+
+
+def _tested_service(known: SystemFacts) -> SystemPart | None:
+    """Return the service that a load test's requests reach first, behind any proxy; None unless there is exactly
+    one."""
+    services = {name: part for name, part in known.parts.items() if part.role == "service" and not part.consumer}
+    called = {link.callee for link in known.links if link.caller in services}
+    first = [name for name in services if name not in called]
+    first = [name for name in first if services[name].is_entry] or first
+    return services[first[0]] if len(first) == 1 else None
 
 
 def describe_traces(
@@ -181,6 +202,8 @@ def describe_traces(
     entries = [recording.endpoints[entry.endpoint].service for entry in traffic.entries]
     services = dict.fromkeys([*entries, *recording.service_names_and_indices()[0]])
     known = join_sources(sources, services, options.same, recording.stores)
+    visits, succeeded = recording.visits, recording.entries[~recording.visits.failed[recording.entries]]
+    known.requests = RequestTimes(visits.start_s[succeeded], visits.duration_s[succeeded], visits.endpoint[succeeded])
     counted = request_rate_from_counters(known, recording, traffic)
     rate: tuple[float | None, str] = options.per_s, "--rate"
     if counted and options.per_s is None and prefers_counter_to_traces(counted[0], traffic):

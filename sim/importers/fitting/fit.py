@@ -135,7 +135,7 @@ def fit_traces(
             `workers` and `ignore`: `{"entries": ["web"], "calls": {"web": ["stock"]}}`.
     Raises: DsimError if the input has no usable data.
     """
-    share, per_s = _parse_option("sampled", sampled, parse_share, 1.0), _parse_option("rate", rate, parse_rate, 1e7)
+    share, per_s = parse_option("sampled", sampled, parse_share, 1.0), parse_option("rate", rate, parse_rate, 1e7)
     if share is not None and per_s is not None:
         raise DsimError("--sampled and --rate: both say how many requests there were; give only one of them")
     locations = [
@@ -155,6 +155,7 @@ def fit_traces(
         same or {},
         [*sources.corrections, *parse_corrections(corrections or {})],
         bool(sources.stages),
+        sources.stages,
     )
     description, backtest = _describe_system(sources, options, progress)
     progress("writing the scenario", 0.8)
@@ -243,7 +244,7 @@ def _parse_since_option(since: str | float | None, locations: Iterable[str | Pat
     return since_s
 
 
-def _parse_option(key: str, value: str | float | None, parse: Callable[[str], float], most: float) -> float | None:
+def parse_option(key: str, value: str | float | None, parse: Callable[[str], float], most: float) -> float | None:
     try:
         number = parse(value) if isinstance(value, str) else value
     except UnitError as error:

@@ -11,6 +11,7 @@ from typing import Any
 
 from sim.core.numbers import format_quantity
 from sim.core.words import service_name_stem
+from sim.importers.fitting._reconciliation import main_unmatched_workload, reconcile_cpu_counters
 from sim.importers.fitting.names import to_valid_identifier, unique_name
 from sim.importers.known import Fact, Keys, ServerRuntime, ServiceLink, SystemFacts, SystemPart
 from sim.importers.manifests.containers import OWN_STORE
@@ -45,7 +46,8 @@ def join_sources(
         for name, part in source.parts.items():
             own = replace(part, name=names[name], also=[name, *part.also])
             own.weights = {names[target]: weight for target, weight in part.weights.items()}
-            found.warnings += _rate_conflict_warnings(found.parts[own.name], own) if own.name in found.parts else []
+            if own.name in found.parts:
+                _compare_rates(found, found.parts[own.name], own)
             found.parts[own.name] = _merge_system_parts(found.parts[own.name], own) if own.name in found.parts else own
         for link in source.links:
             pair = names[link.caller], names[link.callee]
@@ -63,6 +65,12 @@ def join_sources(
         found.cpu_series |= {
             names.get(name, same.get(name, name)): series for name, series in source.cpu_series.items()
         }
+        found.cpu_counters += [
+            replace(counter, workload=names.get(counter.workload, same.get(counter.workload, counter.workload)))
+            for counter in source.cpu_counters
+        ]
+        if source.logged_at_s is not None:
+            found.logged_at_s, found.requests = source.logged_at_s, source.requests
         found.machine_cores = found.machine_cores or source.machine_cores
         found.read += source.read
         found.warnings += source.warnings
@@ -71,7 +79,23 @@ def join_sources(
     for name in traced:
         if name in found.parts and found.parts[name].role == "split":
             _merge_versions(found, found.parts[name], traced)
+    _attribute_unnamed_cpu(found, traced)
+    reconcile_cpu_counters(found)
     return found
+
+
+def _attribute_unnamed_cpu(known: SystemFacts, traced: Collection[str]) -> None:
+    """Match a CPU counter with the only application, if the counter or the application has no name."""
+    services = [name for name, part in known.parts.items() if part.role == "service"] or list(traced)
+    if len(services) != 1:
+        return
+    if "" in known.busy_cores:
+        del known.busy_cores[""]
+        known.cpu_counters = [replace(one, workload=one.workload or services[0]) for one in known.cpu_counters]
+    part = known.parts.get(services[0])
+    if part and not traced and set(part.also) <= {"", UPSTREAM} and (workload := main_unmatched_workload(known)):
+        part.also.append(workload)
+        known.notes.append(f"{part.name} is assumed to be {workload}, the busiest workload; --same corrects this.")
 
 
 def _store_names(sources: Sequence[SystemFacts], traced: Collection[str], stores: Mapping[str, str]) -> dict[str, str]:
@@ -199,16 +223,17 @@ def _entry_points(known: SystemFacts, traced: Iterable[str]) -> list[str]:
     return [part.name for part in serving if part.is_entry] or [part.name for part in serving] or list(traced)[:1]
 
 
-def _rate_conflict_warnings(old: SystemPart, new: SystemPart) -> list[str]:
-    """Return a warning if two sources, such as a log and metrics, disagree on a service's request rate."""
+def _compare_rates(known: SystemFacts, old: SystemPart, new: SystemPart) -> None:
+    """Record a conflict if two sources, such as a log and metrics, disagree on a service's request rate."""
     rates = [sum(load.per_s or 0.0 for load in part.routes.values()) for part in (old, new)]
     if not min(rates) or max(rates) < 1.3 * min(rates):
-        return []
+        return
     one, other = (
         f"{format_quantity(rate, 'rate')} in {next(iter(part.routes.values())).why}"
         for rate, part in zip(rates, (old, new), strict=True)
     )
-    return [f"{old.name}: {one}, {other}. The scenario uses the first."]
+    known.warnings.append(f"{old.name}: {one}, {other}. The scenario uses the first.")
+    known.cpu_conflicts.setdefault(old.name, []).append(rates[1] / rates[0] if new.cpu_s else rates[0] / rates[1])
 
 
 def _merge_system_parts(old: SystemPart, new: SystemPart) -> SystemPart:

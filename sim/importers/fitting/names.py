@@ -90,7 +90,7 @@ def _is_ip_address(host: str) -> bool:
 def endpoint_name(method: str, operation: str) -> str:
     """Return the endpoint name for a route: `get_rooms` for `GET /rooms/*`."""
     operation = operation.replace(ANY_PATH, "any_path").replace("{", "").replace("}", "")
-    words = [part for part in re.split(r"[/ ]", operation) if part not in ("", ID)]
+    words = [part for part in re.split(r"[/ ?&=]", operation) if part not in ("", ID)]
     return to_valid_identifier("_".join(([method.lower()] if method else []) + (words or ["root"])), "_")
 
 

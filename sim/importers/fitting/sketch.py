@@ -11,6 +11,7 @@ from sim.core.errors import DsimError
 from sim.core.numbers import format_quantity
 from sim.core.units import format_rate
 from sim.core.words import listed, truncate_names
+from sim.importers.fitting._reconciliation import UNKNOWN_RATE
 from sim.importers.fitting.arrivals import TrafficBuilder
 from sim.importers.fitting.assumptions import Assumption, cpu_question, likely_peak_concurrency, unknown_worker_limit
 from sim.importers.fitting.cpu_metrics import measured_cpu
@@ -154,11 +155,21 @@ class MetricsScenarioBuilder:
         measured = measured_cpu(self.known, part, per_s)
         if not measured and (self_s is None or part.role in ("proxy", "split")):
             return None
+        if measured and not (flows.has_rates or self.per_s or part.cpu_s):
+            measured = replace(measured, conflicts=(UNKNOWN_RATE, 1.0 / UNKNOWN_RATE))
         peak = self.arrivals.peak * flows.rates[part.name] / per_s if per_s else 1.0
         self_s = max(self_s or (measured.cpu_s if measured else 0.0), 1e-6)
         is_store = part.role == "database"
         return ServiceWorkload(
-            part, part.server, per_s, _instance_count(part), self_s, is_store=is_store, peak=peak, measured=measured
+            part,
+            part.server,
+            per_s,
+            _instance_count(part),
+            self_s,
+            is_store=is_store,
+            peak=peak,
+            measured=measured,
+            is_timed=part.name in self.measured.self_time_s,
         )
 
     def _describe_system(self) -> None:
@@ -180,7 +191,8 @@ class MetricsScenarioBuilder:
         by_route = workload.measured.by_route if workload and workload.measured else {}
         for route, (name, load) in self.measured.endpoints[part.name].items():
             steps = self.measured.route_steps(part, route, plan, by_route.get(route))
-            basis = Basis.ASSUMED if not workload else Basis.GUESSED if part.name in self.inferred else Basis.OBSERVED
+            is_inferred = part.name in self.inferred and not (workload and workload.measured)
+            basis = Basis.ASSUMED if not workload else Basis.GUESSED if is_inferred else Basis.OBSERVED
             service.handlers[name] = handler = FittedHandler(steps, basis, route[:60], route=route)
             if load and self.flows.rates[part.name] and not any(link.routes for link in self.flows.into[part.name]):
                 whole = sum(rate_or_count(other) for _, other in self.measured.endpoints[part.name].values() if other)
@@ -277,7 +289,10 @@ class MetricsScenarioBuilder:
             service for service in self.parts if service not in self.measured.self_time_s and service not in self.stores
         ]:
             if not self.measured.self_time_s:
-                assumed = "1 ms of CPU was assumed for all; give traces, metrics, or a log with times."
+                taken = (
+                    "Only CPU time is known, and no waiting" if self.workloads else "1 ms of CPU was assumed for all"
+                )
+                assumed = f"{taken}; give traces, metrics, or a log with times."
                 yield Assumption(
                     0.0,
                     "What is the self time of each service?",
@@ -285,7 +300,11 @@ class MetricsScenarioBuilder:
                     "steps: [{cpu: 5ms}]",
                     ("services", untimed[0]),
                 )
-            elif working := [service for service in untimed if self.parts[service].role not in ("proxy", "split")]:
+            elif working := [
+                service
+                for service in untimed
+                if self.parts[service].role not in ("proxy", "split") and service not in self.workloads
+            ]:
                 question, assumed = (
                     f"What is the self time of {listed(truncate_names(working, 4))}?",
                     "1 ms was assumed.",

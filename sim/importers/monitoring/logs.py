@@ -12,7 +12,17 @@ from pathlib import Path
 import numpy as np
 
 from sim.importers.input_limits import LOG_SIZE, MAX_LINE_LENGTH
-from sim.importers.known import Basis, Fact, LatencySample, MeasuredLoad, ServiceLink, SystemFacts, SystemPart
+from sim.importers.known import (
+    Basis,
+    Fact,
+    LatencySample,
+    MeasuredLoad,
+    RequestTimes,
+    ServiceLink,
+    SystemFacts,
+    SystemPart,
+)
+from sim.importers.monitoring._queries import QueryShapes
 from sim.importers.monitoring.latency import QUICK_S, TICK_S, FixedRandom, downsample, latency_from_log_times
 from sim.importers.monitoring.lines import parse_log_line
 from sim.importers.monitoring.loads import OTHER, kept_routes
@@ -29,7 +39,7 @@ MIN_DURATION_S = 1.0
 """Minimum duration of a log for estimating a rate."""
 OWN_ROUTE = 0.02
 """Share of all requests at which a path is its own route, if the log has no times to compare paths by."""
-_COLUMNS = ("file", "at", "vague", "path", "status", "length", "upstream", "server", "waited", "tries")
+_COLUMNS = ("file", "at", "vague", "path", "status", "length", "upstream", "server", "waited", "tries", "query")
 _ROW = np.dtype([(name, float) for name in _COLUMNS])
 _DIGITS = re.compile(r"(?<=/)[0-9]+(?=/|$)")
 
@@ -47,6 +57,7 @@ class AccessLogs:
         self.sources: list[TextLines] = []
         self.values, self.unread = array("d"), 0
         self.paths, self.upstreams, self.servers = _Interner(), _Interner(), _Interner()
+        self.queries = QueryShapes()
 
     def add(self, file: Path, where: str) -> None:
         """Read one log file. `where` is its name in messages. Raises: DsimError."""
@@ -58,7 +69,8 @@ class AccessLogs:
                 self.unread += 1
                 continue
             method, target, *_ = *line.request.split(), "", ""
-            path = self.paths[_route_template(method, _DIGITS.sub("0", target.partition("?")[0]))]
+            target, _, query = target.partition("?")
+            path = self.paths[_route_template(method, _DIGITS.sub("0", target))]
             to, server = self.upstreams[line.proxy, line.upstream, line.inbound], self.servers[line.server]
             self.values.extend(
                 (
@@ -72,6 +84,7 @@ class AccessLogs:
                     server,
                     line.waited_s,
                     line.tries,
+                    self.queries.number(query) if query else 0,
                 )
             )
 
@@ -92,6 +105,7 @@ class AccessLogs:
             )
         has_rate = np.ptp(rows["at"]) >= MIN_DURATION_S
         rows["at"] += rows["vague"] * FixedRandom().uniform(len(rows))  # else each second begins with a burst
+        known.logged_at_s = np.sort(rows["at"]) if has_rate else None
         reading = _LogAnalysis(self, known, where, _close_pauses(rows, known) * has_rate, router)
         for name, own in reading.hosts(rows):
             reading.host(name, own)
@@ -132,7 +146,7 @@ class _LogAnalysis:
         self.paths = [str(path) for path in logs.paths]
         self.proxies, names, inbound = zip(*logs.upstreams, strict=True)
         self.names, self.is_inbound = _short_names(self.proxies, names), np.array(inbound)
-        self.no_server = logs.servers[""]
+        self.no_server, self.queries = logs.servers[""], logs.queries
 
     def hosts(self, rows: np.ndarray) -> Iterator[tuple[str, np.ndarray]]:
         """Return the lines by their writer: a proxy, or a service through its sidecar."""
@@ -158,6 +172,9 @@ class _LogAnalysis:
                 self.known.parts[callee].routes = self.known.parts[callee].routes or {"": load}
             return
         part.is_entry = True
+        good = [group[~_failure_mask(group)] for group in routes.values()]
+        start_s, length_s = (np.concatenate([group[column] for group in good]) for column in ("at", "length"))
+        self.known.requests = RequestTimes(start_s, length_s, np.repeat(np.arange(len(good)), list(map(len, good))))
         for callee, group in self._by_upstream(np.concatenate(list(routes.values()))).items():
             part.role = "proxy"
             self._add_upstream_link(part, callee, group)
@@ -219,7 +236,12 @@ class _LogAnalysis:
             self.known.notes.append(f"Probes and scrapes were left out of the logs: {probes:,.0f}.")
         for path in sorted((path for path in at if routes[path] in kept), key=lambda path: -sizes[routes[path]]):
             found.setdefault(kept[routes[path]], []).append(at[path])
-        return {route: rows[np.concatenate(indices)] for route, indices in found.items()}
+        whole = {route: np.concatenate(indices) for route, indices in found.items()}
+        return {
+            name: rows[own[mask]]
+            for route, own in whole.items()
+            for name, mask in self.queries.split(route, rows["query"][own] * (route != OTHER), logs[own])
+        }
 
     def _load(self, rows: np.ndarray, time: str) -> MeasuredLoad:
         failed, has_rate = _failure_mask(rows), self.length_s > 0.0

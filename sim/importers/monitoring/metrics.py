@@ -12,7 +12,16 @@ from typing import TypeVar
 from sim.core.numbers import format_quantity
 from sim.core.words import listed, truncate_names
 from sim.importers.input_limits import check_service_count
-from sim.importers.known import Basis, Fact, LatencySample, MeasuredLoad, ServiceLink, SystemFacts, SystemPart
+from sim.importers.known import (
+    Basis,
+    CpuCounter,
+    Fact,
+    LatencySample,
+    MeasuredLoad,
+    ServiceLink,
+    SystemFacts,
+    SystemPart,
+)
 from sim.importers.monitoring import cpu, families
 from sim.importers.monitoring.counting import SeriesIncrease
 from sim.importers.monitoring.latency import latency_from_buckets, latency_from_quantiles
@@ -304,6 +313,8 @@ def _add_cpu_usage(rows: Rows, known: SystemFacts, configured: Sequence[SystemPa
                 known.cpu_series.pop(name, None)
                 if used.rate_series and len(used.rate_series[0]) >= 3:
                     known.cpu_series[name] = used.rate_series
+                rank = families.CPU.index(family)
+                known.cpu_counters.append(CpuCounter(name, known.busy_cores[name], rank, known.cpu_series.get(name)))
             if name in known.parts and (routes := list(known.parts[name].routes.values())):
                 served = combine_loads([replace(load, latency=None) for load in routes])
                 if (used.per_s is None) == (served.per_s is None):

@@ -29,7 +29,7 @@ def request_key(S, source_row, index):
     if source.key_count == 0:
         return own
     if source.key_count < 0:
-        return np.float64(data[source.key_start + index]).view(np.uint64)
+        return np.float64(data[source.key_start + index % source.arrival.length]).view(np.uint64)
     known = S.known_key[index & KNOWN_KEY_MASK]
     if known.request == own:
         return known.key
@@ -55,7 +55,8 @@ def response_size_bytes(S, source_row, index, usual):
     """Return the size of a request's response in bytes: the recorded size, or else `usual`."""
     if source_row == NONE or S.source[source_row].sizes == NONE:
         return usual
-    return max(distribution_data(S)[S.source[source_row].sizes + index], 1.0)
+    source = S.source[source_row]
+    return max(distribution_data(S)[source.sizes + index % source.arrival.length], 1.0)
 
 
 @kernel(i8, STATE, i8, i8)

@@ -180,6 +180,7 @@ def _trace_replay_warning(model: Model) -> str:
                 return (
                     f"the trace of {source.name} is played at {words.format_rate(rate)} and ends after {end}, "
                     f"so load and "
-                    f"utilization below include idle time; --set run.duration={end} leaves that out"
+                    f"utilization below include idle time; --set run.duration={end} leaves that out, and the trace's "
+                    "repeat: fills the run"
                 )
     return ""

@@ -11,6 +11,7 @@ from sim.model import Model
 from sim.scenario.analysis import Explanation, words
 from sim.scenario.analysis.ranges import MIN_INFLUENCE, describe_unknown_dependence
 from sim.scenario.unknowns import Unknown
+from sim.systems._speed_variation import VaryingSpeed
 
 CORNER_EXECUTIONS, POINT_EXECUTIONS = 100_000, 1_000_000
 """Maximum number of handler executions in one run of a capacity search: with all uncertain parameters pessimistic or
@@ -62,7 +63,8 @@ def limit_search_effort(model: Model, explained: Explanation, executions: int) -
     per_s = max(sum(endpoint.rate_per_s for endpoint in explained.endpoints), 1e-9)
     plan = model.run
     is_steady = all(isinstance(source.arrivals, Poisson | Renewal | Closed) for source in model.sources)
-    if is_steady and not model.faults and not model.components and 0.0 < explained.factor < math.inf:
+    has_control_plane = not all(isinstance(component, VaryingSpeed) for component in model.components)
+    if is_steady and not model.faults and not has_control_plane and 0.0 < explained.factor < math.inf:
         shortest_s = max(SHORTEST_S, *(SHORTEST_LATENCIES * source.latency_s for source in explained.sources))
         duration_s = max(executions / (per_s * explained.factor * OVERSHOOT), shortest_s)
         if duration_s < plan.duration_s:

@@ -22,6 +22,7 @@ COMMANDS = {
     "advise": ("advise", "advise"),
     "break": ("break_", "break_"),
     "rank": ("rank", "rank"),
+    "verify": ("_verify", "verify"),
     "report": ("report", "report"),
     "explain": ("explain", "explain"),
     "diff": ("diff", "diff"),

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from typing import TYPE_CHECKING, Annotated
 
 import typer
@@ -9,13 +10,14 @@ import typer
 from sim.ui.cli import options
 from sim.ui.cli.causes import CauseTests
 from sim.ui.cli.errors import exit_status
-from sim.ui.cli.output import print_json, print_rich
+from sim.ui.cli.output import print_answer, print_json, print_rich
 from sim.ui.cli.simulate import exit_for_results, print_hints, print_output_paths, simulate
 
 if TYPE_CHECKING:
     from rich.console import Console
 
     from sim.experiment import Results
+    from sim.search._latency_ranges import ForecastRange
 
 
 @options.with_run_options()
@@ -45,14 +47,44 @@ def run(
         if as_json:
             from sim.ui.report import document
 
-            print_json(document(results))
+            data = document(results)
+            for name, ranges in _latency_ranges(results, reruns).items():
+                data["variants"][name]["latency_ranges_s"] = {
+                    label: {key: end if end < math.inf else None for key, end in span._asdict().items()}
+                    for label, span in ranges.items()
+                }
+            print_json(data)
         elif not given.quiet:
             from sim.ui.report import print_summary
 
             print_rich(lambda console: print_summary(results, console, full=full, pending=causes.variants))
             causes.run_and_print()
+            for name, ranges in _latency_ranges(results, reruns).items():
+                print_answer([_range_sentence(f" of {name}" if len(results.variants) > 1 else "", ranges)])
             print_rich(lambda console: _print_footer(results, console, full))
         exit_for_results(results, quiet=given.quiet)
+
+
+def _latency_ranges(results: Results, reruns: bool | None) -> dict[str, dict[str, ForecastRange]]:
+    """Return the ranges of the percentiles of each variant of a fitted scenario, unless reruns are switched off."""
+    if reruns is False or not (results.scenario and results.scenario.recorded):
+        return {}
+    from sim.search._latency_ranges import latency_ranges
+
+    found = {name: latency_ranges(results, name) for name in results.variants}
+    return {name: {f"p{100 * q:g}": span for q, span in ranges.items()} for name, ranges in found.items() if ranges}
+
+
+def _range_sentence(owner: str, ranges: dict[str, ForecastRange]) -> str:
+    from sim.core.numbers import format_quantity
+
+    spans = (
+        f"{label} {format_quantity(span.low, 'time', 2)} "
+        + (f"to {format_quantity(span.high, 'time', 2)}" if span.high < math.inf else "or more")
+        for label, span in ranges.items()
+    )
+    ending = "" if ranges["p50"].high < math.inf else "; with pessimistic values it is overloaded"
+    return f"Latency{owner} across the unknowns: {', '.join(spans)}{ending}."
 
 
 def _print_footer(results: Results, console: Console, full: bool) -> None:

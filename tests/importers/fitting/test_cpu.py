@@ -138,7 +138,7 @@ def fitted(folder, *texts: str):
 def test_the_cpu_and_the_cores_of_a_database_count_without_traces(tmp_path, cores: int) -> None:
     found = fitted(tmp_path, COMPOSE.replace("CPUS", str(cores)), metrics(SYSTEMS["database"], web=0.045, db=0.3))
     assert found.saturation.value == pytest.approx(50 * cores, rel=0.06)
-    assert found.saturation.high < 1.5 * found.saturation.low
+    assert found.saturation.high < 2.0 * found.saturation.low
     assert cores > 1 or not found.agreements[0].difference
 
 

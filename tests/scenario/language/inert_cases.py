@@ -487,6 +487,14 @@ SERVICES = {
     "ServiceForm.steps": case(PLAIN, "services.api", "{steps: [{cpu: 1ms}]}", "{steps: [{io: 2ms}]}"),
     "ServiceForm.cpu": case(PLAIN, "services.api.cpu", "exponential(4ms)", "8ms"),
     "ServiceForm.io": case(PLAIN, "services.api.io", "1ms", "exponential(1ms)"),
+    "ServiceForm.speed_variation": case(PLAIN, "services.api.speed_variation", "{cv: 0.1}", "{cv: 0.5}"),
+    "SpeedVariation.cv": case(PLAIN, "services.api.speed_variation.cv", "0.1", "0.5"),
+    "SpeedVariation.over": case(PLAIN, "services.api.speed_variation.over", "200ms", "1s"),
+    "ServiceForm.core_contention": case(
+        PLAIN, "services.api.core_contention", "{each: 0.1}", "{each: 0.3}", also="services.api.cores=4"
+    ),
+    "CoreContention.each": case(PLAIN, "services.api.core_contention.each", "0.1", "0.3", also="services.api.cores=4"),
+    "CoreContention.above": case(PLAIN, "services.api.core_contention.above", "1", "2", also="services.api.cores=4"),
     "ServiceForm.cpu_scale": case(PLAIN, "services.api.cpu_scale", "50%", "150%"),
     "ServiceForm.io_scale": case(PLAIN, "services.api.io_scale", "50%", "150%", also="services.api.io=1ms"),
     "ServiceForm.cpu_share": case(PLAIN, "services.api.cpu_share", "0%", "60%", also="services.api.cores=0.5"),
@@ -772,6 +780,7 @@ ARRIVALS: dict[str, tuple[tuple[dict[str, str], dict[str, str]], ...]] = {
             },
         ),
         ({"file": "two.csv", "column": "at", "endpoint": "where"}, {"endpoint": "whither"}),
+        ({"file": "two.csv", "column": "at", "repeat": "500ms"}, {"repeat": "800ms"}),
     ),
 }
 TABLES = {

@@ -141,6 +141,16 @@ def slowdown_under_concurrency(at: Site) -> None:
     at.serve(cpu=at.time(0.5), io="100ms", slowdown=[{"requests": 2, "times": 1}, {"requests": 10, "times": 4}])
 
 
+@plant("contention between cores", CPU)
+def contention_between_cores(at: Site) -> None:
+    at.serve(cores=8, cpu=at.time(2.0), core_contention={"each": 0.6})
+
+
+@plant("varying machine speed", CPU)
+def varying_machine_speed(at: Site) -> None:
+    at.serve(cores=1, cpu=at.time(0.6), speed_variation={"cv": 1, "over": "5s"})
+
+
 @plant("node contention")
 def node_contention(at: Site) -> None:
     node = at.add("nodes", "node", {"cores": 2})

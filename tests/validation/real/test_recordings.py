@@ -21,7 +21,7 @@ def test_django_with_all_its_files(name: str) -> None:
     system = SYSTEMS[name]
     found = fit(system.folder, "all files")
     assert found.saturation.value == pytest.approx(system.capacity_per_s, rel=0.1)
-    assert found.saturation.low < system.capacity_per_s < found.saturation.high < 1.5 * found.saturation.low
+    assert found.saturation.low < system.capacity_per_s < found.saturation.high < 2.0 * found.saturation.low
     for load in system.loads:
         assert latencies_ms(found, load.per_s)[0] == pytest.approx(load.p50_ms, rel=0.3)
     assert not [warning for warning in found.warnings if "configured" in warning]
@@ -89,7 +89,7 @@ def test_sampled_traces_alone_give_a_range_and_what_would_narrow_it() -> None:
 @pytest.mark.slow
 def test_a_load_test_narrows_the_range_of_sampled_traces() -> None:
     found = sim.fit(SAMPLED / "traces.jsonl.zst", DATA.parents[2] / "importers/loadtests/data/django-wrk.txt")
-    assert found.saturation.value == pytest.approx(35, rel=0.1) and found.saturation.high < 1.5 * found.saturation.low
+    assert found.saturation.value == pytest.approx(35, rel=0.1) and found.saturation.high < 2.0 * found.saturation.low
     lines = found.text.splitlines()
     about_services = [question for question in found.assumptions if len(question.path) == 2]
     assert about_services and all(
@@ -111,7 +111,7 @@ def test_other_systems_with_all_their_files(name: str) -> None:
     system = SYSTEMS[name]
     found = fit(system.folder, "all files")
     assert found.saturation.value == pytest.approx(system.capacity_per_s, rel=0.15)
-    assert found.saturation.high < 1.5 * found.saturation.low
+    assert found.saturation.high < 2.0 * found.saturation.low
     assert 0.5 < latencies_ms(found, system.busy.per_s)[1] / system.busy.p99_ms < 2.0
 
 

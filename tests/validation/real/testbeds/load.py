@@ -27,7 +27,8 @@ class Result(NamedTuple):
 class Generator:
     """Sends the requests of one phase."""
 
-    def __init__(self, port: int, routes: Mapping[str, float], seed: int) -> None:
+    def __init__(self, port: int, routes: Mapping[str, float], seed: int, timeout_s: float = TIMEOUT_S) -> None:
+        self.timeout_s = timeout_s
         self.port, self.routes, self.rng = port, routes, np.random.default_rng(seed)
         self.results: list[Result] = []
         self.origin_s = time.monotonic()
@@ -55,7 +56,7 @@ class Generator:
     async def _request(self, due_s: float) -> None:
         path = self.rng.choice(list(self.routes), p=list(self.routes.values())).format(self.rng.integers(IDS))
         try:
-            async with asyncio.timeout(TIMEOUT_S):
+            async with asyncio.timeout(self.timeout_s):
                 reader, writer = await asyncio.open_connection(LOOPBACK, self.port)
                 with closing(writer):
                     writer.write(f"GET {path} HTTP/1.1\r\nHost: testbed\r\nConnection: close\r\n\r\n".encode())

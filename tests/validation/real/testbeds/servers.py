@@ -1,4 +1,4 @@
-"""Start servers on one core each, read their CPU time from /proc, and stop them. This needs Linux."""
+"""Start servers on given cores, read their CPU time from /proc, and stop them. This needs Linux."""
 
 from __future__ import annotations
 
@@ -36,7 +36,14 @@ class Servers:
         self.running: list[Server] = []
 
     def start(
-        self, name: str, core: int, port: int, command: Sequence[str], *, has_metrics: bool = False, **variables: str
+        self,
+        name: str,
+        core: int | str,
+        port: int,
+        command: Sequence[str],
+        *,
+        has_metrics: bool = False,
+        **variables: str,
     ) -> None:
         """Start a server and wait until it listens. Its output goes to NAME.log in the work folder."""
         guards = ["setpriv", "--pdeathsig", "TERM", "timeout", "-k", "5", str(LIFETIME_S), "taskset", "-c", str(core)]

@@ -1,0 +1,4 @@
+"""Compare a scenario's forecast with later measurements.
+
+`measurements` reads them, `forecast` simulates their loads without seeing their results, and `verify` compares both.
+"""

@@ -1,0 +1,61 @@
+"""Estimate how a machine's speed varies, from the correlation between the latencies of requests that are seconds apart.
+
+Queueing correlates requests too, but only over a few response times, and it follows the arrivals. So the effect of the
+arrivals is removed by regression, and only longer lags count.
+"""
+
+from __future__ import annotations
+
+import math
+
+import numpy as np
+
+from sim.importers.known import Basis, Fact, RequestTimes
+
+MIN_REQUESTS, MIN_WINDOWS, MAX_REQUESTS = 200, 20, 200_000
+SIGNIFICANCE = 3.0
+"""The number of standard errors by which the correlation must exceed 0."""
+CV_RANGE = 0.05, 0.4
+"""A smaller variation is ignored. A larger one is more likely an incident, and is capped."""
+CORRELATION_RANGE = 0.5, 0.9
+"""Bounds on the correlation of neighbouring windows, which short recordings estimate poorly."""
+
+
+def estimate_speed_variation(requests: RequestTimes, amplification: float = 1.0) -> Fact | None:
+    """Return the value of `speed_variation`, or None if the latencies show no significant correlation.
+
+    `amplification` is the factor by which queueing magnifies a relative change of the speed in the latency.
+    """
+    usable = np.flatnonzero(requests.duration_s > 0.0)
+    if len(usable) < MIN_REQUESTS:
+        return None
+    order = usable[np.argsort(requests.start_s[usable], kind="stable")][:MAX_REQUESTS]
+    start_s, duration_s, route = (column[order] for column in requests)
+    window_s = max(1.0, 15.0 * float(duration_s.mean()), 8.0 * float(np.median(np.diff(start_s))))
+    windows, index = np.unique((start_s - start_s[0]) // window_s, return_inverse=True)
+    if len(windows) < MIN_WINDOWS:
+        return None
+    means = np.bincount(index, _residuals(start_s, duration_s, route, window_s)) / np.bincount(index)
+    means -= means.mean()
+    variance, first, second = (float(np.mean(means[lag:] * means[: len(means) - lag])) for lag in range(3))
+    if first <= SIGNIFICANCE * variance / math.sqrt(len(means)):
+        return None
+    correlation = float(np.clip(second / first, *CORRELATION_RANGE))
+    cv = min(math.sqrt(min(first / correlation, variance)) / amplification, CV_RANGE[1])
+    if cv < CV_RANGE[0]:
+        return None
+    value = {"cv": round(cv, 2), "over": f"{round(-window_s / math.log(correlation))}s"}
+    return Fact(value, "requests that were seconds apart were slow together", Basis.GUESSED)
+
+
+def _residuals(start_s: np.ndarray, duration_s: np.ndarray, route: np.ndarray, window_s: float) -> np.ndarray:
+    """Return the logarithms of the latencies, less the effects of the route and of the arrivals nearby."""
+    logs, route = np.log(duration_s), np.unique(route, return_inverse=True)[1]
+    logs -= (np.bincount(route, logs) / np.bincount(route))[route]
+    mean_s = float(duration_s.mean())
+    nearby = [
+        np.searchsorted(start_s, start_s + mean_s) - np.searchsorted(start_s, start_s - reach_s)
+        for reach_s in (mean_s, 4.0 * mean_s, window_s, 4.0 * window_s)
+    ]
+    columns = np.column_stack([np.ones(len(logs)), *nearby])
+    return np.asarray(logs - columns @ np.linalg.lstsq(columns, logs, rcond=None)[0])

@@ -1,0 +1,53 @@
+"""`speed_variation`: the speed of a machine changes over seconds, as on a shared host.
+
+The logarithm of the speed is a first-order autoregressive process, which is held constant for half of its correlation
+time. The mean speed is the node's own, so the long-run capacity stays the same, but queues grow in the slow periods.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
+
+import numpy as np
+
+from sim.core.compiled.draws import stream_key
+from sim.model import Component, Undo
+from sim.model.machines import SpeedVariation
+
+if TYPE_CHECKING:
+    from sim.engine.cluster import Cluster
+
+STEPS_PER_CORRELATION_TIME = 2
+
+
+@dataclass(frozen=True, slots=True)
+class VaryingSpeed(Component):
+    """Changes the speed of one node throughout the run."""
+
+    name: str
+    node: str
+    variation: SpeedVariation
+
+    def start(self, cluster: Cluster) -> None:
+        tables = cluster.env.tables
+        key = stream_key(tables.model.run.seed, tables.replication, f"speed:{self.node}")
+        factors = speed_factors(self.variation.cv, np.random.default_rng(int(key)))
+
+        def change(undo: Undo) -> None:
+            undo()
+            step_s = self.variation.over_s / STEPS_PER_CORRELATION_TIME
+            cluster.env.call_later(step_s, change, cluster.slow_node(self.node, next(factors)))
+
+        cluster.env.call_later(0.0, change, lambda: None)
+
+
+def speed_factors(cv: float, random: np.random.Generator) -> Iterator[float]:
+    """Yield the factors on a node's speed in consecutive steps: lognormal, with mean 1."""
+    sigma, correlation = math.sqrt(math.log1p(cv**2)), math.exp(-1.0 / STEPS_PER_CORRELATION_TIME)
+    score = random.standard_normal()
+    while True:
+        yield math.exp(sigma * score - sigma**2 / 2.0)
+        score = correlation * score + math.sqrt(1.0 - correlation**2) * random.standard_normal()

@@ -1,0 +1,57 @@
+"""Varying speed and contention between cores: their simulation, and the estimate of the first."""
+
+from itertools import islice
+
+import numpy as np
+import pytest
+
+import sim
+from sim.engine import simulate
+from sim.importers.fitting._machine_speed import estimate_speed_variation
+from sim.importers.known import RequestTimes
+from sim.systems._speed_variation import speed_factors
+
+
+def users(service: str, arrivals: str, duration: str):
+    text = f"{{scenario: s, run: {{duration: {duration}}}, services: {{a: {service}}}, "
+    text += f"traffic: {{u: {{to: a, arrivals: {arrivals}}}}}}}"
+    return simulate(sim.load_text(text, "s").resolve("baseline"), 0).scope("source", "u")
+
+
+@pytest.mark.parametrize("cores, above, per_s", [(1, 1, 100), (4, 1, 400 / 1.3), (4, 2, 440 / 1.3), (2, 4, 200)])
+def test_contention_follows_amdahls_law(cores, above, per_s) -> None:
+    service = f"{{cores: {cores}, cpu: 10ms, core_contention: {{each: 0.1, above: {above}}}}}"
+    assert users(service, "{closed: {users: 16, think: 1ms}}", "20s").throughput_per_s == pytest.approx(per_s, rel=0.01)
+
+
+def test_an_idle_machine_has_lognormal_service_times() -> None:
+    latency = users("{cpu: 10ms, speed_variation: {cv: 0.3, over: 1s}}", "constant(2/s)", "1h").latency
+    assert latency.mean_s == pytest.approx(0.01 * (1 + 0.3**2), rel=0.03)
+    assert latency.quantile_s(0.841) / latency.quantile_s(0.5) == pytest.approx(np.exp(np.sqrt(np.log(1.09))), rel=0.04)
+
+
+def queue(seed: int, cv: float, utilization: float) -> RequestTimes:
+    """Return 10 minutes of an M/G/1 queue whose speed has a correlation time of 4 s."""
+    random = np.random.default_rng(seed)
+    start_s = np.sort(random.uniform(0, 600, 6000))
+    speeds = np.array(list(islice(speed_factors(cv, random), 300)))[(start_s // 2).astype(int)]
+    work_s = utilization / 10 * random.lognormal(-0.045, 0.3, 6000) / speeds
+    end_s = np.cumsum(work_s) + np.maximum.accumulate(start_s - (np.cumsum(work_s) - work_s))
+    return RequestTimes(start_s, end_s - start_s, np.zeros(6000))
+
+
+def test_the_variation_is_recovered() -> None:
+    found = [estimate_speed_variation(queue(seed, 0.2, 0.15), 1 / 0.85).value for seed in range(10)]
+    assert np.median([value["cv"] for value in found]) == pytest.approx(0.2, rel=0.25)
+    assert 2 <= np.median([int(value["over"][:-1]) for value in found]) <= 8
+
+
+@pytest.mark.parametrize("utilization", [0.3, 0.7])
+def test_queueing_is_not_mistaken_for_a_varying_speed(utilization) -> None:
+    assert (
+        sum(
+            estimate_speed_variation(queue(seed, 0.0, utilization), 1 / (1 - utilization)) is not None
+            for seed in range(20)
+        )
+        <= 1
+    )
