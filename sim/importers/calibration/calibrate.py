@@ -93,8 +93,8 @@ def calibrate(
     notes = [note for stage in stages for note in stage.notes]
     if (evidence.background_errors or 0.0) > 0.05:
         notes.append(
-            ("Requests failed without signs of queueing, which does not count as saturation. If a limit "
-"rejected them, add a stage at a lower load.")
+            "Requests failed without signs of queueing, which does not count as saturation. If a limit "
+            "rejected them, add a stage at a lower load."
         )
     if len(results) < len(stages):
         notes.append(f"Of {len(stages)} stages, {len(results)} typical ones across the loads were used.")
@@ -239,8 +239,8 @@ def _calibration_warnings(
         worst = min(evidence.retrograde, key=lambda entry: entry.served_per_s or 0.0)
         yield (
             f"Throughput fell from {format_quantity(evidence.carried_per_s, 'rate')} to "
-            (f"{format_quantity(worst.served_per_s or 0.0, 'rate')} with "
-f"{worst.stage.load}. The scenario is calibrated to ")
+            f"{format_quantity(worst.served_per_s or 0.0, 'rate')} with "
+            f"{worst.stage.load}. The scenario is calibrated to "
             "the peak; a service's slowdown: models such a decline."
         )
     for result in misses[:MAX_REPORTED_MISSES]:

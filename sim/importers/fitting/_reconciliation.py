@@ -148,8 +148,8 @@ def complete_from_load_tests(
     }
     if per_s is None:
         known.notes.append(
-            ("The CPU counters are assumed to cover the load test, at "
-f"{format_quantity(mean_per_s, 'rate')} on average. ")
+            "The CPU counters are assumed to cover the load test, at "
+            f"{format_quantity(mean_per_s, 'rate')} on average. "
             "If they were taken at another load, give that with --rate."
         )
         for name in known.busy_cores:

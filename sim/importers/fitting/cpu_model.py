@@ -67,8 +67,8 @@ def _compare_counter_with_traces(known: SystemFacts, workload: ServiceWorkload) 
     if measured and traced and traced.is_observed and traced.cpu_s - 3.0 * traced.error_s > 1.3 * measured.cpu_s:
         workload.measured = replace(measured, conflicts=(*measured.conflicts, traced.cpu_s / measured.cpu_s))
         known.warnings.append(
-            (f"A request in {workload.part.name} takes "
-f"{format_quantity(measured.cpu_s, 'time')} of CPU ({measured.why}), ")
+            f"A request in {workload.part.name} takes "
+            f"{format_quantity(measured.cpu_s, 'time')} of CPU ({measured.why}), "
             f"but traced requests slow each other as if it took {format_quantity(traced.cpu_s, 'time')}. The scenario "
             "uses the counter, and its range covers both."
         )
