@@ -54,6 +54,7 @@ class RunBudget:
     seconds: float = math.inf
     """The wall time from which `limit` is estimated after each batch, once `start_pacing` has been called."""
     _ends_s: float = math.inf
+    _simulating_s: float = 0.0
 
     @classmethod
     def parse(cls, given: int | str, default: int, workers: Workers, progress: Callable[[str], None]) -> RunBudget:
@@ -72,9 +73,9 @@ class RunBudget:
         self._estimate_limit()
 
     def _estimate_limit(self) -> None:
-        if math.isfinite(self._ends_s):
-            now_s = time.perf_counter()
-            affordable = _PLANNED_SHARE * max(self._ends_s - now_s, 0.0) * self.spent / (now_s - self._began_s)
+        if math.isfinite(self._ends_s) and self._simulating_s:
+            left_s = max(self._ends_s - time.perf_counter(), 0.0)
+            affordable = _PLANNED_SHARE * left_s * self.spent / self._simulating_s
             self.limit = min(self.spent + int(affordable), MAX_BUDGET)
 
     def __post_init__(self) -> None:
@@ -139,7 +140,9 @@ class RunBudget:
             self.watch(reached)
             self._report(self.spent)
 
+        started_s = time.perf_counter()
         run_experiments([[model] for model in models], finish, self.workers, watch, first=first)
+        self._simulating_s += time.perf_counter() - started_s
         self._estimate_limit()
 
     def _report(self, done: int) -> None:

@@ -51,3 +51,14 @@ def test_the_project_uses_no_old_name() -> None:
     assert not hits, "\n".join(hits)
     example = "import sim.units\nfrom sim.model.steps.step import Failing, Step"
     assert list(old_names_in(example)) == ["sim.model.steps.step.Failing", "sim.units"]
+
+
+def test_importers_open_files_only_where_the_confinement_is_checked() -> None:
+    """`products` reads a file of dsim, and `credentials` one that the environment names."""
+    opens = re.compile(r"\.read_bytes\(|\.read_text\(|\.open\(\"r|[ (]open\(")
+    importers = [path for module, path in modules().items() if module.startswith("sim.importers")]
+    assert {path.stem for path in importers if opens.search(path.read_text())} == {
+        "documents",
+        "products",
+        "credentials",
+    }
