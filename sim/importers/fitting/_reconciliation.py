@@ -136,6 +136,8 @@ def complete_from_load_tests(
     latency = None if is_queued else latency_from_quantiles(stage.quantiles_s, stage.mean_s)
     if any(load.per_s for load in loads):
         logged = entry.routes or next((part.routes for part in known.parts.values() if part.role == "proxy"), {})
+        if latency and len(logged) > 1:  # the test has no figures by route, so none is shown as recorded
+            latency = replace(latency, seen_s=(0.0, 0.0))
         entry.routes = {
             route: replace(load, latency=latency, why=f"{load.why} and {stage.source}")
             for route, load in logged.items()
