@@ -53,10 +53,10 @@ def test_too_small_option_values_are_refused(option: str, given: int, least: int
 def test_progress_reaches_the_end(workers: int | None) -> None:
     seen: list[Progress] = []
     run(workers=workers, progress=seen.append)
-    assert seen[-1].share == 1.0
+    assert seen[-1].completed_share == 1.0
     assert seen[-1].events == 6000
     assert seen[-1].jobs == 6
-    assert [p.share for p in seen] == sorted(p.share for p in seen)
+    assert [p.completed_share for p in seen] == sorted(p.completed_share for p in seen)
 
 
 def test_results_on_disk(tmp_path: Path) -> None:

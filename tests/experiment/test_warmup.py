@@ -166,8 +166,8 @@ def test_the_first_pass_counts_as_progress(workers: int | None) -> None:
     seen: list[Progress] = []
     sim.run(scenario(replications=2, duration=200.0), workers=workers, progress=seen.append)
     assert {p.jobs for p in seen} == {8}
-    assert seen[-1].share == 1.0 and seen[-1].done == 8
-    assert [p.share for p in seen] == sorted(p.share for p in seen)
+    assert seen[-1].completed_share == 1.0 and seen[-1].done == 8
+    assert [p.completed_share for p in seen] == sorted(p.completed_share for p in seen)
     assert [p.done for p in seen] == sorted(p.done for p in seen)
 
 
