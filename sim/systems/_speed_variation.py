@@ -9,11 +9,14 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator
 from dataclasses import dataclass
+from itertools import chain, count
 from typing import TYPE_CHECKING
 
 import numpy as np
 
 from sim.core.compiled.draws import stream_key
+from sim.core.distributions import draw_many
+from sim.core.distributions.plain import Uniform
 from sim.model import Component, Undo
 from sim.model.machines import SpeedVariation
 
@@ -21,6 +24,7 @@ if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
 
 STEPS_PER_CORRELATION_TIME = 2
+DRAWN_AT_ONCE = 256
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,7 +38,7 @@ class VaryingSpeed(Component):
     def start(self, cluster: Cluster) -> None:
         tables = cluster.env.tables
         key = stream_key(tables.model.run.seed, tables.replication, f"speed:{self.node}")
-        factors = speed_factors(self.variation.cv, np.random.default_rng(int(key)))
+        factors = speed_factors(self.variation.cv, key)
 
         def change(undo: Undo) -> None:
             undo()
@@ -44,10 +48,14 @@ class VaryingSpeed(Component):
         cluster.env.call_later(0.0, change, lambda: None)
 
 
-def speed_factors(cv: float, random: np.random.Generator) -> Iterator[float]:
+def speed_factors(cv: float, key: np.uint64) -> Iterator[float]:
     """Yield the factors on a node's speed in consecutive steps: lognormal, with mean 1."""
+    from statistics import NormalDist
+
     sigma, correlation = math.sqrt(math.log1p(cv**2)), math.exp(-1.0 / STEPS_PER_CORRELATION_TIME)
-    score = random.standard_normal()
-    while True:
+    batches = (draw_many(Uniform(1e-12, 1.0 - 1e-12), key, DRAWN_AT_ONCE, first) for first in count(step=DRAWN_AT_ONCE))
+    shocks = map(NormalDist().inv_cdf, chain.from_iterable(batches))
+    score = next(shocks)
+    for shock in shocks:
         yield math.exp(sigma * score - sigma**2 / 2.0)
-        score = correlation * score + math.sqrt(1.0 - correlation**2) * random.standard_normal()
+        score = correlation * score + math.sqrt(1.0 - correlation**2) * shock

@@ -34,7 +34,7 @@ def queue(seed: int, cv: float, utilization: float) -> RequestTimes:
     """Return 10 minutes of an M/G/1 queue whose speed has a correlation time of 4 s."""
     random = np.random.default_rng(seed)
     start_s = np.sort(random.uniform(0, 600, 6000))
-    speeds = np.array(list(islice(speed_factors(cv, random), 300)))[(start_s // 2).astype(int)]
+    speeds = np.array(list(islice(speed_factors(cv, np.uint64(seed)), 300)))[(start_s // 2).astype(int)]
     work_s = utilization / 10 * random.lognormal(-0.045, 0.3, 6000) / speeds
     end_s = np.cumsum(work_s) + np.maximum.accumulate(start_s - (np.cumsum(work_s) - work_s))
     return RequestTimes(start_s, end_s - start_s, np.zeros(6000))
