@@ -194,6 +194,23 @@ class Account:
         return sum(float(harm[run.windows.start_s >= end_s].sum()) for run, harm, end_s in parts) / self._total_harm
 
     @cached_property
+    def has_harmful_fault(self) -> bool:
+        """Whether there are faults, and the harm before the first is less than half its mean rate."""
+        before = expected = 0.0
+        for run, harm in zip(self.runs, self.harm_by_window, strict=True):
+            first_s = min((start_s for _, start_s, _ in run.faults), default=np.inf)
+            measured = run.windows.start_s >= run.warmup_s
+            early = measured & (run.windows.start_s + self.outline.run.window_s <= first_s)
+            before += float(harm[early].sum())
+            expected += float(harm.sum() * early.sum() / max(measured.sum(), 1))
+        return any(run.faults for run in self.runs) and before <= expected / 2
+
+    def rate_per_s(self, source: str) -> float:
+        """Return the mean request rate of a traffic class."""
+        requests = sum(run.scope("source", source).cohort.offered for run in self.runs)
+        return requests / sum(max(run.measured_s, 0.0) for run in self.runs)
+
+    @cached_property
     def cpu(self) -> dict[str, float]:
         """The CPU utilization of each service's busiest instance during the harm."""
         return {name: self.during_harm("instance", self.instances(name)) for name in self.services}

@@ -8,15 +8,16 @@ from collections.abc import Mapping, Sequence
 import numpy as np
 
 from sim.accounting.account import Account, Columns
-from sim.accounting.phrases import duration, percent
+from sim.accounting.phrases import counted, duration, percent
 from sim.accounting.settings import Edge
 from sim.core.units import format_size
 from sim.engine.observed.run import CALLS
 from sim.model.steps.choose import Choose
 from sim.model.steps.cpu import Cpu
+from sim.model.steps.disk import DiskOperation
 from sim.model.steps.io import Io
 from sim.model.steps.repeat import Repeat
-from sim.model.steps.step import Step
+from sim.model.steps.step import Step, walk_steps
 
 DOMINANT = 0.5
 
@@ -65,7 +66,7 @@ def backoff_s(account: Account, edges: Sequence[Edge]) -> float:
     return retries * retry.initial_s * sum(retry.jitter_range) / 2 / count if retry and count else 0.0
 
 
-def dependency_text(account: Account, name: str, callee: str) -> str:
+def dependency_text(account: Account, name: str, callee: str, callers: Sequence[str] = ()) -> str:
     """Return the name of a callee, and what the time of the calls goes to if that is not the callee's own work."""
     if callee == name:
         return f"{callee} itself, so that they starve or deadlock once all are taken"
@@ -75,9 +76,24 @@ def dependency_text(account: Account, name: str, callee: str) -> str:
     call_s, inside_s = account.call_latency_s(edges), account.service_latency_s(callee)
     if backoff_s(account, edges) > inside_s:
         return f"{callee}, largely in retry backoff"
-    if inside_s < DOMINANT * call_s and not account.runs[0].faults:
+    if inside_s < DOMINANT * call_s and not account.has_harmful_fault:
         return f"{callee}, whose calls spend {duration(call_s - inside_s)} in the network or waiting for a connection"
+    if callee not in callers and (further := _awaited_service(account, edges)) not in ("", callee):
+        return f"{callee}, which waits for {dependency_text(account, callee, further, (*callers, name))}"
     return callee
+
+
+def _awaited_service(account: Account, edges: Sequence[Edge]) -> str:
+    """Return the service that the endpoint with most of these calls in flight mostly waits for, or ""."""
+    scopes = {one.name: one for one in account.call_scopes(edges)}
+    held = {name: account.during_harm("call", [name], _in_flight) for name in scopes}
+    if not (main := _majority(held)):
+        return ""
+    below = defaultdict[str, float](float)
+    for scope in account.runs[0].scopes:
+        if scope.kind == "call" and str(scope.call.caller) == str(scopes[main].call.to):
+            below[scope.call.to.service] += account.during_harm("call", [scope.name], _in_flight)
+    return callee if (callee := _majority(below)) and below[callee] > DOMINANT * held[main] else ""
 
 
 def holder_suffix(account: Account, name: str, slots: str = "they") -> str:
@@ -138,3 +154,31 @@ def main_client_suffix(account: Account, name: str) -> str:
         counts[str(scope.call.caller).removesuffix(".main")] += scope.total.offered
     client = _majority(counts) if len(counts) > 1 else ""
     return f"; {client} sends {percent(counts[client] / sum(counts.values()))} of its requests" if client else ""
+
+
+def demand_suffix(account: Account, name: str) -> str:
+    """Return who sends most requests to a service, and how many each user request causes if those are several."""
+    own = [edge for edge in account.edges if edge.to.service == name]
+    if len({edge.to for edge in own}) > 1:  # counts say little about requests of different cost
+        return ""
+    ratio = account.call_count(own) / (account.call_count(e for e in account.edges if e.section == "traffic") or np.inf)
+    return main_client_suffix(account, name) + (
+        f"; it gets {counted(ratio, 'call')} per user request" if ratio >= 3 else ""
+    )
+
+
+def disk_holder(account: Account, users: Sequence[str]) -> tuple[str, str]:
+    """Return the service whose disk transfers are far larger than all others, and a clause about it; or "" for both."""
+    sizes = {
+        (name, endpoint.name): max(
+            (one.bytes for one in walk_steps(endpoint.steps) if isinstance(one, DiskOperation)), default=0.0
+        )
+        for name in users
+        for endpoint in account.services[name].endpoints
+        if (scope := account.runs[0].scope_of.get(("endpoint", f"{name}.{endpoint.name}"))) and scope.total.offered
+    }
+    ranked = sorted(sizes, key=lambda endpoint: -sizes[endpoint])
+    if len(ranked) < 2 or sizes[ranked[0]] <= 10 * sizes[ranked[1]]:
+        return "", ""
+    label = ".".join(ranked[0]).removesuffix(".main")
+    return ranked[0][0], f"; {label} occupies it with transfers of {format_size(sizes[ranked[0]], 3)}"

@@ -50,3 +50,10 @@ def overload_suffix(account: Account, services: Iterable[str]) -> str:
     """Return `; ` and the load on the busiest of these services, or "" if none is near saturation."""
     busiest = max(sorted(services), key=lambda name: account.saturation(name) + account.share([name]))
     return f"; {load_text(account, busiest)}" if account.saturation(busiest) >= BUSY else ""
+
+
+def hot_key_suffix(account: Account) -> str:
+    """Return `; one hot key has 40 % of the requests of users`, or "" if no key stands out."""
+    hottest = max(account.outline.sources, key=lambda source: source.hottest_key_share)
+    share = hottest.hottest_key_share
+    return f"; one hot key has {percent(share)} of the requests of {hottest.name}" if share >= 0.01 else ""

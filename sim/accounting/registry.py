@@ -9,8 +9,11 @@ from typing import NamedTuple
 
 from sim.accounting.account import Account
 from sim.accounting.resource import Resource, Role
+from sim.core.station_kinds import INSTANCE_CAPACITIES
+from sim.model import Service
 
 Reporter = Callable[[Account], Iterable[Resource]]
+Capacity = Callable[[Service], float | None]
 
 
 class Mechanism(NamedTuple):
@@ -20,6 +23,7 @@ class Mechanism(NamedTuple):
     role: Role
     keys: Sequence[str]
     report: Reporter
+    stations: Sequence[str] = ()
 
 
 class Candidate(NamedTuple):
@@ -38,16 +42,23 @@ class Candidate(NamedTuple):
 _MECHANISMS: dict[str, Mechanism] = {}
 
 
-def mechanism(name: str, role: Role = "limit", *, keys: str = "") -> Callable[[Reporter], Reporter]:
+def mechanism(
+    name: str, role: Role = "limit", *, keys: str = "", stations: Sequence[str] = (), capacity: Capacity | None = None
+) -> Callable[[Reporter], Reporter]:
     """Register a function that yields the resources of one mechanism.
 
     Args:
         name: the field's term for it, which begins the `Why` line.
         keys: the scenario keys that it accounts for, separated by spaces: `service.memory call.timeout`.
+        stations: the kinds of `STATION_KINDS` under which `Bottleneck` and `dsim explain` show its limit on throughput.
+        capacity: for a new limit on throughput, a function that returns the requests a second that one instance of a
+            service can pass, or None if the limit does not apply. `Bottleneck` and `explain` then include it.
     """
 
     def register(report: Reporter) -> Reporter:
-        _MECHANISMS[name] = Mechanism(name, role, keys.split(), report)
+        _MECHANISMS[name] = Mechanism(name, role, keys.split(), report, (*stations, name) if capacity else stations)
+        if capacity:
+            INSTANCE_CAPACITIES[name] = capacity
         return report
 
     return register

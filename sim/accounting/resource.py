@@ -8,7 +8,7 @@ from typing import Any, Literal, NamedTuple
 
 Changes = Mapping[str, Any]
 """New values by dotted scenario key, as plain data. None deletes a key."""
-Role = Literal["trigger", "limit", "work", "protection"]
+Role = Literal["trigger", "limit", "work", "protection", "condition"]
 """The part that a mechanism can play in an explanation.
 
 - `trigger`: an event that happens to the system. Removing it tests a cause, but is not a fix.
@@ -16,6 +16,7 @@ Role = Literal["trigger", "limit", "work", "protection"]
 - `work`: the declared time or errors of a service. It never counts as an amplifier, since speeding up a service only
   undoes the fault that slowed it.
 - `protection`: a slow or missing defence. It only counts as an amplifier, since a retry hides almost any cause.
+- `condition`: what fills a limit or defeats a defence, such as a convoy. It is only named beside a confirmed cause.
 """
 
 SOURCE_OF_LOAD, CONTENDED, SATURATED, HELD = 1.2, 1.0, 0.9, 0.8
@@ -56,6 +57,13 @@ class Resource:
     """The endpoint or service that occupied it, if that differs from its owner."""
     failures: Mapping[str, str] = field(default_factory=dict)
     """The phrase of the `Failed` line for each outcome that it caused: `rejected by the rate limit of {}`."""
+    remedies: Sequence[Relaxation] = ()
+    """Cheap or practical changes, which may be too unspecific or too weak to test the cause. The first that helps about
+    as much as the relaxations becomes the `Fix`."""
+    contributes: bool = False
+    """Whether to test it beside a confirmed cause even if its priority is low."""
+    needs_trigger: bool = False
+    """Whether it counts as a contributing factor only beside a confirmed trigger."""
 
 
 def pressure(utilization: float) -> float:

@@ -245,12 +245,13 @@ def brief_answer(results: Results, variant: str) -> Answer:
     hazards = list(connection_hazards(results.models[variant], results.of(variant)))
     waiting, is_deadlocked = summarize_queues(results, variant), any(map(deadlock_sentence, results.of(variant)))
     diagnosis = Diagnosis(results, variant, waiting, is_latency_growing=growing is not None)
+    failures = summarize_failures(results, variant, diagnosis.failure_phrase)
     return Answer(
         variant,
         total_traffic(results, variant),
         (),
         next(iter(ranked), None),
-        summarize_failures(results, variant, diagnosis.failure_phrase),
+        replace(failures, unrelated=diagnosis.unrelated_faults if failures.during else ()),
         no_recovery,
         None if no_recovery else growing,
         (

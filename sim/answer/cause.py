@@ -36,7 +36,7 @@ class Factor:
 
     mechanism: str
     role: str
-    """`cause`, `trigger` or `amplifier` if reruns confirmed it, and otherwise `suspect`."""
+    """`cause`, `trigger`, `amplifier` or `contributor` if reruns confirmed it, and otherwise `suspect`."""
     name: str
     services: tuple[str, ...]
     text: str
@@ -57,6 +57,8 @@ class Factor:
         """Return `Connection pool: web has a pool of 5 connections to db`."""
         if self.role == "trigger":
             return f"Trigger: {self.text}"
+        if self.role == "contributor":
+            return f"Contributing factor ({self.mechanism}): {self.text}"
         label = f"Confirmed amplifier ({self.mechanism})" if self.role == "amplifier" else self.mechanism
         return f"{label[0].upper()}{label[1:]}: {self.text}"
 

@@ -8,10 +8,11 @@ from dataclasses import dataclass, replace
 from functools import cache, cached_property, partial
 
 from sim.accounting.account import Account
+from sim.accounting.holders import declared_time_s
 from sim.accounting.registry import Candidate, rank_candidates
 from sim.accounting.resource import POSSIBLE, STRUCTURAL
 from sim.answer.cause import Factor, RootCause, find_symptom
-from sim.answer.harm import Harm, find_harm
+from sim.answer.harm import Harm, Latency, find_harm
 from sim.answer.queues import QueueSummary, summarize_queues
 from sim.answer.trends import deadlock_sentence, find_backlog_growth
 from sim.core.errors import DsimError
@@ -21,6 +22,9 @@ from sim.scenario.loader import Scenario, load_untrusted_text
 from sim.scenario.resolved import model_to_plain_data
 
 UNTESTED = "Suspected, not tested by a rerun"
+EXCESSIVE = 8.0
+"""Without a latency objective, a delay is excessive from this multiple of the declared time of a request's path. The
+slowest 1 % of exponential service times have a median of 5.3 times their mean."""
 AMBIGUOUS = ("shed", "barred", "reset", "refused", "error")
 """The outcomes that several mechanisms can cause."""
 
@@ -29,10 +33,10 @@ def needs_reruns(results: Results, variant: str, *, thorough: bool = False) -> b
     """Return whether a variant has harm whose cause is worth testing and has not been tested. A deadlock needs no
     test."""
     runs, is_growing = results.of(variant), find_backlog_growth(results, variant) is not None
-    harm = find_harm(results.models[variant], runs, summarize_queues(results, variant), is_latency_growing=is_growing)
-    if harm is None or any(map(deadlock_sentence, runs)):
+    diagnosis = Diagnosis(results, variant, summarize_queues(results, variant), is_growing)
+    if (harm := diagnosis.harm) is None or any(map(deadlock_sentence, runs)):
         return False
-    return thorough or (harm.is_notable and variant not in results.causes)
+    return thorough or (variant not in results.causes and (harm.is_notable or diagnosis.has_excessive_delay))
 
 
 def candidates_of(results: Results, scenario: Scenario, variant: str, harm: Harm) -> list[Candidate]:
@@ -86,6 +90,26 @@ class Diagnosis:
         return candidates_of(self.results, self.scenario, self.variant, self.harm or Harm())
 
     @property
+    def has_excessive_delay(self) -> bool:
+        """Whether the slowest requests take far longer than their work, and there is a suspect. Closed-loop users are
+        left out, because they saturate a system by design."""
+        is_closed = all(source.is_closed for source in self.results.models[self.variant].sources)
+        if not isinstance(self.harm, Latency) or is_closed or not self.symptom or not self.scenario:
+            return False
+        work_s = {
+            service.name: min(
+                (declared_time_s(one.steps) for one in service.endpoints if one.name != "health"), default=0.0
+            )
+            for service in self.scenario.models[self.variant].services
+        }
+        slow = [blame for run in self.results.of(self.variant) for blame in run.blame if not blame.is_bad]
+        excessive = [
+            one for one in slow if one.spent_s >= EXCESSIVE * sum(work_s.get(name, 0.0) for name in one.path[1:])
+        ]
+        is_common = sum(one.requests for one in excessive) > sum(one.requests for one in slow) / 2
+        return is_common and bool(self.suspicion(self.candidates, UNTESTED).factors)
+
+    @property
     def cause(self) -> RootCause | None:
         """Return the cause that reruns have found or, without reruns, the first suspect."""
         if tested := self.results.causes.get(self.variant):
@@ -96,7 +120,9 @@ class Diagnosis:
         """Return the symptom, and the first plausible candidate under a label that marks it as a guess."""
         assert self.symptom
         least = POSSIBLE if self.symptom.is_trouble else STRUCTURAL
-        plausible = (one for one in candidates if one.mechanism.role != "protection" and one.score > least)
+        plausible = (
+            one for one in candidates if one.mechanism.role not in ("protection", "condition") and one.score > least
+        )
         exposure = 0.5 if self.symptom.is_trouble else 0.85
         first = next((one for one in plausible if one.score >= exposure * one.resource.priority), None)
         if first is None:
@@ -105,6 +131,13 @@ class Diagnosis:
         factor = Factor.from_candidate(first, "suspect")
         text = factor.text if first.mechanism.role == "trigger" else f"{factor.mechanism}; {factor.text}"
         return replace(self.symptom, sentence=f"{self.symptom.sentence}. {label}: {text}", factors=(factor,))
+
+    @property
+    def unrelated_faults(self) -> tuple[str, ...]:
+        """The faults that are less suspect than another trigger, or far from the paths of the harmed requests."""
+        triggers = [one for one in (self.candidates if self.symptom else ()) if one.mechanism.role == "trigger"]
+        least = max((one.score for one in triggers), default=0.0) / 3
+        return tuple(one.resource.name for one in triggers if one.score < max(least, one.resource.priority / 5))
 
     def failure_phrase(self, outcome: str, service: str) -> str:
         """Return the wording of the mechanisms that report this outcome at a service, or "" if none does."""

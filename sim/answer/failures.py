@@ -83,6 +83,9 @@ class FailureSummary:
     late: int
     reasons: tuple[FailureReason, ...]
     during: Mapping[str, float]
+    runs: int = 1
+    unrelated: tuple[str, ...] = ()
+    """The faults in `during` that the sentence omits, because the evidence points elsewhere."""
 
     @property
     def failed_count(self) -> int:
@@ -97,15 +100,16 @@ class FailureSummary:
             reported = [
                 reason.sentence for reason in self.reasons if reason.count >= MIN_REPORTED_SHARE * self.failed_count
             ]
-            parts.append(f"{share}: {', '.join(reported)}")
+            parts.append(f"{share}: {', '.join(reported)}" + (f" (total of {self.runs} runs)" if self.runs > 1 else ""))
         if self.late > MIN_SHARE * self.failed_count:
             share = format_quantity(self.late / self.offered, "share", 2)
             parts.append(f"{share} more were late" if self.failed_count else f"{share} of the requests")
         return "; ".join([*parts, *self._failures_by_fault()]) if parts else ""
 
     def _failures_by_fault(self) -> list[str]:
-        reported = [(cause, part) for cause, part in self.during.items() if part >= MIN_REPORTED_SHARE][:2]
-        if not reported or sum(self.during.values()) < MOSTLY:
+        related = {cause: part for cause, part in self.during.items() if cause not in self.unrelated}
+        reported = [(cause, part) for cause, part in related.items() if part >= MIN_REPORTED_SHARE][:2]
+        if not reported or not MOSTLY <= sum(related.values()) < 1.0 + MOSTLY:  # overlapping faults need reruns
             return []
         if reported[0][1] >= NEARLY_ALL:
             return [f"nearly all during “{reported[0][0]}”"]
@@ -129,7 +133,7 @@ def summarize_failures(
     found = sorted(
         (FailureReason(ended, at, text) for (ended, text), at in by_end.items()), key=lambda reason: -reason.count
     )
-    return FailureSummary(offered, late, tuple(found), _failure_share_by_fault(results, variant))
+    return FailureSummary(offered, late, tuple(found), _failure_share_by_fault(results, variant), len(runs))
 
 
 def _count_reasons(run: Run, outline: Outline) -> Counter[tuple[str, str]]:

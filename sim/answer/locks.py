@@ -7,7 +7,7 @@ from statistics import fmean
 
 from sim.core.numbers import format_quantity
 from sim.core.words import listed
-from sim.engine.observed.locks import LockContention
+from sim.engine.observed.locks import LockContention, wait_rank
 from sim.engine.observed.run import Run, combine_scopes
 from sim.experiment.bottleneck.locks import contention_by_lock
 
@@ -73,7 +73,7 @@ def _count_text(count: float) -> str:
 
 
 def _longest_wait_text(uses: Sequence[LockContention]) -> str:
-    use = max(uses, key=lambda use: (use.waited_for_exclusive, use.longest_wait_s))
+    use = max(uses, key=lambda use: wait_rank(use.longest_wait_s, is_exclusive=use.waited_for_exclusive))
     if not use.longest_wait_s:
         return ""
     wait = format_quantity(use.longest_wait_s, "time", 2)

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from typing import NamedTuple
+from collections.abc import Callable
+from typing import Any, NamedTuple
 
 
 class ResourceKind(NamedTuple):
@@ -39,10 +40,14 @@ STATION_KINDS: dict[str, ResourceKind] = {
     "ports": ResourceKind("local port range", "new connections a second", is_rate=True),
     "batch": ResourceKind("batch processing", "batches at once"),
 }
+INSTANCE_CAPACITIES: dict[str, Callable[[Any], float | None]] = {}
+"""The further kinds that `@mechanism(capacity=…)` registers, each with its function of a `sim.model.Service`."""
 
 
 def resource_kind(kind: str) -> ResourceKind:
     """Return the labels and properties of a kind. One that a plugin did not register is labelled with its name."""
+    if kind in INSTANCE_CAPACITIES:
+        return ResourceKind(kind, f"requests a second ({kind})", is_rate=True)
     return STATION_KINDS.get(kind, ResourceKind(kind, kind))
 
 

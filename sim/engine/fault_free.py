@@ -2,11 +2,28 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
 from dataclasses import dataclass, replace
 from functools import cached_property
 
+import numpy as np
+
 from sim.engine.observed.series import Series
 from sim.model import Fault, Model, Once
+
+_IS_ALLOWED = ContextVar("fault_free_runs", default=True)
+
+
+@contextmanager
+def fault_free_runs(*, allowed: bool) -> Iterator[None]:
+    """Allow or forbid fault-free runs in a block. A forbidden one has no time windows, and so counts as unknown."""
+    token = _IS_ALLOWED.set(allowed)
+    try:
+        yield
+    finally:
+        _IS_ALLOWED.reset(token)
 
 
 def without_disturbances(model: Model) -> Model:
@@ -34,8 +51,12 @@ class FaultFreeRun:
     model: Model
     replication: int
 
-    @cached_property
+    @property
     def windows(self) -> Series:
+        return self._simulated if _IS_ALLOWED.get() else Series(np.empty(0), [])
+
+    @cached_property
+    def _simulated(self) -> Series:
         from sim.engine.simulation import simulate
 
         return simulate(without_disturbances(self.model), self.replication).windows

@@ -9,7 +9,7 @@ from heapq import nlargest
 from typing import Any
 
 from sim.engine.clock import Environment
-from sim.engine.observed.locks import LOCK_CONTENTION, LockContention
+from sim.engine.observed.locks import LOCK_CONTENTION, LockContention, wait_rank
 
 LOGGED_LOCKS = 3
 """Number of locks that each database server or process logs."""
@@ -25,7 +25,7 @@ class _Totals:
     waited_s: float = 0.0
     counts: Counter[str] = field(default_factory=Counter)
     longest: tuple[float, str, str, bool] = (0.0, "", "", False)
-    """The longest wait for the exclusive lock, or else for the shared one: its seconds, the endpoint that waited, the
+    """The wait with the highest `wait_rank`: its seconds, the endpoint that waited, the
     one that held the lock, and whether it was exclusive."""
     holds: dict[str, int] = field(default_factory=dict)
     """The number of exclusive holds by endpoint."""
@@ -86,7 +86,7 @@ class LockUsage:
             totals.waited_s += waited_s
             self._add_to_parts(totals, "waited", waited_s)
             wait = self.now - request.since_s, request.owner.endpoint, request.blocker, request.is_exclusive
-            totals.longest = max(totals.longest, wait, key=lambda wait: (wait[3], wait[0]))
+            totals.longest = max(totals.longest, wait, key=lambda wait: wait_rank(wait[0], is_exclusive=wait[3]))
 
     def _add_to_parts(self, totals: _Totals, activity: str, length_s: float) -> None:
         """Divide the `length_s` seconds up to now among the parts of the measured interval."""
@@ -119,6 +119,10 @@ class LockUsage:
                 for activity in ("held", "waited")
             )
             found = LockContention(str(name), share, totals.waited_s, *counts, *totals.longest)
+            if totals.holds and found.blocker and not found.waited_for_exclusive and found.blocker not in totals.holds:
+                found = found._replace(
+                    blocker=max(totals.holds, key=totals.holds.__getitem__)
+                )  # only writers block readers
             found = found._replace(
                 holders=sorted(totals.holds), granted_share=granted, held_shares=held, waiting=waiting
             )

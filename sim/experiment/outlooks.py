@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from sim.core.station_kinds import INSTANCE_CAPACITIES
 from sim.core.traffic import Trace
 from sim.model import Model, Threads
 from sim.model.limits import LIMITS
@@ -39,6 +40,7 @@ def _has_unmeasured_limits(model: Model) -> bool:
         service.accepting.max_connections
         or any(limit.name == "limit_req" or LIMITS[limit.name].max_concurrent(limit.params) for limit in service.limits)
         or any(getattr(call.policy.transport, "closes_spare_connections", False) for call in calls_in(service.steps))
+        or any(capacity(service) for capacity in INSTANCE_CAPACITIES.values())
         or any(step.has_unmeasured_limit for step in walk_steps(service.steps))
         for service in model.services
     )

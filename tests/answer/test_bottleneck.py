@@ -147,7 +147,8 @@ def test_limits_are_given_per_instance() -> None:
 def test_a_burst_is_reported_with_its_own_rate_and_helpful_retries_are_not_blamed() -> None:
     results = case("why-rate-limit-burst")
     for variant in ("once", "retries"):
-        (factor,) = sim.why(results.only([variant]))[variant].factors
+        factor, *others = sim.why(results.only([variant]))[variant].factors
+        assert [(one.role, one.mechanism) for one in others] == [("contributor", "convoy")]
         assert factor.sentence.startswith(
             "Rate limit: provider admits 1 request a second, and bursts of up to 60; 150 requests arrive within 1 s"
         )

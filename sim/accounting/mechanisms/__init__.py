@@ -1,6 +1,9 @@
 """The built-in mechanisms. Importing this package registers them."""
 
 from sim.accounting.mechanisms import (  # noqa: F401
+    _placement,
+    _retries,
+    _traffic,
     admission,
     caches,
     connections,

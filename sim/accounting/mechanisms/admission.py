@@ -9,9 +9,19 @@ from typing import Any
 from sim.accounting.account import Account
 from sim.accounting.holders import holder_suffix, main_client_suffix
 from sim.accounting.overload_text import rate_limit_sentence
-from sim.accounting.phrases import calls, counted, names
+from sim.accounting.phrases import calls, counted, hot_key_suffix, names, percent
 from sim.accounting.registry import mechanism
-from sim.accounting.resource import CONTENDED, HELD, INHERENT, POSSIBLE, STRUCTURAL, Relaxation, Resource, pressure
+from sim.accounting.resource import (
+    CONTENDED,
+    HELD,
+    INHERENT,
+    POSSIBLE,
+    SATURATED,
+    STRUCTURAL,
+    Relaxation,
+    Resource,
+    pressure,
+)
 from sim.accounting.settings import Edge, with_parameters
 from sim.core.numbers import format_configured_duration
 from sim.core.units import ascii_duration, format_rate
@@ -45,8 +55,10 @@ def _server_limits(account: Account, noun: str) -> Iterator[Resource]:
                 text = rate_limit_sentence(culprit) or text
             elif slots:
                 text = f"an instance of {name} admits {counted(slots, 'request')} at once{holder_suffix(account, name)}"
+            elif LIMITS[limit.name].max_concurrent(limit.params):
+                text += f", which adapts the concurrency that it admits; its CPU is at {percent(account.cpu[name])}"
             text += f"; it rejects {counted(shed, 'request')} per run" if shed else ""
-            text += main_client_suffix(account, name)
+            text += main_client_suffix(account, name) + (hot_key_suffix(account) if limit.name == "limit_req" else "")
             relaxations = [
                 Relaxation(f"no {limit.name} in {name}", {key: written[:index] + written[index + 1 :] or None})
             ]
@@ -64,21 +76,31 @@ def _server_limits(account: Account, noun: str) -> Iterator[Resource]:
             failures = {"shed": f"rejected by the {noun} of {{}}"} if shed else {}
             waiting_s = account.waiting_s([name], "queue")
             yield Resource(
-                (name,), text, relaxations, priority, f"{limit.name} of {name}", busy, waiting_s, shed, "", failures
+                (name,),
+                text,
+                relaxations,
+                priority,
+                f"{limit.name} of {name}",
+                busy,
+                waiting_s,
+                shed,
+                "",
+                failures,
+                contributes=not (rate or slots),
             )
 
 
-@mechanism("rate limit")
+@mechanism("rate limit", stations=["rate limit"])
 def rate_limits(account: Account) -> Iterator[Resource]:
     return _server_limits(account, "rate limit")
 
 
-@mechanism("concurrency limit")
+@mechanism("concurrency limit", stations=["workers"])
 def concurrency_limits(account: Account) -> Iterator[Resource]:
     return _server_limits(account, "concurrency limit")
 
 
-@mechanism("admission control", keys="service.limit")
+@mechanism("admission control", stations=["concurrency limit"], keys="service.limit")
 def other_limits(account: Account) -> Iterator[Resource]:
     return _server_limits(account, "admission control")
 
@@ -88,7 +110,7 @@ def _blocked(account: Account, name: str, edges: Sequence[Edge]) -> float:
     return max(account.attempts(edges, "shed") - account.outcomes(name, "shed"), 0.0)
 
 
-@mechanism("client-side limit", keys="call.limit")
+@mechanism("client-side limit", stations=["pool", "rate limit"], keys="call.limit")
 def client_limits(account: Account) -> Iterator[Resource]:
     for name, edges in account.edges_by_callee(lambda policy: policy.filters.get("limit")):
         limit, written = edges[0].policy.filters["limit"][0], account.calls.written(edges[0], "limit")
@@ -97,6 +119,7 @@ def client_limits(account: Account) -> Iterator[Resource]:
         text = f"{calls(edges)} pass a {noun} ({limit.name})"
         text += f" that admits {bound.most:,g} {'a second' if bound.is_rate else 'at once'}" if bound else ""
         text += f"; {blocked:,.0f} per run are rejected" if blocked else ""
+        text += holder_suffix(account, name, "its slots") if noun == "bulkhead" and name in account.services else ""
         relaxations = [Relaxation(f"no {noun} for {name}", account.calls.change(edges, "limit", "none"))]
         if not isinstance(written, list) and (raised := _raised(written, limit)):
             relaxations.insert(
@@ -138,3 +161,14 @@ def plugin_filters(account: Account) -> Iterator[Resource]:
         yield Resource(
             (name,), f"{calls(edges)} pass {filters}", [removal], STRUCTURAL, rejections=blocked, failures=failures
         )
+
+
+@mechanism("unbounded queue", "condition")
+def missing_load_shedding(account: Account) -> Iterator[Resource]:
+    for name, service, _ in account.written_services():
+        is_bounded = service.limits or getattr(service.concurrency, "queue", None) is not None
+        if not is_bounded and account.saturation(name) >= SATURATED:
+            slots = account.outline.service(name).workers or math.ceil(8 * service.all_instances[0].cores)
+            limit = {f"services.{name}.limit": {"fixed": {"concurrent": slots, "queue": max(slots, 8)}}}
+            text = f"{name} sheds no load, so its backlog delays later requests"
+            yield Resource((name,), text, [Relaxation("a short, bounded queue", limit)], INHERENT, needs_trigger=True)

@@ -6,13 +6,15 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from sim.accounting.account import Account
-from sim.accounting.phrases import calls, overload_suffix, percent
+from sim.accounting.phrases import calls, names, overload_suffix, percent
 from sim.accounting.registry import mechanism
 from sim.accounting.resource import INHERENT, POSSIBLE, SOURCE_OF_LOAD, STRUCTURAL, Relaxation, Resource, pressure
 from sim.accounting.settings import Edge, with_parameters
 from sim.core.numbers import format_configured_duration
 from sim.core.units import ascii_duration, format_size, parse_size
 from sim.engine.observed.amplifiers import CacheOutline
+from sim.model.forms.scalar import to_inline_yaml
+from sim.scenario.analysis.spread import is_hashed
 
 
 def _cached_calls(account: Account) -> Iterator[tuple[CacheOutline, list[Edge], tuple[str, ...]]]:
@@ -30,7 +32,7 @@ def misses(account: Account) -> Iterator[Resource]:
         if not lookups:
             continue
         (written,) = with_parameters(account.calls.written(edges[0], "cache"), {}).values()
-        limits = {}
+        limits, smaller = {}, []
         if cache.ttl_s < account.outline.run.duration_s:
             ttl = ascii_duration(max(20 * cache.ttl_s, 60.0))
             longer = Relaxation(f"a ttl of {ttl}", account.calls.change_parameters(edges, "cache", {"ttl": ttl}))
@@ -49,9 +51,15 @@ def misses(account: Account) -> Iterator[Resource]:
                 )
         elif not cache.store:
             key = "entries" if "entries" in written else "memory"
-            larger = int(100 * cache.entries) if key == "entries" else format_size(100 * parse_size(written[key]), 3)
-            changes = account.calls.change_parameters(edges, "cache", {key: larger})
-            limits["size"] = f"its size is limited ({key}: {written[key]})", Relaxation("a larger cache", changes)
+            sizes = (
+                int(factor * cache.entries) if key == "entries" else format_size(factor * parse_size(written[key]), 3)
+                for factor in (3, 10, 100)
+            )
+            *smaller, ample = (
+                Relaxation("a larger cache", account.calls.change_parameters(edges, "cache", {key: one}))
+                for one in sizes
+            )
+            limits["size"] = f"its size is limited ({key}: {written[key]})", ample
         largest = getattr(account.form.stores.get(cache.store), "largest_item_bytes", None)
         if size and largest:
             keys = {"largest_item": format_size(8 * largest, 3), "memory": format_size(max(size, 20 * largest), 3)}
@@ -63,7 +71,53 @@ def misses(account: Account) -> Iterator[Resource]:
         for limit, (fact, relaxation) in limits.items():
             text = f"{percent(missed / lookups)} of the {calls(edges)} miss the cache, and {fact}"
             name = f"{limit} of {cache.client} → {cache.service}"
-            yield Resource(shielded, text + overload_suffix(account, shielded), [relaxation], priority, name)
+            yield Resource(
+                shielded,
+                text + overload_suffix(account, shielded),
+                [relaxation],
+                priority,
+                name,
+                remedies=smaller if limit == "size" else (),
+            )
+
+
+@mechanism("cache eviction", "condition")
+def evictions(account: Account) -> Iterator[Resource]:
+    duration_s = account.outline.run.duration_s
+    repeats = {
+        one.name: one.hottest_key_share * account.rate_per_s(one.name) * duration_s for one in account.outline.sources
+    }
+    scans = [name for name, count in repeats.items() if 0.0 < count < 1.0]
+    for cache, edges, shielded in _cached_calls(account):
+        (written,) = with_parameters(account.calls.written(edges[0], "cache"), {}).values()
+        if not cache.store:
+            policy, better = written.get("evict", "lru"), "sieve"
+            changes = account.calls.change_parameters(edges, "cache", {"evict": better})
+        elif policy := getattr(account.form.stores[cache.store], "evict", ""):
+            better = "allkeys-lfu"
+            changes = account.change_store(cache.store, {"evict": better})
+        if policy and policy != better and (scans or "evict" in written or cache.store):
+            text = f"the cache for {calls(edges)} has the eviction policy {to_inline_yaml(policy)}"
+            text += f", and {names(scans)} sends keys that hardly repeat (scan pollution)" if scans else ""
+            resistant = Relaxation(f"evict: {better}", changes)
+            yield Resource(
+                shielded,
+                text,
+                [resistant],
+                SOURCE_OF_LOAD if scans else INHERENT,
+                f"{cache.client} → {cache.service}",
+                remedies=[resistant],
+            )
+
+
+@mechanism("cache fragmentation", "condition")
+def scattered_keys(account: Account) -> Iterator[Resource]:
+    for cache, _, shielded in _cached_calls(account):
+        edges = [one for one in account.edges if one.to.service == cache.client and not is_hashed(one.policy.balance)]
+        if edges and not cache.store and cache.copies > 1:
+            text = f"each of {cache.copies:,} instances of {cache.client} caches all keys separately"
+            hashed = Relaxation("balance: maglev", account.calls.change(edges, "balance", "maglev"))
+            yield Resource(shielded, text, [hashed], STRUCTURAL, f"{cache.client} → {cache.service}")
 
 
 @mechanism("cache stampede")
@@ -87,3 +141,15 @@ def stampedes(account: Account) -> Iterator[Resource]:
         is_likely = account.share(shielded) and culprit is not None and culprit.stampeding_cache == cache
         priority = SOURCE_OF_LOAD + POSSIBLE if is_likely else INHERENT * pressure(account.saturation(*shielded))
         yield Resource(shielded, text, [once], priority, f"{cache.client} → {cache.service}")
+
+
+@mechanism("synchronized expiry", "condition")
+def expiry_waves(account: Account) -> Iterator[Resource]:
+    for cache, edges, shielded in _cached_calls(account):
+        if cache.store and cache.ttl_s < account.outline.run.duration_s and account.share(shielded):
+            ttl = format_configured_duration(cache.ttl_s)
+            text = f"entries of {cache.store} that are filled together expire together (ttl {ttl})"
+            spread = Relaxation(
+                "a ttl jitter of 50 %", account.calls.change_parameters(edges, "cache", {"jitter": "50%"})
+            )
+            yield Resource(shielded, text, [spread], STRUCTURAL, f"{cache.client} → {cache.service}", remedies=[spread])

@@ -40,7 +40,7 @@ def _tcp(edge: Edge) -> Tcp:
     return edge.policy.transport
 
 
-@mechanism("connection pool", keys="call.transport")
+@mechanism("connection pool", stations=["pool"], keys="call.transport")
 def pools(account: Account) -> Iterator[Resource]:
     for name, edges in account.edges_by_callee(lambda policy: getattr(policy.transport, "max_connections", None)):
         stations = {edge.client: account.station("pool", f"{edge.client} → {name}") for edge in edges}
@@ -58,7 +58,7 @@ def pools(account: Account) -> Iterator[Resource]:
         yield Resource((name,), text, [relaxation], HELD * evidence, "", busy[first.client], waiting_s)
 
 
-@mechanism("connection limit", keys="service.max_connections store.max_connections")
+@mechanism("connection limit", stations=["connections"], keys="service.max_connections store.max_connections")
 def server_limits(account: Account) -> Iterator[Resource]:
     stores = dict(account.stores("max_connections"))
     for name, edges in account.edges_by_callee(lambda policy: True):
@@ -81,7 +81,7 @@ def server_limits(account: Account) -> Iterator[Resource]:
         )
 
 
-@mechanism("connection pooler", keys="store.pgbouncer")
+@mechanism("connection pooler", stations=["connections", "workers"], keys="store.pgbouncer")
 def poolers(account: Account) -> Iterator[Resource]:
     for name, store in account.stores("pgbouncer"):
         if pooler := store.pgbouncer:
@@ -157,7 +157,7 @@ def churn(account: Account) -> Iterator[Resource]:
         yield Resource(services, text, [kept_open], SOURCE_OF_LOAD * evidence)
 
 
-@mechanism("port exhaustion")
+@mechanism("port exhaustion", stations=["ports"])
 def local_ports(account: Account) -> Iterator[Resource]:
     for name, all_edges in _tcp_edges(account):
         if edges := [edge for edge in all_edges if account.attempts([edge], "no_port")]:

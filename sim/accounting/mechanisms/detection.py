@@ -24,6 +24,7 @@ from sim.accounting.resource import (
 from sim.accounting.settings import Edge, with_parameters
 from sim.core.numbers import format_configured_duration
 from sim.core.units import ascii_duration
+from sim.model.forms.scalar import to_inline_yaml
 from sim.model.steps.step import calls_in
 
 DETECTION_TIMERS = (
@@ -112,7 +113,9 @@ def health_checks(account: Account) -> Iterator[Resource]:
         faster = Relaxation(
             "health checks every 500 ms", account.calls.change_parameters(checked, "health", FAST_CHECKS)
         )
-        yield Resource(services, text, [faster], CONTENDED * account.share(services, *CUT_OFF), "checks")
+        yield Resource(
+            services, text, [faster], CONTENDED * account.share(services, *CUT_OFF), "checks", contributes=True
+        )
     elif edges:
         balancers = names(edge.policy.balance.policy for edge in edges)
         text = f"the balancer {balancers} keeps sending calls to the affected instances of {names(services)}"
@@ -127,6 +130,12 @@ def health_checks(account: Account) -> Iterator[Resource]:
         ]
         if account.share(services, "dead") > account.share(services) / 2:  # a dead process has no active requests
             relaxations.reverse()
+        if ejecting := [edge for edge in edges if edge.policy.filters.get("eject")]:
+            text += f", despite the outlier ejection {to_inline_yaml(account.calls.written(ejecting[0], 'eject'))}"
+            uncapped = account.calls.change(ejecting, "eject", "linkerd")
+            relaxations.insert(
+                0, Relaxation("ejection after 7 failures in a row, without a cap on the ejected share", uncapped)
+            )
         yield Resource(services, text, relaxations, CONTENDED * SATURATED, "balancers")
 
 
@@ -148,7 +157,11 @@ def long_timeouts(account: Account) -> Iterator[Resource]:
     normal_s = min(source.slo_latency_s or source.policy.timeout_s or 4.0 for source in account.model.sources) / 4
     for name, all_edges in account.edges_by_callee(lambda policy: (policy.timeout_s or math.inf) > 2 * normal_s):
         edges = [edge for edge in all_edges if edge.section == "services"]
-        if edges and account.runs[0].faults and account.share([name], "silent", "work", "queue"):
+        is_optional = any((edge.client, name) in account.outline.dispensable for edge in edges)
+        holds_workers = account.attempts(edges, "timeout") > 0 and max(account.workers.values(), default=0) >= SATURATED
+        holds_workers = holds_workers and account.saturation(name) < SATURATED
+        is_awaited = (account.runs[0].faults or is_optional) and account.share([name], "silent", "work", "queue")
+        if edges and (is_awaited or holds_workers):
             limit_s = edges[0].policy.timeout_s
             text = (
                 f"{calls(edges)} wait "
@@ -158,7 +171,14 @@ def long_timeouts(account: Account) -> Iterator[Resource]:
                 f"a timeout of {ascii_duration(normal_s)} for {name}",
                 account.calls.change(edges, "timeout", ascii_duration(normal_s)),
             )
-            yield Resource((name,), text, [shorter], INHERENT if limit_s else CONTENDED)
+            yield Resource(
+                (name,),
+                text,
+                [shorter],
+                INHERENT if limit_s else CONTENDED,
+                contributes=is_optional or holds_workers,
+                remedies=[shorter] if is_optional else [],
+            )
 
 
 @mechanism("ejection of live instances", keys="call.eject service.readiness_probe")

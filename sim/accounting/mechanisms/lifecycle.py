@@ -26,6 +26,7 @@ from sim.core.units import ascii_duration
 from sim.engine.observed.journal import PENDING, RESTARTED
 from sim.model import Service
 from sim.model.forms.scalar import to_inline_yaml
+from sim.model.steps.step import calls_in
 from sim.systems.scaling.scaler import Autoscaling
 
 
@@ -69,10 +70,16 @@ def slow_autoscalers(account: Account) -> Iterator[Resource]:
             for count in counts
         ]
         evidence = max(pressure(account.saturation(name)), account.share([name], "line", "queue"))
-        yield Resource((name,), text, warm, SOURCE_OF_LOAD * evidence, utilization=account.saturation(name))
+        remedies = []
+        if parameters.get("cpu") and account.workers.get(name, 0.0) > 2 * account.cpu[name]:
+            by_workers = _change_autoscaler(account, name, {"workers": "40%"})
+            remedies.append(Relaxation(f"an autoscaler that also watches the workers of {name}", by_workers))
+        yield Resource(
+            (name,), text, warm, SOURCE_OF_LOAD * evidence, utilization=account.saturation(name), remedies=remedies
+        )
 
 
-@mechanism("autoscaling limit", keys="node.autoscale")
+@mechanism("autoscaling limit", stations=["cpu", "workers"], keys="node.autoscale")
 def autoscaler_limits(account: Account) -> Iterator[Resource]:
     for name, service, parameters, used in _autoscaled(account):
         if used >= parameters.get("max", math.inf):
@@ -87,7 +94,13 @@ def autoscaler_limits(account: Account) -> Iterator[Resource]:
                 _change_autoscaler(account, name, {"max": 4 * service.most}),
             )
             evidence = max(pressure(account.saturation(name)), account.share([name], "barred", "queue"))
-            yield Resource((name,), text, [raised], SOURCE_OF_LOAD * evidence, utilization=account.saturation(name))
+            bounds = {"min": 2 * service.most, "max": 4 * service.most}  # a short run may end before it has grown
+            early = Relaxation(
+                f"{bounds['min']} to {bounds['max']} instances of {name}", _change_autoscaler(account, name, bounds)
+            )
+            yield Resource(
+                (name,), text, [raised, early], SOURCE_OF_LOAD * evidence, utilization=account.saturation(name)
+            )
     pending = {line.subject for run in account.runs for line in run.logged(PENDING)}
     for group, nodes, hosted in account.node_groups():
         if waiting := tuple(name for name in hosted if name in pending):
@@ -121,12 +134,17 @@ def starts(account: Account) -> Iterator[Resource]:
             text = f"a new instance of {name} works at {percent(warm_up.speed)} of its speed during its warm-up"
             rest = {one: value for one, value in written["start"].items() if one != "warm_up"}
             warm = Relaxation("instances that start warm", {key: rest or None})
+            edges = [edge for edge in account.edges if edge.to.service == name]
+            aware = Relaxation(
+                "a balancer that spares slow instances", account.calls.change(edges, "balance", "finagle_peak_ewma")
+            )
             yield Resource(
                 (name,),
                 text,
                 [warm],
                 (SOURCE_OF_LOAD + POSSIBLE) * max(account.share([name], "work", "queue"), INHERENT),
                 f"warm-up of {name}",
+                remedies=[aware],
             )
 
 
@@ -144,6 +162,9 @@ def probe_restarts(account: Account) -> Iterator[Resource]:
                     text += f"; its boot of {duration(_boot_s(service))} outlasts the {kind} probe"
                     tolerant[f"{key}.initial_delay"] = delay
                 tolerant[f"{key}.endpoint"] = "none"
+            probed = (one for one in service.endpoints if one.name == "health")
+            if callees := [call.service for one in probed for call in calls_in(one.steps)]:
+                text += f"; {name}.health depends on {names(callees)}"
             removal = Relaxation(f"probes of {name} that tolerate a slow instance and only open a connection", tolerant)
             failures = {"reset": "cut off when a failed probe restarted {}"}
             yield Resource(
@@ -195,7 +216,18 @@ def replacements(account: Account) -> Iterator[Resource]:
                 [Relaxation("one instance replaced at a time", gradual)],
                 CONTENDED if "by" in rollout else INHERENT,
                 name,
+                contributes="by" in rollout,
             )
+    for name, fault in account.form.failures.items():
+        if restarted := account.services.get(getattr(fault, "rolling_restart", "")):
+            restart: Any = fault
+            if (down_s := _boot_s(restarted) + (restart.for_ or 0.0)) > restart.every:
+                text = (
+                    f"“{name}” restarts an instance of {restarted.name} every {duration(restart.every)}, but each is "
+                    f"down for {duration(down_s)}"
+                )
+                slower = {f"failures.{name}.every": ascii_duration(1.2 * down_s)}
+                yield Resource((restarted.name,), text, [Relaxation("one restart at a time", slower)], CONTENDED, name)
     for name, service, _ in account.written_services():
         if not service.budget and account.events(name, "eviction") > 1:
             budget = Relaxation(

@@ -5,14 +5,16 @@ from __future__ import annotations
 import math
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
+from itertools import permutations
 from statistics import fmean
 from typing import Any
 
 from sim.accounting.account import Account
 from sim.accounting.phrases import counted, duration, names, percent
 from sim.accounting.registry import mechanism
-from sim.accounting.resource import CONTENDED, POSSIBLE, STRUCTURAL, Relaxation, Resource, pressure
+from sim.accounting.resource import CONTENDED, POSSIBLE, SOURCE_OF_LOAD, STRUCTURAL, Relaxation, Resource, pressure
 from sim.accounting.settings import WrittenStep, called_services
+from sim.core.units import parse_count
 from sim.engine.observed.locks import LOCK_CONTENTION, LockContention
 
 MANY_ROWS = 100_000
@@ -60,14 +62,25 @@ def _lock_resource(
     relaxations = [_calls_before_lock(owner, steps), *relaxations]
     delay = min(longest.longest_wait_s / (account.waiting_s(services) or math.inf), 1.0)
     priority = CONTENDED * max(pressure(held), account.significance(failed), delay, POSSIBLE)
-    yield Resource(services, text, relaxations, priority, f"{key} in {owner}", held, waiting_s, failed, holder)
+    locking = {f"{step.key}.lock.mode": "row" for _, step in steps if step.body.get("mode") == "optimistic"}
+    rows = {
+        f"{step.key}.lock.rows": 16 * parse_count(str(step.body["rows"])) for _, step in steps if "rows" in step.body
+    }
+    remedies = [
+        Relaxation("row locks instead of optimistic ones", locking),
+        Relaxation(f"each row of {key} split into 16", {} if callees else rows),
+    ]
+    yield Resource(
+        services, text, relaxations, priority, f"{key} in {owner}", held, waiting_s, failed, holder, remedies=remedies
+    )
 
 
 def _calls_before_lock(owner: str, steps: Sequence[tuple[str, WrittenStep]]) -> Relaxation:
     changes: dict[str, Any] = {}
     for _, lock in steps:
         remote = [step for step in lock.body["steps"] if "call" in step and called_services(step) != [owner]]
-        if remote and (rest := [step for step in lock.body["steps"] if step not in remote]):
+        if remote:
+            rest = [step for step in lock.body["steps"] if step not in remote] or [{"io": "0s"}]
             changes |= lock.replaced_by([*remote, {lock.kind: {**lock.body, "steps": rest}}])
     return Relaxation("those calls made before taking the lock", changes)
 
@@ -79,7 +92,33 @@ def _by_lock(account: Account, kind: str) -> dict[tuple[str, str], list[tuple[st
     return found
 
 
-@mechanism("mutex contention", keys="step.mutex")
+@mechanism("lock order")
+def inversions(account: Account) -> Iterator[Resource]:
+    for kind in ("lock", "mutex"):
+        steps = [(lock, name, step) for lock, own in _by_lock(account, kind).items() for name, step in own]
+        nested = defaultdict(list)
+        for (first, name, outer), (second, _, inner) in permutations(steps, 2):
+            if inner.key.startswith(f"{outer.key}."):
+                nested[first, second].append((name, outer, inner))
+        for (first, second), own in nested.items():
+            if first <= second or not (opposite := nested.get((second, first))):
+                continue
+            swapped = {
+                f"{step.key}.{kind}.{key}": other.body.get(key)
+                for _, *pair in own
+                for step, other in permutations(pair)
+                for key in ("store", "key", "rows", "mode")
+                if step.body.get(key) != other.body.get(key)
+            }
+            users = tuple(dict.fromkeys(name for name, _, _ in (*own, *opposite)))
+            text = f"handlers of {names(users)} lock {second[1]} and {first[1]} in opposite orders, which can deadlock"
+            ordered = Relaxation(f"{second[1]} always locked before {first[1]}", swapped)
+            yield Resource(
+                (*users, first[0]), text, [ordered], SOURCE_OF_LOAD, f"{second[1]} and {first[1]} in {first[0]}"
+            )
+
+
+@mechanism("mutex contention", stations=["lock"], keys="step.mutex")
 def mutexes(account: Account) -> Iterator[Resource]:
     for (name, key), steps in _by_lock(account, "mutex").items():
         changes = {f"{step.key}.mutex.mode": "shared" for _, step in steps if step.body.get("mode") != "shared"}
@@ -92,7 +131,7 @@ def mutexes(account: Account) -> Iterator[Resource]:
         )
 
 
-@mechanism("database lock", keys="step.lock store.deadlock_timeout")
+@mechanism("database lock", stations=["lock"], keys="step.lock store.deadlock_timeout")
 def database_locks(account: Account) -> Iterator[Resource]:
     for (store, table), steps in _by_lock(account, "lock").items():
         modes = {f"{step.key}.lock": step.body.get("mode", "row") for _, step in steps}
@@ -109,7 +148,9 @@ def database_locks(account: Account) -> Iterator[Resource]:
         yield from _lock_resource(account, store, table, steps, relaxations)
 
 
-@mechanism("distributed lock", keys="step.guard store.retry_limit store.retry_delay store.retry_jitter")
+@mechanism(
+    "distributed lock", stations=["lock"], keys="step.guard store.retry_limit store.retry_delay store.retry_jitter"
+)
 def distributed_locks(account: Account) -> Iterator[Resource]:
     databases = dict(account.stores("deadlock_timeout"))
     for (store, key), steps in _by_lock(account, "lock").items():

@@ -10,7 +10,7 @@ from typing import Any
 import numpy as np
 
 from sim.accounting.account import Account
-from sim.accounting.holders import cpu_holder
+from sim.accounting.holders import cpu_holder, demand_suffix, disk_holder
 from sim.accounting.phrases import counted, duration, load_text, names, percent
 from sim.accounting.registry import mechanism
 from sim.accounting.resource import (
@@ -28,7 +28,7 @@ from sim.accounting.resource import (
 from sim.accounting.settings import change_parameters, scaled_time, with_parameters
 from sim.core.units import ascii_duration, format_size
 from sim.engine.observed.recovery import OUT_OF_MEMORY
-from sim.model import EventLoop
+from sim.model import EventLoop, Threads
 
 DEMAND_KEYS = ("read_cpu", "write_cpu", "cpu", "command", "batch_cpu")
 """The parameters in which stores declare their CPU time."""
@@ -78,7 +78,11 @@ def _larger_nodes(account: Account, group: str, member: str) -> Relaxation:
     return Relaxation(f"{cores} cores on each node of {group}", {f"nodes.{group}.cores": cores})
 
 
-@mechanism("CPU saturation", keys="service.cores service.instances " + " ".join(f"store.{key}" for key in DEMAND_KEYS))
+@mechanism(
+    "CPU saturation",
+    stations=["cpu", "instance"],
+    keys="service.cores service.instances " + " ".join(f"store.{key}" for key in DEMAND_KEYS),
+)
 def cores(account: Account) -> Iterator[Resource]:
     for name, busy in account.cpu.items():
         if pressure(busy) and account.services[name].instances:
@@ -87,7 +91,7 @@ def cores(account: Account) -> Iterator[Resource]:
             holder, usage = cpu_holder(account, name)
             yield Resource(
                 (name,),
-                text + usage,
+                text + usage + demand_suffix(account, name),
                 relaxations,
                 SATURATED * pressure(busy),
                 "",
@@ -97,7 +101,7 @@ def cores(account: Account) -> Iterator[Resource]:
             )
 
 
-@mechanism("CPU throttling")
+@mechanism("CPU throttling", stations=["cpu", "instance"])
 def quotas(account: Account) -> Iterator[Resource]:
     for name, service, written in account.written_services():
         cgroup = service.all_instances[0].cgroup
@@ -117,8 +121,24 @@ def quotas(account: Account) -> Iterator[Resource]:
         yield Resource((name,), text, [raised], priority, utilization=worst.utilization)
 
 
-@mechanism("single-threaded runtime", keys="service.scheduler")
+@mechanism("single-threaded runtime", stations=["cpu", "event loop", "workers"], keys="service.scheduler")
 def runtimes(account: Account) -> Iterator[Resource]:
+    for name, store in account.stores("command", "shards"):
+        if pressure(busy := account.workers.get(name, 0.0)):
+            text = f"a server of {name} runs one command at a time, and is busy {percent(busy)} of the time"
+            sharded = Relaxation(
+                f"{3 * store.shards} shards of {name}", account.change_store(name, {"shards": 3 * store.shards})
+            )
+            cheaper = faster_store(account, name, DEMAND_KEYS, "CPU time")
+            yield Resource(
+                (name,),
+                text + demand_suffix(account, name),
+                cheaper,
+                CONTENDED * pressure(busy),
+                "",
+                busy,
+                remedies=[sharded],
+            )
     for name, service, written in account.written_services():
         first, key = service.all_instances[0], f"services.{name}"
         if (
@@ -129,7 +149,8 @@ def runtimes(account: Account) -> Iterator[Resource]:
             busy = min(account.cpu[name] * first.cores / at_once, 1.0)
             text = f"the scheduler of {name} uses only {at_once} of its {counted(first.cores, 'core')} at a time"
             parallel = Relaxation(f"all cores of {name} in use", {f"{key}.scheduler": "linux"})
-            yield Resource((name,), text, [parallel], CONTENDED * max(pressure(busy), POSSIBLE), utilization=busy)
+            priority, processes = CONTENDED * max(pressure(busy), POSSIBLE), [more_instances(account, name, 2)]
+            yield Resource((name,), text, [parallel], priority, utilization=busy, remedies=processes)
         elif isinstance(service.concurrency, EventLoop) and (waiting_s := account.waiting_s([name], "queue")):
             text = f"CPU work blocks the event loop of {name}, and other requests wait {duration(waiting_s)} behind it"
             threads = Relaxation(f"CPU work moved off the event loop of {name}", {f"{key}.concurrency": "goroutines"})
@@ -154,7 +175,12 @@ def slowdowns(account: Account) -> Iterator[Resource]:
                 f"takes {factor:.1f} times as long"
             )
             linear = Relaxation(f"no slowdown in {name}", {f"services.{name}.slowdown": None})
-            yield Resource((name,), text, [linear], SOURCE_OF_LOAD * min(2.0 * (factor - 1.0), 1.0))
+            remedies = [
+                *_bounded_concurrency(account, name, max(int(requests[1]), 1)),
+                more_instances(account, name, 2),
+                more_instances(account, name, 4),
+            ]
+            yield Resource((name,), text, [linear], SOURCE_OF_LOAD * min(2.0 * (factor - 1.0), 1.0), remedies=remedies)
 
 
 @mechanism("contention between cores", keys="service.core_contention")
@@ -177,7 +203,23 @@ def varying_speeds(account: Account) -> Iterator[Resource]:
         yield Resource(varying, text, [steady], 0.5 * SOURCE_OF_LOAD)
 
 
-@mechanism("node contention", keys="node.cores node.count service.nodes")
+def _bounded_concurrency(account: Account, name: str, most: int) -> Iterator[Relaxation]:
+    written, key = account.tree["services"][name], f"services.{name}"
+    if isinstance(account.form.services[name].concurrency, Threads):
+        fewer = change_parameters(f"{key}.concurrency", written["concurrency"], {"workers": most})
+        yield Relaxation(f"{counted(most, 'thread')} in each instance of {name}", fewer)
+    if "limit" not in written:
+        limit = {f"{key}.limit": {"fixed": {"concurrent": most}}}
+        yield Relaxation(f"a concurrency limit of {most:,} in {name}", limit)
+
+
+def _isolation(account: Account, name: str, group: str) -> list[Relaxation]:
+    """Return the change that moves a service to nodes of its own, like those of a group; none for a store."""
+    changes = {f"nodes.{name}_nodes": account.tree["nodes"][group], f"services.{name}.nodes": f"{name}_nodes"}
+    return [Relaxation(f"{name} on nodes of its own", changes)] if name in account.form.services else []
+
+
+@mechanism("node contention", stations=["node"], keys="node.cores node.count service.nodes")
 def shared_nodes(account: Account) -> Iterator[Resource]:
     for group, nodes, hosted in account.node_groups():
         if not hosted or not pressure(busy := account.during_harm("node", nodes)):
@@ -195,8 +237,18 @@ def shared_nodes(account: Account) -> Iterator[Resource]:
         text += f", used by {names(f'{name} ({percent(used[name] / total)})' for name in ranked)}"
         if (others := ranked[1:]) and account.share([holder]) < 0.5 < account.share(ranked):
             text += f"; {holder} is a noisy neighbour"
+        if booting := [
+            one.name
+            for one in account.model.services
+            if one.start
+            and one.start.boot_cpu
+            and any(at.node == node for at in one.all_instances)
+            and account.events(one.name, "up", "starting")
+        ]:
+            text += f"; booting instances of {names(booting)} take CPU on top of that"
         priority = (SOURCE_OF_LOAD if others else HELD) * pressure(busy)
-        yield Resource(hosted, text, [_larger_nodes(account, group, node)], priority, group, busy, holder=holder)
+        larger, apart = _larger_nodes(account, group, node), _isolation(account, holder, group) if others else []
+        yield Resource(hosted, text, [larger], priority, group, busy, holder=holder, remedies=apart)
 
 
 @mechanism("out of memory", keys="service.memory node.memory")
@@ -212,9 +264,11 @@ def memory(account: Account) -> Iterator[Resource]:
                 limits[f"nodes.{group}.memory"] = next(n.memory_bytes for n in account.model.nodes if n.name in nodes)
         sizes = {key: size for key, size in limits.items() if size and math.isfinite(size)}
         text = f"instances of {name} are killed {counted(kills, 'time')} per run at a memory limit of "
-        relaxations = [
-            Relaxation(f"more memory for {name}", {key: format_size(16 * size) for key, size in sizes.items()})
-        ]
+        *smaller, ample = (
+            Relaxation(f"more memory for {name}", {key: format_size(factor * size) for key, size in sizes.items()})
+            for factor in (2, 4, 8, 16)
+        )
+        relaxations = [ample]
         if service.memory.task_bytes and not service.limits:
             most = max(int((min(sizes.values()) - service.memory.base_bytes) / service.memory.task_bytes / 2), 1)
             bound = {f"services.{name}.limit": {"fixed": {"concurrent": most}}}
@@ -225,10 +279,10 @@ def memory(account: Account) -> Iterator[Resource]:
             ", which all instances on a node share" if min(sizes, key=sizes.__getitem__).startswith("nodes.") else ""
         )
         lost = account.outcomes(name, "killed")
-        yield Resource((name,), text, relaxations, SOURCE_OF_LOAD, rejections=lost, failures=failures)
+        yield Resource((name,), text, relaxations, SOURCE_OF_LOAD, rejections=lost, failures=failures, remedies=smaller)
 
 
-@mechanism("disk", keys="node.disk step.disk store.wait_for_disk")
+@mechanism("disk", stations=["disk"], keys="node.disk step.disk store.wait_for_disk")
 def disks(account: Account) -> Iterator[Resource]:
     for group, nodes, hosted in account.node_groups():
         disk = next((node.disk for node in account.model.nodes if node.name in nodes), None)
@@ -251,4 +305,9 @@ def disks(account: Account) -> Iterator[Resource]:
             f"{percent(busy)} utilization during the delays"
         )
         faster = Relaxation(f"faster disks in {group}", changes)
-        yield Resource(users, text, [faster], max(CONTENDED * pressure(busy), INHERENT), group, busy)
+        holder, usage = disk_holder(account, users)
+        priority, apart = (
+            max(CONTENDED * pressure(busy), INHERENT),
+            _isolation(account, holder, group) if users[1:] else [],
+        )
+        yield Resource(users, text + usage, [faster], priority, group, busy, holder=holder, remedies=apart)

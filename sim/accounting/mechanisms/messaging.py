@@ -45,7 +45,7 @@ def _subscriptions(account: Account) -> Iterator[_Subscription]:
                 yield _Subscription(name, Endpoint(one.broker, one.queue), one.backlog(name), one.how, topic)
 
 
-@mechanism("consumer concurrency", keys="service.consume")
+@mechanism("consumer concurrency", stations=["queue"], keys="service.consume")
 def consumers(account: Account) -> Iterator[Resource]:
     for one in _subscriptions(account):
         each, instances = one.settings.at_once, len(account.services[one.service].instances)
@@ -60,7 +60,7 @@ def consumers(account: Account) -> Iterator[Resource]:
         yield Resource((one.service,), text, [more], HELD * pressure(busy), one.backlog, busy, holder=callee)
 
 
-@mechanism("topic partitions", keys="store.topics")
+@mechanism("topic partitions", stations=["queue"], keys="store.topics")
 def partitions(account: Account) -> Iterator[Resource]:
     for one in (one for one in _subscriptions(account) if one.topic):
         station, count = account.station("queue", one.backlog), one.topic.partitions
@@ -90,6 +90,17 @@ def partitions(account: Account) -> Iterator[Resource]:
             yield Resource((one.service,), text, [more], HELD * max(pressure(busy), INHERENT), one.backlog, busy)
 
 
+def _dead_lettering(account: Account, one: _Subscription, queue: Any) -> Relaxation:
+    """Return the change that stops the redelivery of a message that keeps failing."""
+    key, dead = f"queues.{one.queue.name}", f"{one.queue.name}_dead"
+    for limit, value in (("delivery_limit", 1), ("max_receives", 2)):
+        if hasattr(queue, limit):
+            added = {} if queue.dead_letters else {f"queues.{dead}": {}, f"{key}.dead_letters": dead}
+            changes = account.change_store(one.queue.service, {f"{key}.{limit}": value, **added})
+            return Relaxation("a dead-letter queue after one redelivery", changes)
+    return Relaxation("failed messages skipped, which the handler must save elsewhere", one.change(failed="discard"))
+
+
 @mechanism("redelivery", keys="store.queues")
 def redeliveries(account: Account) -> Iterator[Resource]:
     for one in _subscriptions(account):
@@ -112,9 +123,7 @@ def redeliveries(account: Account) -> Iterator[Resource]:
                 "a longer max_poll_interval", one.change(max_poll_interval=ascii_duration(20 * poll_s))
             )
         if any(isinstance(step, Fail) for step in walk_steps(account.services[one.service].steps)):
-            reasons["failed messages are requeued"] = Relaxation(
-                "failed messages discarded, and so lost", one.change(failed="discard")
-            )
+            reasons["failed (poison) messages are requeued"] = _dead_lettering(account, one, queue)
         share = min(5 * again / max(account.outcomes(one.service, "ok"), 1.0), 1.0)
         for fact, relaxation in reasons.items():
             text = f"{counted(again, 'message')} of {one.queue} per run are delivered to {one.service} again; {fact}"
@@ -148,3 +157,12 @@ def producers(account: Account) -> Iterator[Resource]:
                     f"{name}.{topic}",
                     waiting_s=linger_s,
                 )
+
+
+@mechanism("large prefetch", "condition")
+def hoarding_consumers(account: Account) -> Iterator[Resource]:
+    for one in _subscriptions(account):
+        if not one.topic and (each := one.settings.at_once) >= 20:
+            text = f"an instance of {one.service} takes up to {each:,} messages of {one.queue}, however busy it is"
+            smaller = Relaxation("a prefetch of 4", one.change(prefetch=4))
+            yield Resource((one.service,), text, [smaller], HELD, one.backlog, remedies=[smaller])

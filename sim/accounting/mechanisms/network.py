@@ -11,9 +11,12 @@ from sim.accounting.phrases import duration, names, percent
 from sim.accounting.registry import mechanism
 from sim.accounting.resource import CONTENDED, HELD, INHERENT, POSSIBLE, STRUCTURAL, Relaxation, Resource, pressure
 from sim.accounting.settings import scaled_time
-from sim.core.units import format_bit_rate, parse_bandwidth
+from sim.core.units import ascii_duration, format_bit_rate, parse_bandwidth
 from sim.model import Udp
 from sim.model.forms.scalar import to_inline_yaml
+
+DISTANT_S = 0.005
+"""The one-way latency from which a link is also tested as the reason why another resource is held for long."""
 
 
 def _written_links(part: Any, key: str = "network") -> Iterator[tuple[str, str, Mapping[str, Any]]]:
@@ -35,7 +38,7 @@ def _delayed_services(account: Account) -> tuple[str, ...]:
     return tuple(sorted(shares, key=lambda name: -shares[name])[:1])
 
 
-@mechanism("network bandwidth", keys="link.bandwidth link.sharing service.request service.response")
+@mechanism("network bandwidth", stations=["link"], keys="link.bandwidth link.sharing service.request service.response")
 def bandwidth(account: Account) -> Iterator[Resource]:
     busy = {one.name: account.during_harm("link", [one.name]) for one in account.runs[0].gauges if one.kind == "link"}
     if not busy:
@@ -44,14 +47,18 @@ def bandwidth(account: Account) -> Iterator[Resource]:
     rates = {key: parse_bandwidth(link["bandwidth"]) for key, _, link in _links_with(account, "bandwidth")}
     sender, _, receiver = name.partition(" → ")
     own_bps = link.bandwidth_bps if (link := account.model.network.links.get((sender, receiver))) else None
-    changes = {f"{key}.bandwidth": format_bit_rate(10 * bps) for key, bps in rates.items() if own_bps in (None, bps)}
+    own = {f"{key}.bandwidth": bps for key, bps in rates.items() if own_bps in (None, bps)}
+    *smaller, ample = (
+        Relaxation("a higher bandwidth", {key: format_bit_rate(factor * bps) for key, bps in own.items()})
+        for factor in (2, 4, 10)
+    )
     text = (
         f"the link {name}{f' of {format_bit_rate(own_bps)}' if own_bps else ''} is at {percent(busy[name])} utilization"
     )
     priority = max(CONTENDED * pressure(busy[name]), STRUCTURAL * account.share(None, "way"), POSSIBLE)
     holder, traffic = link_holder(account, sender, receiver)
     text += f" during the delays{traffic}"
-    yield Resource((), text, [Relaxation("a higher bandwidth", changes)], priority, name, busy[name], holder=holder)
+    yield Resource((), text, [ample], priority, name, busy[name], holder=holder, remedies=smaller)
 
 
 @mechanism("packet loss", keys="link.loss")
@@ -61,7 +68,19 @@ def loss(account: Account) -> Iterator[Resource]:
         if any(isinstance(edge.policy.transport, Udp) for edge in account.edges):
             text += "; over UDP, one lost datagram loses the whole message"
         priority = max(HELD * account.share(None, "way", "silent", "line"), INHERENT)
-        yield Resource((), text, [Relaxation("no packet loss", {f"{key}.loss": "0%"})], priority, key)
+        repaired = Relaxation("that link repaired", {f"{key}.loss": "0%"})
+        yield Resource((), text, [repaired], priority, key, remedies=list(_loss_remedies(account)))
+
+
+def _loss_remedies(account: Account) -> Iterator[Relaxation]:
+    delayed = _delayed_services(account)
+    edges = [edge for edge in account.edges if edge.to.service in delayed]
+    if datagrams := [edge for edge in edges if isinstance(edge.policy.transport, Udp)]:
+        yield Relaxation("TCP instead of UDP", account.calls.change(datagrams, "transport", "tcp"))
+    if medians_s := [one.latency.quantile_s(0.5) for one in account.call_scopes(edges) if one.latency.count]:
+        hedge = {"after": ascii_duration(3 * max(medians_s), 2), "attempts": 3}
+        text = f"hedged requests after {hedge['after']}, if the calls are idempotent"
+        yield Relaxation(text, account.calls.change(edges, "hedge", hedge))
 
 
 @mechanism(
@@ -81,4 +100,12 @@ def distance(account: Account) -> Iterator[Resource]:
             "a shorter latency on that link", {f"{key}.{name}": scaled_time(link[name], 0.1) for name in times}
         )
         priority = (INHERENT + POSSIBLE * account.share(None, "way")) * (STRUCTURAL if ".same_" in key else 1.0)
-        yield Resource(delayed, text, [nearer], priority * plausible, key, waiting_s=waiting_s if delayed else None)
+        yield Resource(
+            delayed,
+            text,
+            [nearer],
+            priority * plausible,
+            key,
+            waiting_s=waiting_s if delayed else None,
+            contributes=longest_s >= DISTANT_S and ".same_" not in key,
+        )

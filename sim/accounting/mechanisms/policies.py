@@ -37,7 +37,7 @@ def short_timeouts(account: Account) -> Iterator[Resource]:
     for key in ("timeout", "deadline"):
         for name, all_edges in account.edges_by_callee(lambda policy: policy.timeout_s or policy.deadline_s):
             edges = [one for one in all_edges if getattr(one.policy, f"{key}_s") and account.attempts([one], "timeout")]
-            if account.runs[0].faults:  # users who wait out a fault are harmed all the same
+            if account.has_harmful_fault:  # users who wait out a fault are harmed all the same
                 edges = [edge for edge in edges if edge.section == "services"]
             if not edges:
                 continue
@@ -48,13 +48,19 @@ def short_timeouts(account: Account) -> Iterator[Resource]:
                 f"{calls(edges)} have a {key} of {format_configured_duration(limit_s)}, which "
                 f"{percent(expired / max(account.attempts(edges, 'started'), 1.0))} of the attempts exceed"
             )
-            if is_idle and not account.runs[0].faults and (normal_s := account.service_latency_s(name)):
+            if is_idle and not account.has_harmful_fault and (normal_s := account.service_latency_s(name)):
                 text += f", although {name} is not saturated and normally needs {duration(normal_s)} on average"
             longer = ascii_duration(5 * limit_s)
             relaxation = Relaxation(f"a {key} of {longer} for {name}", account.calls.change(edges, key, longer))
             priority = (STRUCTURAL if is_idle else POSSIBLE) * account.significance(expired)
             yield Resource(
-                (name, *sorted(below - {name})), text, [relaxation], priority, f"{key} of {name}", rejections=expired
+                (name, *sorted(below - {name})),
+                text,
+                [relaxation],
+                priority,
+                f"{key} of {name}",
+                rejections=expired,
+                contributes=is_idle,
             )
 
 
@@ -92,7 +98,9 @@ def retry_storms(account: Account) -> Iterator[Resource]:
                 else STRUCTURAL
             )
             evidence = max(pressure(account.saturation(name)), POSSIBLE)
-            yield Resource((name,), text + overload_suffix(account, [name]), [once], priority * evidence)
+            yield Resource(
+                (name,), text + overload_suffix(account, [name]), [once], priority * evidence, contributes=True
+            )
 
 
 @mechanism("retry backoff")
@@ -102,7 +110,7 @@ def backoffs(account: Account) -> Iterator[Resource]:
         objective_s = min(
             source.slo_latency_s or account.outline.patience_s or math.inf for source in account.outline.sources
         )
-        is_dominant = backoff_s(account, edges) > account.service_latency_s(name) and not account.runs[0].faults
+        is_dominant = backoff_s(account, edges) > account.service_latency_s(name) and not account.has_harmful_fault
         if retry and retries and (retry.initial_s > objective_s / 4 or is_dominant):
             text = (
                 f"{calls(edges)} back off for {format_configured_duration(retry.initial_s)} before a "
@@ -150,7 +158,9 @@ def abandoned_work(account: Account) -> Iterator[Resource]:
     if edges and busy:
         text = f"requests keep using {names(busy)} after their callers have timed out"
         cancel = Relaxation("cancellation after a timeout", account.calls.change_widely(edges, "on_timeout", "cancel"))
-        yield Resource(busy, text, [cancel], max(CONTENDED * account.share_after_faults, INHERENT), "all")
+        priority = max(CONTENDED * account.share_after_faults, INHERENT)
+        is_retried = any(edge.policy.retry for edge in edges)  # then it is a part of the retry storm
+        yield Resource(busy, text, [cancel], priority, "all", contributes=not is_retried, needs_trigger=True)
 
 
 def _slow_node_suffix(account: Account, name: str) -> str:

@@ -6,7 +6,7 @@ import math
 from collections.abc import Iterator
 
 from sim.accounting.account import Account
-from sim.accounting.holders import holder_suffix, main_holder
+from sim.accounting.holders import demand_suffix, holder_suffix, main_holder
 from sim.accounting.phrases import counted, load_text, names, percent
 from sim.accounting.registry import mechanism
 from sim.accounting.resource import CONTENDED, HELD, INHERENT, SATURATED, Relaxation, Resource, pressure
@@ -25,7 +25,7 @@ def _priority_suffix(account: Account, name: str) -> str:
     return f"; requests of {max(ranks, key=ranks.__getitem__)} have priority, and can starve the others"
 
 
-@mechanism("thread pool", keys="service.concurrency")
+@mechanism("thread pool", stations=["workers"], keys="service.concurrency")
 def threads(account: Account) -> Iterator[Resource]:
     for name, _, written in account.written_services():
         pool = account.form.services[name].concurrency
@@ -35,24 +35,27 @@ def threads(account: Account) -> Iterator[Resource]:
         if not (evidence := max(pressure(busy), account.share([name], "queue"), account.significance(shed))):
             continue
         endpoint, callee = main_holder(account, name)
-        if endpoint or (callee and account.runs[0].faults):  # the time per request is no constant then
+        if endpoint or (callee and account.has_harmful_fault):  # the time per request is no constant then
             text = f"requests queue for the {counted(pool.workers, 'worker thread')} of each instance of {name}"
             text += holder_suffix(account, name)
         else:
             text = load_text(account, name, of_cpu=False) + holder_suffix(account, name, "the threads")
         text += f"; its queue of {pool.queue:,} overflows" if shed and not account.services[name].limits else ""
-        text += _priority_suffix(account, name)
+        text += _priority_suffix(account, name) or demand_suffix(account, name)
         size = max(4 * pool.workers, 8)
         changes = change_parameters(f"services.{name}.concurrency", written["concurrency"], {"workers": size})
         larger = Relaxation(f"{size:,} threads in each instance of {name}", changes)
         failures = {"shed": "rejected by {} under load"} if shed else {}
         waiting_s = account.waiting_s([name], "queue")
+        length = max(10 * (pool.queue or 0), 4 * size)
+        longer = change_parameters(f"services.{name}.concurrency", written["concurrency"], {"queue": length})
+        remedies = [Relaxation(f"a queue of {length:,} in {name}", longer)] if shed and busy < HELD else []
         yield Resource(
-            (name,), text, [larger], HELD * evidence, "", busy, waiting_s, shed, endpoint or callee, failures
+            (name,), text, [larger], HELD * evidence, "", busy, waiting_s, shed, endpoint or callee, failures, remedies
         )
 
 
-@mechanism("channel", keys="service.channels service.workers step.send step.select")
+@mechanism("channel", stations=["workers"], keys="service.channels service.workers step.send step.select")
 def channels(account: Account) -> Iterator[Resource]:
     for name, service, _ in account.written_services():
         for pool in service.workers:
@@ -71,7 +74,7 @@ def channels(account: Account) -> Iterator[Resource]:
             )
 
 
-@mechanism("batching", keys="service.batch")
+@mechanism("batching", stations=["batch"], keys="service.batch")
 def batches(account: Account) -> Iterator[Resource]:
     for name, service, _ in account.written_services():
         if not (batch := next((step for step in service.steps if isinstance(step, Batching)), None)):

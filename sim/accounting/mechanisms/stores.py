@@ -9,7 +9,7 @@ from typing import Any
 from sim.accounting.account import Account
 from sim.accounting.culprits import CUT_OFF
 from sim.accounting.mechanisms.detection import shorter_timers
-from sim.accounting.phrases import counted, names, percent
+from sim.accounting.phrases import counted, hot_key_suffix, names
 from sim.accounting.registry import mechanism
 from sim.accounting.resource import (
     CONTENDED,
@@ -47,13 +47,7 @@ def spread_keys(account: Account) -> Relaxation:
     return Relaxation("evenly spread keys", {f"traffic.{name}.key": "uniform(100000)" for name in hot})
 
 
-def _hot_key_suffix(account: Account) -> str:
-    hottest = max(account.outline.sources, key=lambda source: source.hottest_key_share)
-    share = hottest.hottest_key_share
-    return f"; one hot key has {percent(share)} of the requests of {hottest.name}" if share >= 0.01 else ""
-
-
-@mechanism("partition limit", keys="store.partition_capacity store.partitions")
+@mechanism("partition limit", stations=["partition"], keys="store.partition_capacity store.partitions")
 def partition_limits(account: Account) -> Iterator[Resource]:
     for name, store in account.stores("partition_capacity"):
         lines = (line for run in account.runs for line in run.logged("coordinated", name))
@@ -79,7 +73,7 @@ def partition_limits(account: Account) -> Iterator[Resource]:
         is_main = throttled > account.outcomes(name, "error") / 2
         yield Resource(
             (name,),
-            text + _hot_key_suffix(account),
+            text + hot_key_suffix(account),
             relaxations,
             priority,
             rejections=throttled,
@@ -91,7 +85,7 @@ def partition_limits(account: Account) -> Iterator[Resource]:
 def hot_shards(account: Account) -> Iterator[Resource]:
     for name, _ in (*account.stores("shards"), *account.stores("replication_factor")):
         station = account.station("cpu", name)
-        if station and station.skew and (hot_key := _hot_key_suffix(account)):
+        if station and station.skew and (hot_key := hot_key_suffix(account)):
             priority = SOURCE_OF_LOAD * pressure(account.saturation(name))
             yield Resource(
                 (name,),
@@ -173,7 +167,7 @@ def failovers(account: Account) -> Iterator[Resource]:
             )
 
 
-@mechanism("store concurrency", keys="store.concurrency store.threads")
+@mechanism("store concurrency", stations=["concurrency limit"], keys="store.concurrency store.threads")
 def store_workers(account: Account) -> Iterator[Resource]:
     for key in ("concurrency", "threads"):
         for name, store in account.stores(key):

@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 import re
 from collections.abc import Iterable, Iterator, Mapping
+from contextlib import suppress
 from statistics import fmean
 from typing import Any
 
@@ -15,13 +16,16 @@ from sim.accounting.phrases import duration, names, percent
 from sim.accounting.registry import mechanism
 from sim.accounting.resource import HELD, INHERENT, LIKELY, POSSIBLE, STRUCTURAL, Changes, Relaxation, Resource
 from sim.accounting.settings import called_services
+from sim.core.errors import DsimError
 from sim.core.units import ascii_duration, format_share, parse_count
 from sim.model.forms.scalar import to_inline_yaml
+from sim.model.steps import STEP_FORMS
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.hooked import Hooked
 from sim.model.steps.step import walk_steps
 
 MIN_SEQUENCE, MIN_FAN_OUT = 3, 5
+HEAVY_TAIL_CV = 1.9
 
 
 def _call_times_s(account: Account, caller: str, callees: Iterable[str]) -> list[float]:
@@ -45,12 +49,14 @@ def sequences(account: Account) -> Iterator[Resource]:
             batched = Relaxation("one batched call that costs as much as a single one", {f"{step.key}.repeat.times": 1})
             count = max(map(int, re.findall(r"\d+", str(list(times) if isinstance(times, Mapping) else times))))
             priority = LIKELY * _latency_share(account, name, (count - 1) * each_s)
-            yield Resource((name, *dict.fromkeys(callees)), text, [batched], priority, step.key)
+            yield Resource(
+                (name, *dict.fromkeys(callees)), text, [batched], priority, step.key, contributes=count >= MIN_FAN_OUT
+            )
     lists = {
         (name, one.key.rpartition(".")[0]): one.siblings for name, one in account.steps("call") if not one.is_branch
     }
     for (name, key), steps in lists.items():
-        if len(own := [step for step in steps if "call" in step]) >= MIN_SEQUENCE:
+        if len(own := [step for step in steps if "call" in step]) > 1:
             times_s = _call_times_s(account, name, callees := called_services(own))
             text = (
                 f"{name} makes {len(own)} calls in sequence, to {names(callees)}, which "
@@ -58,8 +64,13 @@ def sequences(account: Account) -> Iterator[Resource]:
             )
             changed = [*(step for step in steps if "call" not in step), {"parallel": own}]
             parallel = Relaxation("those calls in parallel, if they are independent", {key: changed})
-            priority = LIKELY * _latency_share(account, name, sum(times_s) - max(times_s))
-            yield Resource((name, *dict.fromkeys(callees)), text, [parallel], priority, key)
+            saved = _latency_share(account, name, sum(times_s) - max(times_s))
+            if len(own) < MIN_SEQUENCE and saved < INHERENT:
+                continue
+            priority = (LIKELY if len(own) >= MIN_SEQUENCE else POSSIBLE) * saved
+            yield Resource(
+                (name, *dict.fromkeys(callees)), text, [parallel], priority, key, contributes=saved >= INHERENT
+            )
 
 
 @mechanism("fan-out", keys="step.parallel")
@@ -137,6 +148,22 @@ def service_times(account: Account) -> Iterator[Resource]:
             )
 
 
+@mechanism("heavy-tailed service time", "condition")
+def heavy_tails(account: Account) -> Iterator[Resource]:
+    for kind, noun in (("cpu", "CPU time"), ("io", "I/O time")):
+        times = [(name, step.key, step.body) for name, step in account.steps(kind)]
+        times += [
+            (name, f"services.{name}", keys[kind]) for name, _, keys in account.written_services() if kind in keys
+        ]
+        for name, key, written in times:
+            with suppress(ValueError, DsimError):  # samples in a file
+                time = getattr(STEP_FORMS[kind].model_validate({kind: written}), kind)
+                if 0.0 < (HEAVY_TAIL_CV * time.mean()) ** 2 < time.variance():
+                    text = f"a few requests to {name} need far more {noun} than the mean: {to_inline_yaml(written)}"
+                    even = Relaxation("the same mean for all", {f"{key}.{kind}": ascii_duration(time.mean())})
+                    yield Resource((name,), text, [even], LIKELY, f"{key}.{kind}")
+
+
 @mechanism("application errors", "work", keys="step.fail service.fail")
 def errors(account: Account) -> Iterator[Resource]:
     for name, _, written in account.written_services():
@@ -150,8 +177,16 @@ def errors(account: Account) -> Iterator[Resource]:
             share = percent(failed / (failed + account.outcomes(name, "ok")))
             text = f"{name} answers {share} of its requests with an error (fail: {names(map(str, shares.values()))})"
             flawless = Relaxation(f"no errors in {name}", dict.fromkeys(shares, "0%"))
+            edges = [edge for edge in account.edges if edge.to.service == name and not edge.policy.retry]
+            retry = account.calls.change(edges, "retry", {"attempts": 3})
+            retried = Relaxation(f"3 attempts at {name}, if the calls are idempotent", retry)
             yield Resource(
-                (name,), text, [flawless], LIKELY * max(account.significance(failed), INHERENT), rejections=failed
+                (name,),
+                text,
+                [flawless],
+                LIKELY * max(account.significance(failed), INHERENT),
+                rejections=failed,
+                remedies=[retried],
             )
 
 

@@ -34,7 +34,8 @@ class InstanceHours(Measure):
     def sentence(self, of: Estimate, seen: MeasureInput) -> str:
         mean = format_quantity(mean_instances(seen.runs, seen.services))
         providers = f" (without {listed(seen.billing.providers)})" if seen.billing.providers else ""
-        return f"{self.text(of, spread=False)} instance-hours, {mean} instances on average{providers}"
+        scope = " in all services" if len(seen.services) > 1 else ""
+        return f"{self.text(of, spread=False)} instance-hours, {mean} instances on average{scope}{providers}"
 
     def verdict(self, base: Samples, own: Samples) -> str:
         before, now = base.estimate().value, own.estimate().value

@@ -35,7 +35,8 @@ class FinalFailure(NamedTuple):
     is_overload: bool = False
     """Whether the run never handled its final load, so that it had no normal state to return to."""
     may_recover: bool = False
-    """Whether a fault or spike was still active, or a backlog was draining. Otherwise the run has collapsed."""
+    """Whether a fault or spike was still active, a backlog was draining, or such outages come and go. Otherwise the run
+    has collapsed."""
 
 
 def has_collapsed(run: Run, outline: Outline | None = None) -> bool:
@@ -62,6 +63,7 @@ def find_final_failure(run: Run, outline: Outline | None = None) -> FinalFailure
     return failure._replace(
         may_recover=calm_s > run.end_s - LAST_PART * run.measured_s
         or (is_faulty and (failure.is_overload or not intervals))  # a fault that lasts the whole run
+        or (not intervals and _has_recovered_before(run, [failure.source] if failure.source else names))
         or is_backlog_draining(run, (since_s + run.end_s) / 2.0)
         or is_backlog_draining(run, since_s, MIN_DRAINED_REQUESTS)
     )
@@ -156,3 +158,12 @@ def _has_lasting_loss(traffic: _Traffic, normal: float, aftermath: Sequence[np.n
     level = 1.0 - 2.0 * (1.0 - normal) - LASTING_GAP
     is_fading = normal - traffic.good_share(final) < (normal - traffic.good_share(aftermath[1])) / 2.0
     return not is_fading and all(traffic.stays_below(level, [part]) for part in (*aftermath, final))
+
+
+def _has_recovered_before(run: Run, names: Sequence[str]) -> bool:
+    """Return whether an earlier outage, at least half as long as the final one, ended in a recovery."""
+    traffic, windows = _Traffic(run, names, counts_late=False), np.flatnonzero(run.windows.start_s < run.end_s)
+    parts = np.array_split(windows, max(min(len(windows), int(traffic.requests(windows) / MIN_DRAINED_REQUESTS)), 1))
+    shares = np.array([traffic.good_share(part) for part in parts])
+    *earlier, final = np.split(shares, np.flatnonzero(shares >= 1.0 - STUCK_GAP) + 1)
+    return any(2 * np.count_nonzero(outage <= LOST) >= max(len(final), 1) for outage in earlier)

@@ -43,3 +43,9 @@ class LockContention(NamedTuple):
     @classmethod
     def from_json(cls, text: str) -> LockContention:
         return cls(**json.loads(text))
+
+
+def wait_rank(wait_s: float, *, is_exclusive: bool) -> float:
+    """Return the key by which the wait to report is chosen. Readers that queue behind a waiting writer wait about as
+    long as it does, and then its wait is the cause. If they wait much longer, the cause is its hold."""
+    return 2.0 * wait_s if is_exclusive else wait_s

@@ -9,6 +9,7 @@ import math
 from collections.abc import Iterator, Sequence
 from statistics import fmean
 
+from sim.core.numbers import format_quantity
 from sim.core.station_kinds import resource_kind
 from sim.engine.observed.amplifiers import CacheOutline, RetryOutline, downstream_services
 from sim.engine.observed.backlog_growth import growing_backlogs
@@ -16,7 +17,7 @@ from sim.engine.observed.outline import Outline
 from sim.engine.observed.run import CALLS, Run
 from sim.engine.observed.utilization import mean_utilization, workers_busy
 from sim.experiment.bottleneck.inputs import StationInputs
-from sim.experiment.bottleneck.measure import finished_per_s
+from sim.experiment.bottleneck.measure import finished_per_s, rejected_share
 from sim.experiment.bottleneck.station import FULL, MeasuredStation
 
 TOLERANCE = 0.1
@@ -59,6 +60,23 @@ def overload_reason(inputs: StationInputs, bottleneck: MeasuredStation) -> str:
                 return f"the {pool} of {service.name} are never idle, because a full channel blocks them"
     is_other_time = bottleneck.period.startswith(("before", "outside", "after"))
     return "a backlog already grows at this load" if not is_other_time and growing_backlogs(runs, outline) else ""
+
+
+def unreached_capacity_reason(inputs: StationInputs, bottleneck: MeasuredStation) -> str:
+    """Return the evidence that the system does not use the capacity from which the saturation load follows, or ""."""
+    runs, load_per_s = inputs.runs, bottleneck.peak.rate_per_s if bottleneck.peak else inputs.load.offered_per_s
+    if not bottleneck.full_at_per_s > load_per_s:
+        return ""
+    if bottleneck.reserve > 1.0 and bottleneck.busy >= 1.0 - 2.0 * TOLERANCE and len(bottleneck.services) == 1:
+        service = inputs.outline.service(bottleneck.services[0])
+        started = {line.subject for run in inputs.whole_runs for line in run.logged("starting") if line.time_s > 0.0}
+        if service.is_elastic and bottleneck.kind == "workers" and started.isdisjoint(service.all_instances):
+            return f"the autoscaler of {service.name} adds no instances at this utilization"
+    is_far_below = bottleneck.full_at_per_s > 2.0 * load_per_s and not bottleneck.peak and not bottleneck.period
+    for service in inputs.outline.services if is_far_below else ():
+        if (share := rejected_share(runs, service.name)) > TOLERANCE:
+            return f"{service.name} already rejects {format_quantity(share, 'share', 2)} of its requests"
+    return ""
 
 
 def _slowdown_reasons(outline: Outline, ranked: Sequence[MeasuredStation]) -> Iterator[str]:

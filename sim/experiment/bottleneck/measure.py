@@ -76,6 +76,12 @@ def finished_per_s(runs: Sequence[Run], service: str) -> float:
     return fmean(scope.throughput_per_s for scope in scopes) if scopes else math.nan
 
 
+def rejected_share(runs: Sequence[Run], service: str) -> float:
+    """Return the share of its requests that a service shed."""
+    cohorts = [run.scope_of["service", service].cohort for run in runs if ("service", service) in run.scope_of]
+    return sum(one.outcomes.get("shed", 0) for one in cohorts) / max(sum(one.offered for one in cohorts), 1)
+
+
 def _service_stations(inputs: StationInputs) -> Iterator[MeasuredStation]:
     """Yield the worker pools, Go-channel workers and CPU cores of each service, and the limit of each function."""
     for service in inputs.outline.services:

@@ -22,7 +22,12 @@ from sim.engine.observed.peaks import (
 )
 from sim.engine.observed.periods import Period, run_during_peak, undisturbed_period
 from sim.engine.observed.run import Run
-from sim.experiment.bottleneck.extrapolation import TOLERANCE, nonlinearity_reason, overload_reason
+from sim.experiment.bottleneck.extrapolation import (
+    TOLERANCE,
+    nonlinearity_reason,
+    overload_reason,
+    unreached_capacity_reason,
+)
 from sim.experiment.bottleneck.inputs import StationInputs
 from sim.experiment.bottleneck.locks import mark_workers_behind_distributed_locks, mark_workers_behind_locks
 from sim.experiment.bottleneck.measure import all_stations, measure_stations
@@ -64,6 +69,9 @@ def stations(results: Results, variant: str, *, whole_run: bool = False) -> list
     found.sort(key=lambda station: -round(station.saturation_rank, 3))
     found.insert(0, found.pop(_bottleneck_index(found, runs[0])))
     nonlinear = found[0].nonlinear or nonlinearity_reason(runs, outline, found) or overload_reason(inputs, found[0])
+    if not nonlinear and (nonlinear := unreached_capacity_reason(inputs, found[0])):
+        is_adaptive = found[0].kind == "concurrency limit"  # its utilization is that of the highest value
+        found[0] = replace(found[0], what=f"maximum {found[0].what}") if is_adaptive else found[0]
     if found[0].busy >= FULL and outline.retries and found[0].finished_per_s > RETRIED * inputs.load.offered_per_s:
         nonlinear = "retries already overload it at this load"
     return [replace(found[0], nonlinear=nonlinear, notes=tuple(_notes(inputs, found))), *found[1:]]

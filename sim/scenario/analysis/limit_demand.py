@@ -4,17 +4,21 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Iterator
+from itertools import product
 from statistics import NormalDist
+from typing import cast
 
 import numpy as np
 
 from sim.core.names import BacklogName
 from sim.core.numbers import format_quantity
+from sim.core.station_kinds import INSTANCE_CAPACITIES
 from sim.model import Service, Tcp
 from sim.model.limits import LIMITS
 from sim.model.limits.limit_req import CLIENT, LimitReq
 from sim.model.steps.batch import Batching
 from sim.scenario.analysis.demand import LISTED_KEYS, ModelFlows, StationDemand
+from sim.scenario.analysis.explanation import StationKind
 from sim.scenario.analysis.lock_demand import database_lock_demands, distributed_lock_demands, mutex_demands
 from sim.scenario.analysis.spread import is_hashed
 from sim.systems.roles import PartitionedOperation
@@ -113,6 +117,15 @@ def _partition_demands(flows: ModelFlows, store: str, operation: PartitionedOper
         yield StationDemand("partition", name, layout.capacity_per_s, visits * share, (endpoint,), skew)
 
 
+def _mechanism_capacities(flows: ModelFlows) -> Iterator[StationDemand]:
+    """Yield the limits that mechanisms of the accounting declare, at the busiest instance of each service."""
+    for (kind, capacity), service in product(INSTANCE_CAPACITIES.items(), flows.model.services):
+        if most_per_s := capacity(service):
+            for name in ((service.name, endpoint.name) for endpoint in service.endpoints):
+                demand = flows.visits(name) * flows.at_busiest_instance(name)
+                yield StationDemand(cast(StationKind, kind), service.name, most_per_s, demand, (name,))
+
+
 DEMANDS: list[Callable[[ModelFlows], Iterator[StationDemand]]] = [
     mutex_demands,
     database_lock_demands,
@@ -123,6 +136,7 @@ DEMANDS: list[Callable[[ModelFlows], Iterator[StationDemand]]] = [
     _connection_limits,
     _batches,
     _partitioned_stores,
+    _mechanism_capacities,
 ]
 """The functions that find stations. A plugin may append its own."""
 

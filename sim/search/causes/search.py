@@ -13,7 +13,8 @@ from dataclasses import dataclass, field
 from heapq import heappop, heappush
 from itertools import count, islice
 
-from sim.answer.harm import Backlog
+from sim.accounting.registry import Candidate
+from sim.answer.harm import Backlog, Latency
 from sim.core.errors import DsimError
 from sim.search.budget import BudgetSpentError
 from sim.search.causes.reruns import Counterfactual, Reruns, Step, overrides
@@ -26,6 +27,9 @@ MIN_SCORE = 0.04
 ALTERNATIVE, PAIRED = 0.8, 0.6
 """The factors on the score of a resource's next relaxation, and of a pair of steps."""
 MAX_STEPS = 5
+MAX_CONTRIBUTORS, CONTRIBUTOR_TRIALS, CONTRIBUTOR_SCORE, CONTRIBUTION = 2, 8, 0.55, 0.6
+"""The most contributing factors that are named and tried, the score that one needs unless its resource asks for the
+test, and the share of the harm that it must remove on its own."""
 CONFIRMING_RUNS, VARYING_RUNS = 3, 6
 """The replications on which a step is confirmed, and their number if the harm differs widely between replications."""
 
@@ -55,6 +59,60 @@ class CauseSearch:
             self.reruns.limit = self.usual_runs
             self.reruns.remaining(design, self._replications(CONFIRMING_RUNS))
         return design if design.runs and self.reruns.remaining(design) <= 1.0 - MIN_RELIEF else self.reruns.actual
+
+    def find_remedy(self, design: Counterfactual, contributors: Sequence[Counterfactual]) -> Counterfactual:
+        """Return the design with each relaxation replaced by a more practical change that helps about as much."""
+        reruns, numbers = self.reruns, list(design.runs)
+        tolerated, reruns.limit = reruns.remaining(design) + MIN_SHARE, self.usual_runs
+        for other in contributors:
+            (step,) = other.steps
+            if step.relaxation in step.candidate.resource.remedies and reruns.remaining(other) <= tolerated:
+                return other
+        with suppress(BudgetSpentError, DsimError):
+            for identity, candidate in {one.candidate.identity: one.candidate for one in design.steps[::-1]}.items():
+                others = [step for step in design.steps if step.candidate.identity != identity]
+                for remedy in (one for one in candidate.resource.remedies if one.changes):
+                    system = reruns.build([*others, Step(candidate, remedy)])
+                    if system and all(reruns.remaining(system, part) <= tolerated for part in (numbers[:1], numbers)):
+                        design = system
+                        break
+        return design
+
+    def find_contributors(self, named: Sequence[Step]) -> list[Counterfactual]:
+        """Return further single steps that each remove most of the harm, as far as the usual reruns allow.
+
+        Harm often needs several things at once, such as a small pool and the convoy that fills it. The first change
+        that helps hides the others. Capacities are left out, because more of one relieves almost any queue.
+        """
+        reruns, found = self.reruns, list[Counterfactual]()
+        known = {step.candidate.identity for step in named}
+        kinds = {step.candidate.mechanism.name for step in named if not step.is_trigger}
+
+        def is_worth_testing(one: Candidate) -> bool:
+            if one.identity in known or one.mechanism.name in kinds or one.score < MIN_SCORE:
+                return False
+            if one.resource.needs_trigger and not any(step.is_trigger for step in named):
+                return False
+            is_specific = one.mechanism.role in ("trigger", "limit") and not one.mechanism.stations
+            is_wanted = one.resource.contributes or one.mechanism.role == "condition"
+            return is_wanted or (is_specific and one.score >= CONTRIBUTOR_SCORE)
+
+        candidates = filter(is_worth_testing, reruns.candidates(reruns.actual))
+        steps = (Step(one, change) for one in candidates for change in one.resource.relaxations if change.changes)
+        for step in islice(steps, CONTRIBUTOR_TRIALS):
+            if len(found) == MAX_CONTRIBUTORS or reruns.spent >= self.usual_runs:
+                break
+            reruns.limit, most = self.usual_runs, MIN_SHARE if step.is_trigger else 1.0 - CONTRIBUTION
+            is_new = all(step.candidate.identity[1] != one.steps[0].candidate.identity[1] for one in found)
+            if is_new and (system := reruns.build([step])):
+                with suppress(BudgetSpentError, DsimError):
+                    if all(reruns.remaining(system, part) <= most for part in ([reruns.typical], self._confirming())):
+                        found.append(system)
+        return found
+
+    def _confirming(self) -> list[int]:
+        least, most = min(self.reruns.amounts.values()), max(self.reruns.amounts.values())
+        return self._replications(VARYING_RUNS if least < MIN_SHARE * most else CONFIRMING_RUNS)
 
     def _extend(self, system: Counterfactual, roles: Collection[str]) -> Counterfactual:
         tolerated = MIN_SHARE if roles == CAUSES else 2 * MIN_SHARE
@@ -89,8 +147,8 @@ class CauseSearch:
         queue: list[tuple[float, int, Counterfactual, Step | None]] = []
         order = count()
         found = {step.candidate.identity for step in start.steps}
-        # Any burst leaves a backlog that more consumers would shorten; that is not a second cause.
-        is_settled = isinstance(self.reruns.harm, Backlog) and self.reruns.remaining(start) < MAJORITY
+        # Some backlog or latency always remains, and faster work would shorten it; that is not a second cause.
+        is_settled = isinstance(self.reruns.harm, Backlog | Latency) and self.reruns.remaining(start) < MAJORITY
         for score, option in self._options(start, roles):
             if not is_settled or option.is_trigger or option.candidate.identity in found:
                 heappush(queue, (-score, next(order), start, option))
@@ -132,7 +190,7 @@ class CauseSearch:
         was, left = reruns.amount(before, typical), reruns.amount(system, typical)
         if was - left > 1.5 * (most - least) or left < 0.2 * min(least, was):
             return True
-        numbers = self._replications(VARYING_RUNS if least < MIN_SHARE * most else CONFIRMING_RUNS)
+        numbers = self._confirming()
         missing = sum(number not in one.runs for one in (system, before) for number in numbers)
         reruns.limit = max(reruns.limit, reruns.spent + missing)  # a confirmation is never cut short
         return is_relief(numbers)

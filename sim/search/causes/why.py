@@ -66,7 +66,7 @@ def prove_cause(results: Results, variant: str, simulate: Simulate, *, thorough:
     if not any(search.reruns.amounts.values()):
         return diagnosis.cause
     if (causes := search.find_causes()).steps:
-        cause = _confirmed_cause(diagnosis.symptom, search.reruns, causes, search.find_fix(causes))
+        cause = _confirmed_cause(diagnosis.symptom, search, causes)
     else:
         untested = [one for one in diagnosis.candidates if one.identity not in search.refuted]
         cause = diagnosis.suspicion(untested, "Suspected, not confirmed")
@@ -93,7 +93,8 @@ def _factors(reruns: Reruns, causes: Counterfactual, design: Counterfactual) -> 
     return list(found.values())
 
 
-def _confirmed_cause(symptom: RootCause, reruns: Reruns, causes: Counterfactual, design: Counterfactual) -> RootCause:
+def _confirmed_cause(symptom: RootCause, search: CauseSearch, causes: Counterfactual) -> RootCause:
+    reruns, design = search.reruns, search.find_fix(causes)
     factors, share = _factors(reruns, causes, design), 1.0 - reruns.remaining(causes)
     main = [factor for factor in factors if factor.role != "amplifier"]
     parts = [factor.sentence for factor in main]
@@ -103,9 +104,15 @@ def _confirmed_cause(symptom: RootCause, reruns: Reruns, causes: Counterfactual,
     extent = f"{'only ' if share < MAJORITY else ''}{100 * share:.0f} %"
     parts.append(f"Confirmed by a rerun: {subject} {extent} of {reruns.harm.noun}")
     parts += [factor.sentence for factor in factors if factor.role == "amplifier"]
+    contributors = search.find_contributors([*causes.steps, *design.steps])
+    for system in contributors:
+        (candidate, relaxation), removed = system.steps[0], 1.0 - reruns.remaining(system)
+        factors.append(Factor.from_candidate(candidate, "contributor"))
+        parts.append(f"{factors[-1].sentence}; with {relaxation.text}, {100 * removed:.0f} % of the harm disappears")
     culprits = _culprits(symptom, main)
     on_path = [symptom.chain.index(name, 1) for name in culprits if name in symptom.chain[1:]]
     chain = symptom.chain[: max(on_path) + 1] if on_path else ()
+    design = search.find_remedy(design, contributors)
     fix = _fix(reruns, design) if design.steps else None
     return RootCause(". ".join(parts), culprits, chain, share, True, True, tuple(factors), fix)
 

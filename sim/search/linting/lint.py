@@ -111,6 +111,7 @@ def lint_scenario(
     if given is not None:
         allowed = LintBudget(given.seconds, given.work, runs=given.runs)
     prover = TrialRunner(system, allowed, {"seed": seed, "workers": workers, "executor": executor})
+    prover.suspicions = len(suspected)
     outcomes: dict[int, LintFinding | DroppedSuspicion] = {}
     for skips_large_trials in (True, False):
         prover.skips_large_trials = skips_large_trials
@@ -119,12 +120,12 @@ def lint_scenario(
             if earlier is None or (isinstance(earlier, DroppedSuspicion) and earlier.ran_out_of_budget):
                 tick = partial(progress, f"{number} of {len(suspected)}: {suspicion.title}")
                 outcomes[number] = prover.judge_suspicion(suspicion, tick)
-    is_explained = any(isinstance(one, LintFinding) and one.trial.when is Urgency.NOW for one in outcomes.values())
+    current = [one for one in outcomes.values() if isinstance(one, LintFinding) and one.trial.when is Urgency.NOW]
     if (
         not rules
-        and not is_explained
+        and all(one.suspicion.is_symptom for one in current)
         and prover.baseline_availability() < UNEXPLAINED
-        and (cause := prover.proved_cause())
+        and (cause := prover.proved_cause(is_saturation_known=bool(current)))
     ):
         outcomes[0] = prover.judge_suspicion(cause, partial(progress, cause.title))
     judged = outcomes.values()

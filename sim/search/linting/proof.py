@@ -10,6 +10,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Any, Literal
 
+from sim.accounting.registry import mechanisms
 from sim.answer.trends import summarize_collapses
 from sim.core.errors import DsimError, ScenarioErrors
 from sim.engine.measures.availability import pooled_availability
@@ -39,6 +40,8 @@ from sim.search.system import LintedSystem
 from sim.search.trials import trial_model
 
 BASELINE_RUNS = 3
+PRECISE_RUN_EVENTS = 1_000_000
+"""The size of a run from which trying more suspicions is worth more than repeating it."""
 OUT_OF_TIME, OUT_OF_WORK = "out of time", "over the budget"
 PILOT_FACTOR = 3.0
 """Factor on the event limit of a lint simulation with `warmup: auto`. Its progress also counts a pilot pass, which is
@@ -110,6 +113,8 @@ class TrialRunner:
     _tick: Callable[[], None] = field(default=lambda: None)
     _done: dict[object, _TrialRuns | None] = field(default_factory=dict)
     skips_large_trials: bool = False
+    suspicions: int = 0
+    """The number of suspicions that share the budget."""
 
     def judge_suspicion(self, suspicion: LintSuspicion, tick: Callable[[], None]) -> LintFinding | DroppedSuspicion:
         """Run the stress tests of a suspected weakness until one confirms it. `tick` is called repeatedly to report
@@ -140,8 +145,9 @@ class TrialRunner:
         except BudgetSpentError:
             return math.nan
 
-    def proved_cause(self) -> LintSuspicion | None:
-        """Return the cause of the unmodified scenario's failures as a suspicion, if reruns find one with a fix."""
+    def proved_cause(self, *, is_saturation_known: bool = False) -> LintSuspicion | None:
+        """Return the cause of the unmodified scenario's failures as a suspicion, if reruns find one with a fix. With
+        `is_saturation_known`, a lack of cores or workers is not reported again."""
         system, trial = self.system, unmodified_scenario_trial(self.system)
 
         def simulate(model: Model, replication: int) -> Run:
@@ -161,6 +167,9 @@ class TrialRunner:
             return None
         changes = dict(change.split("=", 1) for change in cause.fix.changes)
         factor = next(one for one in cause.factors if one.role != "trigger")
+        stations = next(one.stations for one in mechanisms() if one.name == factor.mechanism)
+        if is_saturation_known and not {"cpu", "node", "workers"}.isdisjoint(stations):
+            return None
         subject, place = (
             next(iter((*factor.services, *cause.culprits)), ""),
             system.source_location(next(iter(changes))),
@@ -196,9 +205,18 @@ class TrialRunner:
         return DroppedSuspicion(suspicion, "not_cured" if before else "harmless", after)
 
     def _affordable_runs(self, runs: int) -> int:
-        """Return `runs`, or a third as many for a system so large that even its baseline is a large trial."""
-        events = BASELINE_RUNS * expected_events(self.system, LENGTH_S)
-        return math.ceil(runs / 3) if events > LARGE_TRIAL_SHARE * self.budget.work * DEFAULT_EVENTS else runs
+        """Return `runs`, or a third as many if the budget is tight or even the baseline is a large trial."""
+        is_large = (
+            BASELINE_RUNS * expected_events(self.system, LENGTH_S)
+            > LARGE_TRIAL_SHARE * self.budget.work * DEFAULT_EVENTS
+        )
+        return math.ceil(runs / 3) if is_large or self._is_budget_tight else runs
+
+    @property
+    def _is_budget_tight(self) -> bool:
+        """Whether runs are large, and a full trial and fix for each suspicion would exceed the budget."""
+        each, allowed = expected_events(self.system, LENGTH_S), self.budget.work * DEFAULT_EVENTS
+        return each >= PRECISE_RUN_EVENTS and 2 * self.suspicions * BASELINE_RUNS * each > allowed
 
     def _run_with_changes(self, count: int, *parts: Changes, is_first: bool = False) -> _TrialRuns:
         """Return `count` runs with the changes applied in order. Raises: BudgetSpentError, DsimError.
@@ -219,7 +237,7 @@ class TrialRunner:
             expected = setup + (
                 0.0 if is_sampled(model) else count * load * expected_events(system, model.run.duration_s)
             )
-            is_large = expected > LARGE_TRIAL_SHARE * budget.work * DEFAULT_EVENTS
+            is_large = expected * (3 if self._is_budget_tight else 1) > LARGE_TRIAL_SHARE * budget.work * DEFAULT_EVENTS
             if expected > allowed or (is_large and is_first and self.skips_large_trials):
                 raise BudgetSpentError
             budget.charge_runs(count)

@@ -51,6 +51,10 @@ class Restart(Fault):
             return lambda: None
         if self.drain_s is not None:
             cluster.terminate_instance(self.target)
+        if self.drain_s and isinstance(self.when, Once) and self.when.for_s == self.drain_s:
+            # Without downtime, the end of the fault would precede the exit, and the new process would not boot.
+            cluster.env.call_later(self.drain_s, self._on_exit, cluster)
+            return lambda: None
         if self.drain_s:
             cluster.env.call_later(self.drain_s, cluster.crash_instance, self.target)
         else:

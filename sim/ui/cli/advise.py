@@ -51,7 +51,7 @@ def advise(
         if out is not None:
             check_file_writable(out)
         options.check_plot_file(plot)
-        scenario = given.load_scenario(file)
+        scenario = given.load_scenario(file, variant)
         with search_arguments(given, stage) as search:
             advice = find_cheapest_design(
                 scenario,

@@ -44,7 +44,7 @@ def break_(
         if out is not None:
             check_output_folder_free(out)
         options.check_plot_file(plot)
-        scenario = given.load_scenario(file)
+        scenario = given.load_scenario(file, variant)
         with search_arguments(given, stage) as search:
             found = find_breaking_points(
                 scenario,

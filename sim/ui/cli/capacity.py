@@ -67,7 +67,7 @@ def capacity(
 
         if out is not None:
             check_output_folder_free(out)
-        scenario = given.load_scenario(file)
+        scenario = given.load_scenario(file, variant)
         enable_garbage_collector()
         if over:
             if len(over) > 1:

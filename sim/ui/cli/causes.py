@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import sys
+from contextlib import AbstractContextManager
 from dataclasses import dataclass
 from functools import cached_property
 from typing import TYPE_CHECKING
@@ -14,6 +15,13 @@ from sim.ui.cli.output import print_rich
 if TYPE_CHECKING:
     from sim.answer.cause import RootCause
     from sim.experiment import Results
+
+
+def rerun_permission(reruns: bool | None) -> AbstractContextManager[None]:
+    """Return the context in which `--no-reruns` also forbids the fault-free runs behind some figures."""
+    from sim.engine.fault_free import fault_free_runs
+
+    return fault_free_runs(allowed=reruns is not False)
 
 
 @dataclass

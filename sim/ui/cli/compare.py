@@ -11,7 +11,7 @@ import typer
 
 from sim.core.errors import DsimError
 from sim.ui.cli import options
-from sim.ui.cli.causes import CauseTests
+from sim.ui.cli.causes import CauseTests, rerun_permission
 from sim.ui.cli.errors import CommandStage, ExitStatus, exit_status
 from sim.ui.cli.options import read_budget
 from sim.ui.cli.output import print_json, print_rich
@@ -71,7 +71,7 @@ def compare(
     reruns: options.Reruns = None,
 ) -> None:
     """Simulate the variants of a scenario, or two files, and report which differences are significant."""
-    with exit_status() as stage:
+    with exit_status() as stage, rerun_permission(reruns):
         options.check_output_format(as_json, as_markdown)
         share = _parse_margin(margin)
         _check_options(plots, budget, until_known)
@@ -131,7 +131,9 @@ def _scenario_and_variants(selection: _Selection, given: options.RunOptions) -> 
     if selection.new is not None:
         pair = _load_pair(file, selection.new, given, variants, baseline, changes)
         return pair, _select_variants(file, pair.variants, [], None)
-    scenario = given.load_scenario(file)
+    scenario = given.load_scenario(
+        file, [*variants, baseline or ""] if variants and not changes else variants or baseline
+    )
     if changes:
         if len(variants) == 1 and baseline is None:
             baseline, variants = variants[0], []

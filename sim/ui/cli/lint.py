@@ -40,7 +40,7 @@ def lint(
 
         options.check_output_format(as_json, as_markdown)
         parse_budget(budget)  # fails before the scenario is loaded
-        scenario = given.load_scenario(file)
+        scenario = given.load_scenario(file, variant)
         with search_arguments(given, stage) as search:
             found = lint_scenario(
                 scenario,

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Annotated, Any, TypedDict
 
 import typer
 
-from sim.core.errors import DsimError
+from sim.core.errors import DsimError, ScenarioErrors
 
 if TYPE_CHECKING:
     from sim.experiment._budget import Budget
@@ -104,8 +104,21 @@ class RunOptions:
     def run_arguments(self) -> RunArguments:
         return {"replications": self.replications, "seed": self.seed, "workers": self.workers}
 
-    def load_scenario(self, file: Path) -> Scenario:
-        return load_command_scenario(file, self.changes, self.plugins, strict=self.strict)
+    def load_scenario(self, file: Path, selected: Sequence[str] | str | None = None) -> Scenario:
+        """Load the scenario. The overrides need to be valid only for the `selected` variants; "" is the baseline."""
+        try:
+            return load_command_scenario(file, self.changes, self.plugins, strict=self.strict)
+        except ScenarioErrors as errors:
+            if not (selected and self.changes):
+                raise
+            try:
+                plain = load_command_scenario(file, None, self.plugins, strict=False)
+            except ScenarioErrors:
+                raise errors from None
+        names = [selected] if isinstance(selected, str) else selected
+        scenario = plain.changed(self.changes, [plain.resolve(name or plain.baseline).variant for name in names])
+        reject_ineffective([scenario] if self.strict else [])
+        return scenario
 
 
 def with_run_options(*, without: str = "") -> Callable[[Callable[..., None]], Callable[..., None]]:

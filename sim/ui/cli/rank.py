@@ -33,7 +33,7 @@ def rank(
         from sim.ui.report.decisions import ranking_document, ranking_grids
 
         options.check_plot_file(plot)
-        scenario = given.load_scenario(file)
+        scenario = given.load_scenario(file, variant)
         with search_arguments(given, stage) as search:
             ranking = rank_numbers(
                 scenario,

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 
 from sim.ui.cli import options
-from sim.ui.cli.causes import CauseTests
+from sim.ui.cli.causes import CauseTests, rerun_permission
 from sim.ui.cli.errors import exit_status
 from sim.ui.cli.output import print_answer, print_json, print_rich
 from sim.ui.cli.simulate import exit_for_results, print_hints, print_output_paths, simulate
@@ -36,8 +36,8 @@ def run(
     ] = None,
 ) -> None:
     """Simulate a scenario and report load, latency, availability, the bottleneck and why requests fail."""
-    with exit_status() as stage:
-        scenario = given.load_scenario(file)
+    with exit_status() as stage, rerun_permission(reruns):
+        scenario = given.load_scenario(file, variant)
         if change:
             scenario = scenario.changed(change, variant and [scenario.resolve(name).variant for name in variant])
         results = simulate(scenario, variant, stage, given, out)

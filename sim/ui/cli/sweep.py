@@ -43,7 +43,7 @@ def sweep(
 
         if out is not None:
             check_output_folder_free(out)
-        scenario = given.load_scenario(file)
+        scenario = given.load_scenario(file, variant)
         with progress_and_executor(stage, given) as (progress, executor):
             found = run_sweep(
                 scenario, over, variants=variant, executor=executor, progress=progress, **given.run_arguments

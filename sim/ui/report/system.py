@@ -68,7 +68,7 @@ def _build_boxes(outline: Outline, cause: RootCause | None) -> dict[str, Diagram
         count = len(service.instances)
         box = DiagramBox(service.name, (f"{count:,} instance{'' if count == 1 else 's'}",))
         if cause and service.name in cause.culprits:
-            box = replace(box, blame="cause" if cause.is_trouble else "slowest")
+            box = replace(box, blame="cause" if cause.is_confirmed else "suspect" if cause.is_trouble else "slowest")
         boxes[service_key(service.name)] = box
     return boxes
 

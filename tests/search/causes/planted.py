@@ -106,8 +106,8 @@ def score(seed: int, kinds: list[str]) -> Score | None:
     is_false = any(
         not any(one.mechanism in (kind, *PLANTS[kind].also) and is_at(one, site) for kind, site in planted)
         for one in confirmed
-        if one.role != "amplifier"
-    )
+        if one.role in ("cause", "trigger")
+    ) or any(one.name == "decoy" for one in confirmed)
     holds = None
     if fix := cause.fix:
         before, after = (amount(harm, simulate(tree, changes, seed=seed + 10**6)) for changes in ((), fix.changes))
@@ -125,6 +125,7 @@ def tally(count: int, first: int) -> Counter[str]:
         else:
             flaws = {"missed": not found.is_named, "false": found.is_false, "weak fix": found.fix_holds is False}
             counts.update({"systems": 1, "pairs": len(kinds) - 1, "fixes": found.fix_holds is not None, **flaws})
+            counts["contributors"] += sum(one.role == "contributor" for one in found.cause.factors)
             if any(flaws.values()):
                 named = [(one.role, one.mechanism, one.name) for one in found.cause.factors]
                 print(*filter(flaws.get, flaws), seed, kinds, named, found.cause.reruns, flush=True)

@@ -537,3 +537,106 @@ def application_errors(at: Site) -> None:
 @plant("store memory")
 def store_memory(at: Site) -> None:
     at.store({"redis": {"memory": "1.5MB"}}, "set")
+
+
+@plant("placement", "fault")
+def placement(at: Site) -> None:
+    node = at.add("nodes", "node", {"count": 1, "cores": 4})
+    at.serve(nodes=node, instances=at.dice.randint(2, 3), io="3ms")
+    at.policy(timeout="100ms", retry={"attempts": 2, "server": "another"})
+    at.fault(crash=f"{node}-1")
+
+
+@plant("slow node", CPU, "node contention", is_local=False)
+def slow_node(at: Site) -> None:
+    at.serve(nodes=at.add("nodes", "node", {"cores": 1, "speed": 0.25}), cpu=at.overload(0.25))
+
+
+@plant("cross-zone routing", "network latency", is_local=False)
+def cross_zone_routing(at: Site) -> None:
+    nodes = at.add("nodes", "node", {"count": 2, "zones": ["default", at.link(latency="220ms")]})
+    at.serve(nodes=nodes, instances=2, io="3ms")
+
+
+@plant("convoy", CPU, "thread pool", is_local=False)
+def convoy(at: Site) -> None:
+    at.serve(cpu=at.time(0.2))
+    arrivals = {"every": {"period": "5s", "requests": 4 * at.rate}}
+    at.add("traffic", "pollers", {"to": at.name, "arrivals": arrivals, "slo": {"latency": "400ms"}})
+
+
+@plant("bursty arrivals", CPU, is_local=False)
+def bursty_arrivals(at: Site) -> None:
+    at.serve(cpu=at.time(0.2))
+    states = [{"rate": "1/s", "for": "4s"}, {"rate": f"{8 * at.rate}/s", "for": "700ms"}]
+    at.add("traffic", "bursts", {"to": at.name, "arrivals": {"mmpp": {"states": states}}, "slo": {"latency": "400ms"}})
+
+
+@plant("competing traffic", "thread pool", is_local=False)
+def competing_traffic(at: Site) -> None:
+    at.serve(concurrency=threads(2), io=at.time(0.8))
+    at.add("traffic", "jobs", {"to": at.name, "arrivals": {"closed": {"users": 2 * at.rate, "think": "1ms"}}})
+
+
+@plant("ineffective retries", "application errors", is_local=False)
+def ineffective_retries(at: Site) -> None:
+    at.serve(io="3ms", fail="50%")
+    at.policy(retry={"attempts": 4, **at.dice.choice([{"on": ["timeout"]}, {"budget": "grpc"}])})
+
+
+@plant("heavy-tailed service time", "thread pool", is_local=False)
+def heavy_tail(at: Site) -> None:
+    at.serve(concurrency=threads(1), io={"bimodal": {"low": "1ms", "high": "900ms", "share": "0.5%"}})
+
+
+@plant("lock order")
+def lock_order(at: Site) -> None:
+    db = at.add("stores", "db", "postgres")
+
+    def locked(key: str, *steps: dict) -> dict:
+        return {"lock": {"store": db, "key": key, "rows": 10, "steps": [{"io": "15ms"}, *steps]}}
+
+    at.serve(
+        steps=[{"choose": [{"weight": "50%", "steps": [locked(one, locked(other))]} for one, other in ("ab", "ba")]}]
+    )
+
+
+@plant("cache eviction", "cache misses", "competing traffic", "service time", is_local=False)
+def cache_eviction(at: Site) -> None:
+    at.keys("uniform(15)")
+    at.serve(steps=[{"call": at.add("services", "db", {"io": "450ms"}), "cache": {"local": {"entries": 60}}}])
+    at.add("traffic", "scan", {"to": at.name, "arrivals": f"poisson({2 * at.rate}/s)", "key": "uniform(1000000)"})
+
+
+@plant("cache fragmentation", "cache misses", "service time", is_local=False)
+def cache_fragmentation(at: Site) -> None:
+    at.keys("uniform(30)")
+    call = {"call": at.add("services", "db", {"io": "450ms"}), "cache": {"local": {"entries": 12}}}
+    at.serve(instances=4, steps=[call])
+
+
+@plant("missing retry", "fault", is_local=False)
+def missing_retry(at: Site) -> None:
+    at.tree["defaults"]["calls"].pop("retry", None)
+    at.serve(instances=3, io="3ms")
+    at.fault("2s", rolling_restart=at.name, every="5s")
+
+
+@plant("unbounded queue", "fault", "thread pool", is_local=False)
+def unbounded_queue(at: Site) -> None:
+    at.serve(concurrency=threads(2), io=at.time(1.65))
+    at.policy(timeout="none", retry="none")
+    at.fault("2s", slow=at.name, factor=0.1)
+
+
+@plant("synchronized expiry", CPU, "thread pool", "cache misses", "cache stampede", is_local=False)
+def synchronized_expiry(at: Site) -> None:
+    at.serve(cpu="90ms")
+    at.keys("uniform(12)")
+    at.policy(cache={"shared": {"in": at.add("stores", "cache", "redis"), "ttl": "10s", "single_flight": True}})
+
+
+@plant("large prefetch", "node contention", CPU, is_local=False)
+def large_prefetch(at: Site) -> None:
+    nodes = [at.add("nodes", name, {"cores": 1, "speed": speed}) for name, speed in (("fast", 1), ("slow", 0.1))]
+    at.queue({"rabbitmq": {"queues": {"jobs": {}}}}, {"prefetch": 500}, nodes=nodes, instances=2, cpu=at.time(0.5))

@@ -51,6 +51,67 @@ FURTHER = {
     "prestop": (["rollout", "abrupt shutdown"], "instances of api stop"),
     "max-poll": (["redelivery"], "max_poll_interval, 5 s"),
     "visibility": (["redelivery"], "visibility timeout is 5 s"),
+    "convoy": (["thread pool"], "60 requests of pollers"),
+    "same-node": (["fault", "placement"], "share the node master-1"),
+    "scan-pollution": (["cache misses"], "scan pollution"),
+    "backup-disk": (["disk"], "backup occupies it"),
+    "lock-order": (["lock order"], "opposite orders"),
+    "poison": (["redelivery"], "poison"),
+    "thrash": (["slowdown under concurrency"], "4.0 times"),
+    "udp-fragments": (["packet loss"], "over UDP"),
+    "node-oom": (["fault", "out of memory"], "logger-1"),
+    "hpa-wrong-metric": (["autoscaling lag"], "watches the CPU"),
+    "rw-lock": (["mutex contention"], "api.get waits for api.reload"),
+    "jit-restart": (["fault", "slow start"], "warm-up"),
+    "old-node": (["load imbalance"], "p99 latency"),
+    "one-zone": (["fault", "placement"], "share the zone a"),
+    "deep-chain": (["thread pool"], "wait for a, which waits for b, which waits for bank"),
+    "n1-saturates": (["CPU saturation"], "20 calls per user request"),
+    "two-faults": (["fault"], "“two”"),
+    "user-timeout": (["short timeout"], "150 ms"),
+    "hang-timeout": (["thread pool"], "up to 10 s"),
+    "fast-restart": (["fault", "simultaneous replacement"], "every 2.0 s"),
+    "retry-same": (["fault", "slow failure detection"], "has just failed"),
+}
+CONTRIBUTORS = {
+    "dns-forever": ["missing retry"],
+    "prestop": ["missing retry"],
+    "why-blames-burst": ["competing traffic"],
+    "starvation": ["competing traffic"],
+    "shared-quota": ["competing traffic"],
+    "shared-link": ["competing traffic"],
+    "redis-keys": ["competing traffic"],
+    "migration": ["competing traffic", "competing traffic"],
+    "distant": ["network latency"],
+    "boot-loop": ["slow start"],
+    "max-poll": ["convoy"],
+    "visibility": ["convoy"],
+    "convoy": ["convoy"],
+    "scan-pollution": ["cache eviction", "competing traffic"],
+    "backup-disk": ["competing traffic"],
+    "rw-lock": ["competing traffic"],
+    "old-node": ["slow node"],
+    "n1-saturates": ["sequential calls"],
+    "two-faults": ["fault"],
+    "hang-timeout": ["long timeout"],
+    "fast-restart": ["slow start"],
+    "retry-same": ["ineffective retries"],
+}
+FIXES = {
+    "same-node": "count=2",
+    "scan-pollution": "evict: sieve",
+    "backup-disk": "backup.nodes=",
+    "lock-order": "lock.key=issues",
+    "poison": "dead_letters=",
+    "thrash": "workers=6",
+    "udp-fragments": "transport=tcp",
+    "node-oom": "memory=8GB",
+    "hpa-wrong-metric": "workers=40%",
+    "rw-lock": "[{call: s3}",
+    "old-node": "least_outstanding",
+    "one-zone": "zones=",
+    "fast-restart": "deploy.every=",
+    "retry-same": "untried",
 }
 BURSTS = ("max-poll", "visibility")
 """These send messages in bursts, so a part of their backlog is normal."""
@@ -65,7 +126,9 @@ def run(name: str) -> sim.Results:
 def test_the_cause_is_confirmed_and_nothing_else(name: str) -> None:
     (cause,), (mechanisms, fact) = sim.why(run(name)).values(), (EXPECTED | FURTHER)[name]
     assert cause.is_confirmed and cause.share > (0.5 if name in BURSTS else 0.9) and fact in cause.sentence
-    assert [factor.mechanism for factor in cause.factors] == mechanisms
+    assert [factor.mechanism for factor in cause.factors if factor.role != "contributor"] == mechanisms
+    assert [factor.mechanism for factor in cause.factors if factor.role == "contributor"] == CONTRIBUTORS.get(name, [])
+    assert name not in FIXES or FIXES[name] in cause.fix.options
 
 
 @pytest.mark.parametrize(
@@ -86,3 +149,30 @@ def test_failures_are_named_by_their_mechanism(name: str, phrase: str) -> None:
 def test_closed_users_do_not_overload_their_server() -> None:
     lines = answer(run("why-overload-of-closed-users"), "baseline").lines
     assert not {"Why", "Failed"} & lines.keys() and "arrive" not in lines["Slowest"]
+
+
+def test_latency_that_the_declared_work_explains_needs_no_reruns() -> None:
+    assert sim.why(run("healthy-no-slo"))["baseline"].reruns == 0
+
+
+@pytest.mark.parametrize(
+    "name, label, wrong, right",
+    [
+        ("vegas", "Bottleneck", "saturates at", "api already rejects"),
+        ("hpa-wrong-metric", "Bottleneck", "saturates at", "adds no instances"),
+        ("node-oom", "Failed", "jitter", "total of 3 runs"),
+    ],
+)
+def test_other_lines_do_not_contradict_the_cause(name: str, label: str, wrong: str, right: str) -> None:
+    line = answer(run(name), "planted").lines[label]
+    assert right in line and wrong not in line
+
+
+def test_outages_that_come_and_go_are_no_collapse() -> None:
+    assert answer(run("max-fails"), "planted").stuck is None
+
+
+def test_a_bad_release_is_named_with_its_values() -> None:
+    rollout = "rollouts={v2: {at: 10s, service: bank, change: {io: 2s}}}"
+    scenario = sim.load(CASES / "deep-chain.yaml", ["services.bank.io=5ms", "run.replications=1", rollout])
+    assert "changes io from 5ms to 2s" in sim.why(sim.run(scenario, workers=1))["baseline"].sentence

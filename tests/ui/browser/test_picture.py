@@ -111,6 +111,7 @@ def violations(tab: Page) -> list[str]:
 
 def test_the_storefront_shows_its_culprit_on_a_projector_and_on_a_phone(tab: Page, file: Path) -> None:
     show(tab, file, STOREFRONT, "gateway")
+    tab.locator("#system .culprit", has_text="cause").wait_for()  # a suspect until the reruns end
     lefts = {heading.text_content(): heading.bounding_box()["x"] for heading in tab.locator("#system .head").all()}
     assert lefts["shoppers"] < lefts["gateway"] < lefts["web"] < lefts["payment"] < lefts["orders_db"]
     for size in (PROJECTOR, PHONE):

@@ -12,6 +12,7 @@ import pytest
 
 import sim
 from sim.answer import answer
+from sim.engine import fault_free
 from sim.search.budget import RunBudget
 from tests.ui.cli.command import Command
 
@@ -96,3 +97,20 @@ def test_lint_reports_a_cause_for_which_it_has_no_rule() -> None:
     first = sim.lint(sim.load_text(text, "batch.yaml"), workers=1).findings[0]
     assert first.suspicion.rule == "proved_cause" and list(first.cure.changes) == ["services.db.batch.wait"]
     assert first.tried.value < 0.6 and first.cured.value == 1.0
+
+
+def test_an_override_needs_to_be_valid_only_for_the_selected_variant() -> None:
+    Path("two.yaml").write_text(POOL.replace("large: {}", "large: {services: {db: {instances: 2}}}"))
+    options = ("two.yaml", "--no-reruns", "--set", "failures={dies: {at: 5s, crash: db-2}}")
+    assert "Availability" in run(*options, "--variant", "large").stdout
+    assert "db-2" in run.refused(*options, "--variant", "small")
+
+
+def test_the_flag_also_turns_fault_free_runs_off(monkeypatch: pytest.MonkeyPatch) -> None:
+    made, build = [], fault_free.without_disturbances
+    monkeypatch.setattr(fault_free, "without_disturbances", lambda model: made.append(model) or build(model))
+    options = ("pool.yaml", "--variant", "large", "--set", "failures={dies: {at: 5s, crash: db, for: 1s}}")
+    run(*options, "--out", "without", "--no-reruns")
+    assert not made
+    run(*options, "--out", "with")
+    assert made

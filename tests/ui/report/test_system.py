@@ -25,8 +25,8 @@ def marked_arrows(figure: Figure) -> int:
 def test_the_culprit_and_the_path_to_it_are_marked() -> None:
     figure = sim.run(sim.load_text(STOREFRONT, "f.yaml"), workers=1).plot.system()
     written = texts(figure)
-    assert written.count("cause") == 1
-    assert written[written.index("cause") - 2] == "recommend"
+    assert written.count("suspect") == 1
+    assert written[written.index("suspect") - 2] == "recommend"
     assert marked_arrows(figure) == 3
     rates = sorted(float(text.removesuffix("/s")) for text in written if text.endswith("/s"))
     assert rates[-5:] == pytest.approx([80, 80, 80, 80, 160], rel=0.03)  # recommend is tried twice

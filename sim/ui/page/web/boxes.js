@@ -16,7 +16,7 @@ export function drawBoxes(root, graph, plan, breaks) {
   drawArrowhead(root, 8);
   drawArrowhead(root, 11, "to-cause");
   const arrows = graph.arrows.map((arrow) => drawArrow(root, arrow, plan, graph.chain.has(arrow), breaks));
-  const wordOf = (box) => (graph.culprits.has(box) ? (graph.isTrouble ? "cause" : "slowest") : "");
+  const wordOf = (box) => (graph.culprits.has(box) ? graph.mark : "");
   const boxes = graph.boxes.map((box) => drawBox(root, box, plan.places.get(box), wordOf(box), breaks));
   root.classList.toggle("trouble", graph.isTrouble);
   return {graph, arrows, boxes};

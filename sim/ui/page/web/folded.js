@@ -61,6 +61,7 @@ function blamed(cause, boxOf, arrowOf) {
   return {
     culprits: new Set(cause?.culprits.map((name) => boxOf.get(name))),
     chain: new Set(chain.slice(1).flatMap((name, at) => arrowOf(chain[at], name) ?? [])),
+    mark: cause?.is_confirmed ? "cause" : cause?.is_trouble ? "suspect" : "slowest",
     isTrouble: Boolean(cause?.is_trouble),
   };
 }

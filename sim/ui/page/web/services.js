@@ -61,8 +61,8 @@ export function servicesView(page, canvas, redraw) {
 }
 
 function keyOf(point) {
-  const {chain, culprits, is_trouble} = point?.cause ?? {};
-  return JSON.stringify([point?.unfolded, chain, culprits, is_trouble]);
+  const {chain, culprits, is_trouble, is_confirmed} = point?.cause ?? {};
+  return JSON.stringify([point?.unfolded, chain, culprits, is_trouble, is_confirmed]);
 }
 
 // Choose the initially expanded groups: fewer if space is tight, but always those on the path to the culprit.

@@ -1,0 +1,76 @@
+"""Where instances run: in one failure domain, on slow nodes, or far from their callers."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any
+
+from sim.accounting.account import Account
+from sim.accounting.mechanisms.detection import FAST_CHECKS
+from sim.accounting.phrases import calls, percent
+from sim.accounting.registry import mechanism
+from sim.accounting.resource import CONTENDED, LIKELY, SOURCE_OF_LOAD, Relaxation, Resource
+from sim.model import Node
+
+
+def _hosts(account: Account, name: str) -> list[Node]:
+    nodes = {node.name: node for node in account.model.nodes}
+    return [nodes[instance.node] for instance in account.services[name].instances]
+
+
+def _spread(account: Account, name: str, domain: str, failed: str) -> dict[str, Any]:
+    """Return the changes that spread a service over several nodes, racks or zones."""
+    hosts = _hosts(account, name)
+    others = dict.fromkeys(node.zone for node in account.model.nodes if node.zone != failed)
+    zones = [failed, *others, f"{failed}2", f"{failed}3"][:3]
+    keys: dict[str, dict[str, Any]] = {"node": {}, "rack": {"racks": len(hosts)}, "zone": {"zones": zones}}
+    for group, nodes, _ in account.node_groups():
+        if hosts[0].name in nodes:
+            count = max(len(hosts), 3 if name in account.form.stores else 0)  # a failover needs a quorum
+            more = {"count": count} if len(nodes) < count else {}
+            return {f"nodes.{group}.{key}": value for key, value in (more | keys[domain]).items()}
+    group, key = f"{name}_nodes", f"services.{name}"
+    added = {f"nodes.{group}": {"count": len(hosts), "cores": hosts[0].cores, **keys[domain]}}
+    if name in account.form.stores:
+        return {**added, **account.change_store(name, {"nodes": group})}
+    unpinned = {f"{key}.zone": None} if "zone" in account.tree.get("services", {}).get(name, {}) else {}
+    return {**added, **unpinned, f"{key}.nodes": group}
+
+
+@mechanism("placement", "protection")
+def failure_domains(account: Account) -> Iterator[Resource]:
+    targets = {fault.target for fault in account.outline.faults}
+    for name in account.services if targets else ():
+        hosts = _hosts(account, name)
+        for domain, attribute in (("node", "name"), ("rack", "rack"), ("zone", "zone")):
+            places = [getattr(node, attribute) for node in hosts]
+            failed = max(places, key=places.count, default="")
+            if (count := places.count(failed)) < 2 or 2 * count <= len(places) or (domain, failed) not in targets:
+                continue
+            subject = f"{'all' if count == len(places) else f'{count} of the'} {len(places)} instances of {name}"
+            spread = Relaxation(f"{name} spread over more {domain}s", _spread(account, name, domain, failed))
+            edges = [edge for edge in account.edges if edge.to.service == name and not edge.policy.health]
+            checks = account.calls.change(edges, "health", {"haproxy": FAST_CHECKS})
+            checked = Relaxation(f"{spread.text}, with health checks", {**spread.changes, **checks})
+            relaxations = [spread, checked] if count == len(places) and name in account.form.services else [spread]
+            text = f"{subject} share the {domain} {failed}"
+            yield Resource((name,), text, relaxations, SOURCE_OF_LOAD * count / len(places), contributes=True)
+
+
+@mechanism("slow node", "condition")
+def slow_nodes(account: Account) -> Iterator[Resource]:
+    speeds = {node.name: node.speed for node in account.model.nodes}
+    for group, nodes, hosted in account.node_groups():
+        if hosted and (speed := speeds[nodes[0]]) < 1.0:
+            text = f"the nodes of {group} run at {percent(speed)} of the normal speed"
+            yield Resource(hosted, text, [Relaxation("normal nodes", {f"nodes.{group}.speed": 1})], CONTENDED, group)
+
+
+@mechanism("cross-zone routing", "condition")
+def distant_instances(account: Account) -> Iterator[Resource]:
+    for name, edges in account.edges_by_callee(lambda policy: not policy.filters.get("locality")):
+        if (share := account.share([name], "way")) and len({node.zone for node in _hosts(account, name)}) > 1:
+            local = Relaxation("locality: prefer_close", account.calls.change(edges, "locality", "prefer_close"))
+            yield Resource(
+                (name,), f"{calls(edges)} go to instances in any zone", [local], LIKELY * share, remedies=[local]
+            )

@@ -1,0 +1,66 @@
+"""Retry policies that are missing, or do not rescue the calls that fail."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Any
+
+from sim.accounting.account import Account
+from sim.accounting.phrases import calls, names
+from sim.accounting.registry import mechanism
+from sim.accounting.resource import CONTENDED, POSSIBLE, Relaxation, Resource
+from sim.accounting.settings import Edge, with_parameters
+from sim.core.units import ascii_duration
+
+OUTCOMES = ("error", "timeout", "refused", "reset", "shed", "unavailable")
+RETRY_KEYS = {"attempts", "backoff", "on", "budget", "server", "retry_after"}
+
+
+def _flaws(account: Account, name: str, edges: Sequence[Edge]) -> Iterator[tuple[str, str, dict[str, Any]]]:
+    """Yield each possible flaw of a retry policy, its remedy in words, and the parameters of that remedy."""
+    retry = edges[0].policy.retry
+    assert retry
+    if missing := [one for one in OUTCOMES if one not in retry.on and account.attempts(edges, one)]:
+        yield (
+            f"do not cover the outcome {names(missing)}",
+            "retries on those outcomes too",
+            {"on": [*retry.on, *missing]},
+        )
+    if edges[0].policy.filters.get("budget"):
+        yield "are limited by a retry budget", "no retry budget", {"budget": "none"}
+    if retry.server == "usual" and len(account.instances(name)) > 1 and account.has_harmful_fault:
+        yield "can return to the instance that has just failed", "server: untried", {"server": "untried"}
+    if retry.jitter == "none" and account.attempts(edges, "shed", "timeout"):
+        backoff = {"initial": ascii_duration(retry.initial_s or 0.1), "jitter": "full"}
+        flaw = "have no jitter, so they stay in lockstep" if retry.initial_s else "follow at once, without a backoff"
+        yield flaw, "a jittered backoff", {"backoff": backoff}
+    if not retry.retry_after and any(limit.name == "fixed_window" for limit in account.services[name].limits):
+        yield "ignore Retry-After", "retry_after: true", {"retry_after": True}
+
+
+@mechanism("ineffective retries", "condition")
+def ineffective_retries(account: Account) -> Iterator[Resource]:
+    for name, edges in account.edges_by_callee(lambda policy: policy.retry):
+        written, failed = account.calls.written(edges[0], "retry"), account.attempts(edges, *OUTCOMES)
+        if not failed or name not in account.services or not isinstance(written, str | Mapping):
+            continue
+        plain = dict(written) if isinstance(written, Mapping) and set(written) <= RETRY_KEYS else {}
+        alike = [edge for edge in edges if edge.policy.retry == edges[0].policy.retry]
+        for flaw, remedy, parameters in _flaws(account, name, alike):
+            policy = plain | parameters if plain else with_parameters(written, parameters)
+            relaxation = Relaxation(remedy, account.calls.change(alike, "retry", policy))
+            text, priority = f"retries of the {calls(alike)} {flaw}", CONTENDED * account.significance(failed)
+            yield Resource(
+                (name,), text, [relaxation], priority, f"{names(parameters)} of {name}", remedies=[relaxation]
+            )
+
+
+@mechanism("missing retry", "protection")
+def missing_retries(account: Account) -> Iterator[Resource]:
+    for name, edges in account.edges_by_callee(lambda policy: not policy.retry and not policy.filters.get("hedge")):
+        failed = account.attempts(edges, "refused", "reset")
+        if failed and name in account.form.services and len(account.instances(name)) > 1:
+            policy = {"attempts": 3, "on": ["refused", "reset"], "server": "untried"}
+            retried = Relaxation("retries at another instance", account.calls.change(edges, "retry", policy))
+            text, priority = f"refused or reset {calls(edges)} are not retried", POSSIBLE * account.significance(failed)
+            yield Resource((name,), text, [retried], priority, rejections=failed, contributes=True, needs_trigger=True)

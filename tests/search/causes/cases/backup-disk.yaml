@@ -1,0 +1,9 @@
+# Right: A backup reads 200 MB from the disk on which ledger syncs.
+scenario: backup-disk
+run: {duration: 1min, warmup: 5s, replications: 3}
+nodes: {box: {cores: 4, disk: {throughput: 200MB/s, fsync: 2ms}}, other: {disk: {throughput: 200MB/s}}}
+services: {ledger: {nodes: box, steps: [{cpu: 1ms}, {disk: sync}]}, backup: {nodes: box, steps: [{disk: 200MB}]}}
+traffic: {cron: {to: backup, arrivals: {every: {period: 8s}}}, users: {to: ledger, arrivals: poisson(50/s), slo: {latency: 100ms}}}
+variants:
+  planted: {}
+  cured: {services: {backup: {nodes: other}}}

@@ -1,0 +1,65 @@
+"""`Why`, `Bottleneck` and `explain` know the same limits on throughput."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+import pytest
+
+import sim
+from sim.accounting import registry
+from sim.answer import answer
+from sim.answer.diagnosis import candidates_of
+from sim.answer.harm import Harm
+from sim.core.station_kinds import INSTANCE_CAPACITIES, STATION_KINDS
+from tests.answer.limit_cases import CASES
+from tests.search.causes.test_planted import built_in
+
+WITHOUT_STATION = {
+    "change the demand on a station": "cache misses, cache stampede, connection churn, duplicated load, fan-out, "
+    "hot shard, load imbalance, redelivery, retry storm, slowdown under concurrency, contention between cores, "
+    "varying machine speed",
+    "add time for which a station is held": "connection setup, network latency, packet loss, producer batching, "
+    "retry backoff, sequential calls, synchronous replication, TCP window",
+    "act on events or amounts, not at a rate": "abrupt shutdown, accept queue, autoscaling lag, bad release, "
+    "circuit breaker, ejection of live instances, keep-alive race, lock order, out of memory, probe restarts, "
+    "short timeout, slow start, store memory",
+    "are opaque until their plugin declares a capacity": "client filter, plugin step",
+}
+
+
+def test_no_limit_and_no_station_is_left_out() -> None:
+    """A new limit fails here until it names its stations or is listed above; a new station until a limit names it."""
+    limits = [one for one in built_in(registry.mechanisms()) if one.role == "limit"]
+    assert {kind for one in limits for kind in one.stations} == set(STATION_KINDS)
+    assert {one.name for one in limits if not one.stations} == set(", ".join(WITHOUT_STATION.values()).split(", "))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", CASES)
+def test_a_saturated_bottleneck_is_a_candidate_cause(name: str) -> None:
+    scenario = CASES[name].scenario(2.0, 1000)
+    scenario = scenario.changed(
+        [f"traffic.{one.name}.slo={{latency: 1us}}" for one in scenario.models["baseline"].sources]
+    )
+    candidates = candidates_of(sim.run(scenario, workers=1), scenario, "baseline", Harm())
+    assert any(CASES[name].kind in one.mechanism.stations for one in candidates)
+
+
+@pytest.fixture
+def licensed() -> Iterator[sim.Scenario]:
+    registry.mechanism("licence", capacity=lambda service: 60.0 if service.name == "solver" else None)(lambda _: ())
+    text = """
+    run: {duration: 20s, replications: 1}
+    services: {web: {steps: [{cpu: 1ms}, {call: solver}, {call: solver}]}, solver: {instances: 3, io: 1ms}}
+    traffic: {users: {to: web, arrivals: constant(45/s)}}
+    """
+    yield sim.load_text(text, "licensed.yaml")
+    del registry._MECHANISMS["licence"], INSTANCE_CAPACITIES["licence"]
+
+
+def test_one_registration_adds_a_limit_to_explain_and_to_the_bottleneck(licensed: sim.Scenario) -> None:
+    explained = sim.explain(licensed)
+    assert explained.factor == pytest.approx(2.0) and "licence of solver" in str(explained)
+    line = answer(sim.run(licensed, workers=1), "baseline").lines["Bottleneck"]
+    assert line == "licence of solver: 50 % utilization, saturates at 90/s"
