@@ -53,6 +53,7 @@ nav:
       - reference/commands.md
       - Scenario language:
           - reference/scenario/index.md
+          - reference/scenario/keys.md
           - reference/scenario/values.md
           - reference/scenario/network.md
           - reference/scenario/services.md
