@@ -177,7 +177,6 @@ def slowdowns(account: Account) -> Iterator[Resource]:
             linear = Relaxation(f"no slowdown in {name}", {f"services.{name}.slowdown": None})
             remedies = [
                 *_bounded_concurrency(account, name, max(int(requests[1]), 1)),
-                more_instances(account, name, 2),
                 more_instances(account, name, 4),
             ]
             yield Resource((name,), text, [linear], SOURCE_OF_LOAD * min(2.0 * (factor - 1.0), 1.0), remedies=remedies)
@@ -200,7 +199,7 @@ def varying_speeds(account: Account) -> Iterator[Resource]:
     ):
         text = f"the machines of {names(varying)} have slow periods, during which requests queue"
         steady = Relaxation("a steady speed", {f"services.{name}.speed_variation": None for name in varying})
-        yield Resource(varying, text, [steady], 0.5 * SOURCE_OF_LOAD)
+        yield Resource(varying, text, [steady], 0.5 * SOURCE_OF_LOAD, contributes=True)
 
 
 def _bounded_concurrency(account: Account, name: str, most: int) -> Iterator[Relaxation]:

@@ -63,7 +63,7 @@ def faults(account: Account) -> Iterator[Resource]:
             f": {names(fault.target[1] for fault in own)}" if hit or own[0].target[0] in ("instance", "node") else ""
         )
         text = f"“{name}” ({kinds}{where})" if name else "the random faults of chaos"
-        if shielded := [cache.service for cache in account.outline.caches if cache.store in hit]:
+        if shielded := [cache.service for cache in account.outline.caches if hit == (cache.store,)]:
             text += f", which hits the cache in front of {names(shielded)}"
             hit += tuple(shielded)
         removal = _without_entry(account, "failures", name) if name else [Relaxation("no chaos", {"chaos": None})]

@@ -27,7 +27,7 @@ MIN_SCORE = 0.04
 ALTERNATIVE, PAIRED = 0.8, 0.6
 """The factors on the score of a resource's next relaxation, and of a pair of steps."""
 MAX_STEPS = 5
-MAX_CONTRIBUTORS, CONTRIBUTOR_TRIALS, CONTRIBUTOR_SCORE, CONTRIBUTION = 2, 8, 0.55, 0.6
+MAX_CONTRIBUTORS, CONTRIBUTOR_TRIALS, CONTRIBUTOR_SCORE, CONTRIBUTION = 2, 8, 0.4, 0.6
 """The most contributing factors that are named and tried, the score that one needs unless its resource asks for the
 test, and the share of the harm that it must remove on its own."""
 CONFIRMING_RUNS, VARYING_RUNS = 3, 6

@@ -276,7 +276,7 @@ def connection_setup(at: Site) -> None:
     at.policy(transport={"tcp": {"tls": True, "max_idle": 0}})
 
 
-@plant("connection churn")
+@plant("connection churn", CPU)
 def connection_churn(at: Site) -> None:
     at.serve(cores=1, cpu=at.time(0.2), accept_cpu=at.overload(0.85))
     at.policy(transport={"tcp": {"max_idle": 0}})
@@ -574,6 +574,7 @@ def bursty_arrivals(at: Site) -> None:
 
 @plant("competing traffic", "thread pool", is_local=False)
 def competing_traffic(at: Site) -> None:
+    at.tree["defaults"]["calls"].pop("retry", None)  # they would add a retry storm
     at.serve(concurrency=threads(2), io=at.time(0.8))
     at.add("traffic", "jobs", {"to": at.name, "arrivals": {"closed": {"users": 2 * at.rate, "think": "1ms"}}})
 

@@ -74,6 +74,7 @@ FURTHER = {
     "retry-same": (["fault", "slow failure detection"], "has just failed"),
 }
 CONTRIBUTORS = {
+    "n-plus-one": ["network latency"],
     "dns-forever": ["missing retry"],
     "prestop": ["missing retry"],
     "why-blames-burst": ["competing traffic"],
