@@ -21,6 +21,7 @@ from sim.experiment.results import Results
 from sim.experiment.tables import make_data_frame
 from sim.model.claims import Claim
 from sim.search.budget import EventLimitError, RunBudget, TimeLimitError
+from sim.search.challenges._memory import MAX_MEMORY_BYTES, MemoryWatch
 from sim.search.challenges.definition import ChallengeDefinition
 from sim.search.challenges.submissions import load_submission
 from sim.search.confirmation import fresh_seed
@@ -122,7 +123,7 @@ def grade_text(
     try:
         system = load_submission(text, name, challenge.start, challenge.may_change)
         prepare()  # compile time does not count against the limit
-        budget = RunBudget(workers=workers, progress=lambda _: progress(f"grading {name}"))
+        budget = RunBudget(workers=workers, progress=lambda _: progress(f"grading {name}"), watch=MemoryWatch())
         budget.events_per_run, budget.deadline_s = MAX_EVENTS_PER_RUN, time.perf_counter() + MAX_WALL_S
         trials = FaultTrials(system, challenge.goal, _grading_timeline(challenge.start), seed, budget)
         return replace(grade, tests=tuple(_run_tests(challenge, trials)))
@@ -131,6 +132,9 @@ def grade_text(
     except TimeLimitError:
         limit = f"{name}: its simulation takes more than {MAX_WALL_S:g} s"
         return replace(grade, problems=(f"{limit}; simplify the design",))
+    except MemoryError:
+        limit = f"{name}: its simulation takes more than {MAX_MEMORY_BYTES / 1e9:g} GB of memory"
+        return replace(grade, problems=(f"{limit}; use fewer instances or smaller tables",))
     except EventLimitError:
         limit = f"{name}: its runs need more than {MAX_EVENTS_PER_RUN:,} events each"
         return replace(grade, problems=(f"{limit}; use fewer retries, or less frequent checks",))

@@ -20,6 +20,8 @@ from sim.search.system import LintedSystem
 MAX_CHARACTERS = 50_000
 MAX_COUNT, MAX_INSTANCES = 200, 1000
 """The most of anything under one of `COUNT_KEYS`, and the most instances of a whole solution."""
+_MAX_NUMBER = 100_000
+"""The largest plain number under a key without a range, such as the size of a table."""
 COUNT_KEYS = frozenset({"instances", "count", "min", "max", "spare", "replicas", "members", "shards", "partitions"})
 FREE_SECTIONS = frozenset({"scenario", *TEXTS, "failures", "expect", "play"})
 """The sections that a solution may use for its own experiments. The grading ignores them."""
@@ -108,6 +110,8 @@ def _change_problem(
         return f"{'.'.join(path)}: may not be changed in this challenge; {restore}"
     if path[-1] in COUNT_KEYS and (amount_in_unit(after.get(path, ""), "") or 0.0) > MAX_COUNT:
         return f"{'.'.join(path)}: got {after[path]}; must be at most {MAX_COUNT}"
+    if not any(change.values for change in covering) and (amount_in_unit(after.get(path, ""), "") or 0.0) > _MAX_NUMBER:
+        return f"{'.'.join(path)}: got {after[path]}; must be at most {_MAX_NUMBER:,}"
     if any(change.permits_value(after.get(path[: len(change.pattern)], "")) for change in covering):
         return ""
     key = path[: len(covering[0].pattern)]

@@ -2,11 +2,11 @@ title: Retries that keep an outage alive
 topic: timeouts and retries
 task: >-
   One query in ten fails with a transient error, so the shop retries. But after a short stall of the database, those
-  retries overload it permanently
+  retries overload it permanently. The shop may not wait longer than 500 ms for a query
 goal: errors < 8%
 budget: cost < 200
 may_change:
-  - services.shop.calls.db.timeout
+  - services.shop.calls.db.timeout=50ms..500ms
   - services.shop.calls.db.retry
   - services.shop.calls.db.on_timeout
   - services.db.limit
