@@ -47,7 +47,7 @@ def compile_object_files(cache: Path) -> dict[str, bytes]:
     """Compile all built-in units into the empty folder `cache`, and return the object files by path in the wheel."""
     variables = {name: value for name, value in os.environ.items() if not name.startswith(("NUMBA_", "DSIM_"))}
     variables |= {"NUMBA_CPU_NAME": BASELINE_CPUS[platform.machine()], "NUMBA_CPU_FEATURES": ""}
-    variables |= {"DSIM_CACHE_DIR": str(cache)}
+    variables |= {"DSIM_CACHE_DIR": str(cache), prebuilt.VARIABLE: "off", "PYTHONHASHSEED": "0"}
 
     def compile_part(part: str) -> None:
         subprocess.run([sys.executable, "-m", "tests.compile_all", part], cwd=ROOT, env=variables, check=True)
@@ -64,7 +64,8 @@ def compile_object_files(cache: Path) -> dict[str, bytes]:
 def add_files_to_wheel(pure: Path, files: dict[str, bytes], tag: str, out: Path) -> Path:
     """Write a copy of a pure wheel with more files and another tag to the folder `out`, and return its path."""
     with ZipFile(pure) as wheel:
-        contents = files | {name: wheel.read(name) for name in wheel.namelist()}
+        names = [name for name in wheel.namelist() if not name.startswith(f"sim/{prebuilt.FOLDER.name}/")]
+        contents = files | {name: wheel.read(name) for name in names}
     record = next(name for name in contents if name.endswith(".dist-info/RECORD"))
     metadata = record.removesuffix("RECORD") + "WHEEL"
     text = contents[metadata].decode().replace(PURE_TAG, tag).replace("Purelib: true", "Purelib: false")

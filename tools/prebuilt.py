@@ -1,0 +1,35 @@
+"""`make prebuilt`: renew the compiled code in `sim/prebuilt`, with which a clone starts without compiling.
+
+It is kept for Linux on x86-64, and renewed for a release. Once a source of the kernel changes, dsim ignores it and
+compiles. `--check` fails unless compiling the sources gives the same bytes.
+"""
+
+from __future__ import annotations
+
+import shutil
+import sys
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+from sim.core.compiled import prebuilt
+from tools.wheel import ROOT, compile_object_files, platform_tag
+
+
+def main() -> None:
+    if not platform_tag().endswith("manylinux_2_17_x86_64"):
+        sys.exit("the repository keeps compiled code only for Linux on x86-64; `make wheel` serves other platforms")
+    with TemporaryDirectory() as scratch:
+        files = {ROOT / name: code for name, code in compile_object_files(Path(scratch)).items()}
+    if "--check" in sys.argv:
+        stored = {path: path.read_bytes() for path in prebuilt.FOLDER.rglob("*.o")}
+        if differing := sorted({path.name for path, _ in stored.items() ^ files.items()}):
+            sys.exit(f"not built from these sources with this compiler: {', '.join(differing)}; run make prebuilt")
+        return
+    shutil.rmtree(prebuilt.FOLDER, ignore_errors=True)
+    for path, code in files.items():
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_bytes(code)
+
+
+if __name__ == "__main__":
+    main()
