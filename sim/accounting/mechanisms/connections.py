@@ -138,7 +138,7 @@ def handshakes(account: Account) -> Iterator[Resource]:
             yield Resource((name,), text, [kept_open], LIKELY * max(account.share([name], "way", "line"), POSSIBLE))
 
 
-@mechanism("connection churn", keys="service.accept_cpu store.accept_cpu")
+@mechanism("connection churn", keys="service.accept_cpu store.accept_cpu", contributes=True)
 def churn(account: Account) -> Iterator[Resource]:
     for name, edges in _tcp_edges(account):
         costs, opened = _setup_cpu_s(account, name, edges), _connections(account, edges, "opened")
