@@ -22,7 +22,7 @@ from rich.console import Console
 import sim
 from sim.answer.traffic import MAX_UNSORTED_VARIANTS
 from sim.experiment import Results
-from sim.experiment.execution import Experiment
+from sim.experiment._running.execution import Experiment
 from sim.scenario.gallery import gallery_scenarios
 from sim.search.causes.why import find_causes
 from sim.ui.page.precomputed import PrecomputedReport

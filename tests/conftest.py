@@ -12,7 +12,7 @@ from itertools import islice
 import pytest
 from hypothesis import settings
 
-import sim.experiment.jobs
+import sim.experiment._running.jobs
 from sim.core import plugins
 from sim.engine.measures import CLAIMED, MEASURES
 from sim.model.balancing.policy import POLICIES
@@ -31,7 +31,7 @@ settings.register_profile("dsim", deadline=None)  # how long an example takes sa
 settings.load_profile("dsim")
 
 if "PYTEST_XDIST_WORKER" in os.environ:
-    sim.experiment.jobs.available_cores = lambda: 1  # the others are busy with other tests
+    sim.experiment._running.jobs.available_cores = lambda: 1  # the others are busy with other tests
 
 GC_THRESHOLDS = 100_000, 50, 100
 gc.set_threshold(*GC_THRESHOLDS)

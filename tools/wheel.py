@@ -19,7 +19,7 @@ from tempfile import TemporaryDirectory
 from zipfile import ZIP_DEFLATED, ZipFile, ZipInfo
 
 from sim.core.compiled import jit, prebuilt
-from sim.experiment.jobs import available_cores
+from sim.experiment._running.jobs import available_cores
 from tests.compile_all import PARTS
 
 ROOT = Path(__file__).resolve().parents[1]

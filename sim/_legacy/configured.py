@@ -10,7 +10,16 @@ from typing import Any
 from sim.core.names import Endpoint
 from sim.core.numbers import format_configured_duration
 from sim.core.words import listed, truncate_names
-from sim.importers.fitting.joining import merge_by_strongest_evidence
+from sim.importers.fitting._from_traces.scenario import TraceScenarioBuilder
+from sim.importers.fitting._inputs.joining import merge_by_strongest_evidence
+from sim.importers.fitting._writing.writer import ServiceSummaryRow
+from sim.importers.fitting._writing.yaml_text import (
+    CommentedValue,
+    Path,
+    count_with_noun,
+    without_comments,
+    without_own_comment,
+)
 from sim.importers.fitting.merging import (
     MAX_DEFAULT_ROLLOUTS,
     PROBES,
@@ -18,9 +27,6 @@ from sim.importers.fitting.merging import (
     _retry_attempt_count,
     _values_agree,
 )
-from sim.importers.fitting.scenario import TraceScenarioBuilder
-from sim.importers.fitting.writer import ServiceSummaryRow
-from sim.importers.fitting.yaml_text import CommentedValue, Path, count_with_noun, without_comments, without_own_comment
 from sim.importers.known import Basis, Fact, Keys, SystemFacts, SystemPart
 from sim.importers.manifests.calls import parse_manifest_duration
 from sim.model.forms.scalar import to_inline_yaml

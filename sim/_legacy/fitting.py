@@ -8,9 +8,11 @@ from collections.abc import Mapping, Sequence
 import numpy as np
 
 from sim.core.words import service_name_stem
-from sim.importers.fitting.agreement import RecordedVersusSimulated, compare_with_recording
-from sim.importers.fitting.distributions import fit_distribution, format_duration
-from sim.importers.fitting.limits import (
+from sim.importers.fitting._cpu.replicas import group_processes
+from sim.importers.fitting._cpu.self_time import ALL_CPU, NO_CPU, deconvolve
+from sim.importers.fitting._from_metrics.sketch import MetricsScenarioBuilder
+from sim.importers.fitting._from_traces.scenario import TraceScenarioBuilder
+from sim.importers.fitting._limits.limits import (
     SIGNIFICANCE,
     DetectedLimit,
     Parts,
@@ -19,14 +21,12 @@ from sim.importers.fitting.limits import (
     _group_mean_per_row,
     concurrency_at_starts,
 )
-from sim.importers.fitting.recording import Recording
-from sim.importers.fitting.replicas import group_processes
-from sim.importers.fitting.scenario import TraceScenarioBuilder
-from sim.importers.fitting.self_time import ALL_CPU, NO_CPU, deconvolve
-from sim.importers.fitting.sketch import MetricsScenarioBuilder
-from sim.importers.fitting.trace_supplements import MAX_RATIO, disagreement_warnings
-from sim.importers.fitting.traffic import TracedTraffic
-from sim.importers.fitting.yaml_text import CommentedValue
+from sim.importers.fitting._spans.recording import Recording
+from sim.importers.fitting._spans.trace_supplements import MAX_RATIO, disagreement_warnings
+from sim.importers.fitting._spans.traffic import TracedTraffic
+from sim.importers.fitting._writing.distributions import fit_distribution, format_duration
+from sim.importers.fitting._writing.yaml_text import CommentedValue
+from sim.importers.fitting.agreement import RecordedVersusSimulated, compare_with_recording
 from sim.importers.known import Fact, SystemFacts, SystemPart
 from sim.importers.monitoring.latency import SIZE
 from sim.importers.monitoring.loads import combine_loads

@@ -20,8 +20,8 @@ from sim.engine.observed.outline import Outline
 from sim.engine.observed.run import CALLS, Run, Scope
 from sim.experiment.bottleneck import MeasuredStation
 from sim.model import CallPolicy, Model, Service
-from sim.scenario.calls import iter_calls_with_policies
-from sim.scenario.document import ScenarioForm
+from sim.scenario._calls.calls import iter_calls_with_policies
+from sim.scenario._sections.document import ScenarioForm
 
 Columns = Mapping[str, np.ndarray]
 BELOW, ON_PATH, ELSEWHERE = 0.6, 0.5, 0.02

@@ -49,10 +49,10 @@ from sim.engine.measures.nodes import blocked_drain_reason
 from sim.engine.observed.outline import ServiceOutline
 from sim.engine.observed.run import Run
 from sim.experiment import Results
-from sim.experiment.bimodal import BimodalOutcome
+from sim.experiment._metrics.bimodal import BimodalOutcome
+from sim.experiment._metrics.estimates import Estimates, scope_estimates
+from sim.experiment._metrics.groups import OutlierGroup, outlier_groups
 from sim.experiment.bottleneck import MeasuredStation, cores_busy, mean_utilization, stations, workers_busy
-from sim.experiment.estimates import Estimates, scope_estimates
-from sim.experiment.groups import OutlierGroup, outlier_groups
 
 if TYPE_CHECKING:
     from sim.scenario.analysis.outlook import Outlook

@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 from sim.core.numbers import format_quantity
 from sim.experiment import Results
-from sim.experiment.bimodal import BimodalOutcome, RunGroup
+from sim.experiment._metrics.bimodal import BimodalOutcome, RunGroup
 
 
 def bimodal_sentence(outcome: BimodalOutcome, *, several: bool) -> str:

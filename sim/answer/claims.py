@@ -12,8 +12,8 @@ from sim.core.units import format_duration, format_share
 from sim.engine.measures import CLAIMED
 from sim.engine.measures.measure import MOST_DIGITS
 from sim.experiment import Results
+from sim.experiment._verdicts.judging import ClaimJudgement, Status, judge_all_claims
 from sim.experiment.checking import CheckResult
-from sim.experiment.judging import ClaimJudgement, Status, judge_all_claims
 from sim.model.claims import Claim, Op
 
 MARKS: dict[Status, str] = {"holds": "✓", "fails": "✗", "undecided": "?"}

@@ -13,8 +13,8 @@ from sim.engine.observed.outline import FaultOutline, Outline
 from sim.engine.observed.run import CALLS, Run, Scope
 from sim.engine.observed.windows import scope_outcome_windows
 from sim.experiment import Results
-from sim.experiment.availability import failure_lag_s
-from sim.experiment.downtime import FaultTimeline
+from sim.experiment._metrics.availability import failure_lag_s
+from sim.experiment._metrics.downtime import FaultTimeline
 from sim.kernel.state.codes import CAUSES
 
 WORDS = {

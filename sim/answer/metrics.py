@@ -7,7 +7,7 @@ from collections.abc import Iterable
 
 from sim.core.numbers import DisplayUnit, Kind, choose_display_unit
 from sim.engine.measures import MEASURES
-from sim.experiment.differences import Difference, Meaning
+from sim.experiment._verdicts.differences import Difference, Meaning
 
 NAMES = {name: measure.label for name, measure in MEASURES.items()}
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from sim.core.numbers import format_quantity
-from sim.experiment.groups import OutlierGroup
+from sim.experiment._metrics.groups import OutlierGroup
 
 WORST_HIT = "Worst hit"
 MOST_NAMED = 2

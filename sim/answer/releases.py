@@ -11,7 +11,7 @@ from sim.core.numbers import format_quantity
 from sim.engine.observed.journal import JournalEntry
 from sim.engine.observed.run import Run
 from sim.experiment import Results
-from sim.experiment.blast_radius import fault_impacts
+from sim.experiment._metrics.blast_radius import fault_impacts
 
 ENDS = {"rolled_back": "rolled back", "completed": "complete"}
 """The phrase for each journal event that ends a rollout."""

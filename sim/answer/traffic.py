@@ -10,7 +10,7 @@ from sim.core.numbers import format_configured_duration, format_estimate
 from sim.core.statistics import Estimate
 from sim.core.words import listed
 from sim.experiment import Results
-from sim.experiment.estimates import Estimates
+from sim.experiment._metrics.estimates import Estimates
 
 ALL = "all traffic"
 PERCENTILES = ("p50", "p99")

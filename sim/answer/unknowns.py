@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING
 
 from sim.core.words import listed
-from sim.experiment.comparison import Comparison
+from sim.experiment._verdicts.comparison import Comparison
 
 if TYPE_CHECKING:
     from sim.scenario.analysis.outlook import Outlook

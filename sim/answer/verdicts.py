@@ -9,8 +9,8 @@ from dataclasses import dataclass
 from sim.core.numbers import LEAST_SHARE, MISSING, format_estimate, format_quantity, format_range, format_share_estimate
 from sim.core.words import listed, quoted, truncate_names
 from sim.engine.measures.wording import change_clause, subject
-from sim.experiment.comparison import Comparison
-from sim.experiment.differences import Difference, Outcome, find_trade_off
+from sim.experiment._verdicts.comparison import Comparison
+from sim.experiment._verdicts.differences import Difference, Outcome, find_trade_off
 
 ORDER: tuple[Outcome, ...] = ("trade-off", "worse", "better", "differs", "undecided", "equal")
 MOST_NAMED = 3

@@ -1,9 +1,16 @@
 """Run one replication: a `Model` goes in, and a `Run` comes out.
 
-`lower` writes the model into the kernel's tables. `clock` merges the kernel's events (requests) with SimPy's (the
-control plane), which act on the simulation through `cluster`. `collect` reads the counters at the end. `observed` has
-the `Run` and its readers, and `measures` the numbers by which runs are judged. `fault_free` and `outages` run a
-model without its faults, and with one outage at a time.
+`simulation` is the entry point. `clock` merges the events of the kernel's `loop` (requests) with SimPy's
+(`daemons`), which act through `cluster`. `observed` has the `Run` and its readers, and `measures` the numbers by
+which runs are judged. `sampling` shortens long runs; `fault_free` and `outages` run a model without faults, and with
+one at a time.
+
+- `_tables`: Access the kernel's tables.
+- `_control`: The control plane: its hosts, messages and timers.
+- `_lifecycle`: How instances start, stop and fail.
+- `_locks`: Locks that requests wait for.
+- `_lowering`: Write a model into the kernel's tables.
+- `_recording`: Measure a running simulation.
 """
 
 from __future__ import annotations

@@ -28,11 +28,11 @@ from sim.core.compiled.jit import KERNEL
 from sim.core.compiled.keys import USER_WORDS
 from sim.core.errors import DsimError, PluginError
 from sim.engine import loop
-from sim.engine.brokers import record_broker_event
+from sim.engine._control.node_clocks import NodeClock
+from sim.engine._lowering.brokers import record_broker_event
+from sim.engine._tables.lowered import KernelTables
 from sim.engine.clock import Environment
 from sim.engine.cluster import Cluster
-from sim.engine.lowered import KernelTables
-from sim.engine.node_clocks import NodeClock
 from sim.kernel.state import codes
 from sim.kernel.state.requests import key_of_task, priority_of_task
 from sim.model.steps.draws import step_random_key

@@ -17,7 +17,7 @@ from sim.core.compiled.target import raised
 from sim.core.errors import DsimError, PluginError
 from sim.core.names import EarlyStop
 from sim.engine import loop
-from sim.engine.lowered import KernelTables
+from sim.engine._tables.lowered import KernelTables
 from sim.kernel.state.codes import DUE, OUTBOX, RECALLED, SLICE, SPOOL
 
 SLICE_EVENTS = 1 << 20

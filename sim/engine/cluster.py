@@ -12,21 +12,21 @@ import numpy as np
 from sim.core.compiled.draws import stream_key
 from sim.core.names import SOURCE
 from sim.engine import loop
-from sim.engine.cache_locks import CacheLocks
+from sim.engine._control.control_messages import ControlNetwork
+from sim.engine._control.groups import ReplicationGroups
+from sim.engine._control.hosts import HostTable
+from sim.engine._control.monitor import InstanceLoad, LoadMonitor
+from sim.engine._control.quiescence import FastForwardTracker
+from sim.engine._control.views import ClientViews, service_of_view
+from sim.engine._lifecycle.fault_injection import ActiveEffects, FaultInjector, _require_known  # noqa: F401 (re-exported)
+from sim.engine._lifecycle.pods import PodScheduler
+from sim.engine._lifecycle.spares import SpareInstances
+from sim.engine._lifecycle.stops import PodTerminator
+from sim.engine._locks.cache_locks import CacheLocks
+from sim.engine._locks.mutexes import Mutexes
 from sim.engine.clock import Environment
-from sim.engine.control_messages import ControlNetwork
 from sim.engine.daemons import Daemon, operation_key
-from sim.engine.fault_injection import ActiveEffects, FaultInjector, _require_known  # noqa: F401 (re-exported)
-from sim.engine.groups import ReplicationGroups
-from sim.engine.hosts import HostTable
-from sim.engine.monitor import InstanceLoad, LoadMonitor
-from sim.engine.mutexes import Mutexes
 from sim.engine.observed.journal import JournalEntry
-from sim.engine.pods import PodScheduler
-from sim.engine.quiescence import FastForwardTracker
-from sim.engine.spares import SpareInstances
-from sim.engine.stops import PodTerminator
-from sim.engine.views import ClientViews, service_of_view
 from sim.kernel.state.codes import NONE
 from sim.model.checks import CHECKS
 from sim.model.checks.events import Event, PublishedView

@@ -12,27 +12,28 @@ import numpy as np
 from sim.core.compiled.jit import KERNEL
 from sim.core.errors import DsimError, PluginError
 from sim.core.names import EarlyStop
-from sim.engine import collect, loop
+from sim.engine import loop
+from sim.engine._lifecycle.episodes import fault_episodes
+from sim.engine._locks.deadlocks import find_deadlock
+from sim.engine._lowering.lower import build_kernel_tables
+from sim.engine._recording import collect
+from sim.engine._recording.limit_log import record_adaptive_limits
+from sim.engine._recording.observe import MetricsObserver
+from sim.engine._recording.scopes import gauged_names
+from sim.engine._recording.spans import TimeSpanRecorder
+from sim.engine._recording.spool import RequestLogWriter
+from sim.engine._recording.tracer import Tracer
+from sim.engine._recording.unanswered import count_calls_to_dead_hosts, deadlocked_worker_pools, omitted_requests
+from sim.engine._tables.connection_rows import peak_open_connections
 from sim.engine.behaviours import CustomHandlerRunner
 from sim.engine.clock import SLICE_EVENTS, Environment, Process
 from sim.engine.cluster import Cluster
-from sim.engine.connection_rows import peak_open_connections
-from sim.engine.deadlocks import find_deadlock
-from sim.engine.episodes import fault_episodes
-from sim.engine.limit_log import record_adaptive_limits
-from sim.engine.lower import build_kernel_tables
-from sim.engine.observe import MetricsObserver
 from sim.engine.observed.blame import attribute_lost_time
 from sim.engine.observed.journal import MOST_OPEN
 from sim.engine.observed.run import Run
 from sim.engine.observed.traces import Tracing
 from sim.engine.sampling.eligibility import is_sampled
 from sim.engine.sampling.sampler import PeriodSampler
-from sim.engine.scopes import gauged_names
-from sim.engine.spans import TimeSpanRecorder
-from sim.engine.spool import RequestLogWriter
-from sim.engine.tracer import Tracer
-from sim.engine.unanswered import count_calls_to_dead_hosts, deadlocked_worker_pools, omitted_requests
 from sim.kernel.state.codes import BROKEN, FREE, FULL, LIMIT, NONE
 from sim.model import Fault, Model
 

@@ -1,11 +1,15 @@
 """Experiments: a `Scenario` goes in, and `Results` come out.
 
-`runner` simulates every variant and replication in parallel (`jobs`), reusing stored runs (`run_store`). `results`
-estimates metrics, `comparison` tests differences, and `store` reads and writes result folders. `sweep` and
-`states` are experiments that run many variations of a scenario.
+`runner` simulates every variant, `results` offers the tables, `store` saves them, and `bottleneck` finds the busiest
+resource. `sweep`, `checking`, `states` and `live` are other kinds of experiment.
+
+- `_storage`: The files and tables of result folders.
+- `_running`: Execute replications in parallel, and reuse stored ones.
+- `_metrics`: Estimate metrics from runs.
+- `_verdicts`: Compare variants and judge claims.
 """
 
-from sim.experiment.execution import Progress
+from sim.experiment._running.execution import Progress
 from sim.experiment.results import Results
 from sim.experiment.runner import run_scenario
 from sim.experiment.store import load_results

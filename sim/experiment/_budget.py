@@ -11,8 +11,8 @@ from dataclasses import KW_ONLY, dataclass, replace
 from sim.core.errors import DsimError
 from sim.core.statistics.means import CONFIDENCE
 from sim.core.units import UnitError, parse_duration
-from sim.experiment.execution import check_plan
-from sim.scenario.document import MAX_REPLICATIONS
+from sim.experiment._running.execution import check_plan
+from sim.scenario._sections.document import MAX_REPLICATIONS
 
 FIRST_LOOK = 5
 MOST_REPLICATIONS = 160

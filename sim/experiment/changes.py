@@ -8,12 +8,12 @@ from typing import TypeAlias
 
 from sim.core.errors import DsimError
 from sim.core.words import listed
-from sim.experiment.comparison import Comparison, compare
+from sim.experiment._verdicts.comparison import Comparison, compare
 from sim.experiment.results import Results
 from sim.experiment.runner import run_scenario
 from sim.experiment.store import is_results_folder, load_results
 from sim.scenario import Scenario, scenario_of
-from sim.scenario.pairing import BEFORE, NOW, pair_scenarios
+from sim.scenario._editing.pairing import BEFORE, NOW, pair_scenarios
 
 Compared: TypeAlias = "Results | Scenario | str | Path"
 

@@ -12,9 +12,9 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
 from sim.experiment import _budget
-from sim.experiment.comparison import compare
-from sim.experiment.execution import without_recording
-from sim.experiment.judging import ClaimJudgement, Status, claim_variant_pairs, judge_claim
+from sim.experiment._running.execution import without_recording
+from sim.experiment._verdicts.comparison import compare
+from sim.experiment._verdicts.judging import ClaimJudgement, Status, claim_variant_pairs, judge_claim
 from sim.experiment.results import Results
 from sim.model.claims import Claim
 from sim.scenario import Scenario

@@ -15,7 +15,7 @@ from sim.engine.observed.run import Run
 from sim.engine.observed.series import Series
 from sim.engine.observed.traces import Traced, Tracing
 from sim.engine.simulation import Simulation
-from sim.experiment.pool import JobCancelled
+from sim.experiment._running.pool import JobCancelled
 from sim.model import Model
 
 if TYPE_CHECKING:

@@ -12,13 +12,11 @@ from sim.core.errors import DsimError
 from sim.core.statistics.means import CONFIDENCE
 from sim.engine.observed.outline import build_outline
 from sim.engine.observed.run import Run
-from sim.experiment import tables
-from sim.experiment.availability import availability_reports, availability_table, burn_table, downtime_table
-from sim.experiment.blast_radius import aggregate_blast_radii, blast_radius_table, fault_impacts, impact_table
-from sim.experiment.comparison import Comparison, compare
-from sim.experiment.display import NotebookDisplay
-from sim.experiment.downtime import DOWN_BELOW
-from sim.experiment.execution import (
+from sim.experiment._metrics.availability import availability_reports, availability_table, burn_table, downtime_table
+from sim.experiment._metrics.blast_radius import aggregate_blast_radii, blast_radius_table, fault_impacts, impact_table
+from sim.experiment._metrics.downtime import DOWN_BELOW
+from sim.experiment._metrics.replications import Replications
+from sim.experiment._running.execution import (
     Experiment,
     _check_number,
     check_plan,
@@ -26,9 +24,11 @@ from sim.experiment.execution import (
     run_experiments,
     without_recording,
 )
-from sim.experiment.jobs import run_groups
-from sim.experiment.origin import ResultProvenance
-from sim.experiment.replications import Replications
+from sim.experiment._running.jobs import run_groups
+from sim.experiment._storage import tables
+from sim.experiment._storage.origin import ResultProvenance
+from sim.experiment._verdicts.comparison import Comparison, compare
+from sim.experiment.display import NotebookDisplay
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -119,7 +119,7 @@ class Results(Replications, NotebookDisplay):
                 of an instance, a registry's write `outage`, or the `handoff` of a lock. A time is inf if the event did
                 not complete before the instance returned or the run ended.
         """
-        from sim.experiment import registry
+        from sim.experiment._metrics import registry
 
         if each is None:
             return registry.registry_table(registry.discovery_metrics(self))
@@ -214,7 +214,7 @@ class Results(Replications, NotebookDisplay):
         comparison = compare(self, baseline, margin=margin, confidence=confidence)
         if not corners or not comparison.outlooks:
             return comparison
-        from sim.experiment.robustness import check_verdict_robustness
+        from sim.experiment._verdicts.robustness import check_verdict_robustness
 
         def again(scenario: Scenario, replications: int) -> Comparison:
             if callable(corners):

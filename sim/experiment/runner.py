@@ -11,7 +11,7 @@ from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING
 
 from sim.engine.observed.run import Run
-from sim.experiment.execution import (  # noqa: F401 (re-exported)
+from sim.experiment._running.execution import (  # noqa: F401 (re-exported)
     Experiment,
     Progress,
     Report,
@@ -20,10 +20,10 @@ from sim.experiment.execution import (  # noqa: F401 (re-exported)
     resolve_variant_models,
     run_experiments,
 )
-from sim.experiment.folder import atomic_output_folder
+from sim.experiment._storage.folder import atomic_output_folder
+from sim.experiment._storage.unfinished import ScratchFolder
 from sim.experiment.results import Results, add_replications, build_results  # noqa: F401 (re-exported)
 from sim.experiment.store import save_results
-from sim.experiment.unfinished import ScratchFolder
 
 if TYPE_CHECKING:
     from sim.scenario import Scenario

@@ -20,9 +20,9 @@ from sim.core.statistics.means import student_factor
 from sim.engine.observed.outline import build_outline
 from sim.engine.observed.run import Run
 from sim.engine.outages.trial import NO_RECOVERY, OutageCost, state_cost
-from sim.experiment.jobs import run_groups
+from sim.experiment._running.jobs import run_groups
+from sim.experiment._storage.tables import estimate_columns, make_data_frame
 from sim.experiment.states import FailureState, States
-from sim.experiment.tables import estimate_columns, make_data_frame
 from sim.model import Model
 from sim.scenario.resolved import model_to_plain_data
 

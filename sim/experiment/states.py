@@ -1,8 +1,8 @@
 """Simulate only the random faults: which states the system visits, how often, and for how long.
 
 No request is simulated, so millions of fault episodes take seconds and rare states are reached. The episodes are those
-of a full simulation with the same seed (`sim.engine.episodes`). A state is the number of running instances of each
-service. Faults that take no instance down (slow nodes, impaired links) and scheduled faults are ignored.
+of a full simulation with the same seed (`sim.engine._lifecycle.episodes`). A state is the number of running instances
+of each service. Faults that take no instance down (slow nodes, impaired links) and scheduled faults are ignored.
 """
 
 from __future__ import annotations
@@ -20,11 +20,11 @@ from sim.core.compiled.draws import stream_key
 from sim.core.errors import DsimError
 from sim.core.statistics import Estimate, exact_rate, mean_estimate, ratio_estimate
 from sim.core.statistics.availability import FEW
-from sim.engine.episodes import random_episodes
+from sim.engine._lifecycle.episodes import random_episodes
 from sim.engine.outages.cases import OutageCase, Period, describe_periods, group_periods
+from sim.experiment._running.execution import check_plan
+from sim.experiment._storage.tables import make_data_frame, record_to_row
 from sim.experiment.display import NotebookDisplay
-from sim.experiment.execution import check_plan
-from sim.experiment.tables import make_data_frame, record_to_row
 from sim.model import Fault, Model, Renewal
 from sim.scenario import Scenario, scenario_of
 

@@ -22,12 +22,12 @@ from sim.core.errors import DsimError
 from sim.engine.observed.outline import build_outline
 from sim.engine.observed.run import Blame, Run, SampledPeriod
 from sim.engine.observed.series import series_from_frame
-from sim.experiment import tidy
-from sim.experiment.migrations import OLDEST, upgrade_manifest
-from sim.experiment.origin import ResultProvenance
+from sim.experiment._running.warmup import Warmup
+from sim.experiment._storage import tidy
+from sim.experiment._storage.migrations import OLDEST, upgrade_manifest
+from sim.experiment._storage.origin import ResultProvenance
+from sim.experiment._storage.tables import concat_runs, read_table
 from sim.experiment.results import Results
-from sim.experiment.tables import concat_runs, read_table
-from sim.experiment.warmup import Warmup
 from sim.model.claims import Claim, Expectation
 
 FORMAT = 5

@@ -17,8 +17,8 @@ from sim.core.errors import ScenarioErrors
 from sim.core.statistics import Estimate
 from sim.engine.measures import measures_of
 from sim.engine.observed.outline import SourceOutline
-from sim.experiment.display import NotebookDisplay
-from sim.experiment.execution import (
+from sim.experiment._metrics.groups import OutlierGroup, endpoint_groups, outlier_groups
+from sim.experiment._running.execution import (
     Experiment,
     Progress,
     check_plan,
@@ -26,12 +26,12 @@ from sim.experiment.execution import (
     resolve_variant_models,
     run_experiments,
 )
-from sim.experiment.groups import OutlierGroup, endpoint_groups, outlier_groups
+from sim.experiment._storage.tables import estimate_columns, make_data_frame
+from sim.experiment.display import NotebookDisplay
 from sim.experiment.results import build_results
-from sim.experiment.tables import estimate_columns, make_data_frame
 from sim.model import Model
 from sim.scenario import Scenario, scenario_of
-from sim.scenario.ranges import KeyRange, attribute_errors_to_ranges, read_ranges
+from sim.scenario._variants.ranges import KeyRange, attribute_errors_to_ranges, read_ranges
 
 if TYPE_CHECKING:
     import pandas as pd

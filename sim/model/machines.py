@@ -221,7 +221,7 @@ class Start(Settings):
 
 @dataclass(frozen=True, slots=True)
 class Stop(Settings):
-    """Graceful shutdown of an instance, as for a Kubernetes pod (`sim.engine.stops`)."""
+    """Graceful shutdown of an instance, as for a Kubernetes pod (`sim.engine._lifecycle.stops`)."""
 
     pre_stop_s: float = setting("duration", "a sleep before SIGTERM", 0.0, at_least=0, example="5s")
     on_sigterm: str = choice_setting("what the process does after SIGTERM and its `drain`", "finish", "exit", "ignore")

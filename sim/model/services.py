@@ -41,7 +41,7 @@ class Log(ABC):
     """Rules by which the instances of a service replicate writes (`sim.model.steps.replicate`).
 
     The kernel holds their logs and carries their messages, and the control plane chooses the leader
-    (`sim.engine.groups`).
+    (`sim.engine._control.groups`).
     """
 
     __slots__ = ()

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator
 from pathlib import Path
 
 from sim.core.errors import DsimError, ScenarioErrors
-from sim.scenario.files import SUFFIXES
+from sim.scenario._yaml.files import SUFFIXES
 from sim.scenario.loader import Overrides, Scenario, load
 
 _EXPECTS = re.compile(r"^expect\s*:", re.MULTILINE)

@@ -9,7 +9,7 @@ from sim.engine.sampling.eligibility import sampling_obstacle
 from sim.model import CallPolicy, Model
 from sim.model.steps.step import calls_in
 from sim.scenario import Scenario
-from sim.scenario.billing import only_waits
+from sim.scenario._infrastructure.billing import only_waits
 from sim.scenario.notes import Caveat, Note
 from sim.systems.base import System
 

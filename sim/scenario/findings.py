@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from sim.model.forms import Form, MistakeError, MistakesError
 from sim.model.forms.base import InputProblem, Location
-from sim.scenario.tree import SourceMark, YamlMapping, locate_mark
+from sim.scenario._yaml.tree import SourceMark, YamlMapping, locate_mark
 
 
 class Finding(NamedTuple):

@@ -17,27 +17,32 @@ from sim.model.claims import Expectation
 from sim.model.forms import unknown
 from sim.model.forms.named_files import record_named_files, restrict_files
 from sim.model.forms.spellings import is_recording_spellings
-from sim.scenario.corners import Assignment, VariantDocument, resolve_with_unknown_values, unknowns_with_errors
-from sim.scenario.document import EVIDENCE, FILE_ONLY, TEXTS, RecordedForm, ScenarioForm
-from sim.scenario.expectations import ClaimContext, read_expectations, with_claim_time_ranges
-from sim.scenario.files import manifest_kind, read_scenario
-from sim.scenario.findings import Finding
-from sim.scenario.gallery import locate_scenario_file, plugins_of
-from sim.scenario.includes import Document, read_document
-from sim.scenario.notes import Note
-from sim.scenario.origins import Origins, read_origins
-from sim.scenario.patch import apply_override, apply_variant, override_texts, read_overrides, read_variants
-from sim.scenario.play import PlayControl, read_play, validate_knobs
-from sim.scenario.reader import Problem
-from sim.scenario.tree import SourceMark, YamlMapping, copy_tree, section_entry_names, without_keys
-from sim.scenario.unknowns import CORNERS, Corner, Unknown, read_unknowns, unknowns_still_varying
-from sim.scenario.validation import (
+from sim.scenario._resolution.corners import (
+    Assignment,
+    VariantDocument,
+    resolve_with_unknown_values,
+    unknowns_with_errors,
+)
+from sim.scenario._resolution.play import PlayControl, read_play, validate_knobs
+from sim.scenario._resolution.validation import (
     ValidationResult,
     ineffective_line_notes,
     merge_findings,
     mixed_warmup_problems,
     validate_variant,
 )
+from sim.scenario._sections.document import EVIDENCE, FILE_ONLY, TEXTS, RecordedForm, ScenarioForm
+from sim.scenario._sections.expectations import ClaimContext, read_expectations, with_claim_time_ranges
+from sim.scenario._sections.origins import Origins, read_origins
+from sim.scenario._variants.includes import Document, read_document
+from sim.scenario._variants.patch import apply_override, apply_variant, override_texts, read_overrides, read_variants
+from sim.scenario._variants.unknowns import CORNERS, Corner, Unknown, read_unknowns, unknowns_still_varying
+from sim.scenario._yaml.files import manifest_kind, read_scenario
+from sim.scenario._yaml.reader import Problem
+from sim.scenario._yaml.tree import SourceMark, YamlMapping, copy_tree, section_entry_names, without_keys
+from sim.scenario.findings import Finding
+from sim.scenario.gallery import locate_scenario_file, plugins_of
+from sim.scenario.notes import Note
 
 Overrides = Iterable[str] | Mapping[str, Any]
 

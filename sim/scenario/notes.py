@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 
 from sim.core.errors import ScenarioErrors
 from sim.core.words import listed
-from sim.scenario.tree import Path, path_text
+from sim.scenario._yaml.tree import Path, path_text
 
 MAX_PRINTED = 3
 """Maximum number of notes printed below a result."""

@@ -15,9 +15,9 @@ from sim.model.forms import Form
 from sim.model.forms.base import FORMS
 from sim.model.forms.fields import LEFT_OUT
 from sim.model.forms.schemas import ALSO, ONLY_PATCHES, PARTS, any_of
-from sim.scenario.document import ScenarioForm
-from sim.scenario.renames import RENAMES
-from sim.scenario.schema_patch import PatchSchemas, schema_reference
+from sim.scenario._sections.document import ScenarioForm
+from sim.scenario._variants.renames import RENAMES
+from sim.scenario._variants.schema_patch import PatchSchemas, schema_reference
 from sim.systems.failures import FAULT_FORMS
 
 DIALECT = "https://json-schema.org/draft/2020-12/schema"

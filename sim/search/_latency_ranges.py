@@ -10,7 +10,7 @@ import numpy as np
 
 from sim.engine import simulate
 from sim.engine.observed.run import Run, combine_scopes
-from sim.scenario.unknowns import CORNERS
+from sim.scenario._variants.unknowns import CORNERS
 from sim.search.trials import with_plan
 
 if TYPE_CHECKING:

@@ -11,8 +11,8 @@ from sim.core.errors import DsimError
 from sim.core.numbers import format_configured_duration
 from sim.engine.observed.run import Run
 from sim.experiment._budget import MAX_BUDGET, parse_budget
-from sim.experiment.execution import Experiment, Progress, run_experiments
-from sim.experiment.jobs import Workers
+from sim.experiment._running.execution import Experiment, Progress, run_experiments
+from sim.experiment._running.jobs import Workers
 from sim.experiment.results import Results, build_results
 from sim.model import Model
 from sim.scenario import Scenario

@@ -13,7 +13,7 @@ from dataclasses import dataclass, replace
 from sim.core.numbers import format_configured_duration
 from sim.engine.observed.collapse import find_final_failure
 from sim.engine.observed.run import Run
-from sim.experiment.judging import ClaimJudgement, judge_claim
+from sim.experiment._verdicts.judging import ClaimJudgement, judge_claim
 from sim.experiment.results import Results
 from sim.model import Model
 from sim.model.claims import Claim

@@ -10,11 +10,11 @@ from sim.core.errors import DsimError
 from sim.engine.measures import CLAIMED, Measure, MeasureInput
 from sim.engine.observed.outline import Outline
 from sim.engine.observed.run import Run
-from sim.experiment.judging import ClaimJudgement
+from sim.experiment._verdicts.judging import ClaimJudgement
 from sim.model import Model
 from sim.model.claims import Claim
 from sim.model.forms import MistakeError, unknown
-from sim.scenario.expectations import parse_claims
+from sim.scenario._sections.expectations import parse_claims
 
 STOPPED = 100.0
 """The ratio of observed to allowed bad requests that is assigned to a run aborted by a simulator limit such as

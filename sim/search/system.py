@@ -13,14 +13,20 @@ from sim.core.names import Endpoint
 from sim.model import CallPolicy, Model, Service
 from sim.model.steps.step import calls_in
 from sim.scenario import Scenario
+from sim.scenario._calls.calls import iter_calls_with_policies
+from sim.scenario._sections.document import FILE_ONLY
+from sim.scenario._sections.services import EVERY_CALLEE
+from sim.scenario._variants.patch import (
+    apply_override,
+    apply_variant,
+    read_overrides,
+    read_variants,
+    value_at_dotted_key,
+)
+from sim.scenario._yaml.tree import YamlList, YamlMapping, locate_mark, without_keys
 from sim.scenario.analysis.explanation import StationLoad
 from sim.scenario.analysis.operational import analyse_loads
 from sim.scenario.analysis.outlook import Outlook, outlook
-from sim.scenario.calls import iter_calls_with_policies
-from sim.scenario.document import FILE_ONLY
-from sim.scenario.patch import apply_override, apply_variant, read_overrides, read_variants, value_at_dotted_key
-from sim.scenario.services import EVERY_CALLEE
-from sim.scenario.tree import YamlList, YamlMapping, locate_mark, without_keys
 from sim.systems.scaling.aws_lambda import function_services
 
 

@@ -24,8 +24,8 @@ STORES: dict[str, type[System]] = {}
 
 
 class RegistryScope(Protocol):
-    """Interface through which a registry reads the scenario and adds its own servers. `sim.scenario.registries`
-    implements it."""
+    """Interface through which a registry reads the scenario and adds its own servers.
+    `sim.scenario._resolution.registries` implements it."""
 
     def health_endpoint(self, service: str) -> str:
         """Return the endpoint that health checks call: `health` if the service has one, else `main`, else its first."""

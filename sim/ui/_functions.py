@@ -14,11 +14,11 @@ from typing import Any
 from sim.core.errors import DsimError
 from sim.experiment import Results, run_scenario
 from sim.experiment._budget import sequential_budget
+from sim.experiment._running.execution import check_workers, run_experiments
 from sim.experiment.checking import CheckResult, check_scenario
-from sim.experiment.execution import check_workers, run_experiments
 from sim.scenario import Scenario, scenario_of
-from sim.scenario.changes import ComparedVariant, KeyChange, diff_documents
-from sim.scenario.editing import with_overrides
+from sim.scenario._editing.changes import ComparedVariant, KeyChange, diff_documents
+from sim.scenario._editing.editing import with_overrides
 from sim.ui.cli.list import KINDS, _folder_to_list, _gallery_folder, _gallery_scenarios, _scenarios_in_folder
 from sim.ui.cli.new import _create_scenario
 from sim.ui.cli.options import RunOptions

@@ -38,7 +38,7 @@ class ScenarioFile(pytest.File):
 
     def collect(self) -> Iterator[ClaimItem]:
         from sim.core.errors import DsimError
-        from sim.experiment.judging import claim_variant_pairs
+        from sim.experiment._verdicts.judging import claim_variant_pairs
         from sim.scenario import load
 
         try:

@@ -62,6 +62,9 @@ CASES = {
     "interpreter lock": LimitCase(
         "cpu", 100, _api("cores: 8, cpu: 10ms, scheduler: cpython, concurrency: {threads: {workers: 16}}")
     ),
+    "local ports": LimitCase(
+        "ports", 100, _api("io: 1ms", "transport: {tcp: {max_idle: 0, local_ports: 200, time_wait: 2s}}")
+    ),
     "GOMAXPROCS": LimitCase("cpu", 200, _api("cores: 8, cpu: 10ms, scheduler: {go: {gomaxprocs: 2}}")),
     "single-threaded store": LimitCase(
         "workers",

@@ -9,10 +9,10 @@ import pytest
 
 from sim.answer.claims import MARKS, claim_text, junit_xml
 from sim.core.statistics import Estimate
+from sim.experiment._verdicts.judging import ClaimJudgement, Status
 from sim.experiment.checking import CheckResult
-from sim.experiment.judging import ClaimJudgement, Status
 from sim.scenario import load_text
-from sim.scenario.expectations import parse_claims
+from sim.scenario._sections.expectations import parse_claims
 
 TEXT = "scenario: s\nservices: {api: {cpu: 5ms}}\ntraffic: {u: {to: api, arrivals: poisson(9/s)}}\n"
 

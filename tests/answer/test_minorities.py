@@ -14,7 +14,7 @@ import sim
 from sim.answer import answer, verdicts
 from sim.answer.verdicts import overall_verdict_by_variant
 from sim.experiment import Results
-from sim.experiment.robustness import overall_verdict
+from sim.experiment._verdicts.robustness import overall_verdict
 from sim.ui.page.difference import change_verdict
 from sim.ui.page.headline import StateResults, headline
 from sim.ui.report import comparison_document, print_comparison, print_summary, results_html

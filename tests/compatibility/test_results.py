@@ -19,8 +19,8 @@ from pandas.testing import assert_frame_equal
 
 from sim.answer import answers
 from sim.experiment import Results, load_results
-from sim.experiment.migrations import OLDEST, STEPS, upgrade_manifest
-from sim.experiment.run_store import RunStore
+from sim.experiment._running.run_store import RunStore
+from sim.experiment._storage.migrations import OLDEST, STEPS, upgrade_manifest
 from sim.experiment.store import FORMAT
 from sim.report import document
 from sim.ui.cli import app

@@ -7,8 +7,8 @@ import pytest
 import sim
 from sim.answer.answer import answer
 from sim.core.errors import ScenarioErrors
-from sim.experiment.fingerprint import model_digest
-from sim.experiment.judging import judge_all_claims
+from sim.experiment._running.fingerprint import model_digest
+from sim.experiment._verdicts.judging import judge_all_claims
 
 SHOP = """
 run: {duration: 10s, warmup: 0s, replications: 2}

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from sim.engine import quiescence
+from sim.engine._control import quiescence
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import RpcResult
 from tests.engine.small import FILE, Ears, run_with

@@ -14,7 +14,7 @@ from sim.core.statistics import Shares
 from sim.engine import Run, simulate
 from sim.engine.measures.instance_hours import instance_hours
 from sim.engine.sampling.eligibility import is_sampled
-from sim.experiment.serialization import pack_run, unpack_run
+from sim.experiment._running.serialization import pack_run, unpack_run
 
 HOURS = """
 scenario: hours

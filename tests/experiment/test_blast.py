@@ -14,7 +14,7 @@ from sim.engine import Run
 from sim.engine.observed.outline import FaultOutline
 from sim.engine.observed.series import series_from_frame
 from sim.experiment import Results, run_scenario
-from sim.experiment.blast_radius import aggregate_blast_radii, fault_impacts
+from sim.experiment._metrics.blast_radius import aggregate_blast_radii, fault_impacts
 from sim.scenario import load_text
 from tests.experiment import fakes
 

@@ -15,9 +15,9 @@ from sim.answer import not_compared, verdicts
 from sim.answer.bimodal import bimodal_sentence
 from sim.core.errors import DsimError
 from sim.core.statistics import holm
-from sim.experiment.comparison import Comparison, Difference, compare
-from sim.experiment.estimates import scope_estimates
-from sim.experiment.warmup import Warmup
+from sim.experiment._metrics.estimates import scope_estimates
+from sim.experiment._running.warmup import Warmup
+from sim.experiment._verdicts.comparison import Comparison, Difference, compare
 from tests.experiment import made
 from tests.experiment.made import Made, common_luck
 

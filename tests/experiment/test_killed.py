@@ -15,7 +15,7 @@ from typing import Any
 import numpy as np
 import pytest
 
-from sim.experiment.run_store import PARTIAL
+from sim.experiment._running.run_store import PARTIAL
 
 ROOT = Path(__file__).resolve().parents[2]
 SCENARIO = """\

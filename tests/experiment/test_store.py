@@ -18,15 +18,15 @@ from sim.answer import answers
 from sim.core.errors import DsimError
 from sim.engine.observed.outline import build_outline
 from sim.experiment import Results, load_results, run_scenario
-from sim.experiment.folder import atomic_output_folder
-from sim.experiment.origin import ResultProvenance
+from sim.experiment._running.warmup import Warmup
+from sim.experiment._storage.folder import atomic_output_folder
+from sim.experiment._storage.origin import ResultProvenance
 from sim.experiment.store import FORMAT, save_results
-from sim.experiment.warmup import Warmup
 from sim.scenario import load, load_text
 from sim.scenario.resolved import model_to_plain_data
 from sim.ui.report import document
 from tests.experiment import fakes, journals
-from tests.experiment.test_discovery import KILL
+from tests.experiment.metrics.test_discovery import KILL
 
 SCENARIO = """\
 scenario: stored

@@ -13,8 +13,8 @@ from sim.core.compiled.jit import INTERPRETED
 from sim.core.distributions import DISTRIBUTIONS
 from sim.core.traffic import ARRIVALS
 from sim.engine import Simulation
+from sim.engine._recording.tracer import Tracer
 from sim.engine.observed.traces import Tracing
-from sim.engine.tracer import Tracer
 from sim.experiment import run_scenario
 from sim.model.steps import KINDS
 from sim.model.steps.guard import Guard

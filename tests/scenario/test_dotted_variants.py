@@ -7,7 +7,7 @@ import pytest
 import yaml
 
 import sim
-from sim.scenario.editing import edited_scenario
+from sim.scenario._editing.editing import edited_scenario
 
 SHOP = """\
 services: {api: {instances: 2, steps: [{cpu: 1ms}, {io: 2ms}]}}

@@ -11,8 +11,8 @@ import sim
 from sim.answer import answer
 from sim.answer.trends import find_no_recovery
 from sim.engine.observed.collapse import find_final_failure, has_collapsed
-from sim.experiment.judging import judge_claim
-from sim.scenario.expectations import parse_claims
+from sim.experiment._verdicts.judging import judge_claim
+from sim.scenario._sections.expectations import parse_claims
 from sim.search.confirmation import summarize_confirmation_runs
 from sim.ui.report.capacity import capacity_sentences
 

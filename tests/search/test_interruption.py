@@ -7,7 +7,7 @@ from functools import partial
 import pytest
 
 import sim
-from sim.experiment import jobs
+from sim.experiment._running import jobs
 
 SHOP = """
 run: {duration: 20s, warmup: 2s}

@@ -101,7 +101,7 @@ def test_a_scenario_reads_nothing_outside(source: str, outside: str) -> None:
     ids=["include", "extends", "env_file", "Dockerfile", "mounted file", "mounted folder"],
 )
 def test_a_manifest_reads_nothing_outside(manifest: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    from sim.importers.fitting.sources import read_sources
+    from sim.importers.fitting._inputs.sources import read_sources
 
     Path("compose.yaml").write_text(manifest)
     opened, real_open = set[str](), Path.open

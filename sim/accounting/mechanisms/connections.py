@@ -138,7 +138,7 @@ def handshakes(account: Account) -> Iterator[Resource]:
             yield Resource((name,), text, [kept_open], LIKELY * max(account.share([name], "way", "line"), POSSIBLE))
 
 
-@mechanism("connection churn", keys="service.accept_cpu store.accept_cpu", contributes=True)
+@mechanism("connection churn", keys="service.accept_cpu store.accept_cpu")
 def churn(account: Account) -> Iterator[Resource]:
     for name, edges in _tcp_edges(account):
         costs, opened = _setup_cpu_s(account, name, edges), _connections(account, edges, "opened")
@@ -154,7 +154,7 @@ def churn(account: Account) -> Iterator[Resource]:
         cores = opened * sum(costs.values()) / account.runs[0].end_s
         services = tuple(dict.fromkeys([name, *(edge.client for edge in edges if edge.section == "services")]))
         evidence = max(min(cores / NOTABLE_CORES, 1.0), account.share([name], "way", "line") * share, POSSIBLE)
-        yield Resource(services, text, [kept_open], SOURCE_OF_LOAD * evidence)
+        yield Resource(services, text, [kept_open], SOURCE_OF_LOAD * evidence, contributes=True)
 
 
 @mechanism("port exhaustion", stations=["ports"])

@@ -11,8 +11,8 @@ from dataclasses import dataclass
 
 import numpy as np
 
+from sim.engine._recording.observe import MetricsObserver
 from sim.engine.cluster import Cluster
-from sim.engine.observe import MetricsObserver
 from sim.engine.observed.journal import RESTARTED
 from sim.engine.observed.recovery import OUT_OF_MEMORY
 from sim.kernel.state.codes import ALL, CANCELLED, OK, OUTCOMES, THREADS

@@ -12,7 +12,7 @@ from contextlib import contextmanager
 import numpy as np
 
 from sim.core.compiled.histogram import BINS, latency_bin_index
-from sim.engine.observe import MetricsObserver
+from sim.engine._recording.observe import MetricsObserver
 from sim.kernel.state.codes import COHORT, OK
 
 STAT_FIELDS = ("outcome", "good", "flow_total", "total", "square_total")

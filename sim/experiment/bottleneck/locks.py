@@ -69,7 +69,7 @@ def distributed_lock_stations(inputs: StationInputs) -> Iterator[MeasuredStation
     """Yield each lock of a store. Runs log how long it was held; the time of its handovers is computed."""
     if not any(run.logged("acquired") for run in inputs.runs):
         return
-    from sim.experiment.coordination import handoffs
+    from sim.experiment._metrics.coordination import handoffs
 
     free: dict[tuple[str, str], list[float]] = {}
     for run in inputs.runs:

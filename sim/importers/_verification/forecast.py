@@ -14,9 +14,9 @@ from sim.importers.calibration.replay import DEFAULT_DURATION_S, ReplayWorkload
 from sim.importers.loadtests.stage import QUANTILES, Stage
 from sim.model import Model
 from sim.scenario import Scenario
+from sim.scenario._variants.unknowns import CORNERS
 from sim.scenario.analysis.operational import analyse_model
 from sim.scenario.analysis.ranges import saturation_point
-from sim.scenario.unknowns import CORNERS
 from sim.search._latency_ranges import ForecastRange, latency_range
 
 VISITS, REQUESTS = 200_000, (2_000, 20_000)

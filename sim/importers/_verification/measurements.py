@@ -9,11 +9,11 @@ from pathlib import Path
 import numpy as np
 
 from sim.core.errors import DsimError
+from sim.importers.fitting._cpu.cpu_metrics import measured_cpu
+from sim.importers.fitting._inputs.joining import join_sources
+from sim.importers.fitting._inputs.sources import read_sources
 from sim.importers.fitting.agreement import entry_latency_shares_within_spans
-from sim.importers.fitting.cpu_metrics import measured_cpu
 from sim.importers.fitting.description import FitOptions, describe_traces
-from sim.importers.fitting.joining import join_sources
-from sim.importers.fitting.sources import read_sources
 from sim.importers.known import SystemFacts, SystemPart
 from sim.importers.loadtests.stage import QUANTILES, Stage
 from sim.importers.monitoring.loads import combine_loads

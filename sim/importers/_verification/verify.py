@@ -15,7 +15,7 @@ from sim.importers.calibration.calibrate import best_solution, representative_st
 from sim.importers.calibration.candidates import CandidateParameters
 from sim.importers.calibration.evaluation import CalibrationEvaluator
 from sim.importers.calibration.evidence import LoadTestEvidence, measured_statistics
-from sim.importers.fitting.cpu_range import format_percentage
+from sim.importers.fitting._cpu.cpu_range import format_percentage
 from sim.importers.fitting.fit import parse_option
 from sim.importers.loadtests.stage import Stage
 from sim.scenario import Scenario, scenario_of

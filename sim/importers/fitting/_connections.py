@@ -11,10 +11,10 @@ from dataclasses import dataclass, replace
 from typing import Any, NamedTuple
 
 from sim.accounting.settings import scaled_time
+from sim.importers.fitting._cpu.cpu_metrics import entry_for_part
+from sim.importers.fitting._writing.distributions import format_duration
+from sim.importers.fitting._writing.yaml_text import CommentedValue, without_own_comment
 from sim.importers.fitting.assumptions import Assumption
-from sim.importers.fitting.cpu_metrics import entry_for_part
-from sim.importers.fitting.distributions import format_duration
-from sim.importers.fitting.yaml_text import CommentedValue, without_own_comment
 from sim.importers.known import Basis, Fact, SystemFacts, SystemPart, UncertainRange
 from sim.importers.manifests._limits import DATABASE_SQL
 from sim.importers.manifests.store_settings import LOCKING_STORE_IMAGES

@@ -15,7 +15,7 @@ import numpy as np
 from sim.core.numbers import format_quantity
 from sim.core.words import listed, service_name_stem, truncate_names
 from sim.importers.calibration.evidence import LoadTestEvidence, typical_latency_s
-from sim.importers.fitting.cpu_metrics import resample_rates
+from sim.importers.fitting._cpu.cpu_metrics import resample_rates
 from sim.importers.known import CpuCounter, MeasuredLoad, SystemFacts, SystemPart
 from sim.importers.loadtests.stage import Stage
 from sim.importers.manifests.containers import OWN_STORE

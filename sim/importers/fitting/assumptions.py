@@ -8,12 +8,12 @@ from dataclasses import dataclass, replace
 from difflib import SequenceMatcher
 
 from sim.core.numbers import format_configured_duration
-from sim.importers.fitting.capacities import ObservedCapacity, ObservedLimits
-from sim.importers.fitting.cpu_plan import CpuPlan
-from sim.importers.fitting.cpu_range import format_percentage
-from sim.importers.fitting.policies import InferredPolicy
-from sim.importers.fitting.traffic import TracedTraffic
-from sim.importers.fitting.yaml_text import Path
+from sim.importers.fitting._cpu.cpu_plan import CpuPlan
+from sim.importers.fitting._cpu.cpu_range import format_percentage
+from sim.importers.fitting._limits.capacities import ObservedCapacity, ObservedLimits
+from sim.importers.fitting._limits.policies import InferredPolicy
+from sim.importers.fitting._spans.traffic import TracedTraffic
+from sim.importers.fitting._writing.yaml_text import Path
 from sim.importers.known import Basis, Fact, UncertainRange
 
 SMALLEST_STORE_POOL = 5

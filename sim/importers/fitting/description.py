@@ -9,40 +9,40 @@ from pathlib import Path
 
 from sim.core.numbers import format_quantity
 from sim.core.words import listed, truncate_names
-from sim.importers.fitting import clocks
 from sim.importers.fitting._connections import add_database_connections
+from sim.importers.fitting._cpu.cpu_range import add_core_contention
+from sim.importers.fitting._cpu.replicas import group_processes
+from sim.importers.fitting._from_metrics.arrivals import peak_rate_note, significant_variation
+from sim.importers.fitting._from_metrics.database_times import add_measured_databases
+from sim.importers.fitting._from_metrics.graph import CallGraph
+from sim.importers.fitting._from_metrics.proxy_caches import add_proxy_caches, note_omitted_caches
+from sim.importers.fitting._from_metrics.sketch import MetricsScenarioBuilder
+from sim.importers.fitting._from_traces.functions import describe_functions
+from sim.importers.fitting._from_traces.gathering import build_recording
+from sim.importers.fitting._from_traces.proxies import add_proxies
+from sim.importers.fitting._from_traces.quorum_stores import keep_measured_quorum_stores, replace_with_quorum_stores
+from sim.importers.fitting._from_traces.scenario import TraceScenarioBuilder
+from sim.importers.fitting._from_traces.transactions import add_transactions, note_unused_lock_timeouts
+from sim.importers.fitting._inputs.corrections import Correction, apply_corrections
+from sim.importers.fitting._inputs.joining import join_sources
+from sim.importers.fitting._limits.instances import split_slow_instances
+from sim.importers.fitting._limits.waiting import find_limits
 from sim.importers.fitting._reconciliation import complete_from_load_tests, warn_of_unused_counters
-from sim.importers.fitting.agreement import entry_latency_shares_within_spans
-from sim.importers.fitting.arrivals import peak_rate_note, significant_variation
-from sim.importers.fitting.assumptions import Assumption
-from sim.importers.fitting.corrections import Correction, apply_corrections
-from sim.importers.fitting.cpu_range import add_core_contention
-from sim.importers.fitting.database_times import add_measured_databases
-from sim.importers.fitting.functions import describe_functions
-from sim.importers.fitting.gathering import build_recording
-from sim.importers.fitting.graph import CallGraph
-from sim.importers.fitting.instances import split_slow_instances
-from sim.importers.fitting.joining import join_sources
-from sim.importers.fitting.merging import SettingsMerger
-from sim.importers.fitting.periods import MIN_RATE_RATIO, Period, steady_periods
-from sim.importers.fitting.proxies import add_proxies
-from sim.importers.fitting.proxy_caches import add_proxy_caches, note_omitted_caches
-from sim.importers.fitting.quorum_stores import keep_measured_quorum_stores, replace_with_quorum_stores
-from sim.importers.fitting.recording import Recording
-from sim.importers.fitting.replicas import group_processes
-from sim.importers.fitting.scenario import TraceScenarioBuilder
-from sim.importers.fitting.sketch import MetricsScenarioBuilder
-from sim.importers.fitting.trace_supplements import (
+from sim.importers.fitting._spans import clocks
+from sim.importers.fitting._spans.periods import MIN_RATE_RATIO, Period, steady_periods
+from sim.importers.fitting._spans.recording import Recording
+from sim.importers.fitting._spans.trace_supplements import (
     apply_route_mix_from_counters,
     disagreement_warnings,
     prefers_counter_to_traces,
     request_rate_from_counters,
 )
-from sim.importers.fitting.traffic import TracedTraffic, estimate_traffic, format_rough_duration, rate_text
-from sim.importers.fitting.transactions import add_transactions, note_unused_lock_timeouts
-from sim.importers.fitting.waiting import find_limits
-from sim.importers.fitting.writer import ScenarioWriter, ServiceSummaryRow, WrittenScenario
-from sim.importers.fitting.yaml_text import count_with_noun
+from sim.importers.fitting._spans.traffic import TracedTraffic, estimate_traffic, format_rough_duration, rate_text
+from sim.importers.fitting._writing.writer import ScenarioWriter, ServiceSummaryRow, WrittenScenario
+from sim.importers.fitting._writing.yaml_text import count_with_noun
+from sim.importers.fitting.agreement import entry_latency_shares_within_spans
+from sim.importers.fitting.assumptions import Assumption
+from sim.importers.fitting.merging import SettingsMerger
 from sim.importers.known import Basis, Fact, RequestTimes, SystemFacts, SystemPart
 from sim.importers.loadtests.stage import Stage
 from sim.importers.telemetry.spans import SpanTable

@@ -19,20 +19,20 @@ from typing import TYPE_CHECKING
 from sim.core._confinement import allow_own_folder
 from sim.core.errors import DsimError
 from sim.core.units import UnitError, parse_duration, parse_rate, parse_share
+from sim.experiment._storage.folder import write_atomically
 from sim.experiment.display import NotebookDisplay
-from sim.experiment.folder import write_atomically
 from sim.importers.calibration.calibrate import calibrate
 from sim.importers.calibration.files import calibrate_without_scenario
 from sim.importers.calibration.result import Calibration
+from sim.importers.fitting._from_metrics.entry_points import EntryPoint
+from sim.importers.fitting._inputs.corrections import parse_corrections
+from sim.importers.fitting._inputs.sources import NEEDED, Sources, read_sources
+from sim.importers.fitting._writing.names import to_valid_identifier
+from sim.importers.fitting._writing.writer import ServiceSummaryRow
 from sim.importers.fitting.agreement import RecordedVersusSimulated, compare_with_recording
 from sim.importers.fitting.assumptions import Assumption, assumptions_after_calibration, open_assumptions
 from sim.importers.fitting.backtest import Backtest, backtest_metrics, backtest_traces
-from sim.importers.fitting.corrections import parse_corrections
 from sim.importers.fitting.description import FitOptions, SystemDescription, describe_metrics, describe_traces
-from sim.importers.fitting.entry_points import EntryPoint
-from sim.importers.fitting.names import to_valid_identifier
-from sim.importers.fitting.sources import NEEDED, Sources, read_sources
-from sim.importers.fitting.writer import ServiceSummaryRow
 from sim.importers.monitoring.server import ADDRESS
 from sim.importers.telemetry.reading import NoSpansError, read_spans
 from sim.importers.telemetry.spans import SpanTable

@@ -11,9 +11,9 @@ from sim.core.names import Endpoint
 from sim.core.numbers import format_configured_duration
 from sim.core.words import listed, truncate_names
 from sim.core.words import service_name_stem as plain_name
-from sim.importers.fitting.database_times import BUSY_CORES
-from sim.importers.fitting.joining import merge_by_strongest_evidence
-from sim.importers.fitting.yaml_text import CommentedValue, Path, count_with_noun, without_comments
+from sim.importers.fitting._from_metrics.database_times import BUSY_CORES
+from sim.importers.fitting._inputs.joining import merge_by_strongest_evidence
+from sim.importers.fitting._writing.yaml_text import CommentedValue, Path, count_with_noun, without_comments
 from sim.importers.known import Basis, Fact, FittedHandler, Keys, SystemFacts, SystemPart
 from sim.importers.manifests.calls import parse_manifest_duration
 from sim.model.forms.scalar import to_inline_yaml

@@ -23,7 +23,9 @@ class PreferClose(Filter):
     """
 
     name, stage = "prefer_close", "locality"
-    server_state = {"level": "i8"}  # 0: in the client's zone; filled in for each client (`sim.engine.filters`)
+    server_state = {
+        "level": "i8"
+    }  # 0: in the client's zone; filled in for each client (`sim.engine._lowering.filters`)
 
     def candidates(servers, view, room):
         count = 0
@@ -101,7 +103,7 @@ class TopologyAwareRouting(Filter):
 
     name, stage = "kubernetes", "locality"
     client_state = {
-        "home": "i8",  # index of its zone; this and `cpu` are set by `sim.engine.filters`
+        "home": "i8",  # index of its zone; this and `cpu` are set by `sim.engine._lowering.filters`
         "cpu": f"{ZONES}f8",  # share of each zone
         "version": "i8",  # of the list for which the hints are, plus 1
         "hinted": "i8",

@@ -78,7 +78,7 @@ class EnvoyPriorityLevels(Filter):
         "load": f"{LEVELS}i8",  # percent
         "panics": f"{LEVELS}i8",
     }
-    server_state = {"level": "i8"}  # filled in for each client (`sim.engine.filters`)
+    server_state = {"level": "i8"}  # filled in for each client (`sim.engine._lowering.filters`)
 
     def candidates(client, servers, view, peers, room, seed):
         for level in range(LEVELS):

@@ -43,7 +43,7 @@ class EnvoyWeighted(Filter):
         "servers": f"{ZONES}i8",  # this and `healthy` are indexed by zone
         "healthy": f"{ZONES}i8",
     }
-    server_state = {"zone": "i8"}  # filled in (`sim.engine.filters`)
+    server_state = {"zone": "i8"}  # filled in (`sim.engine._lowering.filters`)
 
     def candidates(client, servers, view, peers, room):
         if len(view) < client.panic * len(peers):

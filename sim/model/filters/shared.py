@@ -26,7 +26,7 @@ class SharedCache(Filter):
     successful response, and only then continues (as Rails' `Rails.cache.fetch` does). Calls to the store use the
     caller's call policy for that store. See `sim.model.steps.cached`.
 
-    The other keys protect the service against stampedes; see `sim.engine.cache_locks`.
+    The other keys protect the service against stampedes; see `sim.engine._locks.cache_locks`.
     """
 
     name, stage = "shared", "cache"

@@ -33,7 +33,7 @@ class ZoneAware(Filter):
         ),
     }
     client_state = {
-        "home": "i8",  # index of its zone, or -1; this and `callers` are set by `sim.engine.filters`
+        "home": "i8",  # index of its zone, or -1; this and `callers` are set by `sim.engine._lowering.filters`
         "callers": f"{ZONES}f8",  # share of the callers in each zone
         "healthy": f"{ZONES}f8",  # and of the healthy servers
     }

@@ -32,7 +32,7 @@ class ModelLookup(Protocol):
     def edge(self, call: Any, caller: str, **cached: Any) -> int:
         """Return the row of the edge for a `Call` made by `caller` ("service.endpoint").
 
-        `cached` describes a call to a shared cache (`sim.engine.lowered.CallEdge`).
+        `cached` describes a call to a shared cache (`sim.engine._tables.lowered.CallEdge`).
         """
 
     def cell(self, kind: type[HookPlugin], params: Mapping[str, Any]) -> int:

@@ -1,7 +1,7 @@
 """A call through a shared cache that is protected against stampedes: by a lock, by stale responses, or by jitter.
 
 Hits run in the kernel, as those of `sim.model.steps.cached` do. Only a miss that needs the lock or may fall back on a
-stale response, and a background refresh, run in Python (`sim.engine.cache_locks`).
+stale response, and a background refresh, run in Python (`sim.engine._locks.cache_locks`).
 """
 
 from __future__ import annotations

@@ -15,11 +15,11 @@ from sim.core.traffic import Closed, Diurnal
 from sim.core.traffic.varying import PiecewiseLinearRate
 from sim.core.words import listed
 from sim.model import Model
+from sim.scenario._variants.unknowns import CORNERS, Corner, Unknown, key_path
 from sim.scenario.analysis import words
 from sim.scenario.analysis.contention import pool_limit
 from sim.scenario.analysis.operational import OperationalAnalysis, analyse_model
 from sim.scenario.analysis.stations import NOWHERE
-from sim.scenario.unknowns import CORNERS, Corner, Unknown, key_path
 
 if TYPE_CHECKING:
     from sim.scenario import Scenario

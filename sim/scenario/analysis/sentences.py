@@ -159,8 +159,8 @@ def _slow_without_contention(found: Explanation) -> Iterator[str]:
 
 
 def _deadlock_risks(found: Explanation) -> Iterator[str]:
-    """Yield a sentence for each call that may deadlock by waiting for itself (`sim.engine.deadlocks`,
-    `sim.engine.unanswered`)."""
+    """Yield a sentence for each call that may deadlock by waiting for itself (`sim.engine._locks.deadlocks`,
+    `sim.engine._recording.unanswered`)."""
     callees: dict[str, list[str]] = {}
     for call in found.calls:
         callees.setdefault(call.caller, []).append(call.callee)

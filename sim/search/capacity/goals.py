@@ -17,8 +17,8 @@ from sim.engine.measures import CLAIMED, MeasureInput
 from sim.engine.observed.run import Run
 from sim.model.claims import Claim
 from sim.model.forms import MistakeError, unknown
+from sim.scenario._sections.expectations import parse_claims
 from sim.scenario.analysis import words
-from sim.scenario.expectations import parse_claims
 from sim.search.objectives import STOPPED
 
 EXAMPLE = "write e.g. 'p99 < 300ms and availability >= 99.9%'"

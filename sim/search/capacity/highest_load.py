@@ -14,17 +14,17 @@ import numpy as np
 from sim.core.errors import DsimError, ScenarioErrors
 from sim.core.statistics import Estimate
 from sim.core.statistics.crossing import ObjectiveExcess, interpolate_crossing_load
+from sim.experiment._running.execution import check_plan, check_workers
+from sim.experiment._running.jobs import Workers
+from sim.experiment._verdicts.judging import judge_claim
 from sim.experiment.busiest import busiest_stations
-from sim.experiment.execution import check_plan, check_workers
-from sim.experiment.jobs import Workers
-from sim.experiment.judging import judge_claim
 from sim.model import Model
 from sim.model.claims import Claim
 from sim.scenario import Scenario, scenario_of
+from sim.scenario._variants.unknowns import CORNERS, Corner
 from sim.scenario.analysis import Explanation, explain, words
 from sim.scenario.analysis.outlook import Outlook, outlook
 from sim.scenario.analysis.ranges import saturation_point
-from sim.scenario.unknowns import CORNERS, Corner
 from sim.search.budget import RunBudget
 from sim.search.capacity.goals import CapacityGoal, read_goals
 from sim.search.capacity.load_search import (

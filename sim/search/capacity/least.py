@@ -14,15 +14,15 @@ from pathlib import Path
 
 from sim.answer.claims import claim_sentence
 from sim.answer.failures import summarize_failures
+from sim.experiment._running.execution import check_plan, check_workers
+from sim.experiment._verdicts.judging import ClaimJudgement
 from sim.experiment.bottleneck import FULL, MeasuredStation, stations
-from sim.experiment.execution import check_plan, check_workers
-from sim.experiment.judging import ClaimJudgement
 from sim.experiment.results import Results
 from sim.scenario import Scenario, scenario_of
+from sim.scenario._variants.ranges import KeyRange, read_ranges
+from sim.scenario._variants.unknowns import Corner, Unknown
 from sim.scenario.analysis.outlook import outlook
 from sim.scenario.analysis.ranges import describe_unknown_dependence
-from sim.scenario.ranges import KeyRange, read_ranges
-from sim.scenario.unknowns import Corner, Unknown
 from sim.search.budget import RunBudget
 from sim.search.capacity.load_search import SCOUT_REPLICATIONS
 from sim.search.confirmation import ClaimTrials, Confirmation, runs_to_confirm

@@ -11,11 +11,11 @@ import numpy as np
 
 from sim.core.errors import DsimError
 from sim.core.statistics import Estimate
-from sim.experiment.bimodal import BimodalOutcome
+from sim.experiment._metrics.bimodal import BimodalOutcome
+from sim.experiment._running.execution import Progress
+from sim.experiment._storage.tables import estimate_columns, make_data_frame
 from sim.experiment.busiest import BusiestStations
 from sim.experiment.display import NotebookDisplay
-from sim.experiment.execution import Progress
-from sim.experiment.tables import estimate_columns, make_data_frame
 from sim.scenario.analysis import Explanation, words
 from sim.scenario.analysis.outlook import Outlook
 from sim.search.capacity.goals import CapacityGoal

@@ -8,9 +8,9 @@ from dataclasses import dataclass, replace
 
 from sim.core.traffic import Closed, Poisson, Renewal
 from sim.model import Model
+from sim.scenario._variants.unknowns import Unknown
 from sim.scenario.analysis import Explanation, words
 from sim.scenario.analysis.ranges import MIN_INFLUENCE, describe_unknown_dependence
-from sim.scenario.unknowns import Unknown
 from sim.systems._speed_variation import VaryingSpeed
 
 CORNER_EXECUTIONS, POINT_EXECUTIONS = 100_000, 1_000_000

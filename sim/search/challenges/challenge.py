@@ -9,13 +9,13 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from sim.core.errors import DsimError
+from sim.experiment._running.execution import check_plan, check_workers
 from sim.experiment.display import NotebookDisplay
-from sim.experiment.execution import check_plan, check_workers
 from sim.scenario import Scenario
-from sim.scenario.editing import parse_value, set_value_in_text
-from sim.scenario.files import read_scenario
+from sim.scenario._editing.editing import parse_value, set_value_in_text
+from sim.scenario._variants.patch import override_texts
+from sim.scenario._yaml.files import read_scenario
 from sim.scenario.loader import Overrides, load_untrusted_text
-from sim.scenario.patch import override_texts
 from sim.search.challenges.class_results import ClassResults, grade_submissions
 from sim.search.challenges.definition import ChallengeDefinition, catalog_files, read_challenge
 from sim.search.challenges.grading import Grade, grade_text, grading_seed

@@ -13,11 +13,11 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from sim.core.errors import DsimError, ScenarioErrors
+from sim.experiment._running.jobs import Workers
+from sim.experiment._storage.folder import write_atomically
+from sim.experiment._storage.tables import make_data_frame
 from sim.experiment.display import NotebookDisplay
-from sim.experiment.folder import write_atomically
-from sim.experiment.jobs import Workers
-from sim.experiment.tables import make_data_frame
-from sim.scenario.files import SUFFIXES, read_scenario
+from sim.scenario._yaml.files import SUFFIXES, read_scenario
 from sim.search.challenges.definition import ChallengeDefinition
 from sim.search.challenges.grading import Grade, grade_text
 

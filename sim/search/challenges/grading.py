@@ -14,11 +14,11 @@ from sim.answer.claims import claim_sentence
 from sim.core.errors import ScenarioErrors
 from sim.core.words import truncate_names
 from sim.engine import prepare
+from sim.experiment._running.jobs import Workers
+from sim.experiment._storage.tables import make_data_frame
+from sim.experiment._verdicts.judging import ClaimJudgement, judge_claim
 from sim.experiment.display import NotebookDisplay
-from sim.experiment.jobs import Workers
-from sim.experiment.judging import ClaimJudgement, judge_claim
 from sim.experiment.results import Results
-from sim.experiment.tables import make_data_frame
 from sim.model.claims import Claim
 from sim.search.budget import EventLimitError, RunBudget, TimeLimitError
 from sim.search.challenges._memory import MAX_MEMORY_BYTES, MemoryWatch

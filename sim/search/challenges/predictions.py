@@ -11,8 +11,8 @@ from sim.core.errors import DsimError
 from sim.core.statistics import Estimate
 from sim.engine.measures import Measure
 from sim.experiment import Results, run_scenario
+from sim.experiment._verdicts.judging import judge_claim
 from sim.experiment.display import NotebookDisplay
-from sim.experiment.judging import judge_claim
 from sim.model.claims import Claim
 from sim.model.forms import unknown
 from sim.scenario import Scenario, scenario_of

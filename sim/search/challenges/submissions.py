@@ -10,11 +10,11 @@ from typing import Any
 from sim.core.errors import ScenarioErrors
 from sim.model.forms import MistakeError
 from sim.model.forms.scalar import to_inline_yaml
-from sim.scenario.document import TEXTS
-from sim.scenario.includes import read_document
+from sim.scenario._sections.document import TEXTS
+from sim.scenario._variants.includes import read_document
+from sim.scenario._variants.ranges import KeyRange, amount_in_unit, read_range
+from sim.scenario._variants.unknowns import key_path
 from sim.scenario.loader import load_untrusted_text
-from sim.scenario.ranges import KeyRange, amount_in_unit, read_range
-from sim.scenario.unknowns import key_path
 from sim.search.system import LintedSystem
 
 MAX_CHARACTERS = 50_000

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from sim.core.errors import DsimError, ScenarioErrors
-from sim.experiment.execution import check_plan, check_workers
+from sim.experiment._running.execution import check_plan, check_workers
 from sim.scenario import Scenario, scenario_of
 from sim.search.budget import BudgetSpentError, RunBudget
 from sim.search.confirmation import (

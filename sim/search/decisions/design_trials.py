@@ -19,7 +19,7 @@ from sim.engine.observed.run import Run
 from sim.model import Model, RunPlan
 from sim.model.claims import Claim
 from sim.scenario import Scenario
-from sim.scenario.unknowns import Corner
+from sim.scenario._variants.unknowns import Corner
 from sim.search.budget import RunBudget
 from sim.search.decisions.variables import Design, DesignVariable, design_overrides
 from sim.search.objectives import MAX_EXCESS, claim_budget, measure_input, used_share

@@ -15,7 +15,7 @@ from itertools import islice
 from pathlib import Path
 
 from sim.core.errors import DsimError
-from sim.experiment.execution import check_plan, check_workers
+from sim.experiment._running.execution import check_plan, check_workers
 from sim.scenario import Scenario, scenario_of
 from sim.search.budget import BudgetSpentError, RunBudget
 from sim.search.causes.why import prove_cause

@@ -16,7 +16,7 @@ from sim.engine.observed.collapse import LAST_PART, has_collapsed, is_backlog_dr
 from sim.engine.observed.outline import Outline
 from sim.engine.observed.recovery import FEWEST_WINDOWS, Recovery, disturbance_intervals, find_recoveries
 from sim.engine.observed.run import Run
-from sim.experiment.execution import Experiment
+from sim.experiment._running.execution import Experiment
 from sim.experiment.results import Results, build_results
 from sim.model import Model
 from sim.model.claims import Claim

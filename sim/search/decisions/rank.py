@@ -22,13 +22,13 @@ from sim.core.errors import DsimError, ScenarioErrors
 from sim.core.statistics import Estimate, mean_estimate
 from sim.engine.measures import Measure
 from sim.engine.observed.run import Run
-from sim.experiment.estimates import Estimates
-from sim.experiment.execution import check_plan, check_workers
-from sim.experiment.judging import claim_estimate
+from sim.experiment._metrics.estimates import Estimates
+from sim.experiment._running.execution import check_plan, check_workers
+from sim.experiment._verdicts.judging import claim_estimate
 from sim.model import Model
 from sim.scenario import Scenario, scenario_of
-from sim.scenario.tree import YamlList, YamlMapping
-from sim.scenario.unknowns import Corner
+from sim.scenario._variants.unknowns import Corner
+from sim.scenario._yaml.tree import YamlList, YamlMapping
 from sim.search.budget import BudgetSpentError, RunBudget
 from sim.search.confirmation import fresh_seed
 from sim.search.decisions.ranking import STEP, NumberEffect, Ranking

@@ -12,9 +12,9 @@ from typing import Any
 from sim.core.errors import DsimError
 from sim.model.forms import MistakeError
 from sim.model.forms.scalar import to_inline_yaml
-from sim.scenario.ranges import amount_in_unit, read_range
-from sim.scenario.tree import YamlMapping
-from sim.scenario.unknowns import key_path
+from sim.scenario._variants.ranges import amount_in_unit, read_range
+from sim.scenario._variants.unknowns import key_path
+from sim.scenario._yaml.tree import YamlMapping
 from sim.search.capacity.least import candidate_values
 from sim.search.system import LintedSystem
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from sim.core.words import listed, truncate_names
-from sim.scenario.unknowns import Unknown
+from sim.scenario._variants.unknowns import Unknown
 from sim.search.linting.rule import LintSuspicion
 from sim.search.system import LintedSystem
 

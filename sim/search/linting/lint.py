@@ -12,8 +12,8 @@ from pathlib import Path
 from sim.core.errors import DsimError
 from sim.core.plugins import PLUGIN_OPTION, loaded_plugins
 from sim.experiment._budget import parse_budget
+from sim.experiment._running.execution import check_plan, check_workers
 from sim.experiment.display import NotebookDisplay
-from sim.experiment.execution import check_plan, check_workers
 from sim.model.forms import unknown
 from sim.scenario import Scenario, scenario_of
 from sim.search.linting.budget import LintBudget

@@ -17,7 +17,7 @@ from sim.engine.measures.availability import pooled_availability
 from sim.engine.observed.collapse import has_collapsed, source_names
 from sim.engine.observed.run import Run
 from sim.engine.sampling.eligibility import is_sampled
-from sim.experiment.execution import check_workers
+from sim.experiment._running.execution import check_workers
 from sim.experiment.results import Results
 from sim.model import Model
 from sim.search.budget import BudgetSpentError, EventLimitError, RunBudget, TimeLimitError

@@ -7,8 +7,8 @@ from dataclasses import dataclass
 from typing import Generic, TypeVar
 
 from sim.model.forms.scalar import to_inline_yaml
+from sim.scenario._yaml.tree import YamlMapping
 from sim.scenario.analysis.explanation import EndpointLoad
-from sim.scenario.tree import YamlMapping
 from sim.search.system import LintedSystem
 
 StepType = TypeVar("StepType")

@@ -10,10 +10,10 @@ from typing import Any
 
 import numpy as np
 
+from sim.engine._control.hosts import Host
+from sim.engine._control.timers import Timer
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Daemon, RpcResult
-from sim.engine.hosts import Host
-from sim.engine.timers import Timer
 from sim.model.checks.events import MembershipState, ObserverRestarted
 from sim.systems.protocols.swim import Beginning, Member, Packet, Record, SwimConfig
 from sim.systems.protocols.swim.messages import Ack, Ping, PushPull, PushPullReply, StreamAck

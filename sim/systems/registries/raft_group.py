@@ -15,8 +15,8 @@ from functools import partial
 from math import floor, inf
 from typing import Any, Literal, Protocol
 
+from sim.engine._control.groups import LogSegment
 from sim.engine.cluster import Cluster
-from sim.engine.groups import LogSegment
 from sim.model.checks.events import LogEntry, MemberRestarted, MemberState
 from sim.systems.protocols.raft import HashicorpRaft, Message, Raft, RaftConfig
 from sim.systems.protocols.raft.config import ElectionRules
@@ -230,7 +230,7 @@ class RaftGroup:
 
     # Skipping heartbeats: while all members follow one leader, a heartbeat changes only the time of the last contact.
     # Then no heartbeat is sent and no follower times out, until an event wakes the system
-    # (`sim.engine.quiescence`).
+    # (`sim.engine._control.quiescence`).
 
     def try_skip_heartbeats(self, leader: _GroupMember) -> bool:
         """Start skipping the simulation of heartbeats, beginning with the one that is due, if the Raft group is idle

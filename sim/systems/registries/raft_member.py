@@ -12,10 +12,10 @@ from functools import partial
 from math import inf
 from typing import Any
 
+from sim.engine._control.commands import Checkpoint
+from sim.engine._control.timers import Timer
 from sim.engine.cluster import Cluster
-from sim.engine.commands import Checkpoint
 from sim.engine.daemons import Daemon
-from sim.engine.timers import Timer
 from sim.systems.protocols.raft import HardState, Message, Raft, Ready
 from sim.systems.protocols.raft.messages import HeartbeatReply
 from sim.systems.registries.raft_group import (

@@ -70,7 +70,7 @@ class Lambda(Scaler):
 
     def _add_slots(self) -> Any:
         """Tell the kernel that the service is a function, and return the records of its instances."""
-        from sim.engine.devices import store_in_arena  # reading a scenario needs no engine
+        from sim.engine._tables.devices import store_in_arena  # reading a scenario needs no engine
 
         tables, slots = self.cluster.env.tables, np.zeros(len(self._names), SLOT)
         slots["call"] = slots["task"] = NONE

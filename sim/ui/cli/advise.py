@@ -43,7 +43,7 @@ def advise(
     out before one was confirmed.
     """
     with exit_status() as stage:
-        from sim.experiment.folder import check_file_writable
+        from sim.experiment._storage.folder import check_file_writable
         from sim.search.decisions.advise import find_cheapest_design
         from sim.ui.cli.progress import search_arguments
         from sim.ui.report.decisions import advice_document, advice_grid

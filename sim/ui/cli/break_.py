@@ -37,7 +37,7 @@ def break_(
     is 1 with findings, and 4 without any if the budget was too small.
     """
     with exit_status() as stage:
-        from sim.experiment.folder import check_output_folder_free
+        from sim.experiment._storage.folder import check_output_folder_free
         from sim.search.decisions.fault_search import find_breaking_points
         from sim.ui.cli.progress import search_arguments
 

@@ -61,8 +61,8 @@ def capacity(
     --over services.api.instances=2..20 finds how many instances are enough.
     """
     with exit_status() as stage:
-        from sim.experiment.cluster import dask_executor
-        from sim.experiment.folder import check_output_folder_free
+        from sim.experiment._running.cluster import dask_executor
+        from sim.experiment._storage.folder import check_output_folder_free
         from sim.search.capacity.highest_load import find_capacity
 
         if out is not None:
@@ -108,7 +108,7 @@ def _search_range(
     as_json: bool,
 ) -> None:
     """Run the search of `--over`, and print the first value at which the claim holds."""
-    from sim.experiment.cluster import dask_executor
+    from sim.experiment._running.cluster import dask_executor
     from sim.search.capacity.least import find_least
     from sim.ui.report.screen import print_paragraph
 
@@ -142,7 +142,7 @@ def _progress_line(stage: CommandStage, quiet: bool) -> AbstractContextManager[C
 
 
 def _write_output_files(found: Capacities, out: Path) -> None:
-    from sim.experiment.folder import atomic_output_folder
+    from sim.experiment._storage.folder import atomic_output_folder
     from sim.ui.report.capacity import draw_capacity
     from sim.ui.report.pictures import write_picture
 

@@ -98,7 +98,7 @@ def _print_catalog() -> None:
 
 
 def _write_starting_file(exercise: Challenge, name: str, path: Path) -> None:
-    from sim.experiment.folder import write_atomically
+    from sim.experiment._storage.folder import write_atomically
 
     if path.exists():
         raise DsimError(f"{path}: exists, and may hold your solution; choose another file with --out")
@@ -149,7 +149,7 @@ def _grade_file(
 def _grade_folder(
     exercise: Challenge, folder: Path, out: Path | None, seed: int | None, workers: int | None, stage: CommandStage
 ) -> None:
-    from sim.experiment.folder import check_file_writable
+    from sim.experiment._storage.folder import check_file_writable
     from sim.ui.cli.progress import status_line
     from sim.ui.report.challenges import class_grid
 

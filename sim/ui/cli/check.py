@@ -48,8 +48,8 @@ def check(
     """
     with exit_status() as stage:
         from sim.answer.claims import checked_claim_lines
+        from sim.experiment._storage.folder import check_file_writable
         from sim.experiment.checking import check_scenario
-        from sim.experiment.folder import check_file_writable
         from sim.scenario.collection import load_scenarios_with_expectations
 
         if junit is not None and not junit.parent.is_dir():

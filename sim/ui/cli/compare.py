@@ -19,7 +19,7 @@ from sim.ui.cli.simulate import exit_for_results, load_saved_results, print_hint
 
 if TYPE_CHECKING:
     from sim.experiment import Results
-    from sim.experiment.comparison import Comparison
+    from sim.experiment._verdicts.comparison import Comparison
     from sim.scenario import Scenario
 
 CHANGED = "changed"
@@ -152,8 +152,8 @@ def _plan_until_known(
     budget: str | None,
 ) -> tuple[options.RunOptions, float]:
     """Return the options with enough replications to decide every verdict, and the confidence level to judge with."""
+    from sim.experiment._running.execution import without_recording
     from sim.experiment.checking import replications_to_decide
-    from sim.experiment.execution import without_recording
 
     def look(replications: int) -> Results:
         return simulate(without_recording(scenario), variants, stage, replace(given, replications=replications))
@@ -211,7 +211,7 @@ def _load_pair(
     change: Sequence[str],
 ) -> Scenario:
     """Load two files as the variants `before` and `now` of one scenario. Raises: DsimError."""
-    from sim.scenario.pairing import pair_scenarios
+    from sim.scenario._editing.pairing import pair_scenarios
 
     for path in (old, new):
         if path.is_dir():
@@ -226,7 +226,7 @@ def _load_pair(
 
 def _changes_document(results: Results) -> dict[str, object]:
     """Return the settings that differ between two files, as in `dsim diff --json`; nothing for a single file."""
-    from sim.scenario.pairing import ScenarioPair
+    from sim.scenario._editing.pairing import ScenarioPair
 
     if not isinstance(results.scenario, ScenarioPair):
         return {}

@@ -15,7 +15,7 @@ from sim.ui.cli.errors import exit_status
 from sim.ui.cli.output import print_json, print_rich
 
 if TYPE_CHECKING:
-    from sim.importers.fitting.calibration_input import CalibrationInput
+    from sim.importers.fitting._inputs.calibration_input import CalibrationInput
 
 
 def fit(
@@ -68,8 +68,8 @@ def fit(
 ) -> None:
     """Write a scenario from the traces, manifests, metrics and load tests of your system, or calibrate your own."""
     with exit_status("nothing was written"):
-        from sim.experiment.folder import check_file_writable
-        from sim.importers.fitting.calibration_input import read_calibration_input
+        from sim.experiment._storage.folder import check_file_writable
+        from sim.importers.fitting._inputs.calibration_input import read_calibration_input
         from sim.importers.fitting.fit import fit_traces
         from sim.ui.report.fit import fit_document, print_fit
 

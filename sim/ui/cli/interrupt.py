@@ -101,7 +101,7 @@ def _watchdog(signals: socket) -> None:
         report_interrupt()
         if os.isatty(2):
             os.write(2, SHOW_CURSOR)
-        if folders := sys.modules.get("sim.experiment.unfinished"):
+        if folders := sys.modules.get("sim.experiment._storage.unfinished"):
             folders.remove_unfinished_folders()
     finally:
         os._exit(_status)

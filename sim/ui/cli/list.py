@@ -312,7 +312,7 @@ def _folder_to_list(given: str) -> Path:
 
 def _scenarios_in_folder(folder: Path) -> list[ListedScenario]:
     from sim.core.errors import DsimError
-    from sim.scenario.files import SUFFIXES
+    from sim.scenario._yaml.files import SUFFIXES
 
     found = [
         listed for file in sorted(folder.rglob("*")) if file.suffix in SUFFIXES for listed in _scenarios_in_file(file)
@@ -376,8 +376,8 @@ def _print_indented(console: Console, text: str, style: str = "", hanging: int =
 def _scenarios_in_file(file: Path) -> Iterator[ListedScenario]:
     """Yield the scenario in a file, or nothing if it is other YAML."""
     from sim.core.errors import DsimError
-    from sim.scenario.files import read_scenario
-    from sim.scenario.reader import read_tree
+    from sim.scenario._yaml.files import read_scenario
+    from sim.scenario._yaml.reader import read_tree
 
     try:
         tree, _ = read_tree(read_scenario(file), str(file))

@@ -176,7 +176,7 @@ def check_output_format(as_json: bool, as_markdown: bool) -> None:
 
 def check_plot_file(path: Path | None) -> None:
     """Check that the file of `--plot` can be written. Raises: DsimError."""
-    from sim.experiment.folder import check_file_writable
+    from sim.experiment._storage.folder import check_file_writable
 
     if path is not None:
         if path.suffix not in (".png", ".svg"):

@@ -102,7 +102,7 @@ class SearchArguments(TypedDict):
 @contextmanager
 def search_arguments(given: RunOptions, stage: CommandStage) -> Iterator[SearchArguments]:
     """Prepare the process for a search: connect to the cluster, if one is given, and show a status line."""
-    from sim.experiment.cluster import dask_executor
+    from sim.experiment._running.cluster import dask_executor
 
     enable_garbage_collector()
     with dask_executor(given.cluster) as executor, status_line(given.quiet, stage.mark_simulation_started) as progress:

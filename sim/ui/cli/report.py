@@ -63,7 +63,7 @@ def _write_report(
     file: Path, over: Sequence[str] | None, ask: bool, out: Path | None, given: options.RunOptions, run_all: RunAll
 ) -> Path:
     """Write the report of a scenario or a folder of results, and return its path. Raises: DsimError."""
-    from sim.experiment.folder import check_file_writable, write_atomically
+    from sim.experiment._storage.folder import check_file_writable, write_atomically
     from sim.ui.page.report import report as written
 
     plan = {"replications": given.replications, "seed": given.seed}
@@ -92,7 +92,7 @@ def _without_folder(path: str | Path) -> str:
 
 
 def _run_all(stage: CommandStage, given: options.RunOptions, groups: Any, finish: Any) -> None:
-    from sim.experiment.execution import check_workers, run_experiments
+    from sim.experiment._running.execution import check_workers, run_experiments
 
     with progress_and_executor(stage, given) as (progress, _):
         run_experiments(groups, finish, check_workers(given.workers, None), progress)
@@ -100,7 +100,7 @@ def _run_all(stage: CommandStage, given: options.RunOptions, groups: Any, finish
 
 def _report_from_results(results: Results) -> tuple[PrecomputedReport, Results]:
     """Build the report's data from saved results. Only the traced requests that it shows are simulated."""
-    from sim.experiment.execution import Experiment
+    from sim.experiment._running.execution import Experiment
     from sim.ui.page.precomputed import PrecomputedReport, rebuild_scenario
 
     precomputed = PrecomputedReport(rebuild_scenario(results), results.variants)
@@ -114,7 +114,7 @@ def _report_from_scenario(
     scenario: Scenario, over: Sequence[str], run_all: RunAll, *, quiet: bool
 ) -> tuple[PrecomputedReport, Results]:
     from sim.experiment.results import build_results
-    from sim.scenario.ranges import read_ranges
+    from sim.scenario._variants.ranges import read_ranges
     from sim.ui.page.precomputed import PrecomputedReport
 
     precomputed = PrecomputedReport(scenario, list(scenario.models), read_ranges(over) if over else ())

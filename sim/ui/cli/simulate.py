@@ -31,7 +31,7 @@ def progress_and_executor(
     stage: CommandStage, given: RunOptions
 ) -> Iterator[tuple[Callable[[Progress], None], Executor | None]]:
     """Yield a progress callback, which also checks for Ctrl-C, and the cluster's executor or None."""
-    from sim.experiment.cluster import dask_executor
+    from sim.experiment._running.cluster import dask_executor
     from sim.ui.cli.progress import ProgressBar
 
     enable_garbage_collector()
@@ -109,7 +109,7 @@ def exit_for_results(results: Results, *, quiet: bool) -> None:
     """Exit with a non-zero status if a claim failed, an invariant was violated or a run stopped at a limit."""
     if not quiet:
         report_cached_runs(results.stored, len(results.runs))
-    from sim.experiment.judging import judge_all_claims
+    from sim.experiment._verdicts.judging import judge_all_claims
 
     if results.violations() or any(claim.status == "fails" for claim in judge_all_claims(results)):
         raise typer.Exit(ExitStatus.VIOLATED)

@@ -38,7 +38,7 @@ def sweep(
 ) -> None:
     """Run a scenario over a range of values, to see how latency and availability change and where the SLO is missed."""
     with exit_status() as stage:
-        from sim.experiment.folder import check_output_folder_free
+        from sim.experiment._storage.folder import check_output_folder_free
         from sim.experiment.sweep import run_sweep
 
         if out is not None:
@@ -88,7 +88,7 @@ def _write_sweep_files(sweep: Sweep, out: Path) -> None:
     """Write a sweep's points.csv, points.parquet and a plot of each reported metric. All files are rendered before the
     output folder is created."""
     from sim.engine.measures import MEASURES
-    from sim.experiment.folder import atomic_output_folder
+    from sim.experiment._storage.folder import atomic_output_folder
     from sim.ui.report.pictures import render
     from sim.ui.report.sweep import reported_metrics
     from sim.ui.report.sweep_lines import plot_sweep

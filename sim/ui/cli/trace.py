@@ -32,7 +32,7 @@ def trace(
 ) -> None:
     """Simulate a scenario, and write its requests as OpenTelemetry traces, which open in Jaeger."""
     with exit_status("nothing was written"):
-        from sim.experiment.folder import check_file_writable, write_atomically
+        from sim.experiment._storage.folder import check_file_writable, write_atomically
         from sim.experiment.live import trace_requests
         from sim.importers.telemetry.export import encode_otlp
         from sim.scenario.analysis import explain_scenario

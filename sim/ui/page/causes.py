@@ -9,7 +9,7 @@ from threading import Event
 from sim.answer.diagnosis import needs_reruns
 from sim.engine.observed.blame import default_tracing
 from sim.engine.observed.run import Run
-from sim.experiment.pool import JobCancelled
+from sim.experiment._running.pool import JobCancelled
 from sim.model import Model
 from sim.search.causes.why import prove_cause
 from sim.ui.page.view_data import SimulatedState

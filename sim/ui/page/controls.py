@@ -18,10 +18,10 @@ from sim.model import Model
 from sim.model.forms.policy import DEFAULT_BALANCE
 from sim.model.forms.scalar import to_inline_yaml
 from sim.scenario import Scenario
-from sim.scenario.document import TEXTS
-from sim.scenario.patch import value_at_dotted_key
-from sim.scenario.ranges import KeyRange, amount_in_unit, read_range
-from sim.scenario.tree import YamlList, YamlMapping
+from sim.scenario._sections.document import TEXTS
+from sim.scenario._variants.patch import value_at_dotted_key
+from sim.scenario._variants.ranges import KeyRange, amount_in_unit, read_range
+from sim.scenario._yaml.tree import YamlList, YamlMapping
 from sim.ui.page.labels import AS_IT_IS, key_display_label, plain_value, short_labels, value_label, value_labels
 
 MAX_KNOBS = 6

@@ -23,7 +23,10 @@ from sim.core.words import listed, truncate_names
 from sim.engine.measures import measures_of
 from sim.engine.measures.availability import pooled_availability
 from sim.engine.measures.measure import MARGIN
-from sim.experiment.differences import (
+from sim.experiment._metrics.estimates import Estimates
+from sim.experiment._metrics.groups import endpoint_groups
+from sim.experiment._metrics.replications import PrimaryMeasure
+from sim.experiment._verdicts.differences import (
     Difference,
     Meaning,
     VariantPair,
@@ -32,9 +35,6 @@ from sim.experiment.differences import (
     find_trade_off,
     traffic_class_pair,
 )
-from sim.experiment.estimates import Estimates
-from sim.experiment.groups import endpoint_groups
-from sim.experiment.replications import PrimaryMeasure
 from sim.ui.page.headline import StateResults
 from sim.ui.page.labels import AS_IT_IS, key_display_label, value_label
 

@@ -25,7 +25,7 @@ from sim.engine.measures import MEASURES
 from sim.engine.measures.availability import pooled_availability
 from sim.engine.observed.outline import SourceOutline
 from sim.experiment import Results
-from sim.experiment.estimates import Estimates
+from sim.experiment._metrics.estimates import Estimates
 
 Tone = Literal["good", "late", "bad"]
 GOOD, LATE = 0.99, 0.9

@@ -16,8 +16,8 @@ from sim.model.forms import unknown
 from sim.model.forms.named_files import restrict_files
 from sim.model.forms.scalar import to_inline_yaml
 from sim.scenario import Scenario
+from sim.scenario._variants.patch import OPTION
 from sim.scenario.analysis.words import compact_name_list
-from sim.scenario.patch import OPTION
 from sim.systems.failures.targets import MAX_GROUPS
 from sim.ui.page.labels import AS_IT_IS, key_display_label
 

@@ -9,7 +9,7 @@ from typing import Any
 from sim.core.errors import ScenarioErrors
 from sim.core.units import DURATIONS, PREFIXES, format_duration, parse_duration
 from sim.model.forms import CallPolicyForm
-from sim.scenario.reader import parse_yaml_value
+from sim.scenario._yaml.reader import parse_yaml_value
 
 NOUNS = {
     "arrivals": "Requests",

@@ -17,7 +17,7 @@ from typing import Any
 from sim.core.errors import DsimError, ScenarioErrors
 from sim.core.plugins import loaded_plugins
 from sim.scenario import Scenario
-from sim.scenario.layout import entry_lines
+from sim.scenario._yaml.layout import entry_lines
 from sim.scenario.loader import load_untrusted_text
 
 MARK = "#link="

@@ -9,15 +9,14 @@ from pathlib import Path
 from typing import Any
 
 from sim.core.errors import DsimError, ScenarioErrors
-from sim.experiment.folder import write_atomically
+from sim.experiment._storage.folder import write_atomically
 from sim.model import Model
 from sim.model.forms import MistakeError
 from sim.model.forms.fields import read_identifier
-from sim.scenario import Scenario, kinds, load_text
-from sim.scenario.document import FILE_ONLY
-from sim.scenario.files import decode_scenario_text
-from sim.scenario.layout import STEP, append_mapping_entries, entry_lines, indent_step, root_span
-from sim.scenario.patch import (
+from sim.scenario import Scenario, load_text
+from sim.scenario._sections.document import FILE_ONLY
+from sim.scenario._variants import kinds
+from sim.scenario._variants.patch import (
     apply_override,
     apply_variant,
     canonicalize_keys,
@@ -25,8 +24,10 @@ from sim.scenario.patch import (
     read_overrides,
     read_variants,
 )
+from sim.scenario._yaml.files import decode_scenario_text
+from sim.scenario._yaml.layout import STEP, append_mapping_entries, entry_lines, indent_step, root_span
+from sim.scenario._yaml.tree import YamlMapping, copy_tree, without_keys
 from sim.scenario.resolved import model_to_plain_data
-from sim.scenario.tree import YamlMapping, copy_tree, without_keys
 from sim.ui.page.injected_faults import State, scenario_of_state, state_overrides
 from sim.ui.page.labels import plain_value
 

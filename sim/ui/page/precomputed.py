@@ -18,12 +18,12 @@ from sim.core.errors import DsimError
 from sim.engine import simulate
 from sim.engine.observed.traces import Traced, Tracing
 from sim.experiment import Results
-from sim.experiment.execution import Experiment
-from sim.experiment.outlooks import outlook_if_shown
-from sim.experiment.unfinished import ScratchFolder
+from sim.experiment._metrics.outlooks import outlook_if_shown
+from sim.experiment._running.execution import Experiment
+from sim.experiment._storage.unfinished import ScratchFolder
 from sim.model import Model
 from sim.scenario import Scenario, load
-from sim.scenario.ranges import KeyRange
+from sim.scenario._variants.ranges import KeyRange
 from sim.search.causes.why import find_causes
 from sim.ui.page.controls import Knob, control_for_range
 from sim.ui.page.injected_faults import scenario_of_state

@@ -20,7 +20,7 @@ from sim.model import Model, Once
 from sim.model.forms.policy import RETRY
 from sim.model.forms.scalar import to_inline_yaml
 from sim.scenario import Scenario
-from sim.scenario.ranges import KeyRange, amount_in_unit, read_range
+from sim.scenario._variants.ranges import KeyRange, amount_in_unit, read_range
 from sim.search.trials import trial_model, with_plan
 from sim.ui.page.controls import LOAD, MAX_KNOBS, Knob, control_for_range, overlaps_any, variant_controls, variant_value
 from sim.ui.page.labels import plain_value

@@ -17,7 +17,7 @@ from sim.answer.claims import claim_lines
 from sim.core.grid import TextTable, html_paragraph, to_html
 from sim.core.numbers import format_quantity
 from sim.experiment import Results
-from sim.experiment.origin import software_versions
+from sim.experiment._storage.origin import software_versions
 from sim.scenario import Scenario
 from sim.scenario.resolved import model_to_yaml
 from sim.ui.page import bundle

@@ -15,7 +15,7 @@ from threading import Lock
 from sim.core.errors import DsimError
 from sim.core.plugins import load_plugin
 from sim.scenario import Scenario, load_text
-from sim.scenario.files import read_scenario
+from sim.scenario._yaml.files import read_scenario
 from sim.scenario.gallery import gallery_scenarios, locate_scenario_file, plugins_of
 
 RETRY_S = 2.0

@@ -11,8 +11,8 @@ from functools import partial
 from typing import Any
 
 from sim.engine.observed.run import Run
-from sim.experiment.outlooks import outlook_if_shown
-from sim.experiment.warmup import Warmup, final_plan, find_warmup, pilot_plan
+from sim.experiment._metrics.outlooks import outlook_if_shown
+from sim.experiment._running.warmup import Warmup, final_plan, find_warmup, pilot_plan
 from sim.model import Model
 from sim.scenario import Scenario
 from sim.ui.page.controls import Knob, overlaps_any, variant_controls

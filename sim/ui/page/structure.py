@@ -12,8 +12,8 @@ from sim.core.names import NumberedName
 from sim.model import Directory, Instance, Model, Node, Service
 from sim.model.steps.step import calls_in
 from sim.scenario import Scenario, scenario_of
+from sim.scenario._sections.machines import DEFAULT_ZONE
 from sim.scenario.analysis.grouping import ServiceGrouping, group_services
-from sim.scenario.machines import DEFAULT_ZONE
 
 Kind = Literal["service", "store", "queue", "registry"]
 MOST_CELLS = 200

@@ -10,8 +10,8 @@ from typing import Any
 
 from sim.model.forms.scalar import to_inline_yaml
 from sim.scenario import Scenario
-from sim.scenario.document import TEXTS
-from sim.scenario.ranges import KeyRange, read_range
+from sim.scenario._sections.document import TEXTS
+from sim.scenario._variants.ranges import KeyRange, read_range
 from sim.ui.page.controls import Knob, control_for_range
 from sim.ui.page.labels import key_display_label, value_label
 

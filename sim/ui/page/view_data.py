@@ -17,7 +17,7 @@ from sim.engine.observed.outline import build_outline as outline_of
 from sim.engine.observed.run import Run
 from sim.engine.observed.series import Series
 from sim.experiment import Results
-from sim.experiment.warmup import Warmup
+from sim.experiment._running.warmup import Warmup
 from sim.model import Model
 from sim.scenario import Scenario
 from sim.scenario.analysis.outlook import Outlook

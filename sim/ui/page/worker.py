@@ -22,8 +22,8 @@ from sim.core.startup import enable_garbage_collector
 from sim.engine.observed.run import Run
 from sim.engine.observed.series import Series
 from sim.engine.observed.traces import Tracing
+from sim.experiment._running.pool import JobCancelled
 from sim.experiment.live import follow
-from sim.experiment.pool import JobCancelled
 from sim.model import Model
 
 

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 import sim
 from sim.experiment import Results
-from sim.experiment.comparison import Comparison
+from sim.experiment._verdicts.comparison import Comparison
 from sim.ui.report.comparison import comparison_html, print_comparison
 from sim.ui.report.document import comparison_document, document
 from sim.ui.report.summary import print_summary, results_html

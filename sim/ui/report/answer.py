@@ -7,7 +7,7 @@ from contextlib import suppress
 from sim.answer.traffic import display_order
 from sim.core.errors import DsimError
 from sim.experiment import Results
-from sim.experiment.comparison import Comparison
+from sim.experiment._verdicts.comparison import Comparison
 from sim.ui.report import style
 from sim.ui.report.finding.layout import draw_picture
 from sim.ui.report.finding.selection import plan_picture

@@ -10,9 +10,9 @@ from sim.core.numbers import MISSING, format_estimate, format_quantity
 from sim.core.units import format_duration
 from sim.core.words import listed
 from sim.experiment import Results
-from sim.experiment.availability import AvailabilityReport, availability_reports
-from sim.experiment.blast_radius import OVERLAPPED, BlastRadius, aggregate_blast_radii, fault_impacts
-from sim.experiment.downtime import DOWN_BELOW
+from sim.experiment._metrics.availability import AvailabilityReport, availability_reports
+from sim.experiment._metrics.blast_radius import OVERLAPPED, BlastRadius, aggregate_blast_radii, fault_impacts
+from sim.experiment._metrics.downtime import DOWN_BELOW
 
 SERVICES_SHOWN = 8
 """Maximum number of services with downtime that get a row; the rest are counted in the caption."""

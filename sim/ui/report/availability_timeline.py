@@ -14,8 +14,8 @@ from sim.engine.observed.outline import FaultOutline, Outline
 from sim.engine.observed.run import Run
 from sim.engine.observed.windows import scope_outcome_windows
 from sim.experiment import Results
-from sim.experiment.availability import failure_lag_s
-from sim.experiment.downtime import DOWN_BELOW, uptime_history
+from sim.experiment._metrics.availability import failure_lag_s
+from sim.experiment._metrics.downtime import DOWN_BELOW, uptime_history
 from sim.ui.report import style
 from sim.ui.report.groups import chosen_sources
 from sim.ui.report.lanes import draw_spans, name_rows

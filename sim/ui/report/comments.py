@@ -10,10 +10,10 @@ from sim.answer.claims import MARKS, checked_claim_lines, claim_lines
 from sim.answer.unknowns import comparison_lines
 from sim.core.markdown import bold_text, bullet_list, code_span, escape_markdown, join_blocks, markdown_table
 from sim.experiment import Results
+from sim.experiment._verdicts.comparison import Comparison
+from sim.experiment._verdicts.judging import Status
 from sim.experiment.checking import CheckResult
-from sim.experiment.comparison import Comparison
-from sim.experiment.judging import Status
-from sim.scenario.pairing import ScenarioPair
+from sim.scenario._editing.pairing import ScenarioPair
 from sim.search.linting.lint import Lint
 from sim.search.linting.proof import LintFinding
 from sim.search.linting.suspects import format_set_options

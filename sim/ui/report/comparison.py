@@ -16,11 +16,11 @@ from sim.core.grid import TextTable, html_paragraph, to_html
 from sim.core.numbers import MISSING, format_estimate
 from sim.core.words import listed
 from sim.experiment import Results
-from sim.experiment.comparison import Comparison
-from sim.experiment.differences import Difference, Outcome
-from sim.experiment.judging import judge_all_claims
-from sim.experiment.robustness import overall_verdict
-from sim.scenario.pairing import ScenarioPair
+from sim.experiment._verdicts.comparison import Comparison
+from sim.experiment._verdicts.differences import Difference, Outcome
+from sim.experiment._verdicts.judging import judge_all_claims
+from sim.experiment._verdicts.robustness import overall_verdict
+from sim.scenario._editing.pairing import ScenarioPair
 from sim.ui.report.screen import print_fitting_columns, print_heading, print_paragraph, print_parts
 from sim.ui.report.summary import (
     done_cells,

@@ -8,7 +8,7 @@ from typing import Any
 from sim.core.grid import TextTable
 from sim.core.numbers import MISSING, format_estimate
 from sim.experiment import Results
-from sim.experiment.registry import (
+from sim.experiment._metrics.registry import (
     DiscoveryMetrics,
     MeanDuration,
     discovery_metrics,

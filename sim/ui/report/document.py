@@ -12,10 +12,10 @@ from sim.answer.claims import claim_sentence
 from sim.answer.saturation import saturation_load
 from sim.core.statistics import Estimate
 from sim.experiment import Results
-from sim.experiment.comparison import Comparison
-from sim.experiment.corner_verdicts import VerdictRobustness
-from sim.experiment.estimates import gauge_estimates
-from sim.experiment.judging import judge_all_claims
+from sim.experiment._metrics.estimates import gauge_estimates
+from sim.experiment._verdicts.comparison import Comparison
+from sim.experiment._verdicts.corner_verdicts import VerdictRobustness
+from sim.experiment._verdicts.judging import judge_all_claims
 from sim.ui.report.faults import fault_sentences
 from sim.ui.report.wasted_work import wasted_work_sentences
 
@@ -53,7 +53,7 @@ def document(results: Results) -> dict[str, Any]:
 
 def _optional_tables(results: Results) -> dict[str, pd.DataFrame]:
     """Return the availability, blast-radius and registry tables that apply to these results."""
-    from sim.experiment.registry import has_control_plane_events
+    from sim.experiment._metrics.registry import has_control_plane_events
     from sim.ui.report.availability import has_availability_data
 
     tables = {}

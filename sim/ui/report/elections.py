@@ -9,8 +9,8 @@ from matplotlib.axes import Axes
 from sim.core.errors import DsimError
 from sim.engine.observed.control_plane import Journal, complement_spans
 from sim.experiment import Results
-from sim.experiment.coordination import write_outages
-from sim.experiment.registry import journal_of
+from sim.experiment._metrics.coordination import write_outages
+from sim.experiment._metrics.registry import journal_of
 from sim.ui.report import style
 from sim.ui.report.lanes import STATE_COLOURS, UNWRITABLE, draw_spans, make_timeline_figure, state_legend
 

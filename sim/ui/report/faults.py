@@ -10,7 +10,7 @@ from typing import Any
 from sim.answer.releases import release_events
 from sim.core.names import chaos_fault_kind
 from sim.experiment import Results
-from sim.experiment.downtime import failure_entry_by_episode
+from sim.experiment._metrics.downtime import failure_entry_by_episode
 
 MAX_LISTED = 3
 """Maximum number of occurrences of one fault, or of faults from one `failures` entry, that the output lists

@@ -14,11 +14,11 @@ from rich.console import Console
 from sim.core.grid import TextTable, html_paragraph, to_html
 from sim.core.numbers import format_quantity
 from sim.core.words import listed, truncate_names
+from sim.importers.fitting._writing.distributions import format_duration
+from sim.importers.fitting._writing.writer import ServiceSummaryRow
 from sim.importers.fitting.agreement import RecordedVersusSimulated
 from sim.importers.fitting.assumptions import MAX_QUESTIONS, Assumption
-from sim.importers.fitting.distributions import format_duration
 from sim.importers.fitting.fit import Fit
-from sim.importers.fitting.writer import ServiceSummaryRow
 from sim.search.linting.rule import RULES
 from sim.search.linting.suspects import likeliest_suspicions, trial_command
 from sim.search.system import LintedSystem

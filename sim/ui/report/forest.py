@@ -17,7 +17,7 @@ from sim.answer.verdicts import not_compared
 from sim.core.numbers import MINUS, MISSING, DisplayUnit, format_estimate, format_quantity
 from sim.core.words import quoted
 from sim.engine.measures import MEASURES
-from sim.experiment.comparison import Comparison, Difference, Meaning
+from sim.experiment._verdicts.comparison import Comparison, Difference, Meaning
 from sim.ui.report import style
 
 ROW_HEIGHT_IN, AXIS_HEIGHT_IN = 0.62, 0.9

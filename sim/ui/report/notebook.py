@@ -8,7 +8,7 @@ from typing import Any
 from matplotlib.figure import Figure
 
 from sim.experiment import Results
-from sim.experiment.comparison import Comparison
+from sim.experiment._verdicts.comparison import Comparison
 from sim.experiment.display import NotebookDisplay
 from sim.experiment.states import States
 from sim.experiment.sweep import Sweep

@@ -18,8 +18,8 @@ from sim.engine.measures.latency import QUANTILES
 from sim.engine.measures.wording import subject, value_clause
 from sim.engine.observed.run import Run
 from sim.experiment import Results
-from sim.experiment.bimodal import BimodalOutcome
-from sim.experiment.estimates import scope_estimates
+from sim.experiment._metrics.bimodal import BimodalOutcome
+from sim.experiment._metrics.estimates import scope_estimates
 from sim.ui.report import style
 from sim.ui.report.groups import chosen_sources
 from sim.ui.report.latency_by_load import differ_only_in_load, plot_latency_by_load

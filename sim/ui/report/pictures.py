@@ -10,8 +10,8 @@ from pathlib import Path
 from sim.answer.traffic import display_order
 from sim.core.errors import DsimError
 from sim.experiment import Results
-from sim.experiment.comparison import Comparison
-from sim.experiment.folder import write_atomically
+from sim.experiment._storage.folder import write_atomically
+from sim.experiment._verdicts.comparison import Comparison
 from sim.ui.report.answer import answer
 from sim.ui.report.elections import elections, variants_with_elections
 from sim.ui.report.forest import forest

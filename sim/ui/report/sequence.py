@@ -18,7 +18,7 @@ from matplotlib.patches import Patch, Rectangle
 
 from sim.core.errors import DsimError
 from sim.core.moved import class_names
-from sim.engine.control_messages import MessageRecord
+from sim.engine._control.control_messages import MessageRecord
 from sim.engine.daemons import RpcResult
 from sim.engine.observed.journal import TRUTH
 from sim.systems.protocols.raft.messages import LeaderMessage, VoteRequest

@@ -24,7 +24,7 @@ from sim.core.numbers import MISSING, format_estimate, format_quantity
 from sim.core.words import listed, truncate_names
 from sim.engine.measures import MEASURES, Measure
 from sim.experiment import Results
-from sim.experiment.comparison import Comparison
+from sim.experiment._verdicts.comparison import Comparison
 from sim.scenario.notes import summarize_notes
 from sim.ui.report.columns import Columns, Row, latency_caption, latency_columns, outcome_columns
 from sim.ui.report.screen import print_fitting_columns, print_heading, print_paragraph, print_parts

@@ -16,10 +16,10 @@ from sim.core.numbers import Kind, format_quantity
 from sim.core.statistics import Estimate
 from sim.core.words import listed
 from sim.engine.measures import MEASURES
-from sim.experiment.groups import OutlierGroup
+from sim.experiment._metrics.groups import OutlierGroup
 from sim.experiment.sweep import Objective, Sweep, SweepPoint
+from sim.scenario._variants.ranges import KeyRange
 from sim.scenario.analysis import words
-from sim.scenario.ranges import KeyRange
 from sim.ui.report.columns import latency_caption, latency_columns, outcome_columns
 
 PRIMARY = ("latency_p99_s", "availability", "throughput_per_s")

@@ -11,7 +11,7 @@ from matplotlib.ticker import NullLocator
 
 from sim.engine.measures import MEASURES
 from sim.experiment.sweep import Sweep
-from sim.scenario.ranges import KeyRange
+from sim.scenario._variants.ranges import KeyRange
 from sim.ui.report import style
 from sim.ui.report.sweep import SweepSeries, series_label, sweep_series
 

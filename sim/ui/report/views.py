@@ -14,8 +14,8 @@ from sim.core.errors import DsimError
 from sim.engine.observed.control_plane import IN, OUT, InstanceHistory, Journal, Span, complement_spans, intersect_spans
 from sim.engine.observed.journal import JournalEntry
 from sim.experiment import Results
-from sim.experiment.coordination import write_outages
-from sim.experiment.registry import has_discovery, journal_of, journals_of
+from sim.experiment._metrics.coordination import write_outages
+from sim.experiment._metrics.registry import has_discovery, journal_of, journals_of
 from sim.ui.report import style
 from sim.ui.report.lanes import STATE_COLOURS, UNWRITABLE, draw_spans, make_timeline_figure, state_legend
 

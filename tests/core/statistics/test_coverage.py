@@ -11,7 +11,7 @@ from dataclasses import dataclass
 import pytest
 
 from sim.core.statistics import Estimate
-from sim.experiment.comparison import Comparison, Difference, compare
+from sim.experiment._verdicts.comparison import Comparison, Difference, compare
 from tests.core.statistics import mm1
 
 

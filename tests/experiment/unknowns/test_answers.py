@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 import sim
-from sim.experiment.execution import run_experiments
+from sim.experiment._running.execution import run_experiments
 from sim.search.capacity.unknowns import POINT_EXECUTIONS
 from sim.ui.page.precomputed import PrecomputedReport
 from sim.ui.report import document

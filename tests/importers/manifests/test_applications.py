@@ -12,10 +12,10 @@ import yaml
 
 import sim
 from sim.core.errors import DsimError
+from sim.importers.fitting._from_metrics.graph import CallGraph
+from sim.importers.fitting._inputs.joining import join_sources
+from sim.importers.fitting._inputs.sources import read_sources
 from sim.importers.fitting.description import FitOptions, describe_metrics
-from sim.importers.fitting.graph import CallGraph
-from sim.importers.fitting.joining import join_sources
-from sim.importers.fitting.sources import read_sources
 from sim.ui.report.fit import entry_sentences, fit_document, services_grid
 from tests.importers.manifests.clusters import deployment, service, thing
 from tests.importers.manifests.test_compose import calls, fitted, tree

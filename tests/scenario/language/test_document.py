@@ -12,7 +12,7 @@ from sim.core.distributions import DISTRIBUTIONS
 from sim.core.traffic import ARRIVALS
 from sim.model.forms import STEP_FORMS, Form
 from sim.scenario import load_text
-from sim.scenario.document import ScenarioForm
+from sim.scenario._sections.document import ScenarioForm
 from tools.reference import keys as tables
 
 FOLDER = Path(__file__).parents[3] / "docs/reference/scenario"

@@ -35,9 +35,9 @@ from sim.model.filters import FILTERS
 from sim.model.forms import Form
 from sim.model.limits import LIMITS
 from sim.scenario import Scenario, load, load_text
+from sim.scenario._resolution.validation import RemainderForm
+from sim.scenario._sections.topologies import GeneratedForm
 from sim.scenario.resolved import model_to_plain_data
-from sim.scenario.topologies import GeneratedForm
-from sim.scenario.validation import RemainderForm
 from sim.systems.rollouts import STRATEGIES
 from sim.systems.scaling import SCALERS
 from tests.scenario.language import inert_cases as cases

@@ -20,8 +20,8 @@ from sim.model.balancing import POLICIES
 from sim.model.forms import STEP_FORMS
 from sim.model.forms.declared import ARRIVAL, DISTRIBUTION, ClassFamily, canonical_example
 from sim.scenario import load_text, schema
-from sim.scenario.document import FILE_ONLY, ScenarioForm
-from sim.scenario.reader import parse_yaml_value
+from sim.scenario._sections.document import FILE_ONLY, ScenarioForm
+from sim.scenario._yaml.reader import parse_yaml_value
 from tests.scenario.files.texts import IDLE, INVALID, VALID, data_of, texts
 
 ROOT = Path(__file__).parents[3]

@@ -11,8 +11,8 @@ from hypothesis import strategies as st
 
 from sim.core.errors import DsimError, ScenarioErrors
 from sim.scenario import Scenario, load_text
-from sim.scenario.patch import apply_variant
-from sim.scenario.reader import read_tree
+from sim.scenario._variants.patch import apply_variant
+from sim.scenario._yaml.reader import read_tree
 
 SCENARIO = """\
 scenario: s

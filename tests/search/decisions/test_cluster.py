@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 import sim
-from sim.experiment.cluster import dask_executor
+from sim.experiment._running.cluster import dask_executor
 
 SCENARIO = """\
 run: {duration: 20s, warmup: 2s}

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from sim.engine import quiescence
+from sim.engine._control import quiescence
 from sim.engine.cluster import Cluster
 from sim.model.checks.events import MembershipState, ObserverRestarted
 from sim.model.checks.swim import SwimCheck

@@ -7,7 +7,8 @@ import pytest
 import sim
 from sim.answer.answer import answer
 from sim.core.errors import ScenarioErrors
-from sim.engine import Simulation, lock_table
+from sim.engine import Simulation
+from sim.engine._locks import lock_table
 from sim.engine.observed.locks import LOCK_CONTENTION, LockContention
 from sim.engine.observed.run import Run
 

@@ -9,8 +9,8 @@ import pytest
 import sim
 from sim.answer.answer import answer
 from sim.engine import simulate
+from sim.engine._recording.stale_reads import StaleReadLog
 from sim.engine.observed.stale_reads import STALE_READS, ReadCounts
-from sim.engine.stale_reads import StaleReadLog
 from sim.kernel.rpc import versions
 from sim.kernel.state.tables import new_state
 from sim.systems.stores.postgres import row_versions

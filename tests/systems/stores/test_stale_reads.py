@@ -13,7 +13,7 @@ from sim.core.errors import ScenarioErrors
 from sim.engine import simulate
 from sim.engine.observed.run import Run
 from sim.engine.observed.stale_reads import STALE_READS, ReadCounts
-from sim.experiment.judging import judge_all_claims
+from sim.experiment._verdicts.judging import judge_all_claims
 from sim.systems.stores.postgres import Postgres, row_versions
 
 SYSTEM = """

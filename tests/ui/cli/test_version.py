@@ -15,8 +15,8 @@ import sim
 HEAVY = ("numba", "numpy", "pandas", "scipy", "simpy", "matplotlib", "pyarrow", "networkx", "pydantic", "rich.progress")
 NOT_FOR_RUNS = (
     "matplotlib", "networkx", "pandas", "pyarrow", "scipy", "sim.scenario.analysis",
-    "multiprocessing", "rich.progress", "sim.experiment.registry", "sim.experiment.states", "sim.ui.report.evidence",
-    "numpy.ma", "sim.systems.stores.kafka.rules", "sim.ui.cli.fit",
+    "multiprocessing", "rich.progress", "sim.experiment._metrics.registry", "sim.experiment.states",
+    "sim.ui.report.evidence", "numpy.ma", "sim.systems.stores.kafka.rules", "sim.ui.cli.fit",
 )  # fmt: skip
 """Each takes a noticeable part of the time of a small run."""
 KNEE = """\

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from sim.scenario import load, load_text
-from sim.scenario.ranges import read_range
+from sim.scenario._variants.ranges import read_range
 from sim.ui.page.controls import control_for_range, variant_controls
 from sim.ui.page.labels import key_display_label, short_labels, value_label
 

@@ -10,7 +10,7 @@ import pytest
 
 from sim.core.errors import DsimError
 from sim.scenario import Scenario, load, load_text
-from sim.scenario.reader import read_tree
+from sim.scenario._yaml.reader import read_tree
 from sim.ui.page.injected_faults import scenario_of_state
 from sim.ui.page.patch import patch_text, save_as_variant
 

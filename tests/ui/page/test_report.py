@@ -16,12 +16,12 @@ from sim.core.errors import DsimError
 from sim.engine import simulate
 from sim.engine.observed.blame import default_tracing
 from sim.experiment import Results, run_scenario
-from sim.experiment.execution import run_experiments
-from sim.experiment.origin import ResultProvenance
+from sim.experiment._running.execution import run_experiments
+from sim.experiment._storage.origin import ResultProvenance
 from sim.experiment.results import build_results
 from sim.experiment.store import load_results
 from sim.scenario import Scenario, load_text
-from sim.scenario.ranges import read_ranges
+from sim.scenario._variants.ranges import read_ranges
 from sim.search.causes.why import find_causes
 from sim.ui.page import bundle
 from sim.ui.page.precomputed import PrecomputedReport, rebuild_scenario

@@ -6,7 +6,7 @@ import math
 from typing import Any
 
 from sim.core.statistics import Estimate
-from sim.experiment.comparison import Comparison, Difference
+from sim.experiment._verdicts.comparison import Comparison, Difference
 
 MEANT = {"throughput_per_s": 400.0, "latency_p99_s": 0.1, "availability": 0.98, "latency_mean_s": 0.02}
 

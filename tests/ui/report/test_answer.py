@@ -13,7 +13,7 @@ import pytest
 
 import sim
 from sim.experiment import Results
-from sim.experiment.origin import ResultProvenance
+from sim.experiment._storage.origin import ResultProvenance
 from sim.experiment.store import load_results
 from sim.model.claims import Claim, Expectation
 from sim.ui.report.answer import answer

@@ -14,7 +14,7 @@ from sim.core.grid import TextTable, split_to_width, to_html
 from sim.engine.measures import MEASURES
 from sim.engine.observed.journal import JournalEntry
 from sim.experiment import Results
-from sim.experiment.origin import ResultProvenance
+from sim.experiment._storage.origin import ResultProvenance
 from sim.ui.report import print_comparison
 from sim.ui.report.comparison import difference_grids
 from tests.experiment import fakes

@@ -14,14 +14,14 @@ from rich.console import Console
 
 from sim.core.errors import DsimError
 from sim.experiment import Results
-from sim.experiment.registry import journal_of
+from sim.experiment._metrics.registry import journal_of
 from sim.ui.report import document, print_comparison, print_summary
 from sim.ui.report.discovery import discovery_grids
 from sim.ui.report.elections import elections, leaderships, variants_with_elections
 from sim.ui.report.views import STALE, listed_share, variants_with_views, views
 from tests.experiment.journals import results
-from tests.experiment.test_coordination import LOCK
-from tests.experiment.test_discovery import KILL
+from tests.experiment.metrics.test_coordination import LOCK
+from tests.experiment.metrics.test_discovery import KILL
 
 STATIC = "0 views view a api: api-1 api-2; 2 truth down api-1"
 LED = """

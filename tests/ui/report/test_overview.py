@@ -12,7 +12,7 @@ from sim.answer.traffic import display_order
 from sim.core.numbers import format_estimate, format_share_estimate
 from sim.core.statistics import Estimate
 from sim.experiment import Results
-from sim.experiment.origin import ResultProvenance
+from sim.experiment._storage.origin import ResultProvenance
 from sim.ui.report.overview import overview
 from tests.experiment import fakes
 

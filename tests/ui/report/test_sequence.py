@@ -8,7 +8,7 @@ from matplotlib.colors import to_hex
 from matplotlib.patches import Rectangle
 
 from sim.core.errors import DsimError
-from sim.engine.control_messages import MessageRecord
+from sim.engine._control.control_messages import MessageRecord
 from sim.engine.daemons import RpcResult
 from sim.engine.observed.journal import JournalEntry
 from sim.systems.protocols.raft.messages import Heartbeat, VoteReply, VoteRequest

@@ -8,7 +8,7 @@ import pytest
 
 from sim.core.statistics import Estimate
 from sim.experiment.sweep import Objective, Sweep, SweepPoint
-from sim.scenario.ranges import read_ranges
+from sim.scenario._variants.ranges import read_ranges
 from sim.ui.report.sweep import sweep_sentences
 from sim.ui.report.sweep_lines import plot_sweep
 

@@ -9,7 +9,7 @@ import numpy as np
 import pytest
 
 from sim.experiment import Results
-from sim.experiment.comparison import Comparison
+from sim.experiment._verdicts.comparison import Comparison
 from tests.validation.gallery.gallery import available, results
 
 pytestmark = pytest.mark.slow

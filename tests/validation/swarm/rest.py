@@ -19,7 +19,8 @@ from typing import Any
 
 import numpy as np
 
-from sim.engine import Simulation, quiescence
+from sim.engine import Simulation
+from sim.engine._control import quiescence
 from sim.engine.observed.run import Run
 from sim.model import Model
 from sim.scenario import load_text

@@ -8,7 +8,7 @@ from typing import Any
 
 import numpy as np
 
-from sim.engine.lowered import KernelTables
+from sim.engine._tables.lowered import KernelTables
 from sim.kernel.rpc.filters import HEDGES
 from sim.kernel.state.codes import (
     AT_CHANNEL,

@@ -11,7 +11,7 @@ from scipy import stats
 
 from sim.core.errors import DsimError
 from sim.engine import simulate
-from sim.engine.episodes import fault_episodes
+from sim.engine._lifecycle.episodes import fault_episodes
 from sim.experiment import run_scenario
 from sim.experiment.state_runs import weigh
 from sim.experiment.states import _down_crossings, failure_states

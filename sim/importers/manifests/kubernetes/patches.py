@@ -21,9 +21,9 @@ from sim.importers.manifests.kubernetes.origins import (
 )
 from sim.importers.manifests.kubernetes.pod_edits import EDITS, ServiceChange
 from sim.model import CallPolicy
-from sim.scenario.calls import iter_calls_with_policies
-from sim.scenario.changes import ComparedVariant, KeyChange, diff_documents
-from sim.scenario.tree import locate_mark
+from sim.scenario._calls.calls import iter_calls_with_policies
+from sim.scenario._editing.changes import ComparedVariant, KeyChange, diff_documents
+from sim.scenario._yaml.tree import locate_mark
 
 Edge = tuple[str, str, str]
 """Identifies a call: the caller's scenario section, the caller's name, and the called service."""

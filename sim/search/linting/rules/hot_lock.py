@@ -18,7 +18,7 @@ from sim.model.forms.scalar import to_inline_yaml
 from sim.model.steps.mutex import Mutex
 from sim.model.steps.step import calls_in
 from sim.model.steps.transaction import Transaction
-from sim.scenario.tree import YamlList, YamlMapping
+from sim.scenario._yaml.tree import YamlList, YamlMapping
 from sim.search.linting.figures import AVAILABILITY, P99
 from sim.search.linting.rule import LintFix, LintSuspicion, LintTrial, Urgency, rule
 from sim.search.linting.steps import StepLoad, added_step_overrides, hottest_key_share, step_loads, steps_in_file

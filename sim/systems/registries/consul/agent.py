@@ -15,9 +15,9 @@ from functools import partial
 from math import inf
 from typing import TYPE_CHECKING, Any
 
+from sim.engine._control.timers import Timer
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Daemon
-from sim.engine.timers import Timer
 from sim.systems.protocols.swim.config import scaled_interval_s
 from sim.systems.registries.consul.calls import RpcFailed, ServerPool
 from sim.systems.registries.consul.catalog import CatalogInstance, Deregister, Register, Status

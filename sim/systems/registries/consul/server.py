@@ -12,9 +12,9 @@ from copy import deepcopy
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from sim.engine._control.timers import Timer
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Daemon, RpcResult
-from sim.engine.timers import Timer
 from sim.systems.protocols.swim import Record
 from sim.systems.registries.consul.calls import (
     JITTER_FRACTION,

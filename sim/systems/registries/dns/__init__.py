@@ -139,7 +139,7 @@ class Dns(Registry):
     def _resolve_before_connect(self, cluster: Cluster, client: str, service: str, caches: list[str]) -> None:
         """Make a client's new connections wait for a DNS lookup at the caching resolvers `caches`, or at the
         authoritative servers if there are none."""
-        from sim.engine.connection_rows import add_resolver
+        from sim.engine._tables.connection_rows import add_resolver
 
         add_resolver(
             cluster.env.tables,

@@ -12,8 +12,8 @@ from collections.abc import Callable
 from functools import partial
 from typing import TYPE_CHECKING, Literal
 
+from sim.engine._control.timers import SkippablePeriodicRequest, Timer
 from sim.engine.daemons import Daemon, RpcResult
-from sim.engine.timers import SkippablePeriodicRequest, Timer
 from sim.systems.registries.etcd.server import ConnectionHello
 
 if TYPE_CHECKING:

@@ -10,8 +10,8 @@ from collections.abc import Callable
 from functools import partial
 from math import ceil, inf
 
+from sim.engine._control.timers import SkippablePeriodicRequest
 from sim.engine.daemons import MESSAGE_BYTES, RpcResult
-from sim.engine.timers import SkippablePeriodicRequest
 from sim.systems.registries.etcd.connections import Connection, MemberStream, _ConnectionOwner
 from sim.systems.registries.etcd.server import TCP_GIVES_UP_S, EtcdServer, LeaseKeepAlive, LeaseKeepAliveReply
 

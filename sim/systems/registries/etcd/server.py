@@ -14,9 +14,9 @@ from dataclasses import dataclass
 from math import floor, inf
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from sim.engine._control.timers import PeriodicTimer
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Daemon, RpcResult
-from sim.engine.timers import PeriodicTimer
 from sim.systems.registries.etcd.state import (
     CHECK_EVERY_S,
     Command,

@@ -12,9 +12,9 @@ from functools import partial
 from math import inf
 from typing import TYPE_CHECKING, Any, Literal, NamedTuple
 
+from sim.engine._control.timers import Timer
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Daemon, RpcResult
-from sim.engine.timers import Timer
 from sim.systems.registries.form import RegistryUser
 
 if TYPE_CHECKING:

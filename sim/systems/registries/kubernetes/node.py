@@ -12,9 +12,9 @@ from functools import partial
 from math import inf
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from sim.engine._control.timers import PeriodicTimer, Timer
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Daemon, RpcResult
-from sim.engine.timers import PeriodicTimer, Timer
 from sim.model.machines import UNPROBED, ReadinessProbe
 from sim.systems.registries.kubernetes.api import API, RELIST_FIRST_S, EndpointsWatch
 from sim.systems.registries.kubernetes.names import KUBELETS

@@ -13,9 +13,9 @@ from collections.abc import Callable
 from math import ceil
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from sim.engine._control.timers import Timer
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Daemon, RpcResult
-from sim.engine.timers import Timer
 from sim.systems.registries.redis.server import CONFIG_BYTES, Info
 
 if TYPE_CHECKING:

@@ -9,9 +9,9 @@ from typing import TYPE_CHECKING, Any
 
 import simpy
 
+from sim.engine._recording.stale_reads import StaleReadLog
 from sim.engine.behaviours import REMEMBERED, Request
 from sim.engine.cluster import Cluster
-from sim.engine.stale_reads import StaleReadLog
 from sim.kernel.state.codes import IN_PROCESS
 from sim.systems.stores.cassandra.coordinator import Coordinator
 from sim.systems.stores.cassandra.failures import COORDINATED, OK, THROTTLED

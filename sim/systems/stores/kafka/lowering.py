@@ -96,7 +96,7 @@ class KafkaRules(BrokerRules):
         return [(counts[n] / group_sizes[n], how.max_attempts) for n, (_, how) in enumerate(consumers)]
 
     def lower(self, S: Any, row: int, queues: Mapping[str, int], key: Any) -> Any:
-        from sim.engine.devices import store_in_arena  # reading a scenario needs no engine
+        from sim.engine._tables.devices import store_in_arena  # reading a scenario needs no engine
 
         K = np.frombuffer(mmap.mmap(-1, KAFKA.itemsize), KAFKA, 1)[0]  # pages are taken as they are touched
         K.row, K.first_queue, K.key, K.spare = row, min(queues.values()), key, NONE

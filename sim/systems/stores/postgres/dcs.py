@@ -6,9 +6,9 @@ from collections.abc import Callable
 from dataclasses import dataclass, replace
 from typing import Any, NamedTuple
 
+from sim.engine._control.timers import Timer
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Daemon
-from sim.engine.timers import Timer
 
 NAME = "dcs"
 

@@ -13,9 +13,9 @@ from __future__ import annotations
 from functools import cached_property, partial
 from typing import TYPE_CHECKING, Any
 
+from sim.engine._control.timers import SkippablePeriodicRequest
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Daemon, RpcResult
-from sim.engine.timers import SkippablePeriodicRequest
 from sim.systems.registries.probing import HealthState
 
 if TYPE_CHECKING:

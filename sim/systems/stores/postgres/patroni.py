@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from sim.engine._control.timers import Timer
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Daemon, RpcResult
-from sim.engine.timers import Timer
 from sim.systems.stores.postgres import dcs
 from sim.systems.stores.postgres.dcs import AcquireLeaderLock, DcsState, RenewLeaderLock, SetFailoverCandidates
 from sim.systems.stores.postgres.haproxy import Haproxy

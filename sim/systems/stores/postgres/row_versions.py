@@ -12,8 +12,8 @@ from typing import TYPE_CHECKING
 
 from sim.core.compiled.jit import kernel
 from sim.core.distributions import Constant, Distribution
+from sim.engine._recording.stale_reads import StaleReadLog
 from sim.engine.sampling.eligibility import is_sampled
-from sim.engine.stale_reads import StaleReadLog
 from sim.kernel.replication.epochs import contains_entry
 from sim.kernel.replication.replicas import replica_row_for_task
 from sim.kernel.rpc import versions

@@ -17,10 +17,10 @@ from typing import Any
 
 import simpy
 
+from sim.engine._locks.lock_table import LockName, LockOwner, LockRequest, LockTable
+from sim.engine._locks.lock_usage import LockUsage
 from sim.engine.behaviours import LockTokens, Request
 from sim.engine.cluster import Cluster
-from sim.engine.lock_table import LockName, LockOwner, LockRequest, LockTable
-from sim.engine.lock_usage import LockUsage
 from sim.model.steps.transaction import Transaction
 
 Steps = Generator[simpy.Event, Any, bool]

@@ -82,7 +82,7 @@ class QuorumQueues(BrokerRules):
         return [(count / instances, most if how.failed == "requeue" else 1) for count, how in consumers]
 
     def lower(self, S: Any, row: int, queues: Mapping[str, int], key: Any) -> None:
-        from sim.engine.devices import store_in_arena  # reading a scenario needs no engine
+        from sim.engine._tables.devices import store_in_arena  # reading a scenario needs no engine
 
         node = np.zeros(1, NODE)
         node["instance"], node["up"], node["key"] = S.broker[row].instance, 1, key

@@ -42,7 +42,10 @@ class SqsRules(BrokerRules):
 
     def lower(self, S: Any, row: int, queues: Mapping[str, int], key: Any) -> tuple[int, np.ndarray]:
         """Fill the store's tables, and return the kernel row of its first queue with its own queue records."""
-        from sim.engine.devices import check_table_capacity, store_in_arena  # reading a scenario needs no engine
+        from sim.engine._tables.devices import (  # reading a scenario needs no engine
+            check_table_capacity,
+            store_in_arena,
+        )
 
         records = np.zeros(len(queues), SQS_QUEUE)
         records["visibility_timeout"] = [queue.visibility_timeout_s for queue in self.queues.values()]

@@ -18,10 +18,10 @@ from sim.engine.measures.instance_hours import mean_instances
 from sim.engine.measures.measure import MARGIN
 from sim.engine.measures.wording import subject
 from sim.experiment import Results
-from sim.experiment.comparison import Comparison
-from sim.experiment.estimates import Estimates
-from sim.experiment.groups import RequestGroup, endpoint_groups
-from sim.experiment.registry import discovery_metrics, has_control_plane_events, has_discovery
+from sim.experiment._metrics.estimates import Estimates
+from sim.experiment._metrics.groups import RequestGroup, endpoint_groups
+from sim.experiment._metrics.registry import discovery_metrics, has_control_plane_events, has_discovery
+from sim.experiment._verdicts.comparison import Comparison
 
 Direction = Literal["better", "worse"]
 Estimator = Callable[[Results, str], Estimate]

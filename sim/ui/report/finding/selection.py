@@ -11,8 +11,8 @@ from typing import Literal
 
 from sim.engine.measures import CLAIMED, MEASURES
 from sim.experiment import Results
-from sim.experiment.comparison import Comparison
-from sim.experiment.groups import RequestGroup, endpoint_groups
+from sim.experiment._metrics.groups import RequestGroup, endpoint_groups
+from sim.experiment._verdicts.comparison import Comparison
 from sim.ui.report.finding.indicators import Indicator, event_indicators, instance_count_indicators, measure_indicator
 from sim.ui.report.finding.timelines import Timeline, choose_timeline
 from sim.ui.report.groups import PlotGroup, plot_groups

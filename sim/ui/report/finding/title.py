@@ -13,7 +13,7 @@ from sim.engine.measures.wording import change_clause, is_plural, subject, value
 from sim.engine.observed.run import Run
 from sim.engine.observed.windows import scope_outcome_windows
 from sim.experiment import Results
-from sim.experiment.comparison import Comparison
+from sim.experiment._verdicts.comparison import Comparison
 from sim.ui.report.finding.indicators import Direction, Indicator, capitalized
 
 LONG_TITLE_CHARS = 190

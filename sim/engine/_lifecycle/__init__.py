@@ -1,0 +1,12 @@
+"""How instances start, stop and fail.
+
+- `fault_injection`: The part of the `Cluster` API that injects faults into a running simulation.
+- `episodes`: The start and end times of each occurrence (episode) of a fault.
+- `starts`: Cold starts: an instance that comes back boots, then warms up.
+- `boot_work`: The CPU work of a boot, which competes with the other instances on the node.
+- `stops`: Graceful termination of a pod: `preStop`, SIGTERM, the grace period and SIGKILL.
+- `memory`: Kill processes that run out of memory, and restart them after a back-off.
+- `pods`: Pod scheduling where nodes are drained or added, after Kubernetes 1.35's ReplicaSet controller and
+  scheduler.
+- `spares`: Instances that autoscalers and rollouts can start and stop.
+"""

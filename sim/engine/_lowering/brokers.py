@@ -1,0 +1,140 @@
+"""Writes brokers, their queues and consumers, and the channels between workers into the kernel's tables."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import TYPE_CHECKING, Any
+
+from sim.core.compiled.draws import stream_key
+from sim.core.names import BacklogName
+from sim.engine._tables.devices import add_device, add_node, check_table_capacity
+from sim.kernel.messaging.go_channels import GO_CHANNELS, handle_go_channel_operation
+from sim.kernel.messaging.queues import QUEUES, handle_queue_operation
+from sim.kernel.state.codes import BY_LIBRARY, GOROUTINES, IN_PROCESS, NONE
+from sim.model import ChannelWorkerPool, Model, Service
+
+if TYPE_CHECKING:
+    from sim.engine.cluster import Cluster
+
+
+def add_queue_gauges(S: Any, model: Model) -> dict[str, int]:
+    """Add an instance row for each queue, which counts its messages. Return the rows by queue name."""
+    names = [
+        name
+        for service in model.services
+        if service.broker is not None
+        for name in service.broker.backlogs(service.name)
+    ]
+    rows = {name: add_device(S, add_node(S, 1.0), GOROUTINES, 1.0) for name in names}
+    S.instances += len(rows)
+    return rows
+
+
+def add_brokers(
+    S: Any,
+    model: Model,
+    replication: int,
+    places: Mapping[str, int],
+    deliveries: Mapping[str, Sequence[int]],
+    stats: int,
+    edge_count: int,
+) -> dict[str, Any]:
+    """Write the brokers, queues and consumers into the tables, and return each broker's own tables.
+
+    `deliveries` has the edges from each queue to its consumers. `stats` is the first of the stat rows for end-to-end
+    completion, one per source; the rows of the queues follow them.
+    """
+    kept: dict[str, Any] = {}
+    if not places:
+        return kept
+    S.queues = QUEUES.address(handle_queue_operation)
+    for row, (_, number) in enumerate(model.client_groups):
+        S.source[row].done = stats + number
+    check_table_capacity("queue", len(places))
+    numbers = {name: number for number, name in enumerate(places)}
+    for row, service in enumerate(model.services):
+        if service.broker is None:
+            continue
+        broker = int(S.brokers)
+        check_table_capacity("broker", broker + 1)
+        S.brokers, S.broker[broker].instance = broker + 1, S.service[row].first_instance
+        own = {name: numbers[name] for name in service.broker.backlogs(service.name)}
+        for name, number in own.items():
+            to, edges = S.queue[number], list(deliveries.get(str(BacklogName.parse(name).queue), ()))
+            to.broker, to.place, to.stat = broker, places[name], stats + len(model.sources) + number
+            for edge in edges:
+                _add_consumers(S, model, name, number, edge)
+            if service.broker.has_library:
+                S.edge["route"][edges] = IN_PROCESS
+        if service.broker.has_library:
+            S.edge["route"][:edge_count][S.edge["service"][:edge_count] == row] = BY_LIBRARY
+        rows = {name.removeprefix(f"{service.name}."): number for name, number in own.items()}
+        key = stream_key(model.run.seed, replication, f"broker:{service.name}")
+        kept[service.name] = service.broker.lower(S, broker, rows, key)
+    S.queue_count = len(places)
+    return kept
+
+
+def record_broker_event(cluster: Cluster, row: int, event: int, subject: int, detail: int) -> None:
+    """Record a message broker's event in the run's log of control-plane events."""
+    tables = cluster.env.tables
+    name = [service.name for service in tables.model.services if service.broker is not None][row]
+    rules, own = tables.broker_rules_and_tables(name)
+    cluster.record(name, *rules.news(own, event, subject, detail, list(tables.instance_row)))
+
+
+def _add_consumers(S: Any, model: Model, queue: str, number: int, edge: int) -> None:
+    """Add a consumer row for each instance of the service that consumes a queue."""
+    service = model.services[int(S.edge[edge].service)]
+    how = next((one.how for one in service.consumes if one.backlog(service.name) == queue), None)
+    if how is None:  # it is in another group
+        return
+    first = int(S.service[int(S.edge[edge].service)].first_instance)
+    for ordinal in range(len(service.all_instances)):
+        c = int(S.consumers)
+        check_table_capacity("consumer", c + 1)
+        S.consumers = c + 1
+        row = S.consumer[c]
+        row.queue, row.instance, row.ordinal, row.edge = number, first + ordinal, ordinal, edge
+        row.prefetch, row.puts_back = how.at_once, how.requeues_failures
+        row.up = not S.instance[first + ordinal].down
+
+
+# Channels between workers -------------------------------------------------------------------------------------------
+
+
+def go_channels_of(service: Service) -> list[str]:
+    """Return the Go channels of a service in table order: those of the same workers are adjacent."""
+    return [channel for workers in service.workers for channel in workers.channels]
+
+
+def add_go_channels(S: Any, model: Model, entries: Mapping[tuple[str, str], int]) -> None:
+    """Fill the kernel's tables for all services that use Go channels. `entries` holds the first instruction of each
+    worker's program."""
+    if not any(service.workers for service in model.services):
+        return
+    S.go_channels = GO_CHANNELS.address(handle_go_channel_operation)
+    node, next_channel, instance = add_node(S, 0.0), 0, 0
+    for number, service in enumerate(model.services):
+        S.service[number].go_channel_count = len(go_channels_of(service))
+        for _ in service.all_instances:
+            S.instance[instance].go_channels = next_channel
+            instance += 1
+            for workers in service.workers:
+                _add_workers(S, node, next_channel, workers, service.buffers, entries[service.name, workers.name])
+                next_channel += len(workers.channels)
+
+
+def _add_workers(
+    S: Any, node: int, first: int, workers: ChannelWorkerPool, buffers: Mapping[str, int], entry: int
+) -> None:
+    """Add one worker pool of one instance: an instance row that measures it, and the rows of its channels."""
+    row = add_device(S, node, GOROUTINES, 0.0)
+    S.instances += 1
+    S.instance[row].workers = workers.count
+    check_table_capacity("go_channel", first + len(workers.channels))
+    for channel_row, channel in enumerate(workers.channels, first):
+        to = S.go_channel[channel_row]
+        to.workers, to.first, to.count, to.entry = row, first, len(workers.channels), entry
+        to.buffer = buffers[channel]
+        to.head = to.tail = to.parked = NONE

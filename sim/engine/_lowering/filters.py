@@ -1,0 +1,225 @@
+"""Write the client-side policies of calls (filters, such as retries) into the kernel's tables, with each server's
+locality relative to its clients."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Any, NamedTuple
+
+import numpy as np
+
+from sim.engine._tables.devices import check_table_capacity, store_in_arena
+from sim.engine._tables.lowered import CallEdge
+from sim.kernel.rpc.filters import (
+    ADMITS,
+    ANOTHER,
+    COPIES,
+    FOLLOWS,
+    HEDGES,
+    HIDES,
+    KEYED,
+    ONCE,
+    PLACES,
+    REPEATS,
+    STICKS,
+    TIES,
+    UNTRIED,
+)
+from sim.kernel.rpc.hooked import HookPlugin, compiled_hook_addresses
+from sim.kernel.state.codes import NONE
+from sim.model import CallPolicy, Model, Node, distinct_zones
+from sim.model.balancing.policy import POLICIES
+from sim.model.filters.filter import FILTERS, Filter
+from sim.model.filters.kubernetes import ZONES
+from sim.model.filters.retry import RetryFilter, retry_fields
+
+HOOK_BITS = {
+    "admit": ADMITS,
+    "candidates": HIDES,
+    "admit_to": PLACES,
+    "next_attempt": REPEATS,
+    "may_copy": COPIES,
+    "on_send": FOLLOWS,
+    "on_response": FOLLOWS,
+}
+RETRY_SERVER_BITS = {"any": 0, "another": ANOTHER, "untried": UNTRIED, "once": ONCE}
+"""The flag bits that tell the kernel which servers a retry may use, for each value of `RetryFilter.server`."""
+LOCATED = "level", "zone", "cluster_zone"
+"""The fields of a filter's server records that hold the server's locality
+(`ServerLocalities.server_locality_field`)."""
+SHARES = "cpu", "callers"
+"""Names of the fields in a call filter's per-client state that hold each zone's share of the CPU or of the callers. The
+client's own zone number precedes the shares."""
+OWN_ZONE, OWN_REGION, ELSEWHERE, RESERVE = range(4)
+ZoneAndRegion = tuple[str | None, str | None]
+"""A zone and a region."""
+
+
+class ServerLocalities:
+    """The location (zone and region) of each service's instances, as seen by each client."""
+
+    def __init__(self, model: Model) -> None:
+        nodes = {node.name: node for node in model.nodes}
+        self._zones = distinct_zones(model.nodes)
+        self._cpu = self._zone_shares(model.nodes, [node.cores for node in model.nodes])
+        places = {node.name: (node.zone, node.region) for node in model.nodes}
+        site_places = {site: places[node.name] for node in model.nodes for site in (node.zone, node.site)}
+        instances = {service.name: service.all_instances for service in model.services}
+        self._servers = {name: [nodes[i.node] for i in group] for name, group in instances.items()}
+        self._places: dict[str, ZoneAndRegion] = {i.name: places[i.node] for group in instances.values() for i in group}
+        self._callers: dict[str, np.ndarray] = {}
+        for service in model.services:
+            shares = self._zone_shares([nodes[i.node] for i in service.instances], [1] * len(service.instances))
+            self._callers |= {i.name: shares for i in service.all_instances}
+        for group, _ in model.client_groups:
+            self._places[group.name] = (
+                (None, group.region) if group.region else site_places.get(group.site or "", (None, None))
+            )
+
+    def _zone_shares(self, nodes: Sequence[Node], weights: Sequence[float]) -> np.ndarray:
+        """Return each zone's weighted share of some nodes; all 0 if there are too many zones."""
+        found = np.zeros(ZONES)
+        if len(self._zones) <= ZONES:
+            for node, weight in zip(nodes, weights, strict=True):
+                found[self._zones.index(node.zone)] += weight
+        return found / max(sum(found), 1e-9)
+
+    def cluster_zone_shares(self, client: str, field: str) -> np.ndarray:
+        """Return a client's zone number (-1 for none), followed by each zone's share of the CPU of all nodes (`cpu`) or
+        of the instances of the client's service (`callers`; all 0 for a source)."""
+        zone, _ = self._places[client]
+        home = self._zones.index(zone) if zone in self._zones else NONE
+        shares = self._callers.get(client, np.zeros(ZONES)) if field == "callers" else self._cpu
+        return np.append(np.int64(home), shares.view(np.int64))
+
+    def server_locality_field(self, client: str, service: str, field: str) -> np.ndarray:
+        """Return one field for each instance of a service: its locality `level` as the client sees it, its `zone`
+        number among the service's zones, or its `cluster_zone` number among all zones."""
+        if field == "cluster_zone":
+            return np.array([self._zones.index(node.zone) for node in self._servers[service]])
+        if field == "zone":
+            return np.array(
+                [distinct_zones(self._servers[service]).index(node.zone) for node in self._servers[service]]
+            )
+        zone, region = self._places[client]
+
+        def level(node: Node) -> int:
+            if node.reserve:
+                return RESERVE
+            if node.zone == zone:
+                return OWN_ZONE
+            return OWN_REGION if region is not None and node.region == region else ELSEWHERE
+
+        return np.array([level(node) for node in self._servers[service]])
+
+
+class RecordTemplate(NamedTuple):
+    """The location and size of the initial state of a load balancer, call filter, limit or step in the kernel's memory
+    pool (the arena)."""
+
+    start: int
+    client_words: int
+    server_count: int
+    words: int
+    service: str = ""
+    located: str = ""
+    """Name of the field in the per-server state that holds the server's locality (one of `LOCATED`), or empty if there
+    is none."""
+    shares: str = ""
+    """Name of the field in the per-client state that holds each zone's share of CPU or callers (one of `SHARES`), or
+    empty if there is none."""
+
+    @classmethod
+    def allocate(
+        cls, S: Any, kind: type[HookPlugin], params: Mapping[str, Any], server_count: int, service: str = ""
+    ) -> RecordTemplate:
+        image = kind.image(params, server_count)
+        located = next((field for field in LOCATED if field in kind.server_state), "")
+        shares = next((field for field in SHARES if located == "cluster_zone" and field in kind.client_state), "")
+        words = kind.client_type().itemsize // 8
+        return cls(store_in_arena(S, image), words, server_count, image.size, service, located, shares)
+
+    def localized_for_client(self, S: Any, client: str, localities: ServerLocalities) -> RecordTemplate:
+        """Return a copy of this initial state in which each server's locality is filled in relative to one client."""
+        if not self.located or not self.server_count:
+            return self
+        image = S.arena[self.start : self.start + self.words].copy()
+        width = (self.words - self.client_words) // self.server_count
+        image[self.client_words :: width] = localities.server_locality_field(client, self.service, self.located)
+        if self.shares:
+            own = localities.cluster_zone_shares(client, self.shares)
+            image[: len(own)] = own
+        return self._replace(start=store_in_arena(S, image))
+
+
+CallerRow = tuple[str, str, Any]
+"""A caller as (its name, the service or traffic class whose call edges it uses, its row in the kernel's table)."""
+
+
+def lower_filters(
+    S: Any,
+    edges: Sequence[CallEdge],
+    hosts: Iterable[CallerRow],
+    rows: Mapping[str, int],
+    needed: dict[str, list[RecordTemplate]],
+    model: Model,
+) -> None:
+    """Write the call filters (such as retries) of all call edges into the kernel's tables, and allocate their state.
+    `rows` has the service rows by name, and `needed` the state cells that each client's steps already use."""
+    first, common = 0, dict[Any, int]()
+    with_canaries = {service.name for service in model.services if service.canaries}
+    for row, edge in enumerate(edges):
+        templates = needed.setdefault(edge.client, [])
+        uses, to = resolve_call_filters(edge.policy, edge.service in with_canaries), S.edge[row]
+        to["filters"], to["filter_count"], to["client_queue"] = first, len(uses), NONE
+        check_table_capacity("edge", first + len(uses))
+        balancer = POLICIES[edge.policy.balance.policy]
+        to["hooks"] |= KEYED if balancer.goes_by_key() else 0
+        if edge.policy.retry:
+            where = edge.policy.retry.server
+            to["hooks"] |= RETRY_SERVER_BITS[balancer.retries_at if where == "usual" else where]
+        for kind, params in uses:
+            to["hooks"] |= (HEDGES if kind.hedges else 0) | (TIES if kind.ties else 0)
+            to["hooks"] |= STICKS if kind.stage == "stick" else 0
+            S.ties |= kind.ties
+            for hook, address in compiled_hook_addresses(kind).items():
+                S.filter[first][hook] = address
+                to["hooks"] |= HOOK_BITS[hook] if address else 0
+            shared_by = (edge.client, edge.service, kind, repr(params)) if kind.is_shared else (row, first)
+            cell = common.setdefault(shared_by, len(templates))
+            if cell == len(templates):
+                templates.append(
+                    RecordTemplate.allocate(
+                        S, kind, params, int(S.service[rows[edge.service]].instance_count), edge.service
+                    )
+                )
+            S.filter[first]["cell"] = cell
+            if kind.queues:
+                to["client_queue"] = cell
+            first += 1
+    used, localities = 0, ServerLocalities(model)
+    for name, client, host in hosts:
+        host["cells"] = used
+        for shared in needed.get(client, ()):
+            template = shared.localized_for_client(S, name, localities)
+            check_table_capacity("cell", used + 1)
+            own = store_in_arena(S, S.arena[template.start : template.start + template.words].copy())
+            records = own, own + template.client_words, template.server_count, template.start, template.words
+            S.cell[used] = (*records, NONE, NONE, 0, 0, 0)
+            used += 1
+    for service, row in rows.items():
+        S.service[row].cell_count = len(needed.get(service, ()))
+
+
+def resolve_call_filters(
+    policy: CallPolicy, has_canaries: bool = False
+) -> list[tuple[type[Filter], Mapping[str, Any]]]:
+    """Return the filters that each attempt passes, in order, with their parameters."""
+    found: dict[str, list[Any]] = {"retry": [(RetryFilter, retry_fields(policy.retry))]} if policy.retry else {}
+    for stage, uses in policy.filters.items():
+        for use in (
+            uses if stage != "cache" else ()
+        ):  # caches are consulted once per call: `sim.engine._lowering.caches`
+            kind = FILTERS[stage][use.name]
+            found.setdefault(stage, []).append((kind, kind.adapted(use.params, policy, has_canaries)))
+    return [use for stage in FILTERS for use in found.get(stage, ())]

@@ -1,0 +1,218 @@
+"""Translate a resolved model into the kernel's tables (in compiler terms, lower it)."""
+
+from __future__ import annotations
+
+from math import inf
+from typing import Any
+
+from sim.core.compiled.addresses import address_in_python
+from sim.core.compiled.draws import stream_key
+from sim.core.names import BacklogName, CallerName, strip_source_prefix
+from sim.engine._lowering.brokers import add_brokers, add_go_channels
+from sim.engine._lowering.caches import allocate_cache_tables
+from sim.engine._lowering.filters import lower_filters
+from sim.engine._lowering.lookups import allocate_lookup_tables
+from sim.engine._lowering.lower_channels import BalancerTableBuilder
+from sim.engine._lowering.lower_sources import SourceTableBuilder
+from sim.engine._lowering.lower_state import TableBuilderState, effective_balancer, fill_row  # noqa: F401 (re-exported)
+from sim.engine._lowering.lower_topology import EMPTY, TopologyTableBuilder  # noqa: F401 (re-exported)
+from sim.engine._lowering.references import check_references
+from sim.engine._tables.devices import check_table_capacity as _check
+from sim.engine._tables.histograms import allocate_histograms
+from sim.engine._tables.lowered import CallEdge, KernelTables
+from sim.engine._tables.network import add_transport, needs_transport_model
+from sim.kernel.rpc.filters import HIDES
+from sim.kernel.state.codes import NONE
+from sim.kernel.state.hooks import set_arrays
+from sim.model import BalancerChoice, CallPolicy, Model
+
+ROWS_SPARE = 64
+UNUSED = CallPolicy(BalancerChoice("round_robin"))
+
+
+class KernelTableBuilder(TopologyTableBuilder, SourceTableBuilder, BalancerTableBuilder):
+    """Translates a model into the kernel's tables. The methods appear in the order in which `lower` calls them."""
+
+    # Tables
+
+    def build_tables(self) -> KernelTables:
+        self._fill_topology_rows()
+        self._fill_handler_programs()
+        add_go_channels(self.state, self.model, self.entries)
+        self._fill_source_rows()
+        self._fill_probe_edges()
+        counters = self._add_counter_edges()
+        for transport, row in self.transport_row.items():
+            add_transport(self.state, row, transport)
+        self._fill_balancer_channels()
+        self._fill_call_edges()
+        lower_filters(self.state, self.edges, self._iter_callers(), self.service_row, self.cells, self.model)
+        queues = self.queue_row, self.deliveries, counters, len(self.edges)
+        brokers = add_brokers(self.state, self.model, self.replication, *queues)
+        kept = (
+            *allocate_cache_tables(self.state, self.edges, self.model),
+            *self._enable_load_reports(),
+            allocate_lookup_tables(self.state),
+        )
+        self.state.lookup_key = stream_key(self.model.run.seed, self.replication, "servers")
+        self._fill_run_plan()
+        roots = sum(edge.is_root for edge in self.edges)
+        bins = allocate_histograms(len(self.endpoint_rows) + len(self.edges) + roots + 1, len(self.instances))
+        data = self.distributions.data()
+        set_arrays(self.state, data, bins)
+        check_references(self.state, self._used_rows())
+        lowered = KernelTables(
+            self.state,
+            address_in_python(self.state),
+            self.distributions,
+            data,
+            bins,
+            kept,
+            self.model,
+            self.replication,
+            self.zone,
+            self.edges,
+            self.endpoint_rows,
+            self.instance_row,
+            self.node_row,
+            self.disk_row,
+            self.behaviours,
+            list(self.policy_row),
+            self._channels_by_view(),
+            self.probe_row,
+            self.queue_row,
+            brokers,
+        )
+        if needs_transport_model(self.model, self.transport_row):
+            lowered.enable_links()
+        return lowered
+
+    def _used_rows(self) -> dict[str, int]:
+        """Return the number of used rows of each table that other tables refer to."""
+        S = self.state
+        return {
+            "stat": len(self.endpoint_rows) + len(self.edges),
+            "edge": len(self.edges),
+            "source": len(self.model.client_groups),
+            "service": len(self.model.services),
+            "instance": int(S.instance_rows),
+            "node": int(S.node_rows),
+            "channel": sum(len(self.balances.get(client, ())) for _, client, _ in self._iter_callers()),
+            "queue": int(S.queue_count),
+            "broker": int(S.brokers),
+            "consumer": int(S.consumers),
+        }
+
+    def _channels_by_view(self) -> dict[str, dict[str, list[int]]]:
+        """Return the load balancers (channels) that use each server list (view), keyed by client (an instance, or
+        `source:NAME`) and by the list's name."""
+        clients: dict[str, dict[str, list[int]]] = {}
+        for host, client, row in self._iter_callers():
+            for ordinal, view in enumerate(self.followed.get(client, ())):
+                if view:
+                    clients.setdefault(host, {}).setdefault(view, []).append(int(row["channels"]) + ordinal)
+        return clients
+
+    def _fill_handler_programs(self) -> None:
+        for service in self.model.services:
+            new = service.version.endpoints if service.version else ()
+            rows = (service.endpoints, self.entries), (new, self.new_entries), (service.workers, self.entries)
+            for parts, entries in rows:
+                for part in parts:
+                    entries[service.name, part.name] = self.program.emit_handler(
+                        f"{service.name}.{part.name}", part.steps
+                    )
+        _check("step", len(self.program.rows))
+        for row, fields in enumerate(self.program.rows):
+            fill_row(self.state.step[row], **fields)
+
+    def _fill_probe_edges(self) -> None:
+        for probe in self.model.probes:
+            caller = CallerName(strip_source_prefix(probe.client), probe=probe.name)
+            edge = CallEdge(caller, probe.service, probe.endpoint, probe.policy, "", NONE)
+            self.probe_row[probe.name] = self._edge_row(edge, probe.client)
+
+    def _add_counter_edges(self) -> int:
+        """If the model has message queues, add the call edges that only count: end-to-end completions per traffic
+        class, and messages per queue. Return the statistics row of the first."""
+        first = len(self.endpoint_rows) + len(self.edges)
+        counted = [("done", source.name, source.targets[0]) for source in self.model.sources] if self.queue_row else []
+        for kind, name, target in counted:
+            self.edges.append(CallEdge(CallerName(name), target.service, target.endpoint, UNUSED, name, 0, counts=kind))
+        for name in self.queue_row:
+            broker, queue = BacklogName.parse(name).queue
+            self.edges.append(CallEdge(CallerName(broker, queue), broker, queue, UNUSED, name, 0, counts="queue"))
+        return first
+
+    def _fill_call_edges(self) -> None:
+        S = self.state
+        _check("edge", len(self.edges))
+        _check("stat", len(self.endpoint_rows) + len(self.edges))
+        S.edges = len(self.edges)
+        other = len(self.endpoint_rows) + len(self.edges)
+        for row, edge in enumerate(self.edges):
+            to = S.edge[row]
+            service = self.model.services[self.service_row[edge.service]]
+            to.service = self.service_row[edge.service]
+            to.endpoint = [endpoint.name for endpoint in service.endpoints].index(edge.endpoint)
+            to.entry = self.entries[edge.service, edge.endpoint]
+            to.new_entry = self.new_entries.get((edge.service, edge.endpoint), NONE)
+            to.hooks = HIDES if service.canaries else 0
+            to.channel, to.slo = edge.channel, edge.slo_s
+            called = next(endpoint for endpoint in service.endpoints if endpoint.name == edge.endpoint)
+            to.request_bytes, to.response_bytes = called.request_bytes, called.response_bytes
+            to.about, to.asks, to.ttl = edge.about, edge.asks, edge.ttl_s
+            if (protection := edge.protection) is not None:
+                to.jitter, to.retention = protection.jitter, protection.retention_s
+                to.stale_while_revalidate = protection.stale_while_revalidate_s
+                to.stale_if_error = protection.stale_if_error_s
+            if edge.about != NONE:
+                to["response_bytes" if edge.asks else "request_bytes"] = S.edge[edge.about].response_bytes
+            to.stat, to.other_bins = len(self.endpoint_rows) + row, NONE
+            if edge.is_root:
+                to.other_bins = other
+                other += 1
+            to.mirror = NONE
+            if edge.policy.mirror is not None:
+                to.mirror, to.mirror_share = self._mirror_edge(edge, edge.policy.mirror), edge.policy.mirror.share
+            self._fill_call_policy(to, edge.policy)
+
+    def _fill_call_policy(self, to: Any, policy: CallPolicy) -> None:
+        to.timer = NONE
+        to.deadline = inf if policy.deadline_s is None else policy.deadline_s
+        self.state.deadlines |= policy.deadline_s is not None
+        to.recalls, to.by_connection = policy.recalls, policy.by_connection
+        to.in_transaction = policy.in_transaction
+        if policy.timeout_s is not None:
+            to.timeout = policy.timeout_s
+            each = len(self.drifts)
+            to.timer = self.timers.setdefault(policy.timeout_s, len(self.timers)) * each
+            _check("timer", len(self.timers) * each)
+            for end in ("head", "tail"):
+                self.state.timer[end][to.timer : to.timer + each] = NONE
+
+    def _fill_run_plan(self) -> None:
+        S, run = self.state, self.model.run
+        rows = self.distributions.rows()
+        _check("distribution", len(rows))
+        S.distribution[: len(rows)] = rows
+        S.cohort_start, S.cohort_end = run.warmup_s, run.duration_s
+        S.in_flight_limit, S.depth_limit = run.max_in_flight, run.depth_limit
+        S.record_share = {"none": 0.0, "sample": run.record_share, "all": 1.0}[run.record]
+        widest = max((int(row.get("c", 0)) for row in self.program.rows), default=0)
+        at_once = int(S.consumer["prefetch"][: int(S.consumers)].sum())
+        probed = int(S.service["instance_count"].max()) if S.reports else 0
+        in_advance = int(S.transport["least_open"][: len(self.transport_row)].max())
+        S.reserve = max(int(S.reserve), widest, at_once, probed, in_advance) + ROWS_SPARE
+
+
+def build_kernel_tables(model: Model, replication: int) -> KernelTables:
+    """Return the kernel's tables for one replication of a model.
+
+    Raises DsimError if the model does not fit the tables, and PluginError if a policy does not compile.
+    """
+    lowering = KernelTableBuilder(model, replication)
+    try:
+        return lowering.build_tables()
+    finally:
+        del lowering.program  # break the reference cycle, which would keep the tables until the next garbage collection

@@ -1,0 +1,13 @@
+"""Measure a running simulation.
+
+- `observe`: Observe a run: counts per time window, and running totals at both ends of the measured interval.
+- `collect`: Convert the kernel's counters into the measurements of a run.
+- `scopes`: Map the kernel's counter rows to the measured objects (scopes): traffic classes, calls, endpoints,
+  services, instances and nodes.
+- `spans`: Measure the traffic in parts of a run (spans) separately, for claims with `after` or `before`.
+- `unanswered`: Find the calls that were still open when the run ended, and those that can never be answered.
+- `spool`: Writes recorded requests from the kernel's buffer to a Parquet file, one row group at a time.
+- `tracer`: Collect the kernel's trace records for a sample of requests.
+- `limit_log`: Record adaptive concurrency limits in the run's event log, sampled a hundred times per run.
+- `stale_reads`: Count a store's stale reads by traffic class, and log the counts when the run ends.
+"""

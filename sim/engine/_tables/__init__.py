@@ -1,0 +1,9 @@
+"""Access the kernel's tables.
+
+- `lowered`: The kernel's tables for one replication, with the names of their rows.
+- `devices`: Instance rows that are not services: disks, and noisy neighbours that take cores away.
+- `network`: The network in the kernel's tables: links, routes and transports.
+- `connection_rows`: Access the kernel's connection tables: read the peak numbers of open connections, and add DNS
+  resolvers.
+- `histograms`: Allocate the latency histograms, and read them after a run.
+"""

@@ -1,0 +1,21 @@
+"""Estimate metrics from runs.
+
+- `replications`: The runs of an experiment, and the metrics estimated from them.
+- `estimates`: Estimates of metrics, such as latency, availability and utilization, with confidence intervals from
+  the replications of one variant.
+- `groups`: Groups of requests that a total can hide: traffic classes, and the endpoints of a class that has several.
+- `bimodal`: Detect bimodal outcomes: some replications recover and others do not, so that their average describes
+  neither.
+- `outlooks`: Run the static analysis of a variant only if the summary can show its result, since it is slow to load
+  and run.
+- `availability`: Availability reports for each traffic class end to end, and for each service as its callers see it.
+- `downtime`: Downtime: when a traffic class or a service was down, for how long, and which faults were active.
+- `blast_radius`: Blast radius: how many requests each occurrence of a fault cost each traffic class, and how long
+  recovery took.
+- `registry`: Service-discovery and coordination metrics of each variant, with confidence intervals, and as tidy
+  tables.
+- `discovery`: Service-discovery metrics: how long clients took to notice a dead instance, and how stale their server
+  lists were.
+- `coordination`: Analyze the logged events of registries, leaders and locks: write outages, elections, lock
+  hand-offs and fencing.
+"""

@@ -1,0 +1,9 @@
+"""The files and tables of result folders.
+
+- `folder`: Write files and folders atomically.
+- `unfinished`: Track folders that are still being written, and remove those that killed processes left behind.
+- `tables`: Helpers for tidy tables, which have one row per variant, replication and measured object.
+- `tidy`: Convert runs to tidy tables and back, without loss.
+- `origin`: The provenance of results: everything needed to reproduce them.
+- `migrations`: Upgrade result manifests from older formats to the current one, with one function per step.
+"""

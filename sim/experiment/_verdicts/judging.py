@@ -1,0 +1,176 @@
+"""Judge a claim by its confidence interval, not by the mean: it holds, fails, or is undecided.
+
+`holds` and `fails` need the whole interval on one side of the limit. A claim about a quantile is judged as a claim
+about a share: p99 is below 400 ms if significantly fewer than 1 % of the requests take longer.
+docs/reference/statistics.md gives the error rates.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, replace
+from typing import Literal
+
+import numpy as np
+
+from sim.core.compiled.histogram import quantile
+from sim.core.statistics import Estimate, Latencies, Samples, slower_share
+from sim.core.statistics.means import CONFIDENCE
+from sim.engine.measures import CLAIMED, Measure
+from sim.engine.observed.run import Run
+from sim.experiment._metrics.estimates import Estimates
+from sim.experiment._metrics.replications import Replications
+from sim.model.claims import Claim, Expectation, Op
+
+Status = Literal["holds", "fails", "undecided"]
+Interval = tuple[float, float]
+
+
+@dataclass(frozen=True, slots=True)
+class ClaimJudgement:
+    """The verdict on one claim for one variant, after `runs` replications."""
+
+    claim: Claim
+    variant: str
+    status: Status
+    runs: int
+    value: Estimate
+    """Estimate of the claim's metric in this variant. If the claim is undecided, the confidence interval reaches the
+    claim's threshold."""
+    base: Estimate | None = None
+    """Estimate of the same metric in the variant that this variant is compared with, if any."""
+    reason: str = ""
+    """Why the claim fails regardless of the measurements, or why no interval can decide it."""
+
+
+def judge_all_claims(results: Replications) -> list[ClaimJudgement]:
+    """Judge every claim under the scenario's `expect:`, for each simulated variant that it applies to."""
+    lines = claim_variant_pairs(results.origin.expectations, results.variants)
+    return [judge_claim(results, claim, variant) for claim, variant in lines]
+
+
+def claim_variant_pairs(expectations: Iterable[Expectation], variants: Sequence[str]) -> list[tuple[Claim, str]]:
+    """Return a (claim, variant) pair for each claim and each variant that it applies to."""
+    return [
+        (claim, variant)
+        for expectation in expectations
+        for claim in expectation.claims
+        for variant in variants
+        if variant == (expectation.variant or variant) and variant != claim.of
+    ]
+
+
+def judge_claim(results: Replications, claim: Claim, variant: str, *, confidence: float = CONFIDENCE) -> ClaimJudgement:
+    """Judge one claim against the results of one variant, with an interval at the given `confidence`.
+
+    Every claim fails if a run of the variant stopped at a limit because of overload, or violated one of `invariants`.
+    """
+    runs, measure, own = results.of(variant), CLAIMED[claim.metric], _claim_estimates(results, claim, variant)
+    samples, value = own.samples(measure.name), claim_estimate(measure, own, confidence)
+    judged = ClaimJudgement(claim, variant, "undecided", len(runs), value, reason=value.reason)
+    for problem, sentences in _run_problems(runs).items():
+        if sentences:
+            return replace(
+                judged, status="fails", reason=f"{len(sentences)} of {len(runs)} runs {problem}: {sentences[0]}"
+            )
+    if claim.of is None:
+        above = _excess_over_limit_interval(claim, samples, value, confidence)
+    elif claim.of not in results.variants or claim.of in results.unstable():
+        problem = "stopped at a limit" if claim.of in results.variants else "was not run"
+        return replace(judged, reason=f"{claim.of} {problem}, so nothing can be compared with it")
+    else:
+        other = _claim_estimates(results, claim, claim.of)
+        base = other.samples(measure.name)
+        if math.isinf(value.value) and all(_is_infinite(side, confidence) for side in (samples, base)):
+            return replace(judged, status="fails", reason=f"and so it is in {claim.of}")
+        above, reason = _excess_over_baseline_interval(claim, samples, base, confidence)
+        judged = replace(judged, base=claim_estimate(measure, other, confidence), reason=reason)
+    status = _claim_status(claim.op, above)
+    if status != "undecided":
+        return replace(judged, status=status, reason="")
+    return replace(judged, value=_widen_interval_to_limit(value, claim.limit)) if claim.of is None else judged
+
+
+def _run_problems(runs: Sequence[Run]) -> dict[str, list[str]]:
+    """Return the problems that fail every claim regardless of the measurements, such as an aborted run or a violated
+    invariant, with one sentence per run."""
+    return {
+        "did not end": [run.stopped for run in runs if run.stopped is not None],
+        "broke an invariant": [run.violations[0] for run in runs if run.violations],
+    }
+
+
+def _claim_status(op: Op, above: Interval) -> Status:
+    """Return whether a claim holds, fails or is undecided, given `above`: the confidence interval of its metric minus
+    its threshold (nan if there is none)."""
+    low, high = above
+    holds, fails = {
+        "<": (high < 0.0, low >= 0.0),
+        "<=": (high <= 0.0, low > 0.0),
+        ">": (low > 0.0, high <= 0.0),
+        ">=": (low >= 0.0, high < 0.0),
+    }[op]
+    return "holds" if holds else "fails" if fails else "undecided"
+
+
+def _excess_over_limit_interval(claim: Claim, samples: Samples, value: Estimate, confidence: float) -> Interval:
+    """Return the confidence interval of a claim's metric minus its threshold. For a latency quantile, return that of
+    the fraction of slower requests minus the allowed fraction."""
+    if isinstance(samples, Latencies):
+        if len(samples.histograms) < 2:
+            return math.nan, math.nan
+        low, high = slower_share(samples.histograms, samples.failures, claim.limit, confidence)
+        return low - (1.0 - samples.q), high - (1.0 - samples.q)
+    if value.value == math.inf:  # one infinite run makes the mean infinite, however many others follow
+        return math.inf, math.inf
+    return value.low - claim.limit, value.high - claim.limit
+
+
+def _excess_over_baseline_interval(
+    claim: Claim, samples: Samples, base: Samples, confidence: float
+) -> tuple[Interval, str]:
+    """For a claim that compares two variants, return the paired confidence interval of the metric minus the allowed
+    multiple of the other variant's value, and the reason if there is no interval."""
+    contrast = samples.difference_from(base, claim.limit)
+    found = contrast.interval(confidence)
+    low, high = found.low, found.high
+    if math.isinf(contrast.value) and contrast.p_value() <= 1.0 - confidence:
+        low = high = contrast.value
+    if CLAIMED[claim.metric].is_rest:
+        low, high = 1.0 - claim.limit - high, 1.0 - claim.limit - low
+    return (low, high), contrast.reason
+
+
+def _is_infinite(samples: Samples, confidence: float) -> bool:
+    """Return whether a latency quantile is infinite with confidence: significantly more requests failed than the
+    quantile allows."""
+    if not isinstance(samples, Latencies) or len(samples.histograms) < 2:
+        return False
+    return slower_share(samples.histograms, samples.failures, math.inf, confidence)[0] > 1.0 - samples.q
+
+
+def claim_estimate(measure: Measure, estimates: Estimates, confidence: float = CONFIDENCE) -> Estimate:
+    """Return a measure's estimate. Counts are clipped at 0, and a quantile is given even without an interval."""
+    found, samples = estimates.without_caveats(measure.name, confidence), estimates.samples(measure.name)
+    if measure.unit == "count" and found.has_interval:
+        return replace(found, low=max(found.low, 0.0))
+    if isinstance(samples, Latencies) and math.isnan(found.value):
+        return replace(found, value=quantile(np.sum(samples.histograms, axis=0), samples.q, sum(samples.failures)))
+    return found
+
+
+def _widen_interval_to_limit(value: Estimate, limit: float) -> Estimate:
+    """Widen the interval of an undecided claim to include the limit.
+
+    A quantile is judged by a share, so its own interval may end just short of the limit.
+    """
+    if not value.has_interval:
+        return value
+    return replace(value, low=min(value.low, limit), high=max(value.high, limit))
+
+
+def _claim_estimates(results: Replications, claim: Claim, variant: str) -> Estimates:
+    """Return the estimated metrics of the traffic class and the time range that a claim applies to."""
+    span = results.models[variant].run.span(claim.after_s, claim.before_s)
+    return results.measured(variant, *filter(None, [claim.source]), span=span)

@@ -1,0 +1,146 @@
+"""Compute the plausible range of a service's CPU demand from its evidence."""
+
+from __future__ import annotations
+
+import math
+
+from sim.importers.fitting._cpu.contention import CpuContentionEstimate
+from sim.importers.fitting._cpu.cpu_metrics import MeasuredCpu
+from sim.importers.fitting._cpu.cpu_plan import CpuPlan, ServiceWorkload
+from sim.importers.fitting._cpu.slowdown import SlowdownEstimator
+from sim.importers.known import Basis, Fact, SystemPart, UncertainRange
+
+DRIFT = 1.25, 0.75
+"""Upper and lower factor on a request's CPU time at saturation, relative to its measurement at a low load.
+docs/reference/accuracy.md derives them from the errors of blind forecasts."""
+LOADED_EVENT_LOOP = 0.9
+"""An event loop needs less CPU for a request when it is busy than at a low load (docs/reference/accuracy.md)."""
+EVENT_LOOP_DRIFT = 1.125, 0.675
+BACKGROUND_CORES, MOST_BACKGROUND = 0.05, 0.8
+"""The cores that an idle instance is assumed to use at most, and their largest share of the measured usage."""
+UNCOUNTED_PROCESSES = 3.0
+"""Upper factor on the CPU time of a single process's counter, for child processes that it misses."""
+CORE_CONTENTION = 0.35, 0.08
+"""The pessimistic and the assumed value of `core_contention.each`."""
+SYSTEMATIC = 0.07
+"""Relative error of a demand that is estimated from traces, beyond its statistical error."""
+OUTSIDE_SPANS, OUTSIDE_CALLS = 1.3, 1.15
+"""Upper bound on a request's CPU time, as a factor on a service's self time and on a database's call time."""
+MIN_CPU_SHARE = 0.05
+"""The optimistic CPU share of self time if there is no evidence."""
+HIGHEST_UTILIZATION = 0.95
+"""Upper bound on the utilization that pessimistic values may imply at the recorded load."""
+BY_METRIC = "its CPU metric or one load test"
+
+
+def format_percentage(share: float) -> str:
+    """Format a share as a percentage in scenario syntax."""
+    return f"{float(f'{100.0 * share:.3g}' if share >= 1.0 else f'{100.0 * share:.2g}'):g}%"
+
+
+def add_cpu_range(workload: ServiceWorkload, plan: CpuPlan, *, is_bottleneck: bool) -> None:
+    """Add the plausible range of a service's CPU demand to its CPU plan, and set the plan's worst-case utilization."""
+    contention, scale = workload.contention, 1.0
+    utilization = plan.utilization * plan.cores.count / (plan.cores.low or plan.cores.count)
+    headroom = max(HIGHEST_UTILIZATION / max(utilization, 1e-9), 1.0)
+    if plan.is_demand_known and workload.server.is_event_loop and not workload.is_store and plan.utilization < 0.6:
+        scale, why = LOADED_EVENT_LOOP, "assumed: a busy event loop needs less CPU for a request than the recorded one"
+        plan.keys["cpu_scale"] = Fact(format_percentage(scale), why, Basis.ASSUMED)
+    if workload.measured:
+        plan.worst_utilization = utilization * _add_measured_range(workload, workload.measured, plan, scale, headroom)
+    elif contention and contention.is_observed:
+        plan.worst_utilization = utilization * _add_estimated_range(workload, plan, contention, scale, headroom)
+    elif plan.share:
+        plan.worst_utilization = utilization * _add_assumed_range(workload, plan, headroom, is_bottleneck)
+    elif contention and contention.evidence and not workload.is_external:
+        plan.worst_utilization = _add_io_bound_range(workload, plan, contention.evidence)
+
+
+def _add_measured_range(
+    workload: ServiceWorkload, measured: MeasuredCpu, plan: CpuPlan, scale: float, headroom: float
+) -> float:
+    """Add the range of a CPU demand that a counter measured, and return its pessimistic factor. The range is named
+    after the reason that widens it most."""
+    name, (high, low) = workload.part.name, DRIFT if scale == 1.0 else EVENT_LOOP_DRIFT
+    ends = [
+        (end, f"how the CPU time of a request in {name} changes with the load", "one load test") for end in (high, low)
+    ]
+    if not measured.is_idle_known and (busy := measured.cpu_s * workload.per_s / workload.replicas):
+        about, narrow = f"how much CPU {name} uses without requests", "its CPU metric at a second load or one load test"
+        ends.append((1.0 - min(BACKGROUND_CORES / busy, MOST_BACKGROUND), about, narrow))
+    if measured.is_of_one_process:
+        unexplained = workload.self_s / measured.cpu_s if workload.is_timed else math.inf
+        about, narrow = f"the CPU time of other processes of {name}", "its container's CPU metric"
+        ends.append((min(UNCOUNTED_PROCESSES, high * unexplained, headroom), about, narrow))
+    about, narrow = (
+        f"which measurement of the CPU time of {name} is right",
+        "its CPU usage and request rate of one period",
+    )
+    ends += [(factor, about, narrow) for factor in measured.conflicts]
+    high, low = min(max(ends)[0], 1000.0), max(min(ends)[0], 0.001)
+    _, about, narrow = max(ends, key=lambda end: abs(math.log(end[0])))
+    plan.unknowns["cpu_scale"] = UncertainRange(format_percentage(high), format_percentage(low), about, narrow)
+    return high
+
+
+def add_core_contention(service: SystemPart | CpuPlan, name: str, cores: float) -> None:
+    """Assume that more cores than the recorded ones add less than their share of capacity."""
+    pessimistic, assumed, optimistic = ({"each": each, "above": max(round(cores), 1)} for each in (*CORE_CONTENTION, 0))
+    service.keys["core_contention"] = Fact(assumed, "assumed; it applies only if you add cores", Basis.ASSUMED)
+    about, narrow = f"how well {name} scales to more cores", "a measurement with more cores"
+    service.unknowns["core_contention"] = UncertainRange(pessimistic, optimistic, about, narrow)
+
+
+def _add_estimated_range(
+    workload: ServiceWorkload, plan: CpuPlan, contention: CpuContentionEstimate, scale: float, headroom: float
+) -> float:
+    """Add the plausible range of a CPU demand that was estimated from contention, and return its pessimistic factor.
+
+    On several cores, a part of the wait for a time slice precedes the span, so all of the self time may be CPU time.
+    """
+    error = 2.0 * math.hypot(contention.error_s / plan.cpu_s, SYSTEMATIC)
+    reach = [estimate.cores / max(estimate.cpu_share, 0.05) for estimate in contention.candidates]
+    all_cpu = [reach[0] / estimate.cores for estimate in contention.candidates if estimate.cores > 1]
+    high = min(max([(1.0 + error) * reach[0] / min(reach), *all_cpu]), max(headroom, 1.0 + SYSTEMATIC))
+    low = scale * min(reach[0] / max(reach) / (1.0 + 1.3 * error), DRIFT[1])
+    high = max(high, min(scale * DRIFT[0], headroom))
+    about = f"the CPU time of a request in {workload.part.name}"
+    plan.unknowns["cpu_scale"] = UncertainRange(format_percentage(high), format_percentage(low), about, BY_METRIC)
+    return high
+
+
+def _add_assumed_range(workload: ServiceWorkload, plan: CpuPlan, headroom: float, is_bottleneck: bool) -> float:
+    """Add an assumed CPU share with its range, and return the pessimistic factor on the demand."""
+    name, evidence = workload.part.name, workload.contention and workload.contention.evidence
+    worst = evidence.fit(1).cpu_share_bound(2.5) if evidence and not workload.is_store and plan.share < 1.0 else 1.0
+    why = "assumed: the data does not show how much of the time is CPU time"
+    plan.keys["cpu_share"] = Fact(format_percentage(plan.share), why, Basis.ASSUMED)
+    pessimistic = format_percentage(worst) if plan.share < worst else None
+    plan.unknowns["cpu_share"] = UncertainRange(
+        pessimistic, format_percentage(MIN_CPU_SHARE), f"whether {name} is CPU-bound", BY_METRIC
+    )
+    if plan.self_scale < 0.97:
+        why = "assumed: the rest of the recorded time was waiting for the CPU"
+        plan.keys["io_scale"] = Fact(format_percentage(plan.self_scale), why, Basis.ASSUMED)
+    outside = min(OUTSIDE_CALLS if workload.is_store else OUTSIDE_SPANS, max(headroom * plan.share / worst, 1.0))
+    if is_bottleneck or not workload.is_store:
+        about = f"how much CPU {name} uses outside of its recorded time"
+        plan.unknowns["io_scale"] = UncertainRange(format_percentage(outside * plan.self_scale), None, about, BY_METRIC)
+    return outside * worst / plan.share
+
+
+def _add_io_bound_range(workload: ServiceWorkload, plan: CpuPlan, evidence: SlowdownEstimator) -> float:
+    """Bound the CPU share of a service whose requests did not slow each other, and return its worst utilization."""
+    name, limit = workload.part.name, workload.part.cpu_limit
+    cores, busy = limit.value if limit else 1.0, workload.self_s * workload.per_s / workload.replicas
+    has_known_cores = limit or workload.max_usable_cores == 1
+    share = (
+        evidence.fit(math.ceil(cores)).cpu_share_bound(2.5)
+        if has_known_cores
+        else 1.0 / evidence.min_cores_per_cpu_share()
+    )
+    share = max(min(share, 0.8 * cores / busy), 0.001)
+    plan.unknowns["cpu_share"] = UncertainRange(format_percentage(share), None, f"how much CPU {name} uses", BY_METRIC)
+    if "cores" not in workload.part.keys:
+        plan.unknowns["cores"] = UncertainRange(1, None, f"how many cores {name} has", "its manifest or one load test")
+    return float(share * busy / cores)

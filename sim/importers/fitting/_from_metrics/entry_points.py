@@ -1,0 +1,112 @@
+"""Decide where users enter a system of which no traces exist."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Container, Iterable, Mapping, Sequence
+from dataclasses import dataclass
+
+from sim.importers.fitting._from_metrics.queues import JobQueue
+from sim.importers.known import Basis, ServiceLink, SystemFacts, SystemPart
+from sim.importers.products import name_suggests
+
+_FRONT_NAMES = ("user_interfaces", "applications")
+
+
+@dataclass(frozen=True)
+class EntryPoint:
+    """A service that receives requests from users. `evidence` is a location such as `compose.yaml:7 ports`, or the
+    reason for a guess."""
+
+    name: str
+    evidence: str
+    is_guess: bool = False
+
+
+def find_entry_points(
+    known: SystemFacts, parts: Mapping[str, SystemPart], links: Sequence[ServiceLink], consumers: Mapping[str, JobQueue]
+) -> list[EntryPoint]:
+    """Return the published services, the targets of load generators, and the origins of measured requests. Only if
+    there are none is an entry point guessed.
+
+    A published service that others also call has users of its own, unless its port is on the loopback interface or
+    measurements tell where its requests come from.
+    """
+    active = {
+        name: part
+        for name, part in parts.items()
+        if part.role not in ("database", "broker") and name not in consumers and not part.is_pooler
+    }
+    called, is_measured = {link.callee for link in links}, any(part.routes for part in parts.values())
+    found = {
+        name: EntryPoint(name, part.entry_evidence or part.origin)
+        for name, part in active.items()
+        if part.is_entry and not (name in called and (is_measured or part.is_loopback_only))
+    }
+    for link in known.links:
+        if known.parts[link.caller].role == "load" and link.callee in active and link.callee not in called:
+            found.setdefault(link.callee, EntryPoint(link.callee, f"the target of {link.caller}"))
+    found |= {entry.name: entry for entry in _measured_origins(active, links, found, consumers)}
+    if not found:
+        found = {
+            name: EntryPoint(name, "the files publish no port", True) for name in _likely_entries(known, active, called)
+        }
+    if found:
+        return list(found.values())
+    brokers = dict.fromkeys(queue.broker for queue in consumers.values())
+    jobs = [EntryPoint(name, "its jobs come from outside these files", True) for name in brokers]
+    return jobs or [EntryPoint(name, "the files have only stores", True) for name in parts]
+
+
+def reachable_parts(roots: Iterable[str], edges: Iterable[tuple[str, str]]) -> set[str]:
+    """Return the roots and all parts to which the edges lead from them."""
+    out = defaultdict[str, list[str]](list)
+    for start, end in edges:
+        out[start].append(end)
+    found = set(pending := list(roots))
+    while pending:
+        new = set(out.pop(pending.pop(), ())) - found
+        found |= new
+        pending += new
+    return found
+
+
+def _measured_origins(
+    active: Mapping[str, SystemPart], links: Sequence[ServiceLink], entries: Iterable[str], consumers: Container[str]
+) -> list[EntryPoint]:
+    """Return the services at which measured requests must start, because no known entry point leads to them."""
+    edges = [(link.caller, link.callee) for link in links]
+    measured = {name for name, part in active.items() if part.routes}
+    measured |= {link.caller for link in links if link.basis == Basis.OBSERVED and link.caller in active}
+    reached = reachable_parts([*entries, *(caller for caller, _ in edges if caller in consumers)], edges)
+    above = reachable_parts(measured - reached, [(callee, caller) for caller, callee in edges])
+    called = {callee for _, callee in edges}
+    roots = [name for name in active if name in above and name not in called]
+    reached |= reachable_parts(roots, edges)
+    for name in active:  # What remains is called only from within a cycle.
+        if name in measured and name not in reached:
+            roots.append(name)
+            reached |= reachable_parts([name], edges)
+    return [EntryPoint(name, "it has no known caller", name not in measured) for name in roots]
+
+
+def _likely_entries(known: SystemFacts, active: Mapping[str, SystemPart], called: set[str]) -> list[str]:
+    """Return the likeliest entry points among the services that nobody calls or waits for: gateways and user
+    interfaces, else applications, else servers, else all of them."""
+    awaited = {link.callee for link in known.links if link.caller in active}
+    uncalled = [name for name in active if name not in called]
+    names = [name for name in uncalled if name not in awaited] or uncalled or list(active)[:1]
+    callers = {link.caller for link in known.links}
+    gateways = {
+        name for name in names if name in callers and (active[name].role == "proxy" or name_suggests(name, "gateways"))
+    }
+    tiers = (
+        [name for name in names if name in gateways or (gateways and name_suggests(name, "user_interfaces"))],
+        [
+            name
+            for name in names
+            if active[name].role == "proxy" or any(name_suggests(name, key) for key in _FRONT_NAMES)
+        ],
+        [name for name in names if active[name].listens],
+    )
+    return next(filter(None, tiers), names)

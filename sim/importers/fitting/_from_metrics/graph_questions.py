@@ -1,0 +1,85 @@
+"""Ask the user about the parts of a call graph that the manifests leave open, instead of inventing them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from sim.core.words import listed, truncate_names
+from sim.importers.fitting._from_metrics.graph import CallGraph
+from sim.importers.fitting._writing.yaml_text import count_with_noun
+from sim.importers.fitting.assumptions import Assumption
+from sim.importers.known import Basis
+
+
+def entry_and_caller_questions(graph: CallGraph) -> Iterator[Assumption]:
+    """Yield the questions about guessed entry points and about services that nothing reaches."""
+    first = graph.entries[0]
+    if guessed := [entry.name for entry in graph.entry_points if entry.is_guess]:
+        assumed = (
+            f"Nothing says that {listed(truncate_names(guessed, 4))} can be reached from outside; that is a guess."
+        )
+        yield Assumption(0.0, "Where do users enter?", assumed, f"to: {first}", ("traffic",), flag=f"--entry {first}")
+    called = {link.callee for name in graph.order for link in graph.calls[name]}
+    brokers = {queue.broker for queue in graph.queues}
+    if idle := [
+        name for name in graph.idle if name not in called and name not in graph.queue_of and name not in brokers
+    ]:
+        callers = (link.caller for link in graph.known.links if link.callee == idle[0] and link.caller in graph.parts)
+        caller = next(callers, first)
+        question = f"Who calls {listed(truncate_names(idle, 4))}?"
+        assumed = f"No address in the files leads there, so {'it gets' if len(idle) == 1 else 'they get'} no requests."
+        step = f"steps: [{{call: {idle[0]}}}]"
+        yield Assumption(0.0, question, assumed, step, ("services", caller), flag=f"--call {caller}={idle[0]}")
+    for queue in [queue for queue in graph.queues if not queue.publishers and queue.broker not in graph.entries][:3]:
+        question, step = (
+            f"Who publishes the jobs of {queue.name}?",
+            f"steps: [{{publish: {queue.broker}.{queue.name}}}]",
+        )
+        flag = f"--call {first}={queue.store}" if queue.store else ""
+        yield Assumption(
+            0.0, question, "No publisher is known, so it gets no jobs.", step, ("services", first), flag=flag
+        )
+
+
+def call_questions(graph: CallGraph) -> Iterator[Assumption]:
+    """Yield the questions about guessed calls, possible calls, workers and schedulers."""
+    links = [link for name in graph.order for link in graph.calls[name]]
+    if guessed := [link for link in links if link.basis < Basis.CONFIGURED]:
+        how = "one of them" if graph.is_wide else "each once, sequentially"
+        assumed = f"The files suggest {count_with_noun(len(guessed), 'call')}; a request makes {how}."
+        path = "services", guessed[0].caller
+        yield Assumption(0.0, "Which services call which?", assumed, "steps: [{call: stock}]", path)
+    idle, made = set(graph.idle), {(link.caller, link.callee) for link in links}
+    possible = [
+        (link.caller, link.callee)
+        for link in graph.known.links
+        if link.is_doubtful and link.caller in graph.parts and link.callee in graph.parts
+        if (link.caller, link.callee) not in made and link.caller not in graph.queue_of and link.callee not in idle
+    ]
+    if possible:
+        (caller, callee), names = possible[0], listed(truncate_names([" → ".join(pair) for pair in possible], 4))
+        assumed = "None was assumed: a start order, a link for browsers or a shared variable does not prove a call."
+        question, flag = f"Are there calls {names}?", f"--call {caller}={callee}"
+        yield Assumption(0.0, question, assumed, f"steps: [{{call: {callee}}}]", ("services", caller), flag=flag)
+    yield from _worker_questions(graph)
+
+
+def _worker_questions(graph: CallGraph) -> Iterator[Assumption]:
+    for name, consumer in graph.consumers.items():
+        jobs = consumer.concurrency
+        if (jobs is None and "concurrency" not in graph.parts[name].keys) or (jobs and jobs.basis == Basis.ASSUMED):
+            assumed = f"{jobs.why}." if jobs else "No limit was assumed, so no backlog can build up."
+            example = f"consume: {{{graph.queue_of[name].broker}.{graph.queue_of[name].name}: {{prefetch: 8}}}}"
+            example = "concurrency: {threads: {workers: 8}}" if not graph.parts[name].server.is_event_loop else example
+            yield Assumption(0.0, f"How many jobs does {name} run at once?", assumed, example, ("services", name))
+    used = {queue.broker for queue in graph.queues}
+    clients = {link.callee: link.caller for name in graph.order for link in graph.calls[name]}
+    for name in [name for name in clients if graph.parts[name].role == "broker" and name not in used][:3]:
+        assumed = "No consumer is known, so it is a plain service without queues."
+        question, flag = f"Which services consume messages from {name}?", f"--worker {clients[name]}={name}"
+        yield Assumption(0.0, question, assumed, f"consume: {{{name}.jobs: {{}}}}", ("services", name), flag=flag)
+    schedulers = [part.name for part in graph.background if part.background == "scheduler"]
+    if schedulers and graph.queues:
+        queue, question = graph.queues[0], f"How many jobs does {listed(truncate_names(schedulers, 3))} publish?"
+        source = f"{schedulers[0]}: {{to: {queue.broker}.{queue.name}, arrivals: constant(1/min)}}"
+        yield Assumption(0.0, question, "Its schedule is not in the files, so none were assumed.", source, ("traffic",))

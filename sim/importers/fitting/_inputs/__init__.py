@@ -1,0 +1,9 @@
+"""Classify and join the inputs.
+
+- `sources`: Classify the inputs of `dsim fit` by their content, and read all but the traces.
+- `calibration_input`: Detect whether `dsim fit` is asked to calibrate: a scenario with load tests, or load tests
+  alone.
+- `corrections`: Parse and apply the user's corrections of what `dsim fit` guesses: entry points, calls and workers.
+- `joining`: Merge the facts from several inputs (manifests, metrics, logs) into one `SystemFacts`, under the
+  services' scenario names.
+"""

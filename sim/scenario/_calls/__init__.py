@@ -1,0 +1,11 @@
+"""Resolve what services do: steps, calls and queues.
+
+- `endpoints`: The endpoints that services declare, and the references to them.
+- `calls`: Resolve the policy of each call from the layers that apply to it, by precedence.
+- `caller_scope`: Resolve the steps of one caller: its calls, with their endpoints and policies.
+- `channels`: Resolve Go-style channels inside the instances of a service, and the workers that range over them.
+- `queues`: Resolve the `consume` key of services, and connect brokers to their consumers.
+- `elections`: Resolve leader election for services with `leader_elected`.
+- `cycles`: Detect endless recursion: cycles of calls that every request makes.
+- `localities`: Check whether locality policies and reserve nodes have any effect.
+"""

@@ -1,0 +1,191 @@
+"""Resolve the steps of one caller: its calls, with their endpoints and policies."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from typing import Any
+
+from sim.core.distributions import Distribution
+from sim.core.distributions.composed import Scaled
+from sim.core.plugins import PLUGIN_OPTION, loaded_plugins
+from sim.core.words import listed
+from sim.model import CallPolicy, EventLoop, Ideal, Instance, Node, Threads
+from sim.model.cache_protection import CacheProtection
+from sim.model.forms import CallPolicyForm, MistakeError, MistakesError, StepForm
+from sim.model.forms.base import InputProblem, suggestion, unknown
+from sim.model.steps.cached import Cached
+from sim.model.steps.call import Call
+from sim.model.steps.cpu import Cpu
+from sim.model.steps.io import Io, IoRemainder
+from sim.model.steps.protected_cache import ProtectedCached
+from sim.model.steps.step import Step
+from sim.scenario._calls.calls import CallPolicyResolver, shared_caches, without_cache
+from sim.scenario._calls.channels import ChannelResolver
+from sim.scenario._calls.endpoints import EndpointDirectory
+from sim.scenario._sections.services import EVERY_CALLEE, ServiceForm
+from sim.scenario.findings import Findings
+
+
+class CallerScope:
+    """The context in which the steps of one service are resolved (`sim.model.forms.StepScope`)."""
+
+    def __init__(
+        self,
+        name: str,
+        caller: ServiceForm,
+        callees: EndpointDirectory,
+        policies: CallPolicyResolver,
+        stores: Sequence[str],
+        findings: Findings,
+        databases: Sequence[str] = (),
+        contention: float = 1.0,
+    ) -> None:
+        self._contention = contention
+        self.name = name
+        self._databases = databases
+        self._open_transactions: list[str] = []
+        self.caller = caller
+        self.channels = ChannelResolver(name, caller, self, findings)
+        self.stores = stores
+        self.callees = callees
+        self.policies = policies
+        self.findings = findings
+        self._check_calls()
+
+    def steps(self, forms: Sequence[StepForm]) -> tuple[Any, ...]:
+        result: list[Step] = []
+        for form in forms:
+            try:
+                result += scaled_steps(self._wrap_with_shared_cache(form.resolve(self)), self.caller, self._contention)
+            except (MistakeError, MistakesError) as error:
+                self.findings.add_error(form, error)
+        return tuple(result)
+
+    def _wrap_with_shared_cache(self, step: Step) -> Step:
+        """Wrap a call whose policy has a shared cache, so that it reads the cache first. Raises: MistakeError."""
+        stores = [store for call in step.calls_made() for store in shared_caches(call.policy)]
+        if not set(stores) & set(self.policies.caches):
+            return step
+        if not isinstance(step, Call):
+            raise MistakeError(
+                "makes calls with a shared cache, which only a call step can use; write cache: none there"
+            )
+        store, params = stores[0], step.policy.filters["cache"][0].params
+        ask, keep = (
+            Call(store, operation, self._policy_without_cache(store, operation), True) for operation in ("get", "set")
+        )
+        policy = replace(step.policy, filters=without_cache(step.policy.filters))
+        parts = ask, replace(step, policy=policy), keep, params["ttl"] or None
+        protection = CacheProtection.from_parameters(params)
+        return Cached(*parts) if protection is None else ProtectedCached(*parts, protection)
+
+    def _policy_without_cache(self, store: str, endpoint: str) -> CallPolicy:
+        policy = self.policy(store, endpoint, CallPolicyForm())
+        return replace(policy, filters=without_cache(policy.filters))
+
+    def callee(self, reference: str) -> tuple[str, str]:
+        return self.callees.resolve_endpoint(reference)
+
+    def queue(self, reference: str) -> tuple[str, str]:
+        return self.callees.resolve_queue(reference)
+
+    def channel(self, name: str) -> tuple[str, str, tuple[Any, ...]]:
+        outer, self._open_transactions = self._open_transactions, []  # a channel's workers are outside transactions
+        try:
+            return self.channels.resolve_channel(name)
+        finally:
+            self._open_transactions = outer
+
+    def policy(self, service: str, endpoint: str, inline: CallPolicyForm) -> CallPolicy:
+        policy = self.policies.for_call(self.name, self.caller, service, endpoint, inline)
+        if service in self._open_transactions and endpoint != "read_stale":
+            return replace(policy, transport=Ideal(), by_connection=False, in_transaction=True)
+        return policy
+
+    def has_transactions(self, store: str) -> bool:
+        return store in self._databases
+
+    def transaction_steps(self, store: str, forms: Sequence[StepForm]) -> tuple[tuple[Any, ...], bool]:
+        self._open_transactions.append(store)
+        steps = self.steps(forms)
+        self._open_transactions.pop()
+        return steps, store in self._open_transactions
+
+    def check_store(self, store: str) -> None:
+        if store in self._databases:
+            text = f"got {store}, a database, whose locks end with their transactions"
+            raise MistakeError(f"{text}; write e.g. stores: {{locks: etcd}}, and use that")
+        if store not in self.stores and (store in self.policies.caches or store in self.callees.brokers):
+            raise MistakeError(
+                f"got {store}, which does not support locks; write e.g. stores: {{locks: etcd}}, and use that"
+            )
+        if store not in self.stores:
+            names = {*self.stores, *self.findings.unreadable_entries("stores")}
+            advice = f"add stores: {{{store}: etcd}}"
+            can_judge = self.findings.can_judge(("stores", store), ("registry",))
+            raise MistakesError([InputProblem((), unknown("store", store, names, advice))] if can_judge else [])
+
+    def check_function(self, function: str) -> None:
+        module_name, _, name = function.partition(":")
+        plugins = {plugin.path.stem for plugin in loaded_plugins()}
+        if module_name not in plugins:
+            have = f"; loaded: {listed(sorted(plugins))}" if plugins else ""
+            raise MistakeError(
+                f"got {function}, but no plugin {module_name} is loaded{have}; add {PLUGIN_OPTION} {module_name}.py"
+            )
+        functions = [key for key, value in vars(sys.modules[module_name]).items() if callable(value)]
+        if name not in functions:
+            hint = suggestion(name, functions)
+            raise MistakeError(
+                f"got {function}, but {module_name}.py has no function {name}{hint or '; define it there'}"
+            )
+
+    def _check_calls(self) -> None:
+        """Check that every key of `calls:` names a service or an endpoint."""
+        for reference in self.caller.calls:
+            if reference == EVERY_CALLEE:
+                continue
+            try:
+                if "." in reference:
+                    self.callees.resolve_endpoint(reference)
+                else:
+                    self.callees.check_service(reference)
+            except MistakesError as error:
+                self.findings.add_error(self.caller, error, "calls", reference)
+
+
+def scaled_steps(step: Step, service: ServiceForm, contention: float = 1.0) -> tuple[Step, ...]:
+    """Return the steps that replace one step after `cpu_scale`, `io_scale` and `cpu_share` are applied: the step
+    itself, a scaled copy, or a CPU step and a wait that share one random draw. `contention` multiplies CPU
+    time only."""
+    if isinstance(step, Cpu):
+        duration, scale, share = step.work, service.cpu_scale, 1.0
+    elif isinstance(step, Io):
+        duration, scale, share = step.wait, service.io_scale, 0.0
+    else:
+        return (step,)
+    if service.cpu_share is not None:
+        share = service.cpu_share
+    if share == 1.0:
+        return (Cpu(_scale_duration(duration, scale * contention), step.draw),)
+    if share == 0.0:
+        return (Io(_scale_duration(duration, scale), step.draw),)
+    work, wait = _scale_duration(duration, scale * share * contention), _scale_duration(duration, scale * (1.0 - share))
+    return Cpu(work, step.draw), IoRemainder(wait, step.draw)
+
+
+def contention_factor(service: ServiceForm, instances: Sequence[Instance], nodes: Mapping[str, Node]) -> float:
+    """Return the factor by which `core_contention` lengthens the CPU steps of a service, judged by its first
+    instance."""
+    if service.core_contention is None or not instances or isinstance(service.concurrency, EventLoop):
+        return 1.0
+    first = instances[0]
+    limits = [first.cores, nodes[first.node].cores, *([first.scheduler.at_once] if first.scheduler else [])]
+    limits += [service.concurrency.workers] if isinstance(service.concurrency, Threads) else []
+    return service.core_contention.factor(min(filter(None, limits)))
+
+
+def _scale_duration(duration: Distribution, factor: float) -> Distribution:
+    return duration if factor == 1.0 else Scaled(duration, factor)

@@ -1,0 +1,48 @@
+"""Resolve leader election for services with `leader_elected`."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+
+from sim.core.words import listed
+from sim.model import Service
+from sim.model.forms import MistakeError, MistakesError
+from sim.model.steps.leads import Leads
+from sim.model.steps.lock import Lock, lock_steps_in
+from sim.scenario._calls.caller_scope import CallerScope
+from sim.scenario._sections.document import ScenarioForm
+from sim.scenario.findings import Findings
+from sim.systems.registries.election import Election
+
+
+def leadership_steps(name: str, scope: CallerScope, sessions: Sequence[str]) -> tuple[Leads, ...]:
+    """Return the step that precedes each endpoint of a service that elects a leader; none for other services.
+
+    `sessions` names the stores that renew the locks of a live process.
+    """
+    elected = scope.caller.leader_elected
+    if elected is None:
+        return ()
+    try:
+        scope.check_store(elected.store)
+        if elected.store not in sessions:
+            advice = f"; must be {listed(sessions, 'or')}" if sessions else f"; write stores: {{{elected.store}: etcd}}"
+            text = f"got {elected.store}, which cannot renew a lock, so no leader could keep it"
+            raise MistakeError(f"{text}{advice}")
+    except (MistakeError, MistakesError) as error:
+        scope.findings.add_error(scope.caller, error, "leader_elected", "store")
+        return ()
+    return (Leads(elected.store, name, elected.lease, f"election {name}"),)
+
+
+def resolve_elections(form: ScenarioForm, services: Iterable[Service], findings: Findings) -> tuple[Election, ...]:
+    """Return one election for each service that elects a leader."""
+    needed = [(s, step) for s in services for step in lock_steps_in(s.steps)]
+    found = {step.key: step for _, step in needed if isinstance(step, Leads)}
+    for service, step in needed:
+        if isinstance(step, Lock) and step.key in found and step.store == found[step.key].store:
+            text = (
+                f"got {step.key} as the key of a lock in {step.store}, but {step.key} uses that key to elect its leader"
+            )
+            findings.add(form, ("services", service.name), f"{text}; give the lock another key")
+    return tuple(Election(step.election, name, step.store, step.lease_s) for name, step in found.items())

@@ -1,0 +1,98 @@
+"""The endpoints that services declare, and the references to them."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from sim.core.words import listed
+from sim.model.forms import STEP_FORMS, MistakeError, MistakesError
+from sim.model.forms.base import InputProblem, suggestion, unknown
+from sim.scenario._sections.service_parts import EndpointParts
+from sim.scenario._sections.services import INLINE, ServiceForm
+from sim.scenario.findings import Findings
+from sim.systems.base import System
+from sim.systems.stores import BrokerStore, usual
+
+MAIN = "main"
+
+
+class EndpointDirectory:
+    """Resolves references to the endpoints of services and stores."""
+
+    def __init__(
+        self,
+        services: Mapping[str, ServiceForm],
+        answering: Mapping[str, tuple[tuple[str, ...], int]],
+        findings: Findings,
+        brokers: Mapping[str, System] | None = None,
+    ) -> None:
+        """Index the endpoints.
+
+        `answering` has the endpoint names and the instance count of each built-in service, such as a store. The
+        endpoints of `brokers` are queues.
+        """
+        self.brokers = brokers or {}
+        self.findings = findings
+        self._endpoints = {name: dict.fromkeys(names, EndpointParts(())) for name, (names, _) in answering.items()}
+        self._endpoints |= {name: declared_endpoints(form) for name, form in services.items()}
+        self.running = {name: count for name, (_, count) in answering.items()}
+        """The initial number of instances of each service."""
+        self.sets = {name: [count] for name, count in self.running.items()}
+        """The maximum number of instances of each service, per version in a rollout: old version, canaries, new
+        version."""
+        self.running |= {name: form.initial_instances for name, form in services.items()}
+        self.sets |= {name: [form.instance_bounds[1]] for name, form in services.items()}
+
+    def endpoints(self, service: str) -> Mapping[str, EndpointParts]:
+        return self._endpoints[service]
+
+    def resolve_endpoint(self, reference: str) -> tuple[str, str]:
+        """Resolve `service.endpoint`, or `service` with its only or its `main` endpoint, to (service, endpoint).
+
+        Raises: MistakesError, which is empty if the target is in a part of the file that could not be read.
+        """
+        service, _, endpoint = reference.partition(".")
+        self.check_service(service)
+        endpoints = self._endpoints[service]
+        if not endpoint:
+            if len(endpoints) != 1 and MAIN not in endpoints:
+                choices = listed([f"{service}.{name}" for name in endpoints], "or")
+                self._raise_problem(f"got {service}, which has several endpoints; must be {choices}", service)
+            return service, next(iter(endpoints)) if len(endpoints) == 1 else MAIN
+        if endpoint not in endpoints:
+            names = [f"{service}.{name}" for name in endpoints]
+            near = suggestion(endpoint, endpoints).replace("did you mean ", f"did you mean {service}.")
+            text = f"got the unknown endpoint {reference}; must be {listed(names, 'or')}{near}"
+            self._raise_problem(text, service, "endpoints", endpoint)
+        return service, endpoint
+
+    def resolve_queue(self, reference: str) -> tuple[str, str]:
+        """Resolve `broker.queue` to (broker, queue). Raises as `find` does, and MistakeError if it is not a queue."""
+        for broker in sorted(self.brokers):
+            if reference in self._endpoints[broker]:
+                raise MistakeError(f"got {reference}, without its broker; write {broker}.{reference}")
+        service, endpoint = self.resolve_endpoint(reference)
+        if service not in self.brokers:
+            broker = f"stores: {{jobs: {usual(BrokerStore).example}}}"
+            raise MistakeError(f"got {reference}, which is not a queue; write e.g. {broker}, and here jobs.mail")
+        return service, endpoint
+
+    def check_service(self, service: str) -> None:
+        """Raise MistakesError if there is no such service."""
+        if service not in self._endpoints:
+            names = {*self._endpoints, *self.findings.unreadable_entries("services")}
+            self._raise_problem(unknown("service", service, names), service)
+
+    def _raise_problem(self, text: str, *place: str) -> None:
+        judged = self.findings.can_judge(("services", *place), ("stores", place[0]))
+        raise MistakesError([InputProblem((), text)] if judged else [])
+
+
+def declared_endpoints(form: ServiceForm) -> dict[str, EndpointParts]:
+    """Return the endpoints of a service, whether written as `endpoints`, as `steps`, or inline."""
+    if form.endpoints is not None:
+        return dict(form.endpoints)
+    if form.steps is not None:
+        return {MAIN: EndpointParts(form.steps)}
+    inline = [(key, getattr(form, key)) for key in INLINE if getattr(form, key) is not None]
+    return {MAIN: EndpointParts(tuple(STEP_FORMS[key].model_construct(**{key: value}) for key, value in inline))}

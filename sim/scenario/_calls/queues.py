@@ -1,0 +1,103 @@
+"""Resolve the `consume` key of services, and connect brokers to their consumers."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import replace
+from typing import Any
+
+from sim.core.words import listed
+from sim.model import BalancerChoice, CallPolicy, Endpoint, Service
+from sim.model.forms import MistakeError, MistakesError
+from sim.model.forms.policy import DEFAULT_BALANCE
+from sim.model.messaging import BrokerRules, Consume, Consuming, Consumption
+from sim.model.steps.call import Call
+from sim.model.steps.enqueue import Enqueue
+from sim.model.steps.step import calls_in
+from sim.scenario._calls.endpoints import MAIN, EndpointDirectory
+from sim.scenario._sections.document import ScenarioForm
+from sim.scenario._sections.services import ServiceForm
+from sim.scenario.findings import Findings
+from sim.systems.base import System
+from sim.systems.stores import BrokerStore
+
+DELIVERY_POLICY = CallPolicy(BalancerChoice(DEFAULT_BALANCE))
+"""The call policy of deliveries: the broker picks the consumer, and waits for its acknowledgement while it is alive."""
+
+
+def resolve_consumed_queues(
+    name: str, form: ServiceForm, callees: EndpointDirectory, findings: Findings
+) -> tuple[Consumption, ...]:
+    """Return the queues that a service consumes, each with its endpoint and settings."""
+    found = []
+    for reference, values in form.consume.items():
+        endpoints = callees.endpoints(name)
+        endpoint = next(iter(endpoints)) if len(endpoints) == 1 else MAIN
+        try:
+            broker, queue = callees.resolve_queue(reference)
+            if endpoint not in endpoints:
+                raise MistakeError(f"{name} has several endpoints; rename the one that handles messages to {MAIN}")
+        except (MistakeError, MistakesError) as error:
+            findings.add_error(form, error, "consume", reference)
+            continue
+        how = _consumer_settings(form, reference, values, callees.brokers[broker], findings)
+        found.append(Consumption(broker, queue, endpoint, how))
+    return tuple(found)
+
+
+def _consumer_settings(
+    form: ServiceForm, reference: str, values: Mapping[str, Any], broker: System, findings: Findings
+) -> Consuming:
+    """Build a consumer's settings from the keys that this kind of broker supports, and report the other keys."""
+    consuming = broker.consuming if isinstance(broker, BrokerStore) else Consume
+    keys = consuming.parameters
+    for key in values:
+        text = f"{broker.kind} has no {key}; remove it, or write {listed(keys, 'or')}"
+        findings.record_setting_effect(form, ("consume", reference, key), key in keys, text)
+    own = {key: value for key, value in values.items() if key in keys}
+    how = consuming.made("", own)
+    if errors := list(how.contradictions(own)):
+        findings.add_error(form, MistakesError(errors), "consume", reference)
+    return how
+
+
+def connect_consumers(
+    form: ScenarioForm, services: Sequence[Service], added: Iterable[Service], findings: Findings
+) -> list[Service]:
+    """Return the services that registries and stores add, with each broker connected to the consumers of its queues."""
+    return [other if other.broker is None else _with_consumers(form, other, services, findings) for other in added]
+
+
+def _with_consumers(form: ScenarioForm, broker: Service, services: Sequence[Service], findings: Findings) -> Service:
+    assert broker.broker is not None
+    published = {
+        call.endpoint for service in services for call in calls_in(service.steps) if call.service == broker.name
+    }
+    last_resorts = set(broker.broker.last_resorts())
+    endpoints = []
+    for endpoint in broker.endpoints:
+        consumers = [
+            (s, c) for s in services for c in s.consumes if (c.broker, c.queue) == (broker.name, endpoint.name)
+        ]
+        is_named = any(f"{broker.name}.{endpoint.name}" in service.consume for service in form.services.values())
+        if not is_named and endpoint.name not in last_resorts | published:
+            text = "no service publishes or consumes its messages"
+            findings.record_setting_effect(form, ("stores", broker.name), False, text, part=endpoint.name)
+        elif not is_named and endpoint.name not in last_resorts:
+            text = "it has no consumer, so its messages would stay there forever; write e.g. "
+            how = "" if broker.broker.has_library else "prefetch: 20"
+            example = f"consume: {{{broker.name}.{endpoint.name}: {{{how}}}}} in a service"
+            findings.add(form, ("stores", broker.name), f"queue {endpoint.name}: {text}{example}", ("services",))
+        endpoints.append(_with_deliveries(endpoint, consumers, broker.broker))
+    readers = [(service.name, one) for service in services for one in service.consumes if one.broker == broker.name]
+    return replace(broker, endpoints=tuple(endpoints), broker=broker.broker.read_by(readers))
+
+
+def _with_deliveries(
+    endpoint: Endpoint, consumers: Sequence[tuple[Service, Consumption]], broker: BrokerRules
+) -> Endpoint:
+    shares = broker.deliveries(endpoint.name, [(len(service.instances), one.how) for service, one in consumers])
+    calls = [Call(service.name, one.endpoint, DELIVERY_POLICY) for service, one in consumers]
+    deliveries = tuple((call, *share) for call, share in zip(calls, shares, strict=True))
+    steps = (replace(step, deliveries=deliveries) if isinstance(step, Enqueue) else step for step in endpoint.steps)
+    return replace(endpoint, steps=tuple(steps))

@@ -1,0 +1,13 @@
+"""Resolve nodes and networks, and place the instances.
+
+- `placement`: Create the nodes of each group, and place the instances of services on them.
+- `start_slots`: Pre-allocate switched-off instances ("slots") to which pods can move, for services on nodes that are
+  drained or added (`sim.engine._lifecycle.pods`).
+- `sites`: The locations of nodes and clients, and the network between them: zones and racks, or the vertices of a
+  graph.
+- `network`: Resolve a network of zones and racks into sites and the links between them.
+- `vertices`: Resolve a network that is a graph: assign vertices to nodes, and check that every caller can reach its
+  callees.
+- `resources`: Validate the use of disks, memory and clocks by services against what their nodes have.
+- `billing`: Resolve the `Billing` of a model: its node groups, its providers, and the prices that apply to each.
+"""

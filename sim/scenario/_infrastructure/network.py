@@ -1,0 +1,178 @@
+"""Resolve a network of zones and racks into sites and the links between them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from itertools import product
+
+from sim.model import Link, Network, Node, Service, Source, clients_site
+from sim.model.forms.base import MistakeError, inside, unknown
+from sim.scenario._infrastructure.sites import NodePosition, Sites, node_zones
+from sim.scenario._sections.document import ScenarioForm
+from sim.scenario._sections.links import BetweenForm, merge_link_layers
+from sim.scenario._sections.machines import DEFAULT_ZONE, PoolForm
+from sim.scenario._sections.traffic import FromForm
+from sim.scenario.findings import Findings
+
+ZONES_COME_FROM = {"nodes": "zones", "services": "zone", "traffic": "from", "network": "between"}
+"""For each section, the key of its entries that names zones."""
+MAX_SITES = 500
+"""Maximum number of network locations, that is, racks plus zones with nodes or clients outside any rack. Every pair of
+locations has a link."""
+
+
+class ZoneSites(Sites):
+    """The sites of a network of zones, including client-only zones that `network.between` names.
+
+    A node's site is its rack, or its zone if it has no rack. A client's site is its zone.
+    """
+
+    def __init__(self, form: ScenarioForm, findings: Findings) -> None:
+        super().__init__(form, findings)
+        self.zone_of: dict[str, str] = {}
+        """The zone of each site that has nodes."""
+        self.clients_in = {source.from_.zone for source in form.traffic.values() if source.from_ and source.from_.zone}
+        self.can_judge = not any(
+            gone[0] == section and (len(gone) < 3 or key in gone)
+            for gone in findings.removed
+            for section, key in ZONES_COME_FROM.items()
+        )
+        """Whether all zone names could be read."""
+        self.region_of |= {clients_site(region): region for region in self.clients_in_regions}
+        self.linked = {zone for between in form.network.between for pair in between.pairs() for zone in pair}
+
+    def pool_positions(self, name: str, pool: PoolForm) -> list[NodePosition]:
+        if pool.at is not None:
+            text = "the network has no topology; add network: {topology: …}, or remove it"
+            self.findings.record_setting_effect(self.form, ("nodes", name, "at"), False, text)
+        turns = ((i // len(pool.zones), zone) for i, zone in enumerate(node_zones(pool)))
+        racks = [f"{zone}-rack-{turn % pool.racks + 1}" if pool.racks else None for turn, zone in turns]
+        return [self._node_position(zone, rack) for zone, rack in zip(node_zones(pool), racks, strict=True)]
+
+    def host_position(self, zone: str) -> NodePosition:
+        return self._node_position(zone, None)
+
+    def _node_position(self, zone: str, rack: str | None) -> NodePosition:
+        site = rack or zone
+        if self.zone_of.setdefault(site, zone) != zone:
+            text = f"there is a zone {site} and a rack {site}; must be different names; rename the zone"
+            self.findings.add(self.form, ("nodes",), text)
+        return NodePosition(zone, site, rack, self.region_of.get(zone))
+
+    @property
+    def sites_with_nodes(self) -> set[str]:
+        return set(self.zone_of.values())
+
+    @property
+    def all_sites(self) -> list[str]:
+        return sorted(self.sites_with_nodes | (self.clients_in & self.linked))
+
+    def client_site(self, where: FromForm) -> str:
+        """Return the network location of a traffic source's clients. Raises: MistakesError if they are placed at a
+        graph vertex, or in a zone that has neither nodes nor a link of its own."""
+        if where.zone is None:
+            with inside("vertex"):
+                raise MistakeError(
+                    "got a vertex, but the network has no topology; write zone: a, or add network: {topology: …}"
+                )
+        if where.zone not in self.sites_with_nodes | self.linked and self.can_judge:
+            outside = "clients that run on no node need their zone listed in network.between"
+            with inside("zone"):
+                raise MistakeError(f"{unknown('zone', where.zone, self.sites_with_nodes)}; {outside}")
+        return where.zone
+
+    def network(self) -> Network:
+        site_zones = self.zone_of | {zone: zone for zone in self.clients_in & set(self.all_sites)}
+        site_zones |= {site: site for site in map(clients_site, self.clients_in_regions)}
+        if len(site_zones) > MAX_SITES:
+            text = f"makes {len(site_zones):,} racks and zones; must be at most {MAX_SITES:,}"
+            self.findings.add(self.form, ("nodes",), text)
+            return Network()
+        same_node = self.form.network.same_node
+        return Network(
+            self._default_links(site_zones) | self._explicit_links(site_zones), same_node.latency if same_node else None
+        )
+
+    def _default_links(self, site_zones: dict[str, str]) -> dict[tuple[str, str], Link]:
+        """Return the links that `same_rack`, `same_zone` and the like define. `site_zones` has the zone of each
+        site."""
+        network = self.form.network
+        kinds = ("same_rack", "same_zone", "across_zones", "across_regions")
+        declared = {kind: merge_link_layers(form) for kind in kinds if (form := getattr(network, kind)) is not None}
+        links: dict[tuple[str, str], Link] = {}
+        sites = sorted(site_zones) if declared else []
+        for sender, receiver in product(sites, sites):
+            kind = next((kind for kind in self._link_kinds(sender, receiver, site_zones) if kind in declared), None)
+            if kind is not None:
+                links[sender, receiver] = declared[kind]
+        return links
+
+    def _explicit_links(self, site_zones: dict[str, str]) -> dict[tuple[str, str], Link]:
+        """Return the links that `between` defines."""
+        sites: dict[str, list[str]] = {}
+        for site in sorted(site_zones):
+            sites.setdefault(site_zones[site], []).append(site)
+        links: dict[tuple[str, str], Link] = {}
+        given: set[tuple[str, str]] = set()
+        for between in self.form.network.between:
+            self._check_between(between, given)
+            given |= set(between.pairs())
+            for sender, receiver in between.pairs():
+                links |= dict.fromkeys(
+                    product(sites.get(sender, ()), sites.get(receiver, ())), merge_link_layers(between)
+                )
+        return links
+
+    def _link_kinds(self, sender: str, receiver: str, site_zones: dict[str, str]) -> tuple[str, ...]:
+        """Return the `network` keys that may apply between two sites, the most specific first."""
+        a, b = site_zones[sender], site_zones[receiver]
+        if a == b:
+            return ("same_rack", "same_zone") if sender == receiver and sender != a else ("same_zone",)
+        regions = {self.region_of[zone] for zone in (a, b) if zone in self.region_of}
+        return ("across_regions", "across_zones") if len(regions) > 1 else ("across_zones",)
+
+    def _check_between(self, between: BetweenForm, given: set[tuple[str, str]]) -> None:
+        for zone in dict.fromkeys(zone for pair in between.pairs() for zone in pair):
+            if zone not in self.all_sites and self.can_judge:
+                self.findings.add(between, between.location_of(zone), unknown("zone", zone, self.all_sites))
+        twice = [pair for pair in between.pairs() if pair in given]
+        if twice:
+            text = f"the link from {twice[0][0]} to {twice[0][1]} was given before; remove one of the two"
+            self.findings.add(between, (), text)
+
+    def check(self, nodes: Iterable[Node], services: Iterable[Service], sources: Iterable[Source]) -> None:
+        hosts = {instance.node for service in services for instance in service.all_instances}
+        pools = {zone for pool in self.form.nodes.values() for zone in pool.zones}
+        self._check_regions(pools | {node.zone for node in nodes if node.name in hosts})
+        self._check_racks()
+
+    def _check_regions(self, used: set[str]) -> None:
+        """Validate the regions. `used` are the zones of the file's nodes and services; the default zone is near all
+        regions."""
+        regions = self.form.network.regions
+        declared = {zone for pool in self.form.nodes.values() for zone in pool.zones}
+        for region, zones in regions.items() if self.can_judge else ():
+            for i, zone in enumerate(zones):
+                if zone not in declared.union(self.all_sites):
+                    self.findings.add(
+                        self.form, ("network", "regions", region, i), unknown("zone", zone, self.all_sites)
+                    )
+        if regions:
+            text = "no cross-region link or fault uses the regions; add across_regions: {latency: 40ms}, or"
+            useful = self.form.network.across_regions is not None or bool(self.form.failures or self.clients_in_regions)
+            self.findings.record_setting_effect(self.form, ("network", "regions"), useful, f"{text} remove them")
+        for zone in sorted(used - set(self.region_of) - {DEFAULT_ZONE}) if regions else ():
+            text = f"zone {zone} is in no region; add it to one of {', '.join(regions)}, or to a region of its own"
+            self.findings.add(self.form, ("network", "regions"), text, ("nodes",), ("services",))
+
+    def _check_racks(self) -> None:
+        racked = False
+        for name, pool in self.form.nodes.items():
+            racked |= pool.racks is not None
+            most = -(-pool.max_nodes // len(pool.zones))
+            if pool.racks is not None:
+                text = f"no zone has more than {most} of these nodes; write racks: {most}"
+                self.findings.record_setting_effect(self.form, ("nodes", name, "racks"), pool.racks <= most, text)
+        if self.form.network.same_rack is not None:
+            text = "no node is in a rack; write racks: 2 in a group of nodes, or remove it"
+            self.findings.record_setting_effect(self.form, ("network", "same_rack"), racked, text)

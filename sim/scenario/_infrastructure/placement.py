@@ -1,0 +1,236 @@
+"""Create the nodes of each group, and place the instances of services on them."""
+
+from __future__ import annotations
+
+import heapq
+import math
+from collections import Counter
+from collections.abc import Collection, Mapping, Sequence
+
+from sim.core.words import listed
+from sim.model import EventLoop, Instance, Node, Threads
+from sim.model.forms import MistakeError, inside
+from sim.model.forms.base import read_each, unknown
+from sim.model.machines import Cgroup
+from sim.scenario._infrastructure.sites import Sites
+from sim.scenario._infrastructure.start_slots import StandbySlotPlanner
+from sim.scenario._sections.document import ScenarioForm
+from sim.scenario._sections.machines import DEFAULT_ZONE, PoolForm
+from sim.scenario._sections.processors import cgroup_for_cores, core_limit
+from sim.scenario._sections.services import ServiceForm
+from sim.scenario.findings import Findings
+
+NOWHERE = Node("nowhere", DEFAULT_ZONE, 1e9)
+"""A placeholder for nodes that do not exist, so that validation can continue."""
+
+
+class NodesByName(dict[str, Node]):
+    """All nodes by name, including the placeholder node `NOWHERE`."""
+
+    def __missing__(self, name: str) -> Node:
+        if name != NOWHERE.name:
+            raise KeyError(name)
+        return NOWHERE
+
+
+class Placement:
+    """Nodes and instances of a scenario, placed service by service in the order of the file."""
+
+    def __init__(self, form: ScenarioForm, sites: Sites, findings: Findings) -> None:
+        self.findings = findings
+        self.sites = sites
+        self.pools = {name: pool_nodes(name, pool, sites) for name, pool in form.nodes.items()}
+        self.nodes = NodesByName((node.name, node) for pool in self.pools.values() for node in pool)
+        self._first_zones = {name: pool.first_zone for name, pool in form.nodes.items()}
+        self.load: Counter[str] = Counter()
+        """Number of instances on each node, by node name."""
+        self.lent: set[str] = set()
+        """The node groups that host registries and stores."""
+        self.flushed: set[str] = set()
+        """The node groups whose disks a registry or a store flushes to."""
+        self.start_slots = StandbySlotPlanner(form, self.pools)
+        self.instances = {
+            name: self._create_service_instances(
+                name,
+                service,
+                service.initial_instances if self.start_slots.may_grow(service) else service.instance_bounds[1],
+            )
+            for name, service in form.services.items()
+        }
+        self.standby = {
+            name: self._add_standby_instances(name, service)
+            for name, service in form.services.items()
+            if self.start_slots.is_scheduled(service)
+        }
+        """For each service on nodes that are drained or autoscaled, the number of extra switched-off instances to which
+        its pods can move."""
+
+    def _add_standby_instances(self, name: str, form: ServiceForm) -> int:
+        """Add switched-off instances of a service on every node to which one of its pods may move, and return how many
+        were added."""
+        more = enumerate(
+            self.start_slots.additional_slots(form, [i.node for i in self.instances[name]]),
+            len(self.instances[name]) + 1,
+        )
+        self.instances[name] += tuple(self._build_instance(f"{name}-{i}", form, host) for i, host in more)
+        return len(self.instances[name]) - form.instance_bounds[1]
+
+    def add_version(self, name: str, form: ServiceForm, roles: Mapping[str, int]) -> tuple[Instance, ...]:
+        """Add the instances of a new version of a service. `roles` has the count for each role, which is part of their
+        names."""
+        added = tuple(
+            i for role, count in roles.items() for i in self._create_service_instances(f"{name}-{role}", form, count)
+        )
+        self.instances[name] += added
+        return added
+
+    def _create_service_instances(self, name: str, form: ServiceForm, count: int) -> tuple[Instance, ...]:
+        """Create the instances of a service and place them on nodes. Instances that are off until an autoscaler starts
+        them come last."""
+        first_zones = {self._first_zones.get(pool) for pool in form.nodes or ()}
+        hosts = (
+            self._choose_hosts(name, form, count)
+            if form.nodes is None
+            else self.choose_spread_nodes(count, self._eligible_nodes(form), first_zones)
+        )
+        return tuple(self._build_instance(f"{name}-{i}", form, host) for i, host in enumerate(hosts, 1))
+
+    def add_servers(
+        self, name: str, count: int, pools: Sequence[str] | None, key: str, *, flushing: bool
+    ) -> tuple[Instance, ...]:
+        """Add the instances of a built-in service, on the given node groups or each on its own host.
+
+        Raises: MistakesError, located at the key that names the groups.
+        """
+        if pools is None:
+            hosts = self._create_dedicated_hosts(name, [DEFAULT_ZONE] * count, 1.0)
+        else:
+            with inside(key):
+                read_each(pools, self._check_pool)
+            self.lent.update(pools)
+            self.flushed.update(pools if flushing else ())
+            hosts = self.choose_spread_nodes(
+                count, [node for pool in pools for node in self.pools.get(pool, ())] or [NOWHERE]
+            )
+        self.instances[name] = tuple(Instance(f"{name}-{i}", host.name, host.cores) for i, host in enumerate(hosts, 1))
+        return self.instances[name]
+
+    def add_agents(self, name: str, nodes: Sequence[str], *, flushing: bool) -> tuple[Instance, ...]:
+        """Add one agent instance on each of the given nodes, named after the node."""
+        if flushing:
+            self.flushed.update(name for name, pool in self.pools.items() if any(node.name in nodes for node in pool))
+        self.instances[name] = tuple(Instance(f"{name}-{node}", node, self.nodes[node].cores) for node in nodes)
+        return self.instances[name]
+
+    def _check_pool(self, pool: str) -> None:
+        if pool not in self.pools and self.findings.can_judge(("nodes", pool)):
+            raise MistakeError(self._unknown_pool_message(pool))
+
+    def choose_spread_nodes(
+        self, count: int, nodes: Sequence[Node], first_zones: Collection[str | None] = ()
+    ) -> list[Node]:
+        """Choose the node of each instance of one service.
+
+        Each goes to the node that holds the fewest of its own service; among those, to the zone that holds the fewest
+        of its service; then to one of `first_zones`; then to the node with the fewest instances of any service; then to
+        the first in order.
+        """
+        zones: dict[str, list[tuple[int, int, int]]] = {}
+        nodes = [node for node in nodes if node.name not in self.start_slots.later]
+        for order, node in enumerate(nodes):
+            zones.setdefault(node.zone, []).append((0, self.load[node.name], order))
+        for queue in zones.values():
+            heapq.heapify(queue)
+        own: Counter[str] = Counter()
+        chosen = []
+        for _ in range(count):
+            zone = min(zones, key=lambda z: (zones[z][0][0], own[z], z not in first_zones, *zones[z][0][1:]))
+            held, load, order = zones[zone][0]
+            heapq.heapreplace(zones[zone], (held + 1, load + 1, order))
+            own[zone] += 1
+            self.load[nodes[order].name] += 1
+            chosen.append(nodes[order])
+        return chosen
+
+    def _choose_hosts(self, name: str, form: ServiceForm, count: int) -> list[Node]:
+        try:
+            return self._create_dedicated_hosts(name, [form.zone or DEFAULT_ZONE] * count, _host_cores(form))
+        except MistakeError as error:
+            self.findings.add(form, (), error.text, ("nodes",))
+            return [NOWHERE] * count
+
+    def _create_dedicated_hosts(self, name: str, zones: Sequence[str], cores: float) -> list[Node]:
+        """Create one host per instance: name-host-1, name-host-2 … Raises: MistakeError if a node has such a name."""
+        positions = [self.sites.host_position(zone) for zone in zones]
+        hosts = [
+            Node(
+                f"{name}-host-{i}", position.zone, cores, site=position.site, rack=position.rack, region=position.region
+            )
+            for i, position in enumerate(positions, 1)
+        ]
+        taken = next((host.name for host in hosts if host.name in self.nodes), None)
+        if taken:
+            raise MistakeError(
+                f"needs a host called {taken}, but a node has that name; rename the nodes or the service"
+            )
+        self.nodes |= {host.name: host for host in hosts}
+        return hosts
+
+    def _eligible_nodes(self, form: ServiceForm) -> list[Node]:
+        found: list[Node] = []
+        for position, pool in enumerate(form.nodes or ()):
+            if pool in self.pools:
+                found += self.pools[pool]
+            else:
+                self.findings.add(form, ("nodes", position), self._unknown_pool_message(pool), ("nodes", pool))
+        return found or [NOWHERE]
+
+    def _unknown_pool_message(self, pool: str) -> str:
+        if not self.pools:
+            return f"got {pool}, but the scenario has no nodes; remove it, or add nodes: {{{pool}: {{count: 3}}}}"
+        if pool in self.nodes:
+            return f"got {pool}, which is a single node; must be a whole group: {listed(self.pools, 'or')}"
+        return unknown("nodes", pool, {*self.pools, *self.findings.unreadable_entries("nodes")})
+
+    def _build_instance(self, name: str, form: ServiceForm, host: Node) -> Instance:
+        most, cgroup, is_loop = (
+            core_limit(form.cores),
+            cgroup_for_cores(form.cores),
+            isinstance(form.concurrency, EventLoop),
+        )
+        cores = min(1.0, host.cores) if is_loop else host.cores
+        if most is not None:
+            place = ("cores", "limit") if isinstance(form.cores, Cgroup) else ("cores",)
+            text = f"{host.name} has only {host.cores:g}; remove it, or give the nodes more cores"
+            self.findings.record_setting_effect(form, place, most <= host.cores, text)
+            cores = min(most, host.cores)
+        at_once = cores if cgroup is None else host.cores
+        scheduler = None if form.scheduler is None or is_loop else form.scheduler.scheduler_for_cores(at_once, most)
+        return Instance(name, host.name, cores, cgroup, scheduler)
+
+
+def pool_nodes(name: str, pool: PoolForm, sites: Sites) -> tuple[Node, ...]:
+    """Return the nodes of a group, named name-1, name-2 …"""
+    own = pool.disk, pool.memory, pool.clock
+    return tuple(
+        Node(
+            f"{name}-{i}",
+            position.zone,
+            pool.cores,
+            pool.speed,
+            position.site,
+            position.rack,
+            position.region,
+            *own,
+            pool.reserve,
+        )
+        for i, position in enumerate(sites.pool_positions(name, pool), 1)
+    )
+
+
+def _host_cores(form: ServiceForm) -> float:
+    """Return the cores of a dedicated host: by default one per worker, so that workers never wait for each other."""
+    if (most := core_limit(form.cores)) is not None:
+        return float(math.ceil(most))
+    usual = form.concurrency.workers if isinstance(form.concurrency, Threads) else 1
+    return float(max(usual, math.ceil(form.cores.requested_cores) if isinstance(form.cores, Cgroup) else 1))

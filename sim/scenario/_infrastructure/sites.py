@@ -1,0 +1,72 @@
+"""The locations of nodes and clients, and the network between them: zones and racks, or the vertices of a graph."""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from collections.abc import Iterable
+from typing import NamedTuple
+
+from sim.model import Network, Node, Service, Source
+from sim.model.forms.base import MistakeError, inside, unknown
+from sim.scenario._sections.document import ScenarioForm
+from sim.scenario._sections.machines import PoolForm
+from sim.scenario._sections.traffic import FromForm
+from sim.scenario.findings import Findings
+
+
+class NodePosition(NamedTuple):
+    """The position of a node in the network. The fields are as in `sim.model.Node`."""
+
+    zone: str
+    site: str
+    rack: str | None = None
+    region: str | None = None
+
+
+class Sites(ABC):
+    """The network locations (zones, racks or graph vertices) of one variant. Position all nodes first, in the order of
+    the file, before calling other methods."""
+
+    def __init__(self, form: ScenarioForm, findings: Findings) -> None:
+        self.form = form
+        self.findings = findings
+        self.region_of = form.network.region_by_zone
+        """The region of each zone."""
+        self.clients_in_regions = {
+            region for source in form.traffic.values() if source.from_ for region in source.from_.region or ()
+        }
+
+    @abstractmethod
+    def pool_positions(self, name: str, pool: PoolForm) -> list[NodePosition]:
+        """Return the position of each node of a group."""
+
+    @abstractmethod
+    def host_position(self, zone: str) -> NodePosition:
+        """Return the position of a dedicated host."""
+
+    @abstractmethod
+    def client_site(self, where: FromForm) -> str:
+        """Return the site of clients in a single location. Raises: MistakeError or MistakesError."""
+
+    def regions_of_clients(self, where: FromForm) -> tuple[tuple[str, float], ...]:
+        """Return the regions of clients with their shares. Raises: MistakeError or MistakesError."""
+        regions = self.form.network.regions
+        with inside("region"):
+            for region in where.region or ():
+                if region not in regions:
+                    advice = "write regions: {eu: [a, b], us: [c]} in network"
+                    raise MistakeError(unknown("region", region, regions, advice if not regions else ""))
+        return tuple((where.region or {}).items())
+
+    @abstractmethod
+    def network(self) -> Network:
+        """Return the links between the sites, and add any errors to the findings."""
+
+    @abstractmethod
+    def check(self, nodes: Iterable[Node], services: Iterable[Service], sources: Iterable[Source]) -> None:
+        """Validate the declared network against the placement of instances and their calls."""
+
+
+def node_zones(pool: PoolForm) -> list[str]:
+    """Return the zone of each node of a group, assigned round robin."""
+    return [pool.zones[i % len(pool.zones)] for i in range(pool.max_nodes)]

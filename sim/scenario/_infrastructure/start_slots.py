@@ -1,0 +1,139 @@
+"""Pre-allocate switched-off instances ("slots") to which pods can move, for services on nodes that are drained or added
+(`sim.engine._lifecycle.pods`)."""
+
+from __future__ import annotations
+
+import math
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+
+from sim.model import Node
+from sim.model.machines import SLACK
+from sim.scenario._sections.document import ScenarioForm
+from sim.scenario._sections.processors import requested_cores
+from sim.scenario._sections.services import ServiceForm
+from sim.scenario.findings import Findings
+from sim.systems.failures.drain import DrainForm
+from sim.systems.scaling.nodes import NodeScaling, ScalableNodeGroup
+
+MAX_SLOTS = 20_000
+"""Maximum number of instances of one service, including those that are off."""
+
+
+class StandbySlotPlanner:
+    """Plans the switched-off instances ("slots") that services need so that pods can move during node drains and node
+    autoscaling."""
+
+    def __init__(self, form: ScenarioForm, pools: Mapping[str, Sequence[Node]]) -> None:
+        self._form, self._pools = form, pools
+        self._drains = [
+            (failure, set(failure.hosts(pools))) for failure in form.failures.values() if isinstance(failure, DrainForm)
+        ]
+        self.later = {node.name for name, pool in form.nodes.items() for node in pools[name][pool.count :]}
+        """The nodes that an autoscaler may add later."""
+
+    def nodes_of(self, service: ServiceForm) -> list[Node]:
+        return [node for pool in service.nodes or () for node in self._pools.get(pool, ())]
+
+    def is_drained(self, service: ServiceForm) -> bool:
+        return any(node.name in hosts for node in self.nodes_of(service) for _, hosts in self._drains)
+
+    def may_grow(self, service: ServiceForm) -> bool:
+        return any(node.name in self.later for node in self.nodes_of(service))
+
+    def is_scheduled(self, service: ServiceForm) -> bool:
+        """Return whether the placement of a service's instances is decided during the run."""
+        return self.is_drained(service) or self.may_grow(service)
+
+    def additional_slots(self, service: ServiceForm, taken: Sequence[str]) -> list[Node]:
+        """Return the node of each additional switched-off instance that a service needs, beyond the instances on the
+        nodes `taken`, spread as evenly as possible."""
+        nodes, held = self.nodes_of(service), Counter(taken)
+        turns = [(turn, node) for node in nodes for turn in range(held[node.name], self._slots_on_node(service, node))]
+        more = [node for _, node in sorted(turns, key=lambda slot: slot[0])][:MAX_SLOTS]
+        return more + [nodes[n % len(nodes)] for n in range(service.instance_bounds[1] - len(taken) - len(more))]
+
+    def _slots_on_node(self, service: ServiceForm, node: Node) -> int:
+        """Return how many instances of a service to pre-allocate on a node: as many as fit, but with node drains at
+        most twice an even share across the open nodes."""
+        most, request = service.instance_bounds[1], requested_cores(service.cores)
+        fit = min(most, math.floor(node.cores / request + SLACK)) if request else most
+        if request and self.may_grow(service):
+            return fit
+        names = {node.name for node in self.nodes_of(service)} - self.later
+        closed = sum(
+            min(len(hosts & names), drain.at_once if drain.for_ else len(names)) for drain, hosts in self._drains
+        )
+        return min(fit, 2 * math.ceil(most / max(len(names) - closed, 1)))
+
+    def node_autoscalers(self) -> Iterator[NodeScaling]:
+        """Yield the node autoscaler, if any group has one."""
+        services = self._form.services
+        groups = [
+            ScalableNodeGroup(
+                name,
+                later,
+                tuple(s for s, service in services.items() if name in (service.nodes or ())),
+                pool.autoscale,
+            )
+            for name, pool in self._form.nodes.items()
+            if pool.autoscale is not None and (later := tuple(self._pools[name][pool.count :]))
+        ]
+        if groups:
+            yield NodeScaling("autoscaler of nodes", tuple(groups))
+
+    def check(self, standby: Mapping[str, int], findings: Findings) -> None:
+        form = self._form
+        for name, service in form.services.items():
+            if service.disruption_budget is not None:
+                text = (
+                    f"no node of {name} is drained, and a disruption budget only limits node drains; "
+                    f"write e.g. drain: app in failures"
+                )
+                findings.record_setting_effect(
+                    form, ("services", name, "disruption_budget"), self.is_drained(service), text
+                )
+            if standby.get(name, 0) + service.instance_bounds[1] >= MAX_SLOTS and name in standby:
+                text = f"its instances could start in {MAX_SLOTS:,} slots or more; use fewer nodes or instances"
+                findings.add(form, ("services", name, "nodes"), text)
+        for drain, hosts in self._drains:
+            self._check_drain(drain, hosts, findings)
+        for name, rollout in form.rollouts.items():
+            if rollout.service in standby:
+                text = f"got {rollout.service}, whose nodes are drained or added; a roll-out there is not supported yet"
+                findings.add(form, ("rollouts", name, "service"), f"{text}; give each its own variant")
+        for name, pool in form.nodes.items():
+            if pool.autoscale is not None:
+                self._check_growth(name, findings)
+
+    def _check_drain(self, drain: DrainForm, hosts: set[str], findings: Findings) -> None:
+        if drain.force_after is not None:
+            there = [
+                service
+                for service in self._form.services.values()
+                if any(n.name in hosts for n in self.nodes_of(service))
+            ]
+            text = "no service on these nodes has a disruption_budget; remove force_after"
+            findings.record_setting_effect(
+                drain, ("force_after",), any(service.disruption_budget for service in there), text
+            )
+        if drain.at_once > 1:
+            findings.record_setting_effect(drain, ("at_once",), len(hosts) != 1, "there is only one node; remove it")
+
+    def _check_growth(self, name: str, findings: Findings) -> None:
+        """Check that the initial instances fit on the initial nodes, and that a pod can ever wait for a node."""
+        form, pool = self._form, self._form.nodes[name]
+        there = [service for service in form.services.values() if name in (service.nodes or ())]
+        asked = sum(
+            service.initial_instances * requested_cores(service.cores)
+            for service in there
+            if set(service.nodes or ()) == {name}
+        )
+        if asked > pool.count * pool.cores + SLACK:
+            text = f"has {pool.count * pool.cores:g} cores at first, but the first instances there request {asked:g}"
+            findings.add(form, ("nodes", name), f"{text}; raise count, or start fewer instances", ("services",))
+        waits = any(
+            self.is_drained(service) or (service.is_elastic and requested_cores(service.cores)) for service in there
+        )
+        text = "no instance ever waits for a node; give a service there autoscale and cores: {request: 1}, or remove it"
+        findings.record_setting_effect(form, ("nodes", name, "autoscale"), waits, text)

@@ -1,0 +1,156 @@
+"""Resolve `failures` and `chaos` into injected faults with their times and targets."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from sim.core.units import format_duration
+from sim.model import ChaosDraw, Fault, Network, Once, Renewal, RunPlan, Service, Source, Tcp
+from sim.model.forms import MistakeError, MistakesError
+from sim.model.forms.scalar import to_inline_yaml
+from sim.model.steps.step import calls_in
+from sim.scenario._infrastructure.placement import Placement
+from sim.scenario._infrastructure.sites import Sites
+from sim.scenario._infrastructure.vertices import GraphSites
+from sim.scenario._resolution.registries import RegistryAdditions
+from sim.scenario._sections.document import ScenarioForm
+from sim.scenario._sections.topologies import VertexLocation
+from sim.scenario.findings import Findings
+from sim.systems.failures import FaultForm
+from sim.systems.failures.chaos import NO_TARGET, ChaosForm, GeneratedFault
+from sim.systems.failures.form import ResolvedFault
+from sim.systems.failures.overlaps import DowntimeSchedule, faults_hidden_by_overlap
+from sim.systems.failures.system import FaultTargetIndex
+from sim.systems.registries import REGISTRIES, STORES
+
+MAX_EPISODES = 100_000
+"""Maximum number of times that one random fault may occur in a run."""
+CHAOS_INPUT_SECTIONS = (("nodes",), ("services",), ("traffic",), ("network",), ("failures",))
+"""The sections that determine which faults `chaos` draws."""
+
+
+def fault_targets(
+    form: ScenarioForm,
+    placement: Placement,
+    services: Sequence[Service],
+    sources: Sequence[Source],
+    network: Network,
+    added: RegistryAdditions,
+) -> FaultTargetIndex:
+    """Return the description of the system from which faults select their targets."""
+    made = [(service.name, call) for service in services for call in calls_in(service.steps)]
+    calls = dict.fromkeys([*((caller, call.service) for caller, call in made), *added.talks])
+    dialled = {call.service for _, call in made if isinstance(call.policy.transport, Tcp)}
+    dialled |= {t.service for source in sources for t in source.targets if isinstance(source.policy.transport, Tcp)}
+    client_groups = [group for source in sources for group in source.client_groups]
+    clients_in = {
+        group.name: _client_location(group.site, group.region, placement.sites) for group in client_groups if group.site
+    }
+    world = placement.nodes, placement.pools, placement.instances
+    dialled |= added.looked_up
+    return FaultTargetIndex(
+        *(*world, services, sources, network, calls, clients_in, dialled, added.clusters),
+        registry_kinds=frozenset(REGISTRIES),
+        wall_clocks=added.wall_clocks,
+        clock_readers=[kind.kind for kind in (*REGISTRIES.values(), *STORES.values()) if kind.reads_wall_clocks],
+    )
+
+
+def _client_location(site: str, region_of_clients: str, sites: Sites) -> dict[str, str | None]:
+    """Return the zone, rack, region and vertex of a client group."""
+    if region_of_clients:
+        return {"region": region_of_clients}
+    if not isinstance(sites, GraphSites):
+        return {"zone": site, "region": sites.region_of.get(site)}
+    spot = sites.topology.vertices.get(site, VertexLocation())
+    region = None if spot.zone is None else sites.region_of.get(spot.zone)
+    return {"zone": spot.zone, "rack": spot.rack, "region": region, "vertex": site}
+
+
+def resolve_faults(
+    form: ScenarioForm, run: RunPlan, system: FaultTargetIndex, findings: Findings
+) -> tuple[tuple[Fault, ...], ChaosDraw | None]:
+    """Return one fault per target, followed by those that `chaos` drew, and the record of that draw.
+
+    If an entry has several targets, each fault has its target in its name.
+    """
+    found = {name: _resolve_failure(failure, name, run, system, findings) for name, failure in form.failures.items()}
+    idle = faults_hidden_by_overlap([strike.fault for strikes in found.values() for strike in strikes], system.node_of)
+    at = f"the run ends at {format_duration(run.duration_s)}; write an earlier time, or a longer run"
+    effective: list[Fault] = []
+    for name, strikes in found.items():
+        reasons = {
+            s.fault.name: at if _starts_after_run_ends(s.fault, run) else idle.get(s.fault.name, "") for s in strikes
+        }
+        for strike in strikes:
+            if reason := reasons[strike.fault.name]:
+                part = "" if all(reasons.values()) else strike.fault.target
+                findings.record_setting_effect(form, ("failures", name), False, reason, part=part)
+            elif strike.is_felt:
+                effective.append(strike.fault)
+    declared = tuple(effective)
+    if form.chaos is None:
+        return declared, None
+    seed = run.seed if form.chaos.seed is None else form.chaos.seed
+    drawn = _draw_chaos(form, form.chaos, seed, run, system, declared, findings)
+    more = tuple(strike.fault for one in drawn for strike in one.strikes)
+    return (*declared, *more), ChaosDraw(seed, tuple((one.name, to_inline_yaml(one.entry)) for one in drawn))
+
+
+def _draw_chaos(
+    form: ScenarioForm,
+    chaos: ChaosForm,
+    seed: int,
+    run: RunPlan,
+    system: FaultTargetIndex,
+    declared: Sequence[Fault],
+    findings: Findings,
+) -> list[GeneratedFault]:
+    dead = DowntimeSchedule(system.node_of)
+    for fault in declared:
+        dead.add(fault)
+    if not findings.can_judge(*CHAOS_INPUT_SECTIONS):
+        return []
+    try:
+        drawn = chaos.draw(seed, run.duration_s, system, dead)
+    except (MistakeError, MistakesError) as error:
+        findings.add_error(chaos, error)
+        return []
+    for kind in () if chaos.mix.name else chaos.kinds_without_targets(seed, system):
+        findings.record_setting_effect(chaos, ("mix", kind), False, NO_TARGET.format(kind))
+    twice = next((one.name for one in drawn if one.name in form.failures), None)
+    if twice is not None:
+        text = f"generates a fault called {twice}, but failures already uses that name; remove chaos, or rename it"
+        findings.add(form, ("chaos",), text)
+    text = f"no fault is generated in {format_duration(run.duration_s)}; shorten every:, or remove it"
+    findings.record_setting_effect(form, ("chaos",), bool(drawn), text)
+    return drawn
+
+
+def _resolve_failure(
+    failure: FaultForm, name: str, run: RunPlan, system: FaultTargetIndex, findings: Findings
+) -> list[ResolvedFault]:
+    """Resolve one entry of `failures` to its targets, and validate it against the run."""
+    _check_episodes(failure, run, findings)
+    try:
+        strikes = failure.strikes(name, system)
+    except (MistakeError, MistakesError) as error:
+        if findings.can_judge(*failure.needs):
+            findings.add_error(failure, error)
+        return []
+    for strike in strikes:
+        findings.record_setting_effect(failure, strike.where, not strike.idle, strike.idle)
+    return strikes
+
+
+def _starts_after_run_ends(fault: Fault, run: RunPlan) -> bool:
+    return isinstance(fault.when, Once) and fault.when.at_s >= run.duration_s
+
+
+def _check_episodes(failure: FaultForm, run: RunPlan, findings: Findings) -> None:
+    when = failure.when
+    if isinstance(when, Renewal):
+        episodes = run.duration_s / (when.mtbf.mean() + when.mttr.mean())
+        if episodes > MAX_EPISODES:
+            text = f"makes about {episodes:,.0f} episodes in a run of {format_duration(run.duration_s)}"
+            findings.add(failure, ("mtbf",), f"{text}; must make at most {MAX_EPISODES:,}", ("run", "duration"))

@@ -1,0 +1,363 @@
+"""Resolve service discovery and built-in stores: `registry`, `stores`, `invariants` and `health`."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+
+from sim.core.words import listed
+from sim.model import Component, Directory, Endpoint, Goroutines, HealthCheck, Instance, Probe, Service, Source
+from sim.model.forms import MistakeError, MistakesError
+from sim.model.forms.base import Location
+from sim.model.machines import ReadinessProbe
+from sim.model.steps.cached import Cached
+from sim.model.steps.guard import Guard
+from sim.model.steps.leads import Leads
+from sim.model.steps.lock import Lock, lock_steps_in
+from sim.model.steps.step import EndpointName, calls_in, walk_steps
+from sim.model.steps.transaction import TRANSACTION_ENDPOINT, TransactionSession
+from sim.scenario._calls.calls import CallPolicyResolver, iter_calls_with_policies
+from sim.scenario._infrastructure.billing import provider_names
+from sim.scenario._infrastructure.placement import Placement
+from sim.scenario._sections.document import ScenarioForm
+from sim.scenario.findings import Findings
+from sim.systems.base import System
+from sim.systems.registries import REGISTRIES
+from sim.systems.registries.dns import Dns
+from sim.systems.registries.health import HealthChecks
+from sim.systems.registries.health_watch import HealthCheckTarget
+from sim.systems.registries.kubernetes.kubelets import Kubelets, probe_requests
+from sim.systems.registries.kubernetes.names import KUBELETS
+from sim.systems.roles import Broker, Cache, Discovery, Locks, ReplicatedLog
+
+STATIC = "static"
+POD_KEYS = ("nodes", "autoscale", "readiness_probe", "liveness_probe", "startup_probe", "start", "stop", "drain")
+"""A service that sets one of these keys runs in the cluster, even if it otherwise looks like a provider."""
+CHECKED = HealthCheck.made("route53@2024", {}, system="route53@2024")
+DEFAULT_ENTRY_DNS = Dns.made("go-1.22", {"health": CHECKED}, version="go-1.22")
+"""The DNS through which clients in regions find their service if no registry is declared."""
+
+
+@dataclass(frozen=True, slots=True)
+class RegistryContext:
+    """The context in which one registry or store creates its services (`sim.systems.registries.RegistryScope`)."""
+
+    name: str
+    placement: Placement
+    occupied: tuple[str, ...]
+    uses_disk: bool
+    described: Mapping[str, Service]
+    """The services that the file declares."""
+
+    def health_endpoint(self, service: str) -> str:
+        names = [endpoint.name for endpoint in self.described[service].endpoints]
+        return next((name for name in ("health", "main") if name in names), names[0])
+
+    def readiness(self, service: str) -> ReadinessProbe | None:
+        return self.described[service].readiness
+
+    def has_spare(self, service: str) -> bool:
+        return bool(self.described[service].elastic)
+
+    def region_of(self, node: str) -> str:
+        found = self.placement.nodes.get(node)
+        return (found and found.region) or ""
+
+    def servers(self, count: int, nodes: Sequence[str] | None, *, role: str = "", key: str = "nodes") -> Service:
+        name = self._check_unused(f"{self.name}-{role}" if role else self.name)
+        return self._new_service(name, self.placement.add_servers(name, count, nodes, key, flushing=self.uses_disk))
+
+    def agents(self, role: str) -> Service:
+        name = self._check_unused(f"{self.name}-{role}")
+        return self._new_service(name, self.placement.add_agents(name, list(self.occupied), flushing=self.uses_disk))
+
+    def _check_unused(self, name: str) -> str:
+        """Return the name if no service of the file has it. Raises: MistakeError otherwise."""
+        if name in self.described:
+            raise MistakeError(f"adds a service called {name}, but that name is taken; rename the existing service")
+        return name
+
+    def _new_service(self, name: str, instances: tuple[Instance, ...]) -> Service:
+        others = {i.name for other, group in self.placement.instances.items() if other != name for i in group}
+        if twice := next((i.name for i in instances if i.name in others), None):
+            raise MistakeError(f"adds an instance called {twice}, but that name is taken; rename the other service")
+        return Service(name, Goroutines(), instances, ())
+
+
+@dataclass(slots=True)
+class RegistryAdditions:
+    """The services, components and probes that registries and stores add to a model."""
+
+    clusters: dict[str, tuple[str, ...]]
+    """The instances that may be leader, by store name. The first entry is the registry's, or `static` without one."""
+    components: list[Component] = field(default_factory=list)
+    probes: list[Probe] = field(default_factory=list)
+    services: list[Service] = field(default_factory=list)
+    talks: list[tuple[str, str]] = field(default_factory=list)
+    """The pairs of services that exchange messages because of registries and stores."""
+    directories: list[Directory] = field(default_factory=list)
+    looked_up: set[str] = field(default_factory=set)
+    """The services whose addresses are resolved by name."""
+    wall_clocks: set[str] = field(default_factory=set)
+    """The added services that depend on the wall clocks of their nodes."""
+
+    def add(self, registry: System, own: Sequence[Service], called: set[str]) -> None:
+        """Add a registry or store with its own services. `called` names the services that have callers."""
+        self.services += own
+        hosts, agents, *_ = *(tuple(i.name for i in service.instances) for service in own), (), ()
+        if type(registry).start is not System.start:
+            self.components.append(replace(registry, hosts=hosts, agents=agents))
+        self.clusters[registry.name] = hosts if registry.has_role(ReplicatedLog) else ()
+        if own:
+            details = registry.kind, registry.version, registry.registered, hosts, registry.keeps, registry
+            self.directories.append(Directory(registry.name, *details))
+        if registry.looks_up_names:
+            self.looked_up |= called & set(registry.registered)
+        if registry.reads_wall_clocks:
+            self.wall_clocks |= {service.name for service in own}
+
+
+def resolve_registries(
+    form: ScenarioForm, placement: Placement, services: Sequence[Service], sources: Sequence[Source], findings: Findings
+) -> RegistryAdditions:
+    """Resolve the registry, if there is one, and all stores."""
+    called = {callee for _, (callee, _), _ in iter_calls_with_policies(services, sources)}
+    by_name = regional_entry_services(form) if form.registry is None else set()
+    unlisted = _unlisted_services(form, services, sources)
+    registered = tuple(s.name for s in services if s.name not in unlisted and (not by_name or s.name in by_name))
+    callers = [s.name for s in services if any(call.service in registered for call in calls_in(s.steps))]
+    concerned = dict.fromkeys([*registered, *callers])
+    occupied = tuple(dict.fromkeys(i.node for s in services if s.name in concerned for i in s.all_instances))
+    described = {service.name: service for service in services}
+    added = RegistryAdditions({_registry_kind(form): ()})
+    for at, name, registry in _declared_registries(form):
+        is_registry = at == ("registry",)
+        if not is_registry and name in added.clusters:
+            text = f"got {name}, but the registry already provides a store of that name; remove it, or rename it"
+            findings.add(form, at, text, ("registry",))
+            continue
+        registry = replace(registry, name=name, registered=registered if is_registry else ())
+        scope = RegistryContext(name, placement, occupied, registry.uses_disk, described)
+        try:
+            own = registry.services(scope)
+            if own and own[0].name in called:
+                servers = _callable_servers(registry, own[0], services, sources)
+                own = (_with_transaction_endpoint(servers, services), *own[1:])
+            probed = registry.probes(scope, own)
+        except (MistakeError, MistakesError) as error:
+            given = form.given.get("registry") if is_registry else form.given["stores"][name]
+            findings.add_error(form, error, *at, *(given if isinstance(given, Mapping) else ()))
+            continue
+        added.probes += probed
+        added.add(registry, own, called)
+        for text in registry.objections(services):
+            findings.add(form, at, text, ("services",))
+        users = [s.name for s in services if any(lock.store == name for lock in lock_steps_in(s.steps))]
+        clients = [*(concerned if is_registry else ()), *users, *(service.name for service in own)]
+        added.talks += [(one, other.name) for one in clients for other in own]
+        if not is_registry:
+            text = f"no service uses it; remove it, or write e.g. {registry.use()}"
+            findings.record_setting_effect(form, at, bool(users) or name in called, text)
+    _check_registry_effects(form, called, registered, findings)
+    _check_invariants(form, services, findings)
+    return added
+
+
+def _unlisted_services(form: ScenarioForm, services: Sequence[Service], sources: Sequence[Source]) -> set[str]:
+    """Return the services with static addresses: those that say so, and providers outside a Kubernetes cluster."""
+    providers = provider_names(form, services, sources) if _registry_kind(form) == "kubernetes" else ()
+    outside = {name for name in providers if not form.services[name].model_fields_set.intersection(POD_KEYS)}
+    return outside | {name for name, service in form.services.items() if service.registry is not None}
+
+
+def _callable_servers(
+    store: System, servers: Service, services: Sequence[Service], sources: Sequence[Source]
+) -> Service:
+    """Return a store's servers with their endpoints, adapted to the calls that they get."""
+    called = _called_endpoints(store.name, services, sources)
+    cached = {endpoint for callee, endpoint in find_cached_endpoints(services, sources) if callee == store.name}
+    return store.adapt_to_caches(store.adapt_to_calls(store.serving(servers), called), called, cached)
+
+
+def _called_endpoints(store: str, services: Sequence[Service], sources: Sequence[Source]) -> set[str]:
+    """Return the endpoints of a store that any traffic, service or new version of a service calls."""
+    callers = [*services, *(service.version for service in services if service.version)]
+    return {endpoint for _, (callee, endpoint), _ in iter_calls_with_policies(callers, sources) if callee == store}
+
+
+def _with_transaction_endpoint(servers: Service, services: Sequence[Service]) -> Service:
+    """Return a store's servers with the endpoint that holds the connections of transactions, if any step needs it."""
+    callee = servers.name, TRANSACTION_ENDPOINT
+    versions = {id(runs): runs for service in services for runs, _ in service.versioned_instances}
+    if not any(
+        call.callee == callee for service in (*services, *versions.values()) for call in calls_in(service.steps)
+    ):
+        return servers
+    endpoint = Endpoint(TRANSACTION_ENDPOINT, (TransactionSession(servers.name),))
+    return replace(servers, endpoints=(*servers.endpoints, endpoint))
+
+
+def add_kubelets(
+    form: ScenarioForm, placement: Placement, services: Sequence[Service], added: RegistryAdditions, findings: Findings
+) -> None:
+    """Add a kubelet on each node that has instances with liveness or startup probes, whatever the registry."""
+    nodes = dict.fromkeys(i.node for service in services for runs, i in service.versioned_instances if runs.probes)
+    if not nodes:
+        return
+    scope = RegistryContext(KUBELETS, placement, tuple(nodes), False, {service.name: service for service in services})
+    probed = [service for service in services if any(runs.probes for runs, _ in service.versioned_instances)]
+    try:
+        agents = scope.agents("prober")
+    except MistakeError as error:
+        findings.add_error(form, error, "services", probed[0].name)
+        return
+    added.services.append(agents)
+    added.components.append(Kubelets(tuple(agent.name for agent in agents.instances)))
+    added.probes += [probe for service in probed for probe in probe_requests(service, agents.name, scope)]
+
+
+def store_endpoints(form: ScenarioForm) -> dict[str, tuple[tuple[str, ...], int]]:
+    """Return the endpoint names and the instance count of each registry or store that can be called."""
+    found = {name: (registry.endpoints(), registry.members) for _, name, registry in _declared_registries(form)}
+    return {name: (tuple(e.name for e in endpoints), count) for name, (endpoints, count) in found.items() if endpoints}
+
+
+def broker_stores(form: ScenarioForm) -> dict[str, System]:
+    """Return the stores whose endpoints are queues."""
+    return {name: store for _, name, store in _declared_registries(form) if store.has_role(Broker)}
+
+
+def lock_stores(form: ScenarioForm) -> list[str]:
+    """Return the names of the stores that support locks, including the registry if it does."""
+    return [name for _, name, registry in _declared_registries(form) if registry.has_role(Locks)]
+
+
+def database_stores(form: ScenarioForm) -> list[str]:
+    """Return the names of the stores whose locks belong to transactions."""
+    return [name for _, name, registry in _declared_registries(form) if registry.has_transactions]
+
+
+def cache_store_names(form: ScenarioForm) -> list[str]:
+    """Return the names of the cache stores."""
+    return [name for _, name, registry in _declared_registries(form) if registry.has_role(Cache)]
+
+
+def required_balancers_by_store(form: ScenarioForm) -> dict[str, str]:
+    """Return the balancing policy that each store requires of its clients."""
+    return {name: registry.balance for _, name, registry in _declared_registries(form) if registry.balance}
+
+
+def session_stores(form: ScenarioForm) -> list[str]:
+    """Return the names of the stores in which a live process keeps its locks."""
+    return [name for _, name, registry in _declared_registries(form) if registry.keeps_alive]
+
+
+def regional_entry_services(form: ScenarioForm) -> set[str]:
+    """Return the services that clients in regions call, except those with static addresses."""
+    sources = [source for source in form.traffic.values() if source.from_ is not None and source.from_.region]
+    called = {reference.partition(".")[0] for source in sources for reference in source.to}
+    return {name for name in called if name in form.services and form.services[name].registry is None}
+
+
+def _registry_kind(form: ScenarioForm) -> str:
+    """Return the kind of the registry, or `static`."""
+    return next((name for at, name, _ in _declared_registries(form) if at == ("registry",)), STATIC)
+
+
+def _declared_registries(form: ScenarioForm) -> Iterator[tuple[Location, str, System]]:
+    registry = form.registry or (DEFAULT_ENTRY_DNS if regional_entry_services(form) else None)
+    if registry is not None:
+        yield ("registry",), registry.kind, registry
+    for name, store in form.stores.items():
+        yield ("stores", name), name, store
+
+
+def health_checks(
+    form: ScenarioForm,
+    services: Sequence[Service],
+    sources: Sequence[Source],
+    policies: CallPolicyResolver,
+    findings: Findings,
+) -> tuple[HealthChecks, ...]:
+    """Return the single control-plane component that runs all client-side health checks, or nothing if the scenario has
+    no health checks."""
+    watches: dict[tuple[str, str], HealthCheck | None] = {}
+    for (section, caller), (service, _), policy in iter_calls_with_policies(services, sources):
+        client = caller if section == "services" else f"source:{caller}"
+        if (client, service) in watches:
+            continue
+        check, *others = policies.health_checks_for(client, service) or [policy.health]
+        watches[client, service] = check
+        if any(other != check for other in others):
+            text = f"calls {service} with different health checks, but has one list of its instances; use one check"
+            findings.add(form, (section, caller), text)
+    found = tuple(HealthCheckTarget(*pair, check) for pair, check in watches.items() if check is not None)
+    return (HealthChecks(found),) if found else ()
+
+
+def _check_registry_effects(
+    form: ScenarioForm, called: set[str], registered: Sequence[str], findings: Findings
+) -> None:
+    kind = _registry_kind(form)
+    if kind != STATIC:
+        text = "all called services have registry: static"
+        findings.record_setting_effect(form, ("registry",), bool(called & {*registered, kind}), text)
+    for name, service in form.services.items():
+        if service.readiness_probe is not None:
+            text = (
+                f"only Kubernetes runs this probe, and it does not list {name}; write registry: kubernetes at the top"
+            )
+            is_asked = kind == "kubernetes" and name in registered
+            findings.record_setting_effect(form, ("services", name, "readiness_probe"), is_asked, text)
+        if service.registry is not None:
+            text = "there is no registry; remove it, or write e.g. registry: etcd at the top"
+            useful = kind != STATIC and name in called
+            if kind != STATIC:
+                text = f"no service or traffic calls {name}"
+            findings.record_setting_effect(form, ("services", name, "registry"), useful, text)
+
+
+def applicable_invariants(form: ScenarioForm, services: Sequence[Service]) -> tuple[str, ...]:
+    """Return the declared invariants that can be checked in this variant. Variants with different registries or stores
+    may each support only some."""
+    return tuple(check for check in form.invariants if not _why_inapplicable(check, form, services))
+
+
+def _why_inapplicable(check: str, form: ScenarioForm, services: Sequence[Service]) -> str:
+    """Return why an invariant does not apply to this scenario and what to add, or "" if it applies."""
+    able = [name for _, name, registry in _declared_registries(form) if check in registry.checks]
+    if not able:
+        kinds = [kind for kind, other in REGISTRIES.items() if check in other.checks and other.has_role(Discovery)]
+        return f"nothing in this scenario can violate it; write e.g. registry: {listed(kinds, 'or')}"
+    steps = [step for service in services for step in walk_steps(service.steps)]
+    if check == "linearizable" and not any(isinstance(step, Lock | Leads) and step.store in able for step in steps):
+        example = f"lock: {{store: {able[0]}, key: orders, steps: [{{cpu: 5ms}}]}}"
+        return f"it checks locks, and no step takes a lock in {listed(able, 'or')}; write e.g. {example}"
+    if check == "fencing" and not any(isinstance(step, Guard) for step in steps):
+        example = "guard: {resource: ledger, fencing: true}"
+        return f"it checks writes under a lock, and no step has a guard; write e.g. {example}"
+    return ""
+
+
+def _check_invariants(form: ScenarioForm, services: Sequence[Service], findings: Findings) -> None:
+    """Report the declared invariants that nothing in the scenario could violate."""
+    for position, check in enumerate(form.invariants):
+        text = _why_inapplicable(check, form, services)
+        findings.record_setting_effect(form, ("invariants", position), not text, f"{text}, or remove it")
+
+
+def find_cached_endpoints(services: Sequence[Service], sources: Sequence[Source]) -> set[EndpointName]:
+    """Return the endpoints that are called through a cache, and all that they call, directly or not."""
+    versions = [*services, *(service.version for service in services if service.version)]
+    calls = iter_calls_with_policies(versions, sources)
+    pending = [callee for _, callee, policy in calls if "cache" in policy.filters]
+    pending += [step.call.callee for one in versions for step in walk_steps(one.steps) if isinstance(step, Cached)]
+    callees: dict[EndpointName, list[EndpointName]] = {}
+    for service in services if pending else ():
+        for endpoint in (*service.endpoints, *(service.version.endpoints if service.version else ())):
+            callees.setdefault((service.name, endpoint.name), []).extend(c.callee for c in calls_in(endpoint.steps))
+    found: set[EndpointName] = set()
+    while pending:
+        found.add(callee := pending.pop())
+        pending += callees.pop(callee, ())
+    return found

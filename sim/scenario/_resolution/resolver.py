@@ -1,0 +1,365 @@
+"""Resolve the validated form of one variant into a `Model`: check names, apply defaults and place instances."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
+
+from sim.core.traffic import Trace
+from sim.core.traffic.keys import MOST_LABELS
+from sim.core.words import listed
+from sim.kernel.state.codes import LOOP_DEPTH
+from sim.model import Component, Endpoint, Model, ServerConnectionLimits, Service, Source, Target
+from sim.model.forms import MistakeError, MistakesError, shares
+from sim.model.limits import bounded
+from sim.model.steps.step import max_loop_depth
+from sim.scenario._calls.caller_scope import CallerScope, contention_factor
+from sim.scenario._calls.calls import CallPolicyResolver, shared_caches
+from sim.scenario._calls.channels import channel_programs, report_deadlock
+from sim.scenario._calls.cycles import unconditional_call_cycles
+from sim.scenario._calls.elections import leadership_steps, resolve_elections
+from sim.scenario._calls.endpoints import EndpointDirectory
+from sim.scenario._calls.localities import check_localities
+from sim.scenario._calls.queues import connect_consumers, resolve_consumed_queues
+from sim.scenario._infrastructure.billing import check_prices, with_billing
+from sim.scenario._infrastructure.network import ZoneSites
+from sim.scenario._infrastructure.placement import Placement
+from sim.scenario._infrastructure.resources import check_clocks, check_disks, check_memory
+from sim.scenario._infrastructure.sites import Sites
+from sim.scenario._infrastructure.vertices import GraphSites
+from sim.scenario._resolution.default_drain import with_default_drain
+from sim.scenario._resolution.faults import fault_targets, resolve_faults
+from sim.scenario._resolution.plan import check_auto_warmup, check_closed_users, run_plan
+from sim.scenario._resolution.registries import (
+    add_kubelets,
+    applicable_invariants,
+    broker_stores,
+    cache_store_names,
+    database_stores,
+    health_checks,
+    lock_stores,
+    required_balancers_by_store,
+    resolve_registries,
+    session_stores,
+    store_endpoints,
+)
+from sim.scenario._resolution.unused import check_unused_settings
+from sim.scenario._resolution.versions import RolloutResolver
+from sim.scenario._sections.document import ScenarioForm
+from sim.scenario._sections.processors import has_synchronized_users, requested_cores, with_default_scheduler
+from sim.scenario._sections.service_parts import EndpointParts
+from sim.scenario._sections.services import EVERY_CALLEE, ServiceForm
+from sim.scenario._sections.traffic import TrafficForm
+from sim.scenario.findings import Findings
+from sim.systems._speed_variation import VaryingSpeed
+from sim.systems.scaling import SCALERS, Autoscaling
+
+DEFAULT_BYTES = 1000.0
+"""The size of a message if the scenario does not give one."""
+
+
+def resolve(form: ScenarioForm, variant: str, findings: Findings) -> Model | None:
+    """Return the model of a variant, or None after adding its errors to `findings`."""
+    run = run_plan(form.run, findings)
+    if form.judge_by:
+        run = replace(run, judged_by=form.judge_by[0], judged_as=form.judge_by[1])
+    sites = ZoneSites(form, findings) if form.network.topology is None else GraphSites(form, findings)
+    placement = Placement(form, sites, findings)
+    callees = EndpointDirectory(form.services, store_endpoints(form), findings, broker_stores(form))
+    for name, count in placement.standby.items():
+        callees.sets[name].append(count)
+    placement.start_slots.check(placement.standby, findings)
+    versions = RolloutResolver(form, run, callees, findings)
+    policies = CallPolicyResolver(
+        form.network.transport,
+        form.defaults.calls,
+        callees,
+        cache_store_names(form),
+        findings,
+        required_balancers_by_store(form),
+    )
+    stores, sessions = lock_stores(form), session_stores(form)
+
+    def scope_of(name: str, service: ServiceForm) -> CallerScope:
+        contention = contention_factor(service, placement.instances[name], placement.nodes)
+        return CallerScope(name, service, callees, policies, stores, findings, database_stores(form), contention)
+
+    services = [
+        _resolve_service(name, scope_of(name, service), placement, sessions) for name, service in form.services.items()
+    ]
+    lockstep = any(has_synchronized_users(source.arrivals) for source in form.traffic.values())
+    services = [
+        s if form.services[s.name].scheduler else with_default_scheduler(s, placement.nodes, has_lockstep=lockstep)
+        for s in services
+    ]
+    services = versions.with_new_versions(
+        services, placement, lambda name, new, parts: _resolve_endpoints(name, scope_of(name, new), parts, sessions)
+    )
+    _check_names(form, findings)
+    _check_labels(form, findings)
+    _check_scalers(form, services, findings)
+    _check_nesting(form, services, findings)
+    _check_cycles(form, services, findings)
+    load = form.run.load
+    sources = tuple(
+        _resolve_source(name, f, load, callees, policies, sites, findings) for name, f in form.traffic.items()
+    )
+    added = resolve_registries(form, placement, services, sources, findings)
+    add_kubelets(form, placement, services, added, findings)
+    everything = (*services, *connect_consumers(form, services, added.services, findings))
+    elected = resolve_elections(form, services, findings)
+    checks = health_checks(form, services, sources, policies, findings)
+    network = sites.network()
+    system = fault_targets(form, placement, everything, sources, network, added)
+    faults, chaos = resolve_faults(form, run, system, findings)
+    check_auto_warmup(form, findings)
+    check_closed_users(form, sources, findings)
+    sites.check(placement.nodes.values(), services, sources)
+    policies.report_unused_keys()
+    check_unused_settings(form, placement, services, faults, system, findings)
+    registered = {service for directory in added.directories for service in directory.services}
+    check_localities(form, placement, policies, everything, sources, registered, findings)
+    check_disks(form, services, placement, findings)
+    check_memory(form, services, placement.nodes, findings)
+    check_clocks(form, services, placement, findings)
+    check_prices(form, findings)
+    if len(findings):
+        return None
+    nodes = tuple(placement.nodes.values())
+    model = Model(
+        scenario=form.scenario,
+        variant=variant,
+        title=form.title,
+        run=run,
+        nodes=nodes,
+        network=network,
+        services=everything,
+        sources=sources,
+        faults=faults,
+        chaos=chaos,
+        components=(
+            *added.components,
+            *elected,
+            *checks,
+            *_resolve_autoscalers(form, placement),
+            *versions.rollouts,
+            *_varying_speeds(form, services),
+        ),
+        directories=tuple(added.directories),
+        probes=(*added.probes, *(probe for health in checks for probe in health.probes)),
+        checks=applicable_invariants(form, services),
+    )
+    if "drain" not in form.run.model_fields_set:
+        model = with_default_drain(model)
+    return with_billing(model, form, findings)
+
+
+def _resolve_service(name: str, scope: CallerScope, placement: Placement, sessions: Sequence[str]) -> Service:
+    instances, standby = placement.instances[name], placement.standby.get(name)
+    form, parts = scope.caller, scope.callees.endpoints(name)
+    return Service(
+        name,
+        bounded(form.concurrency, form.limit),
+        instances[: form.initial_instances],
+        _resolve_endpoints(name, scope, parts, sessions),
+        form.start,
+        form.memory,
+        form.drain or 0.0,
+        limits=form.limit,
+        spare=instances[form.initial_instances :],
+        consumes=resolve_consumed_queues(name, form, scope.callees, scope.findings),
+        stoppable=form.initial_instances - form.instance_bounds[0],
+        slowdown=form.slowdown_curve,
+        stop=form.stop,
+        probes=form.probes,
+        readiness=form.readiness,
+        buffers={
+            channel: channel_form.buffer
+            for channel, channel_form in form.channels.items()
+            if scope.channels.has_workers(channel)
+        },
+        workers=scope.channels.workers(parts),
+        accepting=ServerConnectionLimits(
+            form.max_connections,
+            form.keep_alive,
+            form.max_connection_age,
+            form.max_requests_per_connection,
+            accept_cpu_s=form.accept_cpu,
+            backlog=form.backlog,
+        ),
+        standby=standby,
+        request_cores=requested_cores(form.cores),
+        budget=form.disruption_budget,
+    )
+
+
+def _resolve_endpoints(
+    name: str, scope: CallerScope, parts: Mapping[str, EndpointParts], sessions: Sequence[str]
+) -> tuple[Endpoint, ...]:
+    """Resolve the endpoints of a service. Each checks leadership first if the service elects a leader.
+
+    Message sizes that an endpoint does not give are inherited from its service.
+    """
+    first, service = leadership_steps(name, scope, sessions), scope.caller
+    last = () if service.batch is None else (service.batch,)
+    return tuple(
+        Endpoint(
+            endpoint,
+            (*first, *scope.steps(definition.steps), *last),
+            definition.request or service.request or DEFAULT_BYTES,
+            definition.response or service.response or DEFAULT_BYTES,
+        )
+        for endpoint, definition in parts.items()
+    )
+
+
+def _resolve_autoscalers(form: ScenarioForm, placement: Placement) -> Iterator[Component]:
+    yield from placement.start_slots.node_autoscalers()
+    for name, service in form.services.items():
+        if service.autoscale is not None and service.is_elastic:
+            yield Autoscaling(f"autoscaler of {name}", name, service.autoscale)
+
+
+def _varying_speeds(form: ScenarioForm, services: Iterable[Service]) -> list[Component]:
+    """Return a component for each node whose speed varies. Where services share a node, the largest variation
+    applies."""
+    wanted = [
+        (instance.node, variation)
+        for service in services
+        if (variation := form.services[service.name].speed_variation)
+        for instance in service.all_instances
+    ]
+    by_node = dict(sorted(wanted, key=lambda pair: pair[1].cv))
+    return [VaryingSpeed(f"speed of {node}", node, variation) for node, variation in by_node.items()]
+
+
+def _check_scalers(form: ScenarioForm, services: Iterable[Service], findings: Findings) -> None:
+    for service in services:
+        use = form.services[service.name].autoscale
+        if use is not None and (text := SCALERS[use.name].objection(use.params, service)):
+            findings.add(form, ("services", service.name, "autoscale"), text)
+
+
+def _check_names(form: ScenarioForm, findings: Findings) -> None:
+    if EVERY_CALLEE in form.services:
+        text = f"got {EVERY_CALLEE}, which means every callee under `calls:`; rename the service"
+        findings.add(form, ("services", EVERY_CALLEE), text)
+
+
+def _check_labels(form: ScenarioForm, findings: Findings) -> None:
+    labels: set[str] = set()
+    for name, traffic in form.traffic.items():
+        labels.update(traffic.labels)
+        if len(labels) > MOST_LABELS:
+            text = f"got {len(labels)} different labels up to here; must be at most {MOST_LABELS} in a scenario"
+            findings.add(form, ("traffic", name, "labels"), f"{text}; use fewer")
+            return
+
+
+def _check_nesting(form: ScenarioForm, services: Iterable[Service], findings: Findings) -> None:
+    for service in services:
+        places = [("endpoints", endpoint.name, endpoint.steps) for endpoint in service.endpoints]
+        places += [("workers", workers.name, workers.steps) for workers in service.workers]
+        for section, name, steps in places:
+            depth = max_loop_depth(steps)
+            if depth > LOOP_DEPTH:
+                text = f"got {depth} repeats inside each other; must be at most {LOOP_DEPTH}; put the inner ones"
+                location = ("services", service.name, section, name)
+                findings.add(form, location, f"{text} into an endpoint of their own and call it")
+
+
+def _check_cycles(form: ScenarioForm, services: Iterable[Service], findings: Findings) -> None:
+    channels = channel_programs(services)
+    for cycle in unconditional_call_cycles(
+        {(s.name, e.name): e.steps for s in services for e in s.endpoints} | channels
+    ):
+        if all(name in channels for name in cycle):
+            report_deadlock(form, cycle, findings)
+            continue
+        chain = " → ".join(f"{service}.{endpoint}" for service, endpoint in (*cycle, cycle[0]))
+        text = (
+            f"a request here never ends: it always makes the calls {chain}; "
+            "remove one of them, or put it into a choose beside other branches"
+        )
+        service, endpoint = cycle[0]
+        findings.add(
+            form, ("services", service, "endpoints", endpoint), text, *(("services", name) for name, _ in cycle)
+        )
+
+
+def _resolve_source(
+    name: str,
+    form: TrafficForm,
+    load: float,
+    callees: EndpointDirectory,
+    policies: CallPolicyResolver,
+    sites: Sites,
+    findings: Findings,
+) -> Source:
+    targets = _resolve_targets(form, callees, findings)
+    _check_trace(form, targets, findings)
+    site: str | None = None
+    regions: tuple[tuple[str, float], ...] = ()
+    if form.from_:
+        try:
+            if form.from_.region is None:
+                site = sites.client_site(form.from_)
+            else:
+                regions = sites.regions_of_clients(form.from_)
+        except (MistakeError, MistakesError) as error:
+            findings.add_error(form, error, "from")
+    policy = policies.for_source(name, form, [(target.service, target.endpoint) for target in targets])
+    if policy.filters.get("locality") and form.from_ is None:
+        text = (
+            "these clients have no location, so no server is nearer than another; write from: {zone: a}, or remove it"
+        )
+        findings.record_setting_effect(form, ("locality",), False, text)
+        policy = replace(policy, filters={stage: uses for stage, uses in policy.filters.items() if stage != "locality"})
+    if shared_caches(policy):
+        text = "got shared, which only services can use; write it under calls: of a service"
+        findings.add(form, ("cache",), text)
+    return Source(
+        name=name,
+        arrivals=form.arrivals if load == 1.0 else form.arrivals.scaled(load),
+        keys=form.key,
+        priorities=form.priority,
+        labels=form.labels,
+        targets=targets,
+        zone=site,
+        regions=regions,
+        policy=policy,
+        slo_latency_s=form.slo.latency if form.slo else None,
+        slo_availability=form.slo.availability if form.slo else None,
+    )
+
+
+def _check_trace(form: TrafficForm, targets: Iterable[Target], findings: Findings) -> None:
+    """Check that a trace of arrivals names only endpoints that are targets of its source."""
+    if isinstance(form.arrivals, Trace) and form.arrivals.endpoints is not None:
+        known = {f"{target.service}.{target.endpoint}" for target in targets}
+        unlisted = [name for name in form.arrivals.endpoint_names if name not in known]
+        if unlisted:
+            text = (
+                f"{form.arrivals.origin} has requests to {unlisted[0]}; must be among {listed(sorted(known)) or 'to:'}"
+            )
+            findings.add(form, ("to",), f"{text}; add it to the mix", ("services",))
+
+
+def _resolve_targets(form: TrafficForm, callees: EndpointDirectory, findings: Findings) -> tuple[Target, ...]:
+    """Return the targets of a source, with shares that sum to 1."""
+    try:
+        share = dict(zip(form.to, shares(list(form.to.values())), strict=True))
+    except MistakeError as error:
+        findings.add(form, ("to",), error.text)
+        share = dict.fromkeys(form.to, 0.0)
+    targets: dict[tuple[str, str], Target] = {}
+    for reference in form.to:
+        try:
+            endpoint = callees.resolve_endpoint(reference)
+        except MistakesError as error:
+            findings.add_error(form, error, "to", reference)
+            continue
+        if endpoint in targets:
+            findings.add(form, ("to", reference), f"got {'.'.join(endpoint)} a second time; remove one of the two")
+        targets[endpoint] = Target(*endpoint, share[reference])
+    return tuple(targets.values())

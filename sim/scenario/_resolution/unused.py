@@ -1,0 +1,339 @@
+"""Find the settings that have no effect, such as a policy for a service that is never called, or unused nodes.
+
+Each message completes "No effect, since …"; what follows the semicolon is advice.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from typing import Any
+
+from sim.core.traffic import Cron, Every, Ramp, Spike, Steps, Trace
+from sim.core.traffic.varying import PiecewiseLinearRate
+from sim.core.units import format_duration
+from sim.core.words import listed
+from sim.model import CONNECT_TIMEOUT, CallPolicy, Fault, Ideal, Network, Service, Source, Tcp
+from sim.model.filters.clients import CLIENTS
+from sim.model.forms import CallPolicyForm
+from sim.model.limits import LIMITS
+from sim.model.steps.batch import Batching
+from sim.model.steps.cached import Cached
+from sim.model.steps.cpu import Cpu
+from sim.model.steps.io import Io
+from sim.model.steps.step import calls_in, walk_steps
+from sim.scenario._calls.calls import iter_calls_with_policies
+from sim.scenario._infrastructure.placement import Placement
+from sim.scenario._sections.document import ScenarioForm
+from sim.scenario._sections.services import CONNECTION_KEYS, EVERY_CALLEE
+from sim.scenario.findings import Findings
+from sim.systems.failures import Restart
+from sim.systems.failures.system import FaultTargetIndex
+
+AUTOSCALED = "autoscale: {kubernetes: {min: 2, max: 8, cpu: 60%}}"
+
+
+def check_unused_settings(
+    form: ScenarioForm,
+    placement: Placement,
+    services: Sequence[Service],
+    faults: Sequence[Fault],
+    system: FaultTargetIndex,
+    findings: Findings,
+) -> None:
+    """Record, for every setting that may be ineffective, whether it has an effect in this variant."""
+    sources = tuple(system.sources.values())
+    called = {service.name: frozenset(call.callee for call in calls_in(service.steps)) for service in services}
+    _check_calls(form, called, findings)
+    _check_defaults(form, called, findings)
+    _check_nodes(form, placement, findings)
+    _check_zones(form, findings)
+    _check_network(form, called, placement, findings)
+    _check_zone_links(form, placement, findings)
+    _check_arrivals(form, sources, findings)
+    _check_caches(form, services, sources, findings)
+    _check_slowdowns(form, services, findings)
+    _check_scales(form, services, findings)
+    _check_spares(form, findings)
+    _check_starts(form, faults, placement, findings)
+    _check_drains(form, faults, system, placement, findings)
+    _check_message_sizes(form, system.network, services, sources, findings)
+    _check_timeouts(form, services, sources, findings)
+    _check_connections(form, services, sources, findings)
+
+
+def _check_connections(
+    form: ScenarioForm, services: Sequence[Service], sources: Sequence[Source], findings: Findings
+) -> None:
+    """Warn about the connection settings of a service that no client reaches over TCP, since they have no effect."""
+    calls = [(call.service, call.policy) for service in services for call in calls_in(service.steps)]
+    calls += [(target.service, source.policy) for source in sources for target in source.targets]
+    calls += [(policy.mirror.service, policy) for _, policy in calls if policy.mirror is not None]
+    dialled = {service for service, policy in calls if isinstance(policy.transport, Tcp)}
+    for name, service in form.services.items():
+        for key in (*CONNECTION_KEYS, "accept_cpu", "backlog"):
+            if getattr(service, key) is not None:
+                text = f"no client opens connections to {name}; remove it, or write transport: tcp in its callers"
+                findings.record_setting_effect(form, ("services", name, key), name in dialled, text)
+
+
+def _check_scales(form: ScenarioForm, services: Sequence[Service], findings: Findings) -> None:
+    """Warn about `cpu_scale`, `io_scale` and similar keys in a service that has no step to apply them to."""
+    for service in services:
+        written = form.services[service.name]
+        for key, kind, kinds in (
+            ("cpu_scale", "cpu", Cpu),
+            ("io_scale", "io", Io),
+            ("cpu_share", "cpu or io", Cpu),
+            ("core_contention", "cpu", Cpu),
+            ("speed_variation", "cpu", Cpu),
+        ):
+            if key in written.given:
+                wanted = kinds if written.cpu_share is None else (Cpu, Io)
+                applies = any(isinstance(step, wanted) for step in walk_steps(service.steps))
+                text = f"{service.name} has no {kind} step; remove it"
+                findings.record_setting_effect(form, ("services", service.name, key), applies, text)
+
+
+def _check_slowdowns(form: ScenarioForm, services: Sequence[Service], findings: Findings) -> None:
+    """Warn about `slowdown` in a service without CPU work, since that setting slows only CPU work."""
+    for service in services:
+        if service.slowdown:
+            computes = any(isinstance(step, Cpu | Batching) for step in walk_steps(service.steps))
+            text = f"{service.name} does no CPU work; remove it, or write e.g. cpu: 5ms"
+            findings.record_setting_effect(form, ("services", service.name, "slowdown"), computes, text)
+
+
+def _check_spares(form: ScenarioForm, findings: Findings) -> None:
+    """Warn about `spare` (switched-off) instances that no autoscaler can start, and about an autoscaler that has no
+    instances to start."""
+    for name, service in form.services.items():
+        if service.spare:
+            text = f"nothing starts them; write e.g. {AUTOSCALED} instead"
+            findings.record_setting_effect(form, ("services", name, "spare"), service.autoscale is not None, text)
+        if service.autoscale is not None:
+            text = f"{name} has no spare instances that it could start; write e.g. spare: 4, or remove it"
+            findings.record_setting_effect(form, ("services", name, "autoscale"), service.is_elastic, text)
+
+
+def _check_starts(form: ScenarioForm, faults: Sequence[Fault], placement: Placement, findings: Findings) -> None:
+    """Warn about `start` and `startup_probe` in a service whose instances never start during the run."""
+    crashes = any(fault.kills for fault in faults)
+    for name, service in form.services.items():
+        begins = crashes or service.memory is not None or service.is_elastic or service.liveness_probe is not None
+        begins = begins or placement.start_slots.is_drained(service)
+        for key in ("start", "startup_probe"):
+            if getattr(service, key) is not None:
+                text = "nothing stops or crashes; remove it, or add failures"
+                findings.record_setting_effect(form, ("services", name, key), begins, text)
+
+
+def _check_drains(
+    form: ScenarioForm, faults: Sequence[Fault], system: FaultTargetIndex, placement: Placement, findings: Findings
+) -> None:
+    """Warn about `drain` and `stop` in a service whose instances are never shut down."""
+    stopped = {system.service_of[f.target] for f in faults if isinstance(f, Restart) and f.drain_s is not None}
+    for name, service in form.services.items():
+        stops = (
+            name in stopped or service.is_elastic or bool(service.probes) or placement.start_slots.is_drained(service)
+        )
+        for key in ("drain", "stop"):
+            if getattr(service, key) is not None:
+                text = f"nothing tells {name} to stop; remove it, or write e.g. restart: {name}-1 with graceful: true"
+                findings.record_setting_effect(form, ("services", name, key), stops, text)
+
+
+def _check_message_sizes(
+    form: ScenarioForm, network: Network, services: Sequence[Service], sources: Sequence[Source], findings: Findings
+) -> None:
+    """Warn about message sizes that have no effect. Sizes matter only for bandwidth-limited or lossy links, real
+    transports, and caches sized in bytes."""
+    policies = [policy for _, _, policy in iter_calls_with_policies(services, sources)]
+    sizes_matter = any(link.bandwidth_bps is not None or link.loss > 0.0 for link in network.links.values())
+    sizes_matter = (
+        sizes_matter or bool(form.failures or form.chaos) or not all(isinstance(p.transport, Ideal) for p in policies)
+    )
+    text = "no link has a bandwidth or loses packets, and no transport is tcp or udp; give a link a bandwidth"
+    external_only = "only traffic without from: calls it, and that uses no network; write from: {zone: …} in traffic"
+    reached = {call.service for service in services for call in calls_in(service.steps)}
+    reached |= {target.service for source in sources if source.sites for target in source.targets}
+    kept = {step.call.service for service in services for step in walk_steps(service.steps) if isinstance(step, Cached)}
+    kept |= {
+        callee for _, (callee, _), policy in iter_calls_with_policies(services, sources) if _has_sized_cache(policy)
+    }
+    for name, service in form.services.items():
+        paths: list[tuple[str, ...]] = [(key,) for key in ("request", "response") if key in service.given]
+        for endpoint, given in service.given.get("endpoints", {}).items():
+            keys = [key for key in ("request", "response") if isinstance(given, Mapping) and key in given]
+            paths += [("endpoints", endpoint, key) for key in keys]
+        for path in paths:
+            why = text if not sizes_matter else external_only
+            useful = (sizes_matter and name in reached) or (path[-1] == "response" and name in kept)
+            findings.record_setting_effect(form, ("services", name, *path), useful, f"{why}, or remove it")
+
+
+def _has_sized_cache(policy: CallPolicy) -> bool:
+    return any(use.name == "local" and use.params["memory"] for use in policy.filters.get("cache", ()))
+
+
+def _check_caches(
+    form: ScenarioForm, services: Sequence[Service], sources: Sequence[Source], findings: Findings
+) -> None:
+    """Warn about caches that can never hit, because no traffic with request keys reaches them."""
+    work = {service.name: tuple(step for workers in service.workers for step in workers.steps) for service in services}
+    handlers = {(s.name, endpoint.name): (*endpoint.steps, *work[s.name]) for s in services for endpoint in s.endpoints}
+    keyed = {
+        source.name
+        for source in sources
+        if source.keys or (isinstance(source.arrivals, Trace) and source.arrivals.keys is not None)
+    }
+    pending = [
+        (target.service, target.endpoint) for source in sources if source.name in keyed for target in source.targets
+    ]
+    reached: dict[tuple[str, str], frozenset[tuple[str, str]]] = {}
+    while pending:
+        handler = pending.pop()
+        if handler not in reached:
+            reached[handler] = frozenset(call.callee for call in calls_in(handlers.get(handler, ())))
+            pending += reached[handler]
+    text = "every request has a unique key; write e.g. key: zipf(10000) in traffic, or remove it"
+    for name, service in form.services.items():
+        callees = {callee for (caller, _), callees in reached.items() if caller == name for callee in callees}
+        names = _keys_for(callees)
+        for reference, policy in service.calls.items():
+            if policy.cache:
+                findings.record_setting_effect(
+                    form, ("services", name, "calls", reference, "cache"), reference in names, text
+                )
+    for name, traffic in form.traffic.items():
+        if traffic.cache:
+            findings.record_setting_effect(form, ("traffic", name, "cache"), name in keyed, text)
+    if form.defaults.calls.cache:
+        findings.record_setting_effect(form, ("defaults", "calls", "cache"), any(reached.values()), text)
+
+
+def _check_timeouts(
+    form: ScenarioForm, services: Sequence[Service], sources: Sequence[Source], findings: Findings
+) -> None:
+    """Warn about `on_timeout` where no call has a timeout or deadline, about retries on connect timeouts where calls
+    open no connections, and about `retry_after` where no server sends that header."""
+    policies = [policy for _, _, policy in iter_calls_with_policies(services, sources)]
+    ends = any(policy.timeout_s is not None or policy.deadline_s is not None for policy in policies)
+    dials = any(isinstance(policy.transport, Tcp) for policy in policies)
+    places: list[tuple[tuple[str, ...], CallPolicyForm]] = [(("defaults", "calls"), form.defaults.calls)]
+    places += [(("traffic", name), traffic) for name, traffic in form.traffic.items()]
+    places += [
+        (("services", s, "calls", to), policy)
+        for s, service in form.services.items()
+        for to, policy in service.calls.items()
+    ]
+    sends_retry_after = any(LIMITS[use.name].retry_after for service in services for use in service.limits)
+    for place, policy in places:
+        if isinstance(retry := policy.given.get("retry"), Mapping) and retry.get("retry_after") is True:
+            text = "no service sends Retry-After; remove it, or write limit: {fixed_window: {requests: 60, per: 1min}}"
+            findings.record_setting_effect(form, (*place, "retry", "retry_after"), sends_retry_after, text)
+        if policy.on_timeout is not None:
+            text = "no call ever times out; remove it, or add timeout: 250ms"
+            findings.record_setting_effect(form, (*place, "on_timeout"), ends, text)
+        for below in _retry_condition_paths(policy.given, CONNECT_TIMEOUT):
+            text = "this condition never occurs: no call waits for a connection; remove it, or write transport: tcp"
+            findings.record_setting_effect(form, (*place, *below), dials, text)
+
+
+def _retry_condition_paths(given: Any, word: str) -> Iterator[tuple[str | int, ...]]:
+    """Yield the paths at which a condition occurs in the `on` lists of `retry` and `hedge`."""
+    if isinstance(given, Mapping):
+        for key, value in given.items():
+            if key == "on" and isinstance(value, list) and word in value:
+                yield key, value.index(word)
+            elif key in ("retry", "hedge", *CLIENTS):
+                yield from ((key, *below) for below in _retry_condition_paths(value, word))
+
+
+def _check_calls(form: ScenarioForm, called: Mapping[str, frozenset[tuple[str, str]]], findings: Findings) -> None:
+    for name, service in form.services.items():
+        callees = called[name]
+        names = _keys_for(callees)
+        callee_names = listed(sorted({s for s, _ in callees})) or "no service"
+        for reference in service.calls:
+            problem = f"never calls {reference}; it calls {callee_names}" if callees else "calls no service"
+            callee = "NAME" if reference == EVERY_CALLEE else reference
+            advice = f"add {{call: {callee}}} to its steps" if service.steps or service.endpoints else ""
+            advice = advice or f"write e.g. steps: [{{cpu: 1ms}}, {{call: {callee}}}]"
+            text = f"{name} {problem}; {advice}, or remove this"
+            findings.record_setting_effect(form, ("services", name, "calls", reference), reference in names, text)
+
+
+def _keys_for(callees: Collection[tuple[str, str]]) -> set[str]:
+    """Return the keys of `calls` that apply to any of these endpoints."""
+    return {key for service, endpoint in callees for key in (EVERY_CALLEE, service, f"{service}.{endpoint}")}
+
+
+def _check_defaults(form: ScenarioForm, called: Mapping[str, frozenset[tuple[str, str]]], findings: Findings) -> None:
+    if form.defaults.calls.model_fields_set:
+        text = "no service calls another, and traffic ignores these defaults; move them into traffic, or remove them"
+        findings.record_setting_effect(form, ("defaults", "calls"), any(called.values()), text)
+
+
+def _check_nodes(form: ScenarioForm, placement: Placement, findings: Findings) -> None:
+    used = placement.lent | {pool for service in form.services.values() for pool in service.nodes or ()}
+    clients = {source.from_.zone for source in form.traffic.values() if source.from_}
+    for name, pool in form.nodes.items():
+        text = f"nothing runs on these nodes; write nodes: {name} in a service, or remove them"
+        findings.record_setting_effect(form, ("nodes", name), name in used or bool(clients & set(pool.zones)), text)
+
+
+def _check_zones(form: ScenarioForm, findings: Findings) -> None:
+    for name, pool in form.nodes.items():
+        for i in range(len(pool.zones) if "zones" in pool.given else 0):
+            nodes = f"{pool.max_nodes} node{'s' if pool.max_nodes > 1 else ''}"
+            text = f"{name} has only {nodes}; write count: {len(pool.zones)}, or remove it"
+            findings.record_setting_effect(form, ("nodes", name, "zones", i), i < pool.max_nodes, text)
+
+
+def _check_network(
+    form: ScenarioForm, called: Mapping[str, frozenset[tuple[str, str]]], placement: Placement, findings: Findings
+) -> None:
+    """Warn about a `network` section that no message crosses: there are no calls, no registries, and no clients with a
+    location."""
+    if form.network.model_fields_set:
+        crossed = (
+            any(called.values())
+            or len(placement.instances) > len(form.services)
+            or any(source.from_ for source in form.traffic.values())
+        )
+        text = "no service calls another, and no traffic sets from:; write from: {zone: …} in traffic, or remove it"
+        findings.record_setting_effect(form, ("network",), crossed, text)
+
+
+def _check_zone_links(form: ScenarioForm, placement: Placement, findings: Findings) -> None:
+    zone_of = {node.name: node.zone for node in placement.nodes.values()}
+    inhabited = {zone_of.get(i.node, "") for group in placement.instances.values() for i in group}
+    inhabited |= {source.from_.zone for source in form.traffic.values() if source.from_ and source.from_.zone}
+    for i, between in enumerate(form.network.between):
+        for zone in dict.fromkeys(zone for pair in between.pairs() for zone in pair):
+            text = f"zone {zone} has no instance and no client; remove it, or place an instance or a client there"
+            findings.record_setting_effect(
+                form, ("network", "between", i, *between.location_of(zone)), zone in inhabited, text
+            )
+
+
+def _check_arrivals(form: ScenarioForm, sources: Sequence[Source], findings: Findings) -> None:
+    end_s = form.run.duration
+    for source in sources:
+        place = ("traffic", source.name, "arrivals")
+        if isinstance(source.arrivals, PiecewiseLinearRate | Trace | Every | Cron):
+            text = f"no request is sent before the run ends at {format_duration(end_s)}; remove it, or give it a rate"
+            findings.record_setting_effect(form, place, source.arrivals.mean_rate(end_s) > 0, text)
+        for below, at_s in _rate_changes(source):
+            text = f"the run ends at {format_duration(end_s)}; write an earlier time, or a longer run"
+            findings.record_setting_effect(form, (*place, *below), at_s < end_s, text)
+
+
+def _rate_changes(source: Source) -> Iterator[tuple[tuple[str | int, ...], float]]:
+    """Yield the path and the time of each rate change that a source declares."""
+    match source.arrivals:
+        case Steps():
+            for i, at_s in enumerate(source.arrivals.starts_s):
+                yield ("steps", "steps", i, "at"), at_s
+        case Ramp() | Spike() if source.arrivals.at_s > 0:
+            yield (source.arrivals.name, "at"), source.arrivals.at_s

@@ -1,0 +1,17 @@
+"""The keys of each section of a scenario file.
+
+- `document`: The schema of a scenario file: its sections, keys, defaults and shorthands.
+- `services`: The scenario section `services`.
+- `service_parts`: The forms and field types of the values inside a service: endpoints, concurrency, consumers,
+  channels and probes.
+- `processors`: Read and resolve the service keys `cores` and `scheduler`: its CPU allocation, and how its threads
+  share it.
+- `traffic`: The scenario section `traffic`: the external clients of the services.
+- `machines`: The scenario sections `nodes` and `network`.
+- `links`: The scenario keys of a network link.
+- `topologies`: The scenario key `network.topology`: networks that are graphs.
+- `rollouts`: The scenario section `rollouts`: new versions of services, and how they are released.
+- `prices`: The section `prices:`: amounts per node, core, GB and request.
+- `expectations`: Parse `expect:`, a scenario's claims about its own results.
+- `origins`: The section `origins:`: how each value of a fitted scenario was obtained.
+"""

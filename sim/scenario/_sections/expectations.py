@@ -1,0 +1,205 @@
+"""Parse `expect:`, a scenario's claims about its own results. `dsim check` evaluates them.
+
+expect:
+  - availability >= 99.5% and errors < 0.1%           # every variant, all traffic taken together
+  - {variant: two_zones, that: shoppers.p99 < 50% of one_zone, after: 70s}
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Iterable, Iterator, Mapping
+from dataclasses import dataclass, replace
+from typing import Annotated, Any, cast
+
+from sim.core.distributions import Parameter
+from sim.core.units import format_duration
+from sim.engine.measures import CLAIMED
+from sim.model import Model, RunPlan
+from sim.model.claims import Claim, Expectation, Op
+from sim.model.forms import Form, MistakeError, MistakesError, inside, show, unknown
+from sim.model.forms.base import resolve_name, validate_form
+from sim.model.forms.fields import (
+    Duration,
+    DurationOrZero,
+    Identifier,
+    Text,
+    custom_parser_metadata,
+    declare_optional,
+    require,
+)
+from sim.model.forms.number_schemas import pattern_schema, quantity_pattern
+from sim.model.forms.parameters import IDENTIFIER, read_value
+from sim.model.forms.schemas import schema_reference, shared_schema
+from sim.model.forms.spellings import canonical_spelling, record_spelling
+from sim.scenario._yaml.reader import Problem
+from sim.scenario._yaml.tree import YamlList, YamlMapping, locate_mark
+
+_AND = re.compile(r"\s+and(?:\s+|$)")
+_SHAPE = re.compile(r"\s*(?:([^\s.<>=]*)\.)?([^\s.<>=]+)\s*(<=|>=|<|>)\s*([^\s<>=].*?)\s*", re.DOTALL)
+_SHARE_OF = re.compile(r"(.*\S)\s+of\s+(\S+)", re.DOTALL)
+_EXAMPLE = "shoppers.p99 < 400ms"
+
+_FACTOR = Parameter("percentage", above=0.0)
+
+
+@dataclass(frozen=True, slots=True)
+class ClaimContext:
+    """The traffic sources and run settings that a variant's `expect` claims may refer to. Each is None if that part of
+    the file could not be read."""
+
+    sources: Collection[str] | None
+    run: RunPlan | None
+
+
+def _read_claim_text(value: Any) -> str:
+    """Read a claim or a list of claims, which are joined with `and`."""
+    texts = value if isinstance(value, list) and value else [value]
+    return " and ".join(read_value(Parameter("text"), text) for text in texts)
+
+
+class ExpectForm(Form):
+    shape = "a claim such as availability >= 99.5%, or a mapping such as {variant: two_zones, that: p99 < 400ms}"
+    alone = "that"
+    shorthand = shared_schema("Claim", lambda: claim_schema())
+    later = frozenset({"over", "during"})
+
+    variant: Identifier | None = declare_optional("the variant that it is about", "two_zones", left_out="all")
+    that: Annotated[str, *custom_parser_metadata(_read_claim_text, schema_reference("Claim"))] = require(
+        "the claim", "availability >= 99.5%"
+    )
+    after: DurationOrZero | None = declare_optional(
+        "only requests that end after this time count", "70s", left_out="the whole measured time"
+    )
+    before: Duration | None = declare_optional(
+        "only requests that end before this time count", "90s", left_out="the whole measured time"
+    )
+    title: Text = declare_optional("what the claim means, in your words", "A second zone halves the latency", "")
+
+
+def claim_schema() -> dict[str, Any]:
+    """Return the JSON schema of an expectation: one claim, or several joined by `and`."""
+    claimed = dict(sorted(CLAIMED.items()))
+    quantities = [rf"{name}\s*[<>]=?\s*{quantity_pattern(measure.limit)}" for name, measure in claimed.items()]
+    share = rf"(?:{'|'.join(claimed)})\s*[<>]=?\s*{quantity_pattern(_FACTOR)}\s+of\s+{IDENTIFIER.pattern}"
+    one = rf"(?:[^\s.<>=]+\.)?(?:{'|'.join([*quantities, share])})"
+    return pattern_schema(rf"(?:{one}(?:\s+and\s+(?=\S)|(?=\s*$)))+", f"a claim such as {_EXAMPLE}")
+
+
+def parse_claims(text: str) -> tuple[Claim, ...]:
+    """Parse `[source.]metric < quantity and …`, where a quantity may be `50% of VARIANT`. Raises: MistakeError."""
+    parts = _AND.split(text.strip())
+    claims = tuple(map(_parse_claim, parts))
+    record_spelling(text, " and ".join(map(canonical_spelling, parts)))
+    return claims
+
+
+def read_expectations(
+    tree: YamlMapping, name: str, variants: Mapping[str, ClaimContext], *, explored: bool
+) -> tuple[tuple[Expectation, ...], list[Problem]]:
+    """Parse the claims of the scenario file `name`, and validate them against each variant.
+
+    With `explored` (the user gave overrides, such as a shorter run), claims about times outside the run are dropped.
+    """
+    found: list[Expectation] = []
+    problems: list[Problem] = []
+    if "expect" not in tree:
+        return (), []
+    given = tree["expect"]
+    if not isinstance(given, YamlList) or not given:
+        text = f"got {show(given)}; must be a list of claims; write e.g. expect: [availability >= 99.5%]"
+        return (), [(tree.marks["expect"], text)]
+    for item, mark in zip(given, given.marks, strict=True):
+        try:
+            expectation = _parse_expectation(item, variants, explored)
+            found += [expectation] if expectation else []
+        except MistakesError as error:
+            problems += [
+                (locate_mark(item, m.location) if isinstance(item, YamlMapping) else mark, m.text) for m in error.found
+            ]
+    return tuple(found), problems
+
+
+def with_claim_time_ranges(model: Model, expectations: Iterable[Expectation]) -> Model:
+    """Return the model, set to measure the time ranges that its claims refer to."""
+    claims = [c for e in expectations for c in e.claims if model.variant in (e.variant or model.variant, c.of)]
+    spans = dict.fromkeys(span for claim in claims if (span := model.run.span(claim.after_s, claim.before_s)))
+    return replace(model, run=replace(model.run, spans=tuple(spans))) if spans else model
+
+
+def _parse_claim(text: str) -> Claim:
+    match = _SHAPE.fullmatch(re.sub(r"\b([pP]99)\.9\b", r"\g<1>9", text).replace("≥", ">=").replace("≤", "<="))
+    if match is None:
+        allowed = "must be a metric, then <, <=, > or >=, then a quantity"
+        raise MistakeError(f"got {show(text)}; {allowed}; write e.g. {_EXAMPLE}")
+    source, metric, op, quantity = match.groups()
+    metric = resolve_name(metric, CLAIMED)
+    if metric not in CLAIMED:
+        swapped = f"write {metric}.{source}" if source in CLAIMED else f"write e.g. {_EXAMPLE}"
+        raise MistakeError(unknown("metric", metric, CLAIMED, swapped))
+    if source is not None and CLAIMED[metric].shared:
+        raise MistakeError(f"got {source}.{metric}, but {CLAIMED[metric].shared}; write {metric} {op} {quantity}")
+    share_of = _SHARE_OF.fullmatch(quantity)
+    limit, reference = (share_of[1], share_of[2]) if share_of else (quantity, None)
+    number = read_value(_FACTOR if reference else CLAIMED[metric].limit, limit)
+    record_spelling(
+        text,
+        f"{f'{source}.' if source else ''}{metric} {op} {canonical_spelling(limit)}"
+        f"{f' of {reference}' if reference else ''}",
+    )
+    return Claim(text, metric, cast(Op, op), number, reference, source)
+
+
+def _parse_expectation(item: Any, variants: Mapping[str, ClaimContext], explored: bool) -> Expectation | None:
+    form = validate_form(ExpectForm, item)
+    if form.variant is not None and form.variant not in variants:
+        with inside("variant"):
+            raise MistakeError(unknown("variant", form.variant, variants))
+    with inside("that"):
+        given: dict[str, Any] = {"after_s": form.after, "before_s": form.before, "title": form.title}
+        claims = [replace(claim, **given) for claim in parse_claims(form.that)]
+        for claim in claims:
+            _check_names(claim, form.variant, variants)
+            if CLAIMED[claim.metric].whole_run_only and (form.after, form.before) != (None, None):
+                raise MistakeError(
+                    f"got {claim.metric}, which is measured only over the whole run; remove after and before"
+                )
+    for key, text in _time_range_errors(form, variants):
+        if explored:
+            return None
+        with inside(key):
+            raise MistakeError(text)
+    return Expectation(tuple(claims), form.variant)
+
+
+def _check_names(claim: Claim, variant: str | None, variants: Mapping[str, ClaimContext]) -> None:
+    if claim.of is not None and claim.of not in variants:
+        raise MistakeError(unknown("variant", claim.of, variants))
+    if claim.of is not None and {claim.of} == ({variant} if variant else set(variants)):
+        raise MistakeError(f"got {claim.of}, compared with itself; must be another variant")
+    for name in () if claim.source is None else [variant, claim.of] if variant else variants:
+        known = variants[name].sources if name else None
+        if known is not None and claim.source not in known:
+            note = f" (in variant {name})" if len(variants) > 1 else ""
+            raise MistakeError(unknown("source", str(claim.source), known) + note)
+
+
+def _time_range_errors(form: ExpectForm, variants: Mapping[str, ClaimContext]) -> Iterator[tuple[str, str]]:
+    """Yield the key and the error message for the first claim time that lies outside a variant's run."""
+    given = "before" if form.after is None else "after"
+    for run in [variants[name].run for name in ([form.variant] if form.variant else variants)]:
+        span = run.span(form.after, form.before) if run else None
+        if run is None or span is None:
+            continue
+        start, end, length = (format_duration(time_s) for time_s in (*span, run.duration_s))
+        if run.warmup_auto:
+            yield given, "got a time, but run.warmup: auto assumes a single steady state; write e.g. warmup: 10s"
+        elif span[1] > run.duration_s:
+            yield "before", f"got {end}, but the run ends at {length}; must not be later"
+        elif span[0] >= span[1] and given == "after":
+            yield given, f"got {start}, but this part of the run ends at {end}; must be earlier"
+        elif span[0] >= span[1]:
+            yield given, f"got {end}, but the warm-up lasts until {start}; must be later"
+        else:
+            continue
+        return

@@ -1,0 +1,300 @@
+"""The scenario key `network.topology`: networks that are graphs."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Annotated, Any, ClassVar, NamedTuple
+
+from pydantic import ValidationInfo
+
+from sim.core.errors import ScenarioErrors
+from sim.core.words import listed
+from sim.model import Link
+from sim.model.forms import Form, MistakeError, MistakesError, inside, show, suggestion, unknown
+from sim.model.forms.base import InputProblem, not_one_kind_message, validate_form
+from sim.model.forms.fields import (
+    LABEL_SCHEMA,
+    Identifier,
+    count_field,
+    custom_parser_metadata,
+    declare_optional,
+    require,
+    scenario_folder,
+)
+from sim.model.forms.named_files import resolve_allowed_file
+from sim.model.forms.names import read_vertex
+from sim.model.forms.schemas import Rules, exactly_one_key_rule, one_key_schema
+from sim.model.network import EDGE_KEYS, VERTEX_KEYS, GraphError, fat_tree, leaf_spine, read_graph, ring, star
+from sim.model.network.graphs import check_simple, edges_of
+from sim.scenario._sections.links import EdgeForm, LinkForm, LinkKeys, merge_link_layers
+from sim.scenario._yaml.reader import parse_yaml_value
+
+if TYPE_CHECKING:
+    import networkx as nx
+
+MAX_VERTICES = 2000
+MAX_LINKS = 250_000
+"""Maximum number of links, counting each direction."""
+MAX_PORTS = 16
+"""Maximum number of switch ports in a fat tree, which gives 1,344 vertices."""
+
+
+class VertexLocation(NamedTuple):
+    """The zone and rack of a vertex, if the graph gives them."""
+
+    zone: str | None = None
+    rack: str | None = None
+
+
+@dataclass(frozen=True)
+class Topology:
+    """A network graph: the zone and rack of each vertex, the vertices at which machines are placed by default, and the
+    links by (sender, receiver)."""
+
+    vertices: dict[str, VertexLocation] = field(default_factory=dict)
+    hosts: tuple[str, ...] = ()
+    links: dict[tuple[str, str], Link] = field(default_factory=dict)
+
+
+class VertexForm(Form):
+    """The zone and rack of a vertex."""
+
+    shape = "a mapping such as {zone: a, rack: r1}"
+
+    zone: Identifier | None = declare_optional("the zone of the nodes at this vertex", "a")
+    rack: Identifier | None = declare_optional("the rack of the nodes at this vertex", "r1")
+
+
+class GeneratedForm(LinkForm):
+    """A generated topology, in which all links are alike."""
+
+    generator: ClassVar[Callable[..., nx.Graph]]
+    """A function from `sim.model.network.generators`, whose parameters are the keys of the form."""
+
+    def topology(self) -> Topology:
+        own = type(self).model_fields.keys() - LinkForm.model_fields.keys()
+        graph, link = type(self).generator(**{key: getattr(self, key) for key in own}), merge_link_layers(self)
+        pairs = ((s, t) for a, b in graph.edges for s, t in ((a, b), (b, a)))
+        vertices = {name: VertexLocation(rack=rack) for name, rack in graph.nodes(data="rack")}
+        return Topology(
+            vertices, tuple(name for name, host in graph.nodes(data="host") if host), dict.fromkeys(pairs, link)
+        )
+
+
+class StarForm(GeneratedForm):
+    shape = "a mapping such as {leaves: 6, latency: 0.1ms}"
+
+    generator = star
+
+    leaves: Annotated[int, *count_field(1, MAX_VERTICES - 1)] = require("the number of vertices around the hub", 6)
+
+
+class RingForm(GeneratedForm):
+    shape = "a mapping such as {vertices: 6, latency: 1ms}"
+
+    generator = ring
+
+    vertices: Annotated[int, *count_field(3, MAX_VERTICES)] = require("the number of vertices", 6)
+
+
+class FatTreeForm(GeneratedForm):
+    shape = "a mapping such as {k: 4, latency: 10us, bandwidth: 10Gbps}"
+    rules: ClassVar[Rules] = (*GeneratedForm.rules, {"properties": {"k": {"multipleOf": 2}}})
+
+    generator = fat_tree
+
+    k: Annotated[int, *count_field(2, MAX_PORTS)] = require("the ports of a switch", 4)
+
+    def problems(self) -> Iterator[InputProblem]:
+        yield from super().problems()
+        if self.k % 2:
+            yield InputProblem(
+                ("k",), f"got {self.k}; must be even: half of a switch's ports are uplinks; write e.g. k: 4"
+            )
+
+
+class LeafSpineForm(GeneratedForm):
+    shape = "a mapping such as {spines: 2, leaves: 4, hosts: 4, latency: 10us}"
+
+    generator = leaf_spine
+
+    spines: Annotated[int, *count_field(1, MAX_VERTICES)] = require("the number of spine switches", 2)
+    leaves: Annotated[int, *count_field(1, MAX_VERTICES)] = require("the number of leaf switches", 4)
+    hosts: Annotated[int, *count_field(1, MAX_VERTICES)] = require("the number of hosts below each leaf", 4)
+
+    def problems(self) -> Iterator[InputProblem]:
+        yield from super().problems()
+        size = self.spines + self.leaves * (1 + self.hosts)
+        if size > MAX_VERTICES:
+            yield InputProblem((), f"has {size:,} vertices; must have at most {MAX_VERTICES:,}")
+
+
+def _read_file(value: Any, info: ValidationInfo) -> nx.Graph:
+    """Read a graph file, whose path is relative to the file that names it."""
+    if not isinstance(value, str) or not value.strip() or not value.isprintable():
+        raise MistakeError(f"got {show(value)}; must be the path of a graph file, relative to the scenario file")
+    path = resolve_allowed_file(value, scenario_folder(info))
+    try:
+        graph = read_graph(path)
+        check_simple(graph)
+    except GraphError as error:
+        raise MistakeError(str(error)) from None
+    if not graph.number_of_edges():
+        raise MistakeError(f"{value}: has no edges; must have at least one")
+    return graph
+
+
+def _read_vertices(value: Any, info: ValidationInfo) -> dict[str, VertexForm]:
+    if not isinstance(value, Mapping):
+        raise MistakeError(f"got {show(value)}; must be a mapping such as {{tokyo: {{zone: a}}}}")
+    found: dict[str, VertexForm] = {}
+    for name, given in value.items():
+        with inside(name):
+            found[read_vertex(name)] = validate_form(VertexForm, given, info.context)
+    return found
+
+
+GraphFile = Annotated[Any, *custom_parser_metadata(_read_file, {"type": "string", "minLength": 1})]
+_VERTICES = {"type": "object", "propertyNames": LABEL_SCHEMA, "additionalProperties": VertexForm.schema_part()}
+VerticesField = Annotated[dict[str, VertexForm], *custom_parser_metadata(_read_vertices, _VERTICES)]
+
+
+class GraphForm(LinkKeys):
+    """An arbitrary graph, from a file or a list of links. Link keys beside it are the defaults for its edges."""
+
+    shape = "the path of a graph file, or a mapping such as {links: [{between: [a, b], latency: 1ms}]}"
+    alone = "file"
+    shorthand = {"type": "string", "minLength": 1}  # noqa: RUF012
+    rules = (exactly_one_key_rule("file", "links"), {"properties": {"links": {"minItems": 1}}})
+
+    file: GraphFile | None = declare_optional("GraphML, GML or an edge list", "network.graphml")
+    links: list[EdgeForm] | None = declare_optional("the links, instead of a file", "[{between: [a, b], latency: 1ms}]")
+    vertices: VerticesField = declare_optional("the zones and racks of the vertices", "{a: {zone: x}}", {})
+
+    def problems(self) -> Iterator[InputProblem]:
+        if (self.file is None) == (self.links is None):
+            choices = "file: for a graph in a file, or links: for one that is written here"
+            yield InputProblem(
+                (), f"got {'both file and links' if self.file else 'neither file nor links'}; must have {choices}"
+            )
+        if self.links == []:
+            yield InputProblem(
+                ("links",), "got an empty list; must have at least one; write e.g. {between: [a, b], latency: 1ms}"
+            )
+
+    def topology(self) -> Topology:
+        """Return the topology. Raises: MistakesError."""
+        vertices, links = self._graph_from_file() if self.file is not None else self._graph_from_links()
+        for name, form in self.vertices.items():
+            if name not in vertices:
+                with inside("vertices", name):
+                    raise MistakeError(unknown("vertex", name, vertices))
+            vertices[name] = VertexLocation(form.zone, form.rack)
+        if len(links) > MAX_LINKS:
+            raise MistakeError(f"has {len(links):,} links, each direction counted; must have at most {MAX_LINKS:,}")
+        return Topology(vertices, tuple(vertices), links)
+
+    def _graph_from_links(self) -> tuple[dict[str, VertexLocation], dict[tuple[str, str], Link]]:
+        links: dict[tuple[str, str], Link] = {}
+        for i, edge in enumerate(self.links or ()):
+            with inside("links", i):
+                link = merge_link_layers(self, edge)
+                for sender, receiver in edge.pairs():
+                    if sender == receiver:
+                        raise MistakeError(f"leads from {sender} to itself; remove it")
+                    if (sender, receiver) in links:
+                        raise MistakeError(
+                            f"the link from {sender} to {receiver} was given before; remove one of the two"
+                        )
+                    links[sender, receiver] = link
+        vertices = {name: VertexLocation() for pair in links for name in pair}
+        _check_vertex_count(len(vertices))
+        return vertices, links
+
+    def _graph_from_file(self) -> tuple[dict[str, VertexLocation], dict[tuple[str, str], Link]]:
+        graph = self.file
+        links: dict[tuple[str, str], Link] = {}
+        assert graph is not None
+        with inside("file"):
+            _check_vertex_count(len(graph))
+            vertices = {name: _vertex_location(name, data) for name, data in graph.nodes(data=True)}
+            lacking = [f"{a} – {b}" for a, b, found in edges_of(graph) if "latency" not in found]
+            if lacking and self.latency is None:
+                more = f" and of {len(lacking) - 1} more" if len(lacking) > 1 else ""
+                text = (
+                    f"the latency of the edge {lacking[0]}{more} is missing; give each edge an attribute latency such"
+                )
+                raise MistakeError(f"{text} as 1ms, or write {{file: …, latency: 1ms}} for those without")
+            for a, b, attributes in edges_of(graph):
+                link = self._link_for_edge(f"{a} – {b}", attributes, graph.edges[a, b])
+                links |= dict.fromkeys([(a, b)] if graph.is_directed() else [(a, b), (b, a)], link)
+        return vertices, links
+
+    def _link_for_edge(self, name: str, known: Mapping[str, Any], attributes: Iterable[str]) -> Link:
+        """Return the link for an edge of a graph file. Raises: MistakeError."""
+        for key in attributes:
+            if key not in EDGE_KEYS and (meant := suggestion(key, EDGE_KEYS)):
+                raise MistakeError(f"the edge {name} has the unknown attribute {key}{meant}")
+        try:
+            return merge_link_layers(
+                self, validate_form(LinkKeys, {key: _attribute_value(given) for key, given in known.items()})
+            )
+        except MistakesError as error:
+            where = ".".join(map(str, error.found[0].location))
+            raise MistakeError(f"the edge {name}: {where}: {error.found[0].text}") from None
+        except MistakeError as error:
+            raise MistakeError(f"the edge {name} {error.text}") from None
+
+
+def _attribute_value(given: Any) -> Any:
+    """Parse an attribute of a graph file, where a mapping is written as text."""
+    if not isinstance(given, str) or not given.startswith("{"):
+        return given
+    try:
+        return parse_yaml_value(given, "")[0]
+    except ScenarioErrors:
+        return given
+
+
+def _vertex_location(name: str, data: Mapping[str, Any]) -> VertexLocation:
+    try:
+        read_vertex(name)
+        form = validate_form(VertexForm, {key: data[key] for key in VERTEX_KEYS if key in data})
+    except MistakesError as error:
+        where = ".".join(map(str, error.found[0].location))
+        raise MistakeError(f"the vertex {show(name)}: {where}: {error.found[0].text}") from None
+    return VertexLocation(form.zone, form.rack)
+
+
+def _check_vertex_count(vertices: int) -> None:
+    if vertices > MAX_VERTICES:
+        raise MistakeError(f"has {vertices:,} vertices; must have at most {MAX_VERTICES:,}")
+
+
+TOPOLOGIES: dict[str, type[GeneratedForm] | type[GraphForm]] = {
+    "star": StarForm,
+    "ring": RingForm,
+    "fat_tree": FatTreeForm,
+    "leaf_spine": LeafSpineForm,
+    "graph": GraphForm,
+}
+
+
+def _read_topology(value: Any, info: ValidationInfo) -> GeneratedForm | GraphForm:
+    expected = f"one of {listed(TOPOLOGIES, 'or')}, such as {{star: {{leaves: 6, latency: 0.1ms}}}}"
+    if isinstance(value, str) and value in TOPOLOGIES:
+        raise MistakeError(f"got {value}, without what it needs; write {{{value}: …}}, {TOPOLOGIES[value].shape}")
+    if not isinstance(value, Mapping) or len(value) != 1 or not set(value) <= set(TOPOLOGIES):
+        names = [value] if isinstance(value, str) else list(value) if isinstance(value, Mapping) else []
+        hints = [hint for name in names if (hint := suggestion(str(name), TOPOLOGIES))]
+        raise MistakeError(not_one_kind_message(value, expected) + (hints[0] if hints and len(names) == 1 else ""))
+    [(name, given)] = value.items()
+    with inside(name):
+        form = validate_form(TOPOLOGIES[name], given, info.context)
+    assert isinstance(form, GeneratedForm | GraphForm)
+    return form
+
+
+_TOPOLOGY = one_key_schema({name: form.schema_part() for name, form in TOPOLOGIES.items()})
+TopologyField = Annotated[GeneratedForm | GraphForm, *custom_parser_metadata(_read_topology, _TOPOLOGY)]

@@ -1,0 +1,11 @@
+"""Derive documents from a file: includes, variants, overrides and ranges.
+
+- `includes`: Resolve `include:`, which merges other scenario files under the including one.
+- `patch`: Apply variants and overrides as JSON merge patches (RFC 7396), and report patches that would do nothing.
+- `kinds`: Find the keys that exclude each other in a scenario, according to the schema.
+- `renames`: Support scenario keys that had another name in older versions.
+- `ranges`: Parse the ranges of sweeps: `2..10`, `100/s..1000/s:10`, `{log: 1ms..1s:7}`, `[random, power_of_two]`.
+- `unknowns`: The section `unknowns:`: keys whose true value is not known, each with a pessimistic and an optimistic
+  value.
+- `schema_patch`: Derive the JSON schema of patches, which are variants and files with includes.
+"""

@@ -1,0 +1,347 @@
+"""Apply variants and overrides as JSON merge patches (RFC 7396), and report patches that would do nothing."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Mapping
+from contextlib import suppress
+from dataclasses import replace
+from typing import Any
+
+from sim.core.errors import ScenarioErrors
+from sim.core.words import listed
+from sim.model.forms import MistakeError, MistakesError, show, suggestion, unknown
+from sim.model.forms.fields import read_identifier
+from sim.model.forms.scalar import to_inline_yaml
+from sim.scenario._variants.kinds import SchemaNode, scenario_node
+from sim.scenario._variants.renames import rename_path
+from sim.scenario._yaml.reader import Problem, parse_yaml_value
+from sim.scenario._yaml.tree import (
+    Path,
+    SourceMark,
+    YamlList,
+    YamlMapping,
+    copy_tree,
+    existing_prefix,
+    locate_mark,
+    without_keys,
+)
+
+ONLY_VARIANT = "baseline"
+"""The name of the one variant of a scenario without `variants:`."""
+MAX_VARIANTS = 100
+OPTION = "--set"
+NAMED_SECTIONS = ("nodes", "services", "traffic", "failures", "rollouts")
+FIXED: dict[Path, str] = {
+    ("scenario",): "the scenario has one name",
+    ("variants",): "variants are not nested",
+    ("baseline",): "there is one baseline",
+    ("expect",): "a claim names its variant",
+    ("play",): "the interactive page has the same controls for every variant",
+    ("unknowns",): "a variant pins an unknown by setting its key",
+    ("origins",): "it is about the file's own values",
+    ("recorded",): "there is one recording",
+    ("include",): "files are included before variants are made",
+    **dict.fromkeys(
+        (("description",), ("question",), ("predict",), ("look_at",), ("judge_by",)), "it is about the whole scenario"
+    ),
+    ("run", "seed"): "variants are compared on the same random numbers",
+    ("run", "replications"): "variants are compared replication by replication",
+}
+"""The keys that a variant may not change, each with the reason."""
+
+
+UNREACHABLE = {
+    **dict.fromkeys(
+        ("variants", "baseline"), "an override applies to every variant; must name a key outside variants:"
+    ),
+    **dict.fromkeys(("expect", "play"), "cannot be overridden; change the file"),
+    "include": "files are included before anything is changed; change the file",
+}
+"""The sections that an override may not change, each with the reason."""
+
+
+class PatchProblems(list[Problem]):
+    """The errors found while patching. `idle` has the entries that have no effect, each with the reason."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.idle: dict[SourceMark, str] = {}
+
+    def add(self, others: PatchProblems) -> None:
+        self += others
+        self.idle |= others.idle
+
+
+def read_variants(tree: YamlMapping) -> tuple[dict[str, YamlMapping], list[Problem]]:
+    """Return the patches by variant name, the baseline's first, and any errors. Without `variants:` there is one empty
+    patch."""
+    problems: list[Problem] = []
+    variants = tree.get("variants", YamlMapping(tree.mark))
+    patches: dict[str, YamlMapping] = {}
+    if not isinstance(variants, YamlMapping) or (not variants and "variants" in tree):
+        text = f"got {show(variants)}; must be a mapping of names to changes; write e.g. variants: {{plain: {{}}}}"
+        problems.append((tree.marks["variants"], text))
+        variants = YamlMapping(tree.mark)
+    for name, patch in variants.items():
+        try:
+            read_identifier(name)
+            if not isinstance(patch, YamlMapping):
+                raise MistakeError(f"got {show(patch)}; must be a mapping; write {name}: {{}} for no change")
+            patches[name] = patch
+        except MistakeError as error:
+            problems.append((variants.marks[name], error.text))
+    if len(patches) > MAX_VARIANTS:
+        problems.append((tree.marks["variants"], f"got {len(patches)} variants; must be at most {MAX_VARIANTS}"))
+        patches = dict(list(patches.items())[:1])
+    if "baseline" in tree:
+        baseline = tree["baseline"]
+        if isinstance(baseline, str) and baseline in patches:
+            patches = {baseline: patches[baseline], **patches}
+        elif not isinstance(baseline, str) or baseline not in variants:
+            have = _invalid_baseline_message(baseline, variants)
+            problems.append((tree.marks["baseline"], have))
+    return patches or {ONLY_VARIANT: YamlMapping(tree.mark)}, problems
+
+
+def _invalid_baseline_message(given: Any, variants: YamlMapping) -> str:
+    if not variants:
+        return "there are no variants; remove it"
+    if isinstance(given, str):
+        return unknown("variant", given, variants)
+    return f"got {show(given)}; must name a variant: {listed(variants, 'or')}"
+
+
+def apply_variant(base: YamlMapping, patch: YamlMapping) -> tuple[YamlMapping, PatchProblems]:
+    """Return the document of one variant, and the problems of its patch. `base` is not changed."""
+    problems = PatchProblems()
+    result = copy_tree(without_keys(base, *_replaced_sections(patch, problems)))
+    changes = copy_tree(patch)
+    if "replace" in changes:
+        changes.drop("replace")
+    dotted = [key for key in changes if "." in key]
+    for path, why in FIXED.items():
+        if existing_prefix(changes, path) == path:
+            problems.append((locate_mark(changes, path), f"cannot be changed by a variant: {why}; remove it"))
+    apply_merge_patch(result, without_keys(changes, *dotted), scenario_node(), problems)
+    for key in dotted:
+        _apply_dotted_key(result, key, changes[key], changes.marks[key], problems)
+    return result, problems
+
+
+def _apply_dotted_key(tree: YamlMapping, key: str, value: Any, mark: SourceMark, problems: PatchProblems) -> None:
+    """Apply a variant's entry such as `services.api.instances: 3`, as `--set` would."""
+    parts = tuple(rename_path(key.split(".")))
+    section = scenario_node().canonical_key(parts[0])
+    canonical = section, scenario_node().child_node(section).canonical_key(parts[1])
+    if not all(parts):
+        problems.append((mark, "has an empty part; write e.g. services.api.instances: 3"))
+    elif why := FIXED.get(canonical[:1]) or FIXED.get(canonical):
+        problems.append((mark, f"cannot be changed by a variant: {why}; remove it"))
+    else:
+        mark = replace(mark, path=(*mark.path[:-1], *parts))
+        problems.add(apply_override(tree, ".".join(parts), copy_tree(value, mark.path), mark))
+
+
+def apply_merge_patch(
+    target: YamlMapping,
+    patch: YamlMapping,
+    node: SchemaNode,
+    problems: PatchProblems,
+    *,
+    rename: bool = False,
+    keep_null: bool = False,
+) -> None:
+    """Apply a patch to a tree in place, removing the keys that conflict with it according to `node`.
+
+    Args:
+        rename: report mappings that both have at the patch's location from now on.
+        keep_null: treat a null in the patch as a value and not a deletion, for merging two patches.
+    """
+    canonicalize_keys(target, node)
+    canonicalize_keys(patch, node)
+    for key in _displaced_keys(node, target, patch):
+        target.drop(key)
+    for key, value in patch.items():
+        mark = patch.marks[key]
+        if value is None and not keep_null:
+            _delete_key(target, key, mark, problems)
+        elif _is_merged(node.child_node(key), target.get(key), value):
+            apply_merge_patch(target[key], value, node.child_node(key), problems, rename=rename, keep_null=keep_null)
+            if rename:
+                target.marks[key] = mark
+        else:
+            if isinstance(value, YamlMapping) and not keep_null:
+                _refuse_deletions(value, problems)
+            target.put(key, value, mark)
+
+
+def canonicalize_keys(here: YamlMapping, node: SchemaNode) -> None:
+    """Rename keys to their canonical names in place. Keys that would collide are left for validation to report."""
+    with suppress(MistakesError):
+        node.rename_keys(here)
+
+
+def _displaced_keys(node: SchemaNode, there: YamlMapping, patch: YamlMapping) -> set[str]:
+    return node.displaced_keys(there, {key: value for key, value in patch.items() if value is not None}) - patch.keys()
+
+
+def _is_merged(node: SchemaNode, there: Any, value: Any) -> bool:
+    """Return whether a patch value is merged into the existing mapping. If the patch selects an entirely different
+    kind, such as another limit, it replaces the mapping instead."""
+    if not isinstance(there, YamlMapping) or not isinstance(value, YamlMapping):
+        return False
+    return not there or len(_displaced_keys(node, there, value)) < len(there)
+
+
+def apply_override(tree: YamlMapping, key: str, value: Any, mark: SourceMark) -> PatchProblems:
+    """Set the value at a dotted key of `tree`, in place; null deletes the key. The key may contain list indexes, and
+    names that themselves contain dots."""
+    problems = PatchProblems()
+    rest = key
+    path: Path = ()
+    node = scenario_node()
+    here: YamlMapping | YamlList = tree
+    while True:
+        if isinstance(here, YamlMapping):
+            canonicalize_keys(here, node)
+        part, rest = _split_first_key_part(here, rest)
+        if isinstance(part, str) and part not in here:
+            part = node.canonical_key(part)
+        if isinstance(here, YamlMapping) and (rest or value is not None):
+            for other in node.displaced_keys(here, {str(part): {} if rest else value}):
+                here.drop(other)
+        if not rest:
+            _set_child_value(here, part, value, mark, problems)
+            return problems
+        below = _step_into(here, part, path, mark, problems)
+        if below is None:
+            return problems
+        path, node, here = (*path, part), node.child_node(str(part)), below
+
+
+def value_at_dotted_key(tree: YamlMapping, key: str) -> Any:
+    """Return the value at a dotted key, or None if there is none."""
+    here: Any = tree
+    while key and isinstance(here, YamlMapping | YamlList):
+        part, key = _split_first_key_part(here, key)
+        is_there = part in here if isinstance(here, YamlMapping) else part in range(len(here))
+        here = here[part] if is_there else None  # type: ignore[index]
+    return None if key else here
+
+
+def override_texts(changes: Iterable[str] | Mapping[str, Any]) -> tuple[str, ...]:
+    """Return overrides as `key=value` strings."""
+    if not isinstance(changes, Mapping):
+        return tuple(changes)
+    return tuple(
+        f"{key}={to_inline_yaml(value) if isinstance(value, bool | None) else value}" for key, value in changes.items()
+    )
+
+
+def read_overrides(changes: Iterable[str]) -> list[tuple[str, Any, SourceMark]]:
+    """Parse `key=value` overrides into (key, value, source position for errors). Raises: ScenarioErrors."""
+    result, messages = [], []
+    for key, _, text in (change.partition("=") for change in changes):
+        path: Path = tuple(rename_path(key.strip().split(".")))
+        name = ".".join(map(str, path))
+        if not all(path) or not text.strip():
+            messages.append(f"{OPTION} {key}: must be KEY=VALUE; write e.g. {OPTION} services.api.instances=3")
+            continue
+        if more := re.fullmatch(r"([^,{\[(]*),\s*([\w-]+(?:\.[\w-]+)+=.*)", text):
+            example = f"{OPTION} {name}={more[1]} {OPTION} {more[2]}"
+            messages.append(f"{OPTION} {name}: got several changes; must be one change per option; write {example}")
+            continue
+        if path[0] in UNREACHABLE:
+            messages.append(f"{OPTION} {name}: {UNREACHABLE[str(path[0])]}")
+            continue
+        try:
+            value, problems = parse_yaml_value(text, f"{OPTION} {name}", OPTION, path)
+        except ScenarioErrors as error:
+            messages += error.messages
+            continue
+        messages += [mark.message_prefix("") + problem for mark, problem in problems]
+        result.append((name, value, SourceMark(path, 1, OPTION)))
+    if messages:
+        raise ScenarioErrors(messages)
+    return result
+
+
+def _delete_key(target: YamlMapping, key: str, mark: SourceMark, problems: PatchProblems) -> None:
+    if key in target:
+        target.drop(key)
+    elif hint := suggestion(key, target):
+        problems.append((mark, f"there is nothing to delete{hint}"))
+    else:
+        problems.idle[mark] = "there is nothing to delete"
+
+
+def _refuse_deletions(value: YamlMapping, problems: PatchProblems) -> None:
+    for key, item in list(value.items()):
+        if item is None:
+            _delete_key(YamlMapping(value.mark), key, value.marks[key], problems)
+            value.drop(key)
+        elif isinstance(item, YamlMapping):
+            _refuse_deletions(item, problems)
+
+
+def _replaced_sections(patch: YamlMapping, problems: PatchProblems) -> list[str]:
+    """Return the sections that `replace:` names and that the variant provides."""
+    given = patch.get("replace", YamlList(patch.mark))
+    names = given if isinstance(given, list) else [given]
+    result = []
+    for i, name in enumerate(names):
+        if isinstance(name, str) and isinstance(patch.get(name), YamlMapping) and name != "replace":
+            result.append(name)
+        else:
+            sections = listed([key for key in patch if key != "replace"], "or") or "a section that the variant gives"
+            problems.append((locate_mark(patch, ("replace", i)), f"got {show(name)}; must be {sections}"))
+    return result
+
+
+def _split_first_key_part(here: YamlMapping | YamlList, rest: str) -> tuple[str | int, str]:
+    """Split the first part off a dotted key: the longest existing name, or else everything up to the next dot."""
+    if isinstance(here, YamlMapping):
+        names = [name for name in here if rest == name or rest.startswith(name + ".")]
+        if names:
+            name = max(names, key=len)
+            return name, rest[len(name) + 1 :]
+    part, _, after = rest.partition(".")
+    return (int(part) if isinstance(here, YamlList) and part.isdigit() else part), after
+
+
+def _step_into(
+    here: YamlMapping | YamlList, part: str | int, path: Path, mark: SourceMark, problems: PatchProblems
+) -> YamlMapping | YamlList | None:
+    if isinstance(here, YamlList):
+        if not isinstance(part, int) or part >= len(here):
+            problems.append((mark, f"got {show(part)} as a position; must be 0 to {len(here) - 1}"))
+            return None
+        below = here[part]
+    elif part in here:
+        below = here[str(part)]
+    elif path and path[0] in NAMED_SECTIONS and len(path) == 1:
+        hint = suggestion(str(part), here)
+        problems.append((mark, f"got {show(part)}, which {path[0]} does not have; it has {listed(here)}{hint}"))
+        return None
+    else:
+        below = YamlMapping(mark)
+        here.put(str(part), below, mark)
+    if not isinstance(below, YamlMapping | YamlList):
+        problems.append((mark, f"got a key below {show(part)}, which is {show(below)}; set {show(part)} itself"))
+        return None
+    return below
+
+
+def _set_child_value(
+    here: YamlMapping | YamlList, part: str | int, value: Any, mark: SourceMark, problems: PatchProblems
+) -> None:
+    if isinstance(here, YamlMapping):
+        if value is None:
+            _delete_key(here, str(part), mark, problems)
+        else:
+            here.put(str(part), value, mark)
+    elif isinstance(part, int) and part < len(here) and value is not None:
+        here[part], here.marks[part] = value, mark
+    else:
+        problems.append((mark, f"got {show(part)} as a position; must be 0 to {len(here) - 1}, with a value"))
