@@ -6,6 +6,8 @@
 #   make notebooks  run the notebooks
 #   make outputs    renew the outputs that are stored in the notebooks
 #   make browser    test the page in Chromium; the accessibility check needs npm
+#   make bundle     build the page's scripts from frontend/; needs npm
+#   make frontend   type check and lint frontend/, and fail if the built scripts are out of date
 #   make lowest     run the quickstart with the lowest allowed version of each dependency
 #   make verify     the slow tests; CONTRIBUTING.md lists its parts, such as verify-theory
 #   make digests    renew the stored digests of seeded results
@@ -61,6 +63,16 @@ browser: kernel $(VENV)/.installed-dev | $(VENV)/axe
 
 $(VENV)/axe: | $(BIN)/pip
 	-npm install --silent --no-save --prefix $@ axe-core@4
+
+.PHONY: bundle frontend
+bundle: frontend/node_modules/.package-lock.json
+	cd frontend && npm run --silent build
+
+frontend: frontend/node_modules/.package-lock.json
+	cd frontend && npm run --silent check
+
+frontend/node_modules/.package-lock.json: frontend/package-lock.json
+	cd frontend && npm ci --ignore-scripts --no-audit --no-fund
 
 lowest: kernel
 	$(BIN)/python -m tests.lowest $(VENV)/lowest
@@ -148,5 +160,5 @@ $(BIN)/pip:
 	$(PYTHON) -m venv $(VENV)
 
 clean:
-	rm -rf $(VENV) dist .pytest_cache .mypy_cache .ruff_cache .hypothesis .coverage htmlcov
+	rm -rf $(VENV) frontend/node_modules dist .pytest_cache .mypy_cache .ruff_cache .hypothesis .coverage htmlcov
 	find . -name __pycache__ -type d -prune -exec rm -rf {} +

@@ -198,7 +198,11 @@ def editor() -> None:
     with shown("quickstart", "microservices", 10, SCREEN) as tab:
         tab.get_by_role("button", name="Edit").click()
         text = tab.get_by_label("The scenario as YAML")
-        text.fill(text.input_value().replace("\nservices:\n", "\nservices:\n  search: {instances: 2, cpu: 5 apples}\n"))
+        original = tab.evaluate("page.opening.file.text")
+        text.press("Control+a")
+        tab.keyboard.insert_text(
+            original.replace("\nservices:\n", "\nservices:\n  search: {instances: 2, cpu: 5 apples}\n")
+        )
         tab.locator("#problems button").first.click()
         take(tab, 10, 64, "editor")
 

@@ -9,7 +9,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 TEXT_SUFFIXES = {".py", ".md", ".toml", ".yaml", ".yml", ".json", ".cfg", ".ini", ".txt", ".ipynb", ""}
-IGNORED = {"build", "dist", "runs", "__pycache__", "htmlcov"}
+IGNORED = {"build", "dist", "runs", "__pycache__", "htmlcov", "node_modules"}
 
 
 def project_files() -> list[Path]:

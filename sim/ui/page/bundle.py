@@ -1,7 +1,4 @@
-"""Bundle the page into one script and one style sheet, for an HTML file that works without a server.
-
-The JavaScript modules are not transformed: each is wrapped in a function that returns its exports.
-"""
+"""Read the page's files, for an HTML file that works without a server. The scripts are built from `frontend/`."""
 
 from __future__ import annotations
 
@@ -9,32 +6,12 @@ import re
 from importlib.resources import files
 
 WEB = files("sim.ui.page") / "web"
-_IMPORT = re.compile(r'^import \{([^}]*)\} from "\./([\w-]+)\.js";$', re.MULTILINE)
-_EXPORT = re.compile(r"^export ((?:async )?function\*?|const|class) (\w+)", re.MULTILINE)
 _SHEET = re.compile(r'<link rel="stylesheet" href="web/([\w-]+\.css)">')
 
 
 def bundle_script(entry: str) -> str:
-    """Return a module with all its dependencies, as the text of one `<script type="module">`."""
-    written: dict[str, str] = {}
-
-    def write(name: str) -> None:
-        if name in written:
-            return
-        source = (WEB / f"{name}.js").read_text("utf-8")
-        for _, needed in _IMPORT.findall(source):
-            write(needed)
-        exported = ", ".join(found for _, found in _EXPORT.findall(source))
-        body = _EXPORT.sub(r"\1 \2", _IMPORT.sub(_import_as_destructuring, source))
-        written[name] = f"const ${name} = (() => {{\n{body}\nreturn {{ {exported} }};\n}})();\n"
-
-    write(entry)
-    return "".join(written.values())
-
-
-def _import_as_destructuring(found: re.Match[str]) -> str:
-    names = found[1].strip().replace(" as ", ": ")
-    return f"const {{ {names} }} = ${found[2]};"
+    """Return the entry point `play` or `report` with its dependencies, as the text of a `<script type="module">`."""
+    return (WEB / f"{entry}.js").read_text("utf-8")
 
 
 def bundle_style_sheets() -> str:

@@ -1,6 +1,6 @@
 """Scenarios shared as links. They are untrusted input: they run no plugin, read no file, and are never saved.
 
-A link ends with `#link=` and gzipped JSON in URL-safe base64; `web/link.js` writes it and reads the other fields.
+A link ends with `#link=` and gzipped JSON in URL-safe base64; `link.ts` writes it and reads the other fields.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ from sim.scenario.loader import load_untrusted_text
 MARK = "#link="
 VERSION = 1
 MAX_BYTES = 80_000
-"""Maximum size of a link's JSON in bytes; `web/link.js` has the same number."""
+"""Maximum size of a link's JSON in bytes; `link.ts` has the same number."""
 DAMAGED = "This link is damaged, perhaps truncated. Ask for it again."
 REFUSED = "The scenario of this link cannot be opened. A link runs no plugin and reads no file; ask for the files."
 

@@ -34,7 +34,6 @@ from starlette.types import ASGIApp, Message, Receive, Scope, Send
 from sim.core.errors import DsimError, ScenarioErrors
 from sim.core.plugins import loaded_plugins
 from sim.scenario.loader import load_untrusted_text
-from sim.ui.page.bundle import bundle_script
 from sim.ui.page.link import MAX_BYTES, LinkContent
 from sim.ui.page.session import BUG, Line, PageSession, TabQuery
 from sim.ui.page.source_file import WatchedFile
@@ -114,7 +113,6 @@ class PageServer:
         posted = partial(_post_route, self._session)
         routes = [
             Route("/", lambda request: FileResponse(WEB / "index.html")),
-            Route("/web/play.js", _script),
             Mount("/web", StaticFiles(directory=WEB)),
             Route("/open", lambda request: _respond(self._session.open())),
             posted("/link", lambda session, asked: asyncio.to_thread(session.open)),
@@ -174,12 +172,6 @@ class PageServer:
         finally:
             self._tabs -= 1
             asyncio.get_running_loop().call_later(RECONNECT_S, lambda: None if self._tabs else self._left())
-
-
-async def _script(request: Request) -> Response:
-    """Serve all JavaScript modules as one script, since fifty sequential requests would take longer than the first
-    simulation run."""
-    return Response(bundle_script("play"), media_type="text/javascript")
 
 
 async def _ask(session: PageSession, question: PageRequest) -> Response:

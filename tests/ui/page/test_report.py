@@ -101,6 +101,8 @@ def test_the_report_is_one_file_that_needs_no_network(tiny: tuple[PrecomputedRep
     assert not re.search(r"\b(?:src|href)=\"(?!data:)", html)
     assert not re.search(r"^(?:import|export) ", bundle.bundle_script("report"), re.MULTILINE)
     assert "<b>one</b>" not in html
+    assert "@license @dagrejs/dagre" in html
+    assert "@codemirror" in bundle.bundle_script("play") and "@codemirror" not in html
 
 
 def test_the_same_scenario_gives_the_same_report(tiny: tuple[PrecomputedReport, str]) -> None:

@@ -1,0 +1,36 @@
+// Builds the page's scripts into the Python package. With --check, fails if the committed ones differ.
+import { readFileSync, writeFileSync } from "node:fs";
+import { build } from "esbuild";
+
+// Every script carries the licences of its libraries, since reports are passed on alone.
+function notices(inputs) {
+  const packages = new Map();
+  const folders = new Set(inputs.flatMap((path) => path.match(/.*node_modules\/(?:@[^/]+\/)?[^/]+/) ?? []));
+  if (folders.has("node_modules/@dagrejs/dagre")) folders.add("node_modules/@dagrejs/graphlib"); // compiled into dagre
+  for (const folder of [...folders].sort()) {
+    const { name, version } = JSON.parse(readFileSync(`${folder}/package.json`, "utf8"));
+    const licence = readFileSync(`${folder}/LICENSE`, "utf8").replaceAll("\r", "").trim();
+    packages.set(licence, [...(packages.get(licence) ?? []), `${name} ${version}`]);
+  }
+  return [...packages].map(([licence, names]) => `/*! @license ${names.join(", ")}\n\n${licence}\n*/\n`).join("");
+}
+
+for (const entry of ["play", "report"]) {
+  const { outputFiles, metafile } = await build({
+    entryPoints: [`src/${entry}.ts`],
+    bundle: true,
+    minify: true,
+    format: "esm",
+    target: "es2022",
+    legalComments: "none",
+    metafile: true,
+    write: false,
+  });
+  const path = `../sim/ui/page/web/${entry}.js`;
+  const text = `// Built from frontend/ by \`make bundle\`. Do not edit.\n${outputFiles[0].text}${notices(Object.keys(metafile.inputs))}`;
+  if (!process.argv.includes("--check")) writeFileSync(path, text);
+  else if (readFileSync(path, "utf8") !== text) {
+    console.error(`${path} is out of date. Run \`make bundle\` and commit the result.`);
+    process.exitCode = 1;
+  }
+}

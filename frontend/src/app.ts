@@ -1,0 +1,80 @@
+// Assembles the page: gives each component its DOM element and the shared `page` object.
+
+import { course } from "./charts/time-series";
+import { make } from "./common/dom";
+import type { DataSource } from "./data/source";
+import { system } from "./diagram/system";
+import { answer } from "./panels/answer";
+import { knobs } from "./panels/controls";
+import { header } from "./panels/header";
+import { askPrediction } from "./panels/prediction";
+import { isLink } from "./sharing/link";
+import { follow, receive } from "./sharing/open-link";
+import { Page } from "./state/page";
+import { keepChanges } from "./state/storage";
+import { journey } from "./trace/table";
+
+declare global {
+  interface Window {
+    page: Page;
+  }
+}
+
+const PLACES = { answer, system, course, journey: panel, knobs };
+
+// `createTools` returns header buttons that only this entry point has.
+export async function start(source: DataSource, createTools: (page: Page) => HTMLElement[] = () => []) {
+  const page = new Page(source);
+  window.page = page; // for tests
+  header(document.getElementById("header")!, page, createTools(page));
+  for (const [name, fill] of Object.entries(PLACES)) fill(document.getElementById(name)!, page);
+  listenToKeys(page);
+  const answered = new Promise<void>((resolve) => page.on("point", () => page.last && resolve()));
+  const address = location.hash;
+  const link = await receive(page);
+  await page.open();
+  if (!page.opening) return;
+  const wasKept = source.watch && (await keepChanges(page, link));
+  if (link && !wasKept) await follow(link, page);
+  source.watch?.((news) => page.handleServerEvent(news));
+  if (!isLink(address)) await askPrediction(page); // a shared link goes straight to the result
+  await answered;
+  if (link) page.seek(link.at_s);
+  else page.clock.begin();
+}
+
+// Create the request trace panel: title, close button, and the container that trace/table.ts fills.
+function panel(root: HTMLElement, page: Page) {
+  const close = make("button", { onclick: () => page.closeJourney(), "aria-label": "Close the trace" }, "×");
+  const place = make("div");
+  root.append(make("header", {}, make("h2", {}, "Request trace"), close), place);
+  page.on("journey", () => (root.hidden = !page.journeyed));
+  journey(place, page);
+}
+
+const MOVES: Record<string, number> = { ArrowLeft: -1, ArrowRight: 1, PageUp: -5, PageDown: 5 }; // in time windows
+
+function listenToKeys(page: Page) {
+  addEventListener("keydown", (event) => {
+    if (event.defaultPrevented || document.querySelector("dialog[open]")) return;
+    const does = action(event, page);
+    if (!does) return;
+    event.preventDefault();
+    does();
+  });
+}
+
+function action({ key, target, shiftKey, ctrlKey, metaKey, altKey }: KeyboardEvent, page: Page) {
+  if (!(target instanceof Element)) return null;
+  const writes = target.matches(".source-text, textarea, input[type=text]");
+  if (ctrlKey || metaKey) {
+    const does = ({ z: shiftKey ? "redo" : "undo", y: "redo" } as const)[key.toLowerCase()];
+    return does && !writes ? () => page[does]() : null;
+  }
+  if (altKey || writes) return null;
+  if (key === "Escape" && page.journeyed) return () => page.closeJourney();
+  if (key === " " && !target.matches("select, button, [role=button]")) return () => page.play(!page.clock.playing);
+  if (key in MOVES && page.last && !target.matches("select, input"))
+    return () => page.seek(page.clock.time_s + MOVES[key] * page.last!.course.window_s);
+  return null;
+}

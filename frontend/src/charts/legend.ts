@@ -1,0 +1,51 @@
+// Titles and legends of both charts, with the values of one time window. Fixed positions keep entries from jumping.
+
+import { number, seconds, svg } from "../common/drawing";
+import type { ChartData, ChartLayout } from "./time-series";
+
+type Entry = [kind: keyof typeof NARROW, distance: number, name: string, reading: string];
+
+const NARROW_REM = 29; // below this width, as on a phone, names move closer and numbers give way to the title
+const LONG_TITLE_REM = 33; // below this width the title is abbreviated
+const NARROW = { good: 13, late: 8.5, failed: 5, half: 12, slow: 7.8 };
+
+export function legend(group: SVGElement, frame: ChartLayout, { now: series, objectives }: ChartData, window: number) {
+  const { strip, middle, rem } = frame;
+  group.replaceChildren();
+  const rate = (name: "good" | "late" | "failed") => {
+    const value = !series || window < 0 ? null : series[name][window];
+    return value === null ? "" : value > 0 && value < 0.1 ? " < 0.1" : ` ${number(value)}`;
+  };
+  const timely: Entry[] = [
+    ["good", 20.7, "on time", rate("good")],
+    ["late", 13, "late", rate("late")],
+  ];
+  const answers: Entry[] = objectives.length ? timely : [["good", 18, "succeeded", rate("good")]];
+  row(group, frame, strip - 0.45 * rem, "Requests per second", [...answers, ["failed", 7.1, "failed", rate("failed")]]);
+  const delay = (name: "p50_s" | "p99_s") => {
+    const value_s = !series || window < 0 ? null : series[name][window];
+    if (value_s === null) return window >= 0 && series?.ended[window] ? ": too few" : "";
+    return value_s < 0 ? ": no reply" : ` ${seconds(value_s, 2)}`;
+  };
+  row(group, frame, middle + 1.6 * rem, "Latency", [
+    ["half", 22.2, "p50", delay("p50_s")],
+    ["slow", 12.4, "p99", delay("p99_s")],
+  ]);
+}
+
+// Entries: [colour class, distance from the right edge in rem, name, number]. Numbers are omitted in print.
+function row(group: SVGElement, { right, rem }: ChartLayout, y: number, title: string, entries: Entry[]) {
+  const isNarrow = right < NARROW_REM * rem;
+  svg(
+    "text",
+    { class: "title", x: 0, y },
+    group,
+    right < LONG_TITLE_REM * rem ? title.replace(" per second", "/s") : title,
+  );
+  for (const [kind, distance, name, reading] of entries) {
+    const x = right - (isNarrow ? NARROW[kind] : distance) * rem;
+    svg("rect", { class: `key ${kind}`, x, y: y - 0.68 * rem, width: 0.75 * rem, height: 0.75 * rem, rx: 2 }, group);
+    const text = svg("text", { class: "entry", x: x + 1.05 * rem, y }, group, name);
+    if (!isNarrow) svg("tspan", { class: "reading" }, text, reading);
+  }
+}

@@ -1,0 +1,236 @@
+// The time series charts: request outcomes and latency, on a shared time axis.
+
+import { clock, clockStep, number, seconds, step, svg, ticks } from "../common/drawing";
+import type { PartialResult, Result } from "../data/protocol";
+import type { Page } from "../state/page";
+import type { AxisLimits } from "./axis-limits";
+import { scales } from "./axis-limits";
+import type { Series } from "./curves";
+import { band, curve, kept, line } from "./curves";
+import { arrange, mark, shade } from "./intervals";
+import { marker } from "./time-marker";
+
+export type ChartData = ReturnType<typeof chartData>;
+export type ChartLayout = ReturnType<typeof layout>;
+
+export function course(root: HTMLElement, page: Page) {
+  const picture = svg("svg", { class: "through-time" }, root);
+  const scene = svg("g", { "aria-hidden": "true" }, picture);
+  hatch(picture);
+  const fit = scales(() => drawSoon());
+  const time = marker(root, picture, page);
+  let due = 0;
+
+  const drawSoon = () => (due ||= requestAnimationFrame(draw));
+  page.on("structure", drawSoon);
+  page.on("point", () => {
+    fit.moved(!page.point?.growing);
+    drawSoon();
+  });
+  new ResizeObserver(drawSoon).observe(root);
+
+  function draw() {
+    due = 0;
+    if (!page.structure || !root.clientWidth) return;
+    const data = chartData(page);
+    const frame = layout(root, data, fit.to(data));
+    picture.setAttribute("viewBox", `0 0 ${frame.width} ${frame.height}`);
+    scene.replaceChildren();
+    shade(scene, data.shaded, frame);
+    drawAxes(scene, frame, data);
+    drawRequests(scene, frame, data);
+    drawDelays(scene, frame, data);
+    mark(scene, data, frame);
+    time.follow(frame, data);
+  }
+}
+
+// Failed requests are hatched, so that they can be distinguished without colour.
+function hatch(picture: SVGElement) {
+  const pattern = svg(
+    "pattern",
+    { id: "hatch", width: 6, height: 6, patternUnits: "userSpaceOnUse", patternTransform: "rotate(45)" },
+    svg("defs", {}, picture),
+  );
+  svg("rect", { class: "ground", width: 6, height: 6 }, pattern);
+  svg("rect", { class: "stripe", width: 1.5, height: 6 }, pattern);
+}
+
+// Collect the data to draw: the current curves, those before the last change, other runs, and shaded intervals.
+function chartData(page: Page) {
+  const { duration_s, warmup_s, sources } = page.structure;
+  const { point, last, before } = page;
+  const known = (one: Result | PartialResult | null) =>
+    one?.course?.starts_s.length ? curve(one.course, duration_s) : null;
+  const warmup = warmup_s > 0 ? [{ name: "warm-up", kind: "warmup", from_s: 0, to_s: warmup_s }] : [];
+  const faults = point?.shaded ?? last?.shaded ?? [];
+  return {
+    duration_s,
+    warmup_s,
+    now: known(point),
+    before: known(before),
+    others: (!point?.growing && point?.others) || [],
+    events: (!point?.growing && point?.events) || [],
+    shaded: [...warmup, ...faults.map((one) => ({ ...one, to_s: Math.min(one.to_s ?? duration_s, duration_s) }))],
+    objectives: [...new Set(sources.map((source) => source.objective_s ?? 0).filter((value) => value > 0))],
+  };
+}
+
+// Compute the layout in pixels. All lengths scale with the page's font size.
+function layout(root: HTMLElement, data: ChartData, scale: AxisLimits) {
+  const { clientWidth: width, clientHeight: height } = root;
+  const rem = parseFloat(getComputedStyle(document.documentElement).fontSize);
+  const type = 0.9 * rem,
+    row = 1.2 * rem,
+    strip = 1.5 * rem;
+  const left = 5.2 * rem,
+    right = width - 0.4 * rem;
+  const x = (time_s: number) => left + ((right - left) * time_s) / data.duration_s;
+  const names = arrange(data.shaded, x, right, type);
+  const top = strip + names.rows * row + 0.45 * rem,
+    bottom = height - 1.6 * rem;
+  const gap = 3.9 * rem; // holds the second title and the row for requests without a response
+  const middle = top + (bottom - top - gap) / 2,
+    none = middle + gap - 1.2 * rem,
+    slowest = middle + gap;
+  const rate = (value: number) => middle - (middle - top) * Math.min(value / scale.rate, 1);
+  const height_s = (value: number) =>
+    bottom - ((bottom - slowest) * Math.log(value / scale.fast)) / Math.log(scale.slow / scale.fast);
+  const delay = (value: number | null, lane = 0) =>
+    value === null ? null : value < 0 ? none + lane * 0.4 * rem : height_s(value);
+  return {
+    width,
+    height,
+    rem,
+    type,
+    row,
+    strip,
+    left,
+    right,
+    top,
+    middle,
+    none,
+    slowest,
+    bottom,
+    names,
+    times: [] as { tick: SVGElement; from: number; to: number }[],
+    x,
+    rate,
+    delay,
+    scale,
+  };
+}
+
+function drawAxes(scene: SVGElement, frame: ChartLayout, { duration_s, now, before }: ChartData) {
+  const { left, right, top, middle, bottom, rem, type, x, rate, delay, scale } = frame;
+  const rule = (y: number, text: string) => {
+    svg("path", { class: "rule", d: `M${left} ${y}H${right}` }, scene);
+    svg("text", { class: "tick end", x: left - 0.5 * rem, y: y + 0.35 * type }, scene, now || before ? text : "");
+  };
+  for (const value of ticks(scale.rate, step(scale.rate, (middle - top) / (2.2 * rem))))
+    rule(rate(value), number(value));
+  for (let value = scale.fast; value < scale.slow * 1.01; value *= 10) rule(delay(value)!, seconds(value));
+  const by = clockStep(duration_s, (right - left) / (5 * rem));
+  frame.times = ticks(duration_s, by).map((time_s) => {
+    const at = x(time_s),
+      words = clock(time_s, by),
+      width = 0.5 * words.length * rem;
+    const [side, from] =
+      time_s === 0 ? ["start", at] : at > right - width / 2 ? ["end", at - width] : ["middle", at - width / 2];
+    const tick = svg("text", { class: `tick ${side}`, x: at, y: bottom + 1.2 * rem }, scene, words);
+    return { tick, from, to: from + width };
+  });
+}
+
+function drawRequests(scene: SVGElement, frame: ChartLayout, data: ChartData) {
+  const { now, before, others } = data;
+  const { x, rate, left, right, middle, rem } = frame;
+  const room = (right - left) / 2;
+  if (now) {
+    const windows = kept(now, room);
+    const area = (name: string, low: number[], high: number[]) => {
+      const d = band(
+        now,
+        windows,
+        x,
+        (window) => rate(low[window]),
+        (window) => rate(high[window]),
+      );
+      svg("path", { class: `area ${name}`, d }, scene);
+    };
+    area(
+      "good",
+      now.good.map(() => 0),
+      now.good,
+    );
+    area("late", now.good, now.answered);
+    area("failed", now.answered, now.ended);
+    for (const other of others) {
+      const count = (window: number) => other[window] / (now.ends_s[window] - now.starts_s[window]);
+      const d = line(now, windows, x, (window) => (window < other.length ? rate(count(window)) : null));
+      svg("path", { class: "other", d }, scene);
+    }
+    if (!now.ended.some((value) => value > 0)) {
+      svg("text", { class: "tick middle", x: (left + right) / 2, y: middle - rem }, scene, "No request has finished");
+    }
+  }
+  if (!before) return;
+  svg(
+    "path",
+    { class: "ghost good", d: line(before, kept(before, room), x, (window) => rate(before.good[window])) },
+    scene,
+  );
+  labelPreviousCurve(scene, frame, data, (series, window) => rate(series.good[window]));
+}
+
+function drawDelays(scene: SVGElement, frame: ChartLayout, data: ChartData) {
+  const { now, before, objectives } = data;
+  const { x, delay, none, slowest, left, right, rem } = frame;
+  const room = (right - left) / 2;
+  for (const objective_s of objectives)
+    svg("path", { class: "objective", d: `M${left} ${delay(objective_s)}H${right}` }, scene);
+  const curves = (series: Series, name: string) => {
+    const windows = kept(series, room);
+    svg("path", { class: `${name} slow`, d: line(series, windows, x, (window) => delay(series.p99_s[window])) }, scene);
+    svg(
+      "path",
+      { class: `${name} half`, d: line(series, windows, x, (window) => delay(series.p50_s[window], 1)) },
+      scene,
+    );
+  };
+  if (before) curves(before, "ghost");
+  if (now) curves(now, "delay");
+  labelPreviousCurve(scene, frame, data, (series, window) => delay(series.p99_s[window]));
+  for (const objective_s of objectives) {
+    const height = delay(objective_s)!,
+      y = height < slowest + rem ? height + rem : height - 0.3 * rem;
+    svg("text", { class: "note end", x: right, y }, scene, `late after ${seconds(objective_s)}`);
+  }
+  if ([now, before].some((series) => series?.p99_s.some((value) => value !== null && value < 0))) {
+    svg("text", { class: "tick end", x: left - 0.5 * rem, y: none + 0.45 * rem }, scene, "no reply");
+  }
+}
+
+// Put the label "before" where the curve from before the last change is farthest from the new one.
+function labelPreviousCurve(
+  scene: SVGElement,
+  { x, left, right, none, slowest, rem }: ChartLayout,
+  { now, before, warmup_s }: ChartData,
+  y: (series: Series, window: number) => number | null,
+) {
+  if (!before) return;
+  const far = (window: number) => {
+    if (y(before, window) === null || before.starts_s[window] < warmup_s) return 0;
+    return now && window < now.starts_s.length ? Math.abs(y(before, window)! - (y(now, window) ?? 0)) : Infinity;
+  };
+  const best = before.starts_s.reduce((best, _, window) => (far(window) > far(best) ? window : best), 0);
+  if (far(best) < rem) return;
+  const middle = x((before.starts_s[best] + before.ends_s[best]) / 2);
+  const height = y(before, best)!,
+    below = height < slowest && height > none - rem; // the title of the chart is above
+  const place = {
+    x: Math.max(left + 1.7 * rem, Math.min(middle, right - 1.7 * rem)),
+    y: height + (below ? 1.1 : -0.35) * rem,
+  };
+  svg("text", { class: "note middle", ...place }, scene, "before");
+}

@@ -1,0 +1,251 @@
+// The JSON that the page exchanges with sim/ui/page/session.py. Stored reports and links use the same keys.
+
+/** If `error` is set, the other fields may be missing. */
+export type Reply<T> = T & { error?: string };
+export interface Fault {
+  do: string;
+  target: string;
+  at_s: number;
+  for_s: number | null;
+  zone?: boolean;
+}
+
+/** The user's changes to the scenario. */
+export interface State {
+  variant: string;
+  set: Record<string, string>;
+  acts: Fault[];
+  sliders?: Record<string, number>;
+}
+
+export interface Query {
+  state: State;
+  before?: State | null;
+  view: number | null;
+  runs?: number;
+  until_sure?: boolean;
+}
+
+export interface ScenarioFile {
+  name: string;
+  text: string;
+  changes: string[];
+}
+
+export interface Problem {
+  line: number | null;
+  text: string;
+}
+
+export interface ScenarioInfo {
+  title: string;
+  scenario: string;
+  path: string;
+  baseline: string;
+  variants: string[];
+  file: ScenarioFile & { id: string };
+  can: { act?: boolean; save?: boolean; trace?: boolean };
+  acts: Record<string, { do: string; label: string }[]>;
+  texts: { question?: string; predict?: string; look_at?: string };
+  question?: string;
+  notes?: string[];
+  needs_files?: boolean;
+}
+
+export interface Control {
+  key: string;
+  label: string;
+  kind: string;
+  why: string;
+  at: number;
+  positions: { value: string; label: string }[];
+}
+
+export interface NumericSetting {
+  key: string;
+  label: string;
+  value: string;
+  place: number;
+}
+
+export interface Machine {
+  name: string;
+  zone: string;
+  region: string;
+  machines: number;
+}
+
+export interface Service {
+  name: string;
+  kind: string;
+  depth: number;
+  helpers?: string[];
+}
+
+/** The instances of one service (column) on one machine (row). */
+export interface Cell {
+  row: number;
+  column: number;
+  instances: string[];
+  spare: number;
+}
+
+export interface Call {
+  name: string;
+  from: string;
+  to: string;
+  by_source: boolean;
+}
+
+export interface Structure {
+  duration_s: number;
+  warmup_s: number;
+  rows: Machine[];
+  columns: Service[];
+  cells: Cell[];
+  calls: Call[];
+  sources: { name: string; place: string; objective_s: number | null }[];
+  groups: { first: string; within: number | null }[];
+  group_of: Record<string, number>;
+  unfolded: number[];
+  knobs: Control[];
+}
+
+/** One value per time window. A latency is null if there are too few requests, and negative if there was no reply. */
+export interface TimeSeries {
+  window_s: number;
+  starts_s: number[];
+  good: number[];
+  late: number[];
+  failed: number[];
+  p50_s: (number | null)[];
+  p99_s: (number | null)[];
+  each: Record<string, number[]>;
+}
+
+export interface Cause {
+  sentence: string;
+  is_trouble: boolean;
+  is_confirmed: boolean;
+  chain: string[];
+  culprits: string[];
+}
+
+export interface Comparison {
+  what: string;
+  verdict: string;
+  text: string;
+  interval: string;
+}
+
+export interface Interval {
+  name: string;
+  kind: string;
+  from_s: number;
+  to_s: number;
+}
+
+export type Outage<T> = [subject: T, from_s: number, to_s: number, reason?: string];
+export interface Messages {
+  at_s: number[];
+  route: number[];
+  fate: number[];
+  routes: [string | number, number][];
+}
+
+export interface Result {
+  growing?: false;
+  answer: { text: string; spread: string; aside: string };
+  outlook: string;
+  cause: Cause | null;
+  changed: Comparison | null;
+  against_file: Comparison | null;
+  unsure: boolean;
+  stopped: string;
+  alerts: string[];
+  lines: [string, string][];
+  runs: number;
+  of: number;
+  view: number;
+  views?: number[];
+  squares: { replication: number; tone: string; text: string }[];
+  course: TimeSeries;
+  others: number[][];
+  shaded: Interval[];
+  events: [number, string][];
+  cells: Record<"present" | "waiting" | "busy", number[][]>;
+  flows: (Omit<Call, "name"> & { calls: number[]; failed: number[]; tries: number })[];
+  messages: Messages;
+  one_in: number;
+  unfolded: number[];
+  out: Outage<string>[];
+  hurt_instances: Outage<string>[];
+  down: Outage<number>[];
+  down_cells: Outage<number>[];
+  hurt?: Outage<number>[];
+}
+
+/** The curves of a run that is still in progress. */
+export interface PartialResult {
+  growing: true;
+  course: TimeSeries;
+  view?: number;
+  shaded?: Interval[];
+}
+
+export type Update = Reply<Result | PartialResult> & { busy?: string };
+export interface Span {
+  parent: number;
+  who: string;
+  what: string;
+  attempt: number;
+  outcome: string;
+  sent_s: number;
+  arrived_s: number | null;
+  begun_s: number | null;
+  ended_s: number | null;
+  back_s: number | null;
+}
+
+export interface TraceQuery {
+  state: State;
+  view: number;
+  at_s: number;
+  slow: boolean;
+}
+
+export interface Trace {
+  spans: Span[];
+  source: string;
+  sentence: string;
+  started_s: number;
+  took_s: number | null;
+  faults?: string[];
+  at_s?: number;
+  slow?: boolean;
+}
+
+export interface Link {
+  id: string;
+  file: ScenarioFile | null;
+  state: State;
+  labels: Record<string, string>;
+  at_s: number;
+  view: number | null;
+}
+
+export interface StoredState {
+  state: State;
+  structure: number;
+  point: Result;
+  patch: string;
+  others: Record<number, Partial<Result>>;
+  changed: Record<number, Comparison>;
+  journeys?: Record<"slow" | "typical", (Trace | null)[]>;
+}
+
+export interface ReportData {
+  opening: ScenarioInfo;
+  structures: Structure[];
+  states: StoredState[];
+}

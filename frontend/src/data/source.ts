@@ -1,0 +1,36 @@
+// What the components can ask for. A report has only the required methods, and `nearest`.
+
+import type {
+  Link,
+  Query,
+  Reply,
+  Result,
+  ScenarioFile,
+  ScenarioInfo,
+  State,
+  Structure,
+  Trace,
+  TraceQuery,
+  Update,
+} from "./protocol";
+import type { RouteReply, ServerEvent } from "./transport";
+export interface DataSource {
+  open(): Promise<Reply<ScenarioInfo>>;
+  structure(state: State): Promise<Reply<Structure>>;
+  ask(query: Query, onUpdate: (update: Update) => Promise<void>): Promise<void>;
+  look(query: Query): Promise<Result | null>;
+  journey(query: TraceQuery): Promise<Trace | { error: string }>;
+  patch(state: State): RouteReply<"patch">;
+  nearest?(link: Link): { state: State; lacks: string[] };
+  numbers?(state: State): RouteReply<"numbers">;
+  save?(state: State, name: string): RouteReply<"save">;
+  saveFaults?(state: State): RouteReply<"save-faults">;
+  visit?(file: ScenarioFile): RouteReply<"link">;
+  check?(file: ScenarioFile): RouteReply<"check">;
+  edit?(file: ScenarioFile, beforeId: string): RouteReply<"edit">;
+  isEdited?(): boolean;
+  revert?(): void;
+  watch?(listener: (event: ServerEvent) => void): void;
+}
+
+export type LiveSource = Required<Omit<DataSource, "nearest">>;

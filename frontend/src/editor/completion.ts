@@ -1,0 +1,58 @@
+// Completes the keys and values that the scenario schema allows at the cursor.
+
+import type { CompletionContext, CompletionResult } from "@codemirror/autocomplete";
+import { NODES, ROOT, type SchemaNode } from "../generated/outline";
+
+const TOKEN = /"[^"\n]*"|'[^'\n]*'|(?<!\S)#.*|([\w.*-]+):(?=\s)|[{}[\](),]/g;
+
+export function completeScenario(context: CompletionContext): CompletionResult | null {
+  const word = context.matchBefore(/(\w[\w-]*)?/);
+  if (!word || (!word.text && !context.explicit) || context.matchBefore(/(^|\s)#.*/)) return null;
+  const { path, isValue } = locate(context.state.sliceDoc(0, word.from));
+  const nodes = path.reduce(
+    (parents, key) =>
+      alternatives(parents.flatMap(({ keys = {}, other = [] }) => (Object.hasOwn(keys, key) ? [keys[key]] : other))),
+    alternatives([ROOT]),
+  );
+  const labels = new Set(nodes.flatMap(({ keys = {}, values = [] }) => (isValue ? values : Object.keys(keys))));
+  return {
+    from: word.from,
+    options: [...labels].map((label) => ({ label, apply: isValue ? label : `${label}: ` })),
+    validFor: /^[\w-]*$/,
+  };
+}
+
+function alternatives(ids: number[]): SchemaNode[] {
+  const reached = new Set(ids);
+  for (const id of reached) for (const next of NODES[id].either ?? []) reached.add(next);
+  return [...reached].map((id) => NODES[id]);
+}
+
+// Return the keys that enclose the end of a text. It is scanned, because half-typed YAML has no reliable syntax tree.
+function locate(text: string) {
+  let block: { key: string; column: number }[] = [];
+  const flow: { bracket: string; key?: string }[] = [];
+  let hasKey = false;
+  const lines = text.split("\n");
+  for (const [index, line] of lines.entries()) {
+    if (index < lines.length - 1 && /^\s*(#|$)/.test(line)) continue;
+    const column = line.search(/[^ -]|$/);
+    if (!flow.length) block = block.filter((entry) => entry.column < column);
+    hasKey = false;
+    for (const token of `${line} `.matchAll(TOKEN)) {
+      const [symbol, key] = token;
+      const inner = flow.at(-1);
+      if (inner && (key || symbol === ",")) inner.key = key;
+      else if (key && token.index === column) {
+        block.push({ key, column });
+        hasKey = true;
+      } else if ("{[".includes(symbol) || (inner && symbol === "(")) flow.push({ bracket: symbol });
+      else if ("}])".includes(symbol)) flow.pop();
+    }
+  }
+  const inner = flow.at(-1);
+  return {
+    path: [...block, ...flow].flatMap(({ key }) => key ?? []),
+    isValue: inner ? inner.bracket !== "{" || Boolean(inner.key) : hasKey,
+  };
+}

@@ -1,0 +1,110 @@
+// A CodeMirror editor for scenarios, with completion and inline errors.
+
+import { autocompletion } from "@codemirror/autocomplete";
+import { defaultKeymap, history, historyKeymap } from "@codemirror/commands";
+import { yaml } from "@codemirror/lang-yaml";
+import { HighlightStyle, syntaxHighlighting } from "@codemirror/language";
+import { type Diagnostic, lintGutter, setDiagnostics } from "@codemirror/lint";
+import { EditorView, keymap, lineNumbers } from "@codemirror/view";
+import { tags } from "@lezer/highlight";
+import type { Problem } from "../data/protocol";
+import { completeScenario } from "./completion";
+
+const THEME = EditorView.theme({
+  "&": { flex: "1", minWidth: "0", border: "1px solid var(--line)" },
+  "&.cm-focused": { outline: "2px solid var(--accent)" },
+  ".cm-scroller": { font: "inherit", overflow: "auto" },
+  ".cm-content": { caretColor: "var(--ink)" },
+  ".cm-gutters": { background: "var(--card)", color: "var(--soft)", border: "none" },
+  ".cm-tooltip": { background: "var(--card)", color: "var(--ink)", maxWidth: "32rem" },
+});
+const COLOURS = HighlightStyle.define([
+  { tag: tags.propertyName, color: "var(--accent)" },
+  { tag: tags.comment, color: "var(--soft)" },
+  { tag: tags.string, color: "var(--good-text)" },
+]);
+
+// Typing over highlighted text makes Chromium add an inline style, which violates the Content Security Policy.
+const REPLACE_SELECTION = EditorView.domEventHandlers({
+  beforeinput({ inputType, data }, view) {
+    if (inputType !== "insertText" || data === null || view.state.selection.main.empty) return false;
+    view.dispatch(view.state.replaceSelection(data), { userEvent: "input.type", scrollIntoView: true });
+    return true;
+  },
+});
+
+export class YamlEditor {
+  #view: EditorView;
+
+  constructor(host: HTMLElement, text: string, on: Record<"change" | "run" | "close", () => void>) {
+    const bind = (key: string, action: () => void) => ({
+      key,
+      run() {
+        action();
+        return true;
+      },
+    });
+    this.#view = new EditorView({
+      doc: text,
+      // The page's Content Security Policy forbids <style>. In a shadow root, CodeMirror adopts a style sheet instead.
+      parent: host.attachShadow({ mode: "open" }),
+      extensions: [
+        THEME,
+        REPLACE_SELECTION,
+        lineNumbers(),
+        lintGutter(),
+        history(),
+        yaml(),
+        syntaxHighlighting(COLOURS),
+        autocompletion({ override: [completeScenario], icons: false }),
+        // Tab is left to move the focus.
+        keymap.of([
+          bind("Ctrl-Enter", on.run),
+          bind("Meta-Enter", on.run),
+          bind("Escape", on.close),
+          ...defaultKeymap,
+          ...historyKeymap,
+        ]),
+        EditorView.contentAttributes.of({ "aria-label": "The scenario as YAML", tabindex: "0" }),
+        EditorView.updateListener.of((update) => update.docChanged && on.change()),
+      ],
+    });
+  }
+
+  get value() {
+    return this.#view.state.doc.toString();
+  }
+
+  set value(text: string) {
+    this.#view.dispatch({ changes: { from: 0, to: this.#view.state.doc.length, insert: text } });
+  }
+
+  focus() {
+    this.#view.focus();
+  }
+
+  showProblems(problems: Problem[]) {
+    const diagnostics = problems.flatMap(({ line, text }): Diagnostic[] =>
+      line ? [{ ...this.#range(line), severity: "error", message: text }] : [],
+    );
+    this.#view.dispatch(setDiagnostics(this.#view.state, diagnostics));
+    this.#view.contentDOM.ariaInvalid = String(problems.length > 0);
+  }
+
+  selectLine(line: number | null) {
+    this.focus();
+    if (!line) return;
+    const { from, to } = this.#range(line);
+    this.#view.dispatch({
+      selection: { anchor: from, head: to },
+      effects: EditorView.scrollIntoView(from, { y: "center" }),
+    });
+  }
+
+  // Return the extent of a line without its indentation.
+  #range(line: number) {
+    const { doc } = this.#view.state;
+    const { to, text } = doc.line(Math.min(line, doc.lines));
+    return { from: to - text.trimStart().length, to };
+  }
+}

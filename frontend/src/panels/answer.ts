@@ -1,0 +1,157 @@
+// The answer panel: headline result, cause, effect of the last change, one square per run, evidence and notices.
+
+import { make, setText, updateChildren } from "../common/dom";
+import type { Result, ScenarioInfo } from "../data/protocol";
+import type { Page } from "../state/page";
+
+const ANNOUNCE_AFTER_MS = 1200; // screen readers hear an answer once it has settled
+const MOST_SQUARES = 16;
+const CAUSE_SIZES = ["1em", ".92em", ".84em"];
+
+export function answer(root: HTMLElement, page: Page) {
+  const text = make("span", {}, "Simulating …");
+  const spread = make("small");
+  const aside = make("small", { className: "aside" });
+  const cause = make("p", { id: "cause" });
+  const outlook = make("p", { id: "outlook", hidden: true });
+  const change = make("div", { id: "change" });
+  const foot = make("p", { id: "against" });
+  const runs = make("div", { id: "runs", role: "group", "aria-label": "Runs", onkeydown: step });
+  const spoken = make("p", { className: "unseen", role: "status" });
+  const notices = make("div", { id: "notices", role: "alert" });
+  const evidence = document.querySelector("#evidence dl")!;
+  const headline = make("div", { id: "headline" }, make("h2", { id: "big" }, text, spread, aside), outlook);
+  root.append(headline, cause, change, runs, moreRunsButton(page), foot, notices, spoken);
+  addEventListener("resize", () => fit(cause));
+
+  let announcement = 0;
+  page.on("point", () => {
+    if (!page.point) return;
+    const point = page.last;
+    root.classList.toggle("growing", page.point.growing || !page.isAnswered || page.notices.has("answer"));
+    if (page.point.growing || !point) return;
+    setText(text, point.answer.text);
+    setText(spread, point.answer.spread);
+    setText(aside, point.answer.aside);
+    setText(outlook, point.outlook);
+    outlook.hidden = !point.outlook;
+    setText(cause, point.cause ? `${point.cause.sentence}.` : "");
+    cause.classList.toggle("trouble", Boolean(point.cause?.is_trouble));
+    fit(cause);
+    change.replaceChildren(...changed(point, page));
+    foot.replaceChildren(...footnote(point));
+    foot.title = foot.textContent; // the text may be truncated
+    updateChildren(runs, squares(point, page));
+    evidence.replaceChildren(...lines(point, page.opening));
+    clearTimeout(announcement);
+    announcement = setTimeout(() => setText(spoken, sentence(point)), ANNOUNCE_AFTER_MS);
+  });
+  page.on("state", () => root.classList.add("growing"));
+  page.on("notice", () => notices.replaceChildren(...[...page.notices].map((notice) => bar(notice, page))));
+}
+
+// Space for the cause is reserved up front. Long text first shrinks, then takes more lines; it is never truncated.
+function fit(cause: HTMLElement) {
+  for (const size of CAUSE_SIZES) {
+    cause.style.fontSize = size;
+    if (cause.offsetHeight <= parseFloat(getComputedStyle(cause).minHeight) + 1) return;
+  }
+}
+
+// Button that adds runs to an inconclusive comparison. It stays while it has the focus, and then shows the result.
+function moreRunsButton(page: Page) {
+  const isStuck = () => Boolean(page.last?.unsure) && page.last!.runs >= page.last!.of;
+  const button = make("button", { id: "sure", hidden: true, onblur: () => show() });
+  const show = () => {
+    const isNeeded = page.insisting || isStuck();
+    button.hidden = !page.can.act || !(isNeeded || button === document.activeElement);
+    button.ariaDisabled = String(!isNeeded);
+    setText(
+      button,
+      page.insisting
+        ? "Running … Stop"
+        : isNeeded
+          ? "Run until conclusive"
+          : `Conclusive after ${page.last?.runs} runs`,
+    );
+  };
+  button.onclick = () => (page.insisting || isStuck()) && page.insist(!page.insisting);
+  page.on("point", show);
+  page.on("insisting", show);
+  page.on("state", () => (button.hidden = true));
+  return button;
+}
+
+function chip(verdict: string) {
+  return make("span", { className: `chip ${verdict.replaceAll(" ", "-")}` }, verdict);
+}
+
+function changed({ changed: change, runs, of: plannedRuns }: Result, page: Page) {
+  if (change)
+    return [
+      make("p", {}, chip(change.verdict), make("b", {}, change.what)),
+      make("p", {}, change.text, make("small", {}, change.interval)),
+    ];
+  const compares = page.question.before && runs < plannedRuns;
+  return [make("p", { className: "soft" }, compares ? "Comparing with the previous state …" : hint(page))];
+}
+
+function hint({ can, structure }: Page) {
+  if (can.act) return "Move a slider, or click the diagram. The simulation reruns with the same requests.";
+  return structure.knobs.length ? "Move a slider. Each position was simulated with the same requests." : "";
+}
+
+// An alert takes precedence over the total of all changes, which is shown only if it differs from the last change.
+function footnote({ stopped, alerts, changed, against_file: file }: Result) {
+  const alert = stopped || alerts[0];
+  if (alert) return [make("span", { className: "alert" }, alert)];
+  if (!file || file.what === changed?.what) return [];
+  return [`Compared with the file: ${file.verdict}, ${file.text}`];
+}
+
+// Reserve a square for every run up front, so that the layout does not shift when a run completes.
+function squares(point: Result, page: Page) {
+  const done = point.squares.map((square) => mark(square, point, page));
+  const open = Array.from({ length: Math.max(0, point.of - done.length) }, () => make("span", { className: "square" }));
+  const shown = [...done, ...open].slice(0, MOST_SQUARES);
+  if (point.view >= MOST_SQUARES) shown[MOST_SQUARES - 1] = done[point.view];
+  return [make("span", {}, point.of > MOST_SQUARES ? `${point.runs} runs` : "Runs"), ...shown];
+}
+
+// A report may hold time series for only some runs; the marks of the others are not clickable.
+function mark({ replication, tone, text }: Result["squares"][number], { view, views }: Result, page: Page) {
+  const looks = { className: `square ${tone}`, title: text, "aria-label": text };
+  if (views && !views.includes(replication)) return make("span", { ...looks, role: "img" });
+  const chosen = replication === view;
+  const onclick = () => page.see(replication);
+  return make("button", { ...looks, "aria-pressed": chosen, tabIndex: chosen ? 0 : -1, onclick });
+}
+
+// The runs share a single tab stop; the arrow keys move between them.
+function step(event: KeyboardEvent) {
+  const ways: Record<string, "previousElementSibling" | "nextElementSibling"> = {
+    ArrowLeft: "previousElementSibling",
+    ArrowRight: "nextElementSibling",
+  };
+  const next = (event.target as Element)[ways[event.key]];
+  if (!(next instanceof HTMLButtonElement)) return;
+  event.preventDefault();
+  next.focus();
+}
+
+function lines(point: Result, { texts, notes = [] }: ScenarioInfo) {
+  const all = [...point.alerts.map((alert) => ["Note", alert]), ...point.lines];
+  all.push(...notes.map((note) => ["Note", note]));
+  if (texts.look_at) all.push(["Explained", texts.look_at]);
+  return all.map(([name, value]) => make("div", {}, make("dt", {}, name), make("dd", {}, value)));
+}
+
+function sentence({ answer, outlook, cause, changed }: Result) {
+  const change = changed && `${changed.what}: ${changed.verdict}, ${changed.text}`;
+  return [answer.text, outlook.slice(0, -1), cause?.sentence, change].filter(Boolean).join(". ");
+}
+
+function bar([topic, sentence]: [string, string], page: Page) {
+  const close = make("button", { onclick: () => page.notice("", topic), "aria-label": "Close this notice" }, "×");
+  return make("p", { className: `notice ${topic}` }, make("span", {}, sentence), close);
+}

@@ -1,0 +1,22 @@
+// The help dialog: mouse actions and keyboard shortcuts.
+
+import { makeDialog } from "../common/dialog";
+import { make } from "../common/dom";
+
+const HELP = [
+  ["The charts", "Click or drag to move the clock. Click a latency curve to see a request trace."],
+  ["The squares", "One for each run. Each has its own random requests. Click one to see it."],
+  ["Ctrl+Z, Ctrl+Shift+Z", "Undo, redo"],
+  ["V", "Switch between the service view and the machine view"],
+  ["Ctrl+Enter", "In the editor: run the edited text"],
+  ["Space", "Play or pause"],
+  ["← →", "Move the clock, or the slider that has the focus"],
+  ["Backspace", "On a slider: reset to the file's value. A double click does the same."],
+  ["Esc", "Close the open dialog or panel"],
+];
+
+export function helpButton() {
+  const rows = HELP.map(([what, does]) => make("div", {}, make("dt", {}, what), make("dd", {}, does)));
+  const dialog = makeDialog("Help", make("dl", {}, ...rows));
+  return make("button", { onclick: () => dialog.showModal(), title: "Help", "aria-label": "Help" }, "?");
+}

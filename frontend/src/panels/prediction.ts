@@ -1,0 +1,62 @@
+// Asks for a prediction before showing the result, if the scenario has a question. Skippable; shown once per session.
+
+import { make } from "../common/dom";
+import type { ScenarioInfo } from "../data/protocol";
+import type { Page } from "../state/page";
+import { loadStored, store } from "../state/storage";
+
+// Resolve when results may be shown: immediately if there is no question, or if it was answered or skipped before.
+export async function askPrediction(page: Page) {
+  const { texts, path, title } = page.opening;
+  if (!texts.question || location.hash === "#answer") return;
+  const key = `prediction of ${path}`;
+  let expected = loadStored("sessionStorage", key);
+  if (expected === null) {
+    expected = await ask(title, texts);
+    store("sessionStorage", key, expected);
+  }
+  if (expected) document.getElementById("answer")!.after(reminder(expected, texts.look_at));
+}
+
+function ask(title: string, texts: ScenarioInfo["texts"]): Promise<string> {
+  const expected = make("textarea", { id: "expected", rows: 2, spellcheck: false });
+  const look = make("button", { className: "main" }, "Show what happens");
+  const dialog = make(
+    "dialog",
+    { className: "curtain", "aria-labelledby": "question" },
+    make("p", { className: "soft" }, title),
+    make("h2", { id: "question" }, texts.question),
+    make("p", {}, texts.predict ?? ""),
+    make("label", { htmlFor: "expected" }, "Write down what you expect, then look."),
+    expected,
+    make("form", { method: "dialog" }, look, make("button", { value: "skip" }, "Skip")),
+  );
+  document.body.append(dialog);
+  dialog.showModal();
+  expected.focus();
+  expected.onkeydown = (event) => {
+    if (event.key === "Enter" && !event.shiftKey) {
+      event.preventDefault();
+      dialog.close();
+    }
+  };
+  return new Promise((open) => {
+    dialog.onclose = () => {
+      dialog.remove();
+      open(dialog.returnValue === "skip" ? "" : expected.value.trim());
+    };
+  });
+}
+
+// Show the user's prediction beside the actual result.
+function reminder(expected: string, lookAt?: string) {
+  const answer = make("p", { id: "look-at", hidden: true }, lookAt ?? "");
+  const button = make("button", { "aria-expanded": false, "aria-controls": "look-at" }, "What to look at");
+  button.hidden = !lookAt;
+  button.onclick = () => {
+    answer.hidden = !answer.hidden;
+    button.setAttribute("aria-expanded", String(!answer.hidden));
+  };
+  const prediction = make("p", {}, make("span", { className: "soft" }, "You expected: "), expected);
+  return make("section", { id: "lesson", "aria-label": "Your prediction" }, prediction, button, answer);
+}

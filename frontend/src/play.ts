@@ -1,0 +1,9 @@
+// Entry point of the live page. Static reports use report.ts, which reads embedded data instead of a server.
+
+import { start } from "./app";
+import { httpTransport } from "./data/http-transport";
+import { liveSource } from "./data/live-source";
+import { editorButton } from "./editor/pane";
+
+const source = liveSource(httpTransport);
+start(source, (page) => [editorButton(page, source)]);

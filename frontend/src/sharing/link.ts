@@ -1,0 +1,96 @@
+// Encodes the page state (scenario, variant, sliders, faults and clock time) in a URL fragment after `#link=`. A link
+// is untrusted input: it is validated here and by the server before use.
+
+import type { Control, Link } from "../data/protocol";
+import type { Page } from "../state/page";
+
+/** A link of any other shape makes `checked` throw. */
+interface UncheckedLink {
+  file: { id: unknown; name: unknown; text?: unknown; changes: unknown[] };
+  state: { variant: unknown; set: object; acts: Record<string, unknown>[]; sliders?: object };
+  labels?: object;
+  at_s: unknown;
+  view: unknown;
+}
+
+const MARK = "#link=";
+const VERSION = 1;
+const LARGEST = 80_000; // bytes of JSON, as in link.py
+const DAMAGED = "This link is damaged, perhaps truncated. Ask for it again.";
+const TOO_LARGE = `This link holds more than ${LARGEST.toLocaleString("en")} bytes, which is too much. Ask for the file.`;
+
+export const isLink = (address: string) => address.includes(MARK);
+
+export const fragmentOf = (address: string) => MARK + address.split(MARK)[1].replaceAll(/\s/g, "");
+
+// A scenario that is too large is omitted; the link then works only where that scenario is already open.
+export async function writeLink(page: Page) {
+  const { state, opening, clock, last, structure } = page;
+  const label = ({ key, positions }: Control) => [key, positions.find(({ value }) => value === state.set[key])?.label];
+  const labels = Object.fromEntries(structure.knobs.map(label));
+  const link = { version: VERSION, file: opening.file, state, labels, at_s: clock.time_s, view: last?.view };
+  const isWhole = new Blob([JSON.stringify(link)]).size <= LARGEST;
+  const json = JSON.stringify(isWhole ? link : { ...link, file: { id: opening.file.id } });
+  const packed = await new Response(new Blob([json]).stream().pipeThrough(new CompressionStream("gzip"))).arrayBuffer();
+  const letters = btoa(Array.from(new Uint8Array(packed), (byte) => String.fromCharCode(byte)).join(""));
+  const fragment = MARK + letters.replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
+  return { address: location.href.split("#")[0] + fragment, isWhole };
+}
+
+// Return null if the URL has no link, or an object with `error` if the link is invalid.
+export async function readLink(address: string): Promise<Link | { error: string } | null> {
+  if (!isLink(address)) return null;
+  try {
+    const json = await unpacked(fragmentOf(address).slice(MARK.length));
+    if (json === null) return { error: TOO_LARGE };
+    const link = JSON.parse(json);
+    if (link.version > VERSION)
+      return { error: "This link was made by a newer dsim. Install that version to open it." };
+    return checked(link);
+  } catch {
+    return { error: DAMAGED };
+  }
+}
+
+// Return null as soon as the output is too large: a short link may decompress to gigabytes.
+async function unpacked(letters: string) {
+  if (letters.length > 2 * LARGEST) return null;
+  const packed = Uint8Array.from(atob(letters.replaceAll("-", "+").replaceAll("_", "/")), (one) => one.charCodeAt(0));
+  const reader = new Blob([packed]).stream().pipeThrough(new DecompressionStream("gzip")).getReader();
+  const parts: Uint8Array<ArrayBuffer>[] = [];
+  for (let size = 0; size <= LARGEST; size += parts.at(-1)!.length) {
+    const { done, value } = await reader.read();
+    if (done) return new Blob(parts).text();
+    parts.push(value);
+  }
+  return null;
+}
+
+function must<T>(isRight: boolean, value: unknown) {
+  if (!isRight) throw new TypeError("invalid link content");
+  return value as T;
+}
+
+const text = (value: unknown) => must<string>(typeof value === "string", value);
+const time = (value: unknown) => must<number>(typeof value === "number" && Number.isFinite(value) && value >= 0, value);
+const count = (value: unknown) =>
+  must<number>(typeof value === "number" && Number.isSafeInteger(value) && value >= 0, value);
+const each = <T>(entries: object, check: (value: unknown) => T) =>
+  Object.fromEntries(Object.entries(entries).map(([key, value]) => [key, check(value)]));
+
+function act(given: Record<string, unknown>) {
+  const times = { at_s: time(given.at_s), for_s: given.for_s == null ? null : time(given.for_s) };
+  return { do: text(given.do), target: text(given.target), ...times, ...(given.zone ? { zone: true } : {}) };
+}
+
+function checked({ file, state, labels, at_s, view }: UncheckedLink): Link {
+  const sliders = state.sliders ? { sliders: each(state.sliders, count) } : {};
+  return {
+    id: text(file.id),
+    file: "text" in file ? { name: text(file.name), text: text(file.text), changes: file.changes.map(text) } : null,
+    state: { variant: text(state.variant), set: each(state.set, text), acts: state.acts.map(act), ...sliders },
+    labels: each(labels ?? {}, text),
+    at_s: time(at_s),
+    view: view == null ? null : count(view),
+  };
+}

@@ -1,0 +1,78 @@
+// The playback clock of the displayed run. It drives the time marker and the message animation.
+
+import type { Page } from "./page";
+
+const WHOLE_RUN_S = 30; // playback time of a run, regardless of its simulated duration
+const LONGEST_FRAME_S = 0.1; // limits the step after the browser was suspended, so that the clock does not jump
+const READINGS = 60; // updates per run: numbers change twice a second, so that they stay readable
+const LEAD = 0.05; // playback starts this fraction of the run before the first fault
+
+export class Clock {
+  time_s = 0;
+  playing = false;
+  pace = 1; // playback speed factor: 2 is twice as fast
+  #page;
+  #last = 0;
+  #next = 0; // the pending animation frame request
+
+  constructor(page: Page) {
+    this.#page = page;
+  }
+
+  get end_s() {
+    return this.#page.structure?.duration_s ?? 0;
+  }
+
+  // Simulated seconds per wall-clock second.
+  get speed() {
+    return (this.pace * this.end_s) / WHOLE_RUN_S;
+  }
+
+  // The simulated time for which numbers are shown.
+  get reading_s() {
+    const step_s = this.end_s / READINGS;
+    return this.playing ? Math.floor(this.time_s / step_s) * step_s : this.time_s;
+  }
+
+  // Move the clock to the time that the user chose, and stay there.
+  seek(time_s: number) {
+    this.playing = false;
+    this.#move(time_s);
+  }
+
+  play(on: boolean) {
+    if (on === this.playing) return;
+    this.playing = on;
+    this.#last = performance.now();
+    cancelAnimationFrame(this.#next);
+    if (on) this.#wait();
+    this.#page.tell("clock");
+  }
+
+  // Start shortly before the first fault. With reduced motion, show the fault itself.
+  begin() {
+    const fault = this.#page.last!.shaded.find((shade) => shade.kind === "fault");
+    const lead_s = LEAD * this.end_s;
+    if (fault)
+      this.#move(this.#page.reducedMotion ? Math.min(fault.from_s + lead_s, fault.to_s) : fault.from_s - lead_s);
+    if (!this.#page.reducedMotion) this.play(true);
+  }
+
+  #move(time_s: number) {
+    this.time_s = Math.max(0, Math.min(time_s, this.end_s));
+    this.#page.tell("clock");
+  }
+
+  #frame(now: number) {
+    if (!this.playing) return;
+    const passed_s = Math.min(Math.max(now - this.#last, 0) / 1000, LONGEST_FRAME_S);
+    this.#last = now;
+    const time_s = this.time_s + passed_s * this.speed;
+    this.#move(time_s < this.end_s ? time_s : 0);
+    this.#wait();
+  }
+
+  #wait() {
+    this.#next = requestAnimationFrame((now) => this.#frame(now));
+  }
+}
