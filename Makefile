@@ -18,6 +18,7 @@
 #   make pictures   retake the screenshots of the page; needs Chromium
 #   make bench      requests per second, peak memory, kernel entry cost
 #   make wheel      build dist/*.whl for this platform, with the compiled kernel inside
+#   make prebuilt   renew the compiled code with which a clone starts; do this for a release
 #   make clean      remove the environment and all caches
 
 PYTHON ?= $(shell python3 tools/fastest_python.py)
@@ -40,7 +41,7 @@ ifeq ($(words $(MAKECMDGOALS)),1)
 MAKEFLAGS += --jobs=2
 endif
 
-.PHONY: demo digests test fast-tests notebooks outputs reports browser lowest kernel verify results pictures docs reference bench wheel lint clean
+.PHONY: demo digests test fast-tests notebooks outputs reports browser lowest kernel verify results pictures docs reference bench prebuilt wheel lint clean
 
 demo: $(VENV)/.installed-run
 	rm -rf runs/demo
@@ -130,6 +131,9 @@ reference: $(VENV)/.installed-run
 
 bench: $(VENV)/.installed-dev
 	$(BIN)/python -m benchmarks
+
+prebuilt: $(VENV)/.installed-dev
+	$(BIN)/python -m tools.prebuilt
 
 wheel: $(VENV)/.installed-dev
 	$(BIN)/python -m tools.wheel

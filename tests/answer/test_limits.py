@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any, get_args
@@ -49,7 +50,10 @@ def test_explain_finds_the_limit(name: str) -> None:
 def test_run_gives_the_limit_in_user_requests(name: str, load: float) -> None:
     found = stations(sim.run(CASES[name].scenario(load, 1000), workers=1), "baseline")
     assert found[0].kind == CASES[name].kind and found[0].services
-    assert found[0].full_at_per_s == pytest.approx(CASES[name].saturation_per_s, rel=NOISE)
+    if CASES[name].kind == "ports":  # connections per request depend on the load, so the figure is withheld
+        assert math.isnan(found[0].full_at_per_s) and found[0].nonlinear
+    else:
+        assert found[0].full_at_per_s == pytest.approx(CASES[name].saturation_per_s, rel=NOISE)
     assert all(station.kind in STATION_KINDS and station.members for station in found)
 
 

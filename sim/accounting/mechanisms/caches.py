@@ -14,7 +14,6 @@ from sim.core.numbers import format_configured_duration
 from sim.core.units import ascii_duration, format_size, parse_size
 from sim.engine.observed.amplifiers import CacheOutline
 from sim.model.forms.scalar import to_inline_yaml
-from sim.scenario.analysis.spread import is_hashed
 
 
 def _cached_calls(account: Account) -> Iterator[tuple[CacheOutline, list[Edge], tuple[str, ...]]]:
@@ -112,6 +111,8 @@ def evictions(account: Account) -> Iterator[Resource]:
 
 @mechanism("cache fragmentation", "condition")
 def scattered_keys(account: Account) -> Iterator[Resource]:
+    from sim.scenario.analysis.spread import is_hashed  # a plain run does not load the analysis
+
     for cache, _, shielded in _cached_calls(account):
         edges = [one for one in account.edges if one.to.service == cache.client and not is_hashed(one.policy.balance)]
         if edges and not cache.store and cache.copies > 1:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-import os
+import mmap
 from contextlib import suppress
 from pathlib import Path
 
@@ -14,7 +14,7 @@ def resident_bytes() -> int:
     with suppress(OSError):  # there is no /proc, or a process has just ended
         workers = [pid for file in Path("/proc/self/task").glob("*/children") for pid in file.read_text().split()]
         own, *others = (int(Path("/proc", pid, "statm").read_text().split()[1]) for pid in ("self", *workers))
-        return (own + max(others, default=0)) * os.sysconf("SC_PAGE_SIZE")
+        return (own + max(others, default=0)) * mmap.PAGESIZE
     return 0
 
 
