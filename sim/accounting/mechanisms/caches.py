@@ -111,9 +111,9 @@ def evictions(account: Account) -> Iterator[Resource]:
 
 @mechanism("cache fragmentation", "condition")
 def scattered_keys(account: Account) -> Iterator[Resource]:
-    from sim.scenario.analysis.spread import is_hashed  # a plain run does not load the analysis
-
     for cache, _, shielded in _cached_calls(account):
+        from sim.scenario.analysis.spread import is_hashed  # a plain run does not load the analysis
+
         edges = [one for one in account.edges if one.to.service == cache.client and not is_hashed(one.policy.balance)]
         if edges and not cache.store and cache.copies > 1:
             text = f"each of {cache.copies:,} instances of {cache.client} caches all keys separately"

@@ -31,7 +31,8 @@ class SqlServer(NamedTuple):
     connect_cpu_s: float
 
 
-# None of these costs is measured. PostgreSQL's, with QUERY_CPU_S, were chosen to match one overload of Gitea.
+# PostgreSQL's costs, with QUERY_CPU_S, were chosen to match one overload of Gitea; a connection measured 12 to 19 ms
+# (docs/reference/accuracy.md). MySQL's are assumed.
 PROCESS_PER_CONNECTION = SqlServer(LOCKING_STORE_IMAGES, 100, 0.010, 0.002)
 THREAD_PER_CONNECTION = SqlServer(r".*(mysql|mariadb|percona).*", 151, 0.0005, 0.0002)
 ACCEPT_CPU_RANGE = 1.3, 0.3

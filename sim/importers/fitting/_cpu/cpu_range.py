@@ -12,7 +12,7 @@ from sim.importers.known import Basis, Fact, SystemPart, UncertainRange
 
 DRIFT = 1.25, 0.75
 """Upper and lower factor on a request's CPU time at saturation, relative to its measurement at a low load.
-docs/reference/accuracy.md derives them from the errors of blind forecasts."""
+docs/reference/accuracy.md compares them with the errors of blind forecasts."""
 LOADED_EVENT_LOOP = 0.9
 """An event loop needs less CPU for a request when it is busy than at a low load (docs/reference/accuracy.md)."""
 EVENT_LOOP_DRIFT = 1.125, 0.675
