@@ -64,6 +64,8 @@ class StateCache:
         is_new = not found.runs and not found.growing.locked()
         if is_new and (was := self._recall_before(found)) and was.model == found.model:
             found.runs += was.runs  # the edit did not affect this state
+            if was.given == found.given:  # a fix names keys of the file
+                found.keep_causes(was.causes)
         return found
 
     def follow(self, before: StateCache) -> None:
