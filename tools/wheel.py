@@ -56,6 +56,9 @@ def compile_object_files(cache: Path) -> dict[str, bytes]:
         list(pool.map(compile_part, PARTS))
     folder = f"sim/{prebuilt.FOLDER.name}/{prebuilt.folder_name(jit.package_sources())}"
     files = {f"{folder}/{path.stem.rpartition('-')[0]}.o": path.read_bytes() for path in cache.rglob("*.o")}
+    units = [path.stem.rpartition("-")[0] for path in cache.rglob("*.o")]
+    if shared := sorted({unit for unit in units if units.count(unit) > 1}):
+        sys.exit(f"several compilation units share a name, so one would replace the other: {', '.join(shared)}")
     if not files:
         sys.exit("this version of Numba makes no object files; see sim/core/compiled/internals.py")
     return files

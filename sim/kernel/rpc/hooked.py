@@ -246,7 +246,9 @@ _address_cache: dict[type[HookPlugin], dict[str, int]] = {}
 def compiled_hook_addresses(kind: type[HookPlugin]) -> dict[str, int]:
     """Return the address of each hook (0 if undefined), compiling on first use. Raise PluginError if that fails."""
     if kind not in _address_cache:
-        unit = CompilationUnit(re.sub(r"\W", "-", f"{kind.noun}-{kind.name}"), class_source_code(kind))
+        # Prebuilt code is found by this name, and filters of different stages can share theirs, such as `envoy`.
+        name = f"{kind.noun}-{kind.name}-{kind.__name__}"
+        unit = CompilationUnit(re.sub(r"\W", "-", name, flags=re.ASCII), class_source_code(kind))
         own = [hook for hook in kind.hooks if getattr(kind, hook, None) is not None]
         entries = {hook: unit.entry(*HOOK)(_make_hook_adapter(kind, hook)) for hook in own}
         try:
