@@ -18,7 +18,7 @@ from sim.core.compiled.jit import KERNEL, i8, kernel, u8, void
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.hooks import state_at
 from sim.kernel.state.requests import request_key
-from sim.kernel.state.tables import STATE
+from sim.kernel.state.tables import STATE, annex
 from sim.kernel.state.version_tables import (
     COLUMNS,
     HITS,
@@ -112,7 +112,7 @@ def remember_write(S, state, writes, buckets, tag, log_epoch, log_index):
 @kernel(i8, STATE, i8, i8, i8)
 def last_write_of_key(S, store, source, index):
     """Return the row in `key_write` of the last write of a request's key, or 0."""
-    return find_write(S.key_writes, S.key_write, S.key_bucket, key_tag(S, store, source, index))
+    return find_write(S.key_writes, annex(S).key_write, S.key_bucket, key_tag(S, store, source, index))
 
 
 @kernel(i8, STATE, i8, i8, i8)
@@ -134,7 +134,7 @@ def acknowledge_write(S, row, store, log_epoch, log_index):
     S.acknowledged_writes += 1
     S.read_counts[first_counter(S, store, source) + WRITES] += 1
     of_key, of_request = key_tag(S, store, source, index), request_tag(S, store, source, index)
-    remember_write(S, S.key_writes, S.key_write, S.key_bucket, of_key, log_epoch, log_index)
+    remember_write(S, S.key_writes, annex(S).key_write, S.key_bucket, of_key, log_epoch, log_index)
     remember_write(S, S.own_writes, S.own_write, S.own_bucket, of_request, log_epoch, log_index)
 
 
@@ -154,7 +154,7 @@ def add_to_response(S, row, version):
 def add_store_read(S, row, store, missed_write):
     """Give a store's response its version. `missed_write` is the row in `key_write` of a write that it lacks, or 0."""
     if S.carries_versions and store < STORE_BITS:
-        current_up_to = S.key_write[missed_write].number - 1 if missed_write else S.acknowledged_writes
+        current_up_to = annex(S).key_write[missed_write].number - 1 if missed_write else S.acknowledged_writes
         add_to_response(S, row, current_up_to << STORE_BITS | 1 << store)
 
 
@@ -178,7 +178,7 @@ def count_cache_hit(S, source, index, version):
     counted_at, is_stale, misses_own, current_up_to = NONE, False, False, version >> STORE_BITS
     for store in range(min(S.versioned_stores, STORE_BITS)):
         if version >> store & 1:
-            if S.key_write[last_write_of_key(S, store, source, index)].number > current_up_to:
+            if annex(S).key_write[last_write_of_key(S, store, source, index)].number > current_up_to:
                 counted_at, is_stale = store, True
                 misses_own |= S.own_write[last_write_of_request(S, store, source, index)].number > current_up_to
             elif counted_at == NONE:

@@ -233,7 +233,6 @@ TABLES: dict[str, tuple[Any, Any]] = {
     "resolver": (RESOLVER, 1 << 18),
     "known_key": (KNOWN_KEY, 1 << 9),  # by the low bits of the request's number
     "task_versions": (TASK_VERSIONS, TASKS),
-    "key_write": (WRITE, 1 << 20),  # the last write of each key
     "key_bucket": ("i4", 1 << 20),
     "own_write": (WRITE, 1 << 17),  # the last write of each request
     "own_bucket": ("i4", 1 << 17),
@@ -244,6 +243,7 @@ ANNEXED: dict[str, tuple[Any, Any]] = {
     "route": ("i4", 1 << 24),  # next link by site × site; -1: immediate, -2: no route
     "connection": (CONNECTION, 1 << 20),
     "time_wait": (TIME_WAIT, 1 << 20),  # by pool
+    "key_write": (WRITE, 1 << 20),  # the last write of each key
 }
 """Tables in a second record directly after the state, because NumPy limits a record to 2 GiB: `annex(S).connection`."""
 CAPACITY: dict[str, int] = {name: count for name, (_, count) in (TABLES | ANNEXED).items()}

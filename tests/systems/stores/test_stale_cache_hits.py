@@ -12,7 +12,7 @@ from sim.engine import simulate
 from sim.engine._recording.stale_reads import StaleReadLog
 from sim.engine.observed.stale_reads import STALE_READS, ReadCounts
 from sim.kernel.rpc import versions
-from sim.kernel.state.tables import new_state
+from sim.kernel.state.tables import annex, new_state
 from sim.systems.stores.postgres import row_versions
 from tests.systems.stores.test_stale_reads import counts_of
 
@@ -169,7 +169,7 @@ def test_a_store_gets_the_checks_only_if_its_rows_are_cached_and_written() -> No
 
 def test_a_full_table_of_writes_forgets_the_oldest() -> None:
     state = new_state()
-    table = state.key_writes, state.key_write[:8], state.key_bucket[:8]
+    table = state.key_writes, annex(state).key_write[:8], state.key_bucket[:8]
     tags = [number * number for number in range(1, 30)]
     for count, tag in enumerate(tags, 1):
         versions.insert_write(*table, tag)

@@ -19,6 +19,7 @@ from sim.kernel.replication.replicas import replica_row_for_task
 from sim.kernel.rpc import versions
 from sim.kernel.rpc.hooked import Hook, compiled_hook_addresses, register_hook_plugin
 from sim.kernel.state.codes import NONE
+from sim.kernel.state.tables import annex
 from sim.kernel.state.version_tables import MISSED_OWN_WRITE, READS, STALE
 from sim.model.steps import hooked
 from sim.model.steps.draws import sample_step_distribution
@@ -51,7 +52,7 @@ def check_read(S, row, store, replica):
     if last != 0:
         own, lag_s = versions.last_write_of_request(S, store, task.source, task.index), sample_step_distribution(S, row)
         misses_own = own != 0 and misses_write(S, S.own_write[own], replica, lag_s)
-        is_outdated = misses_write(S, S.key_write[last], replica, lag_s)
+        is_outdated = misses_write(S, annex(S).key_write[last], replica, lag_s)
         S.read_counts[first + STALE] += misses_own or is_outdated
         S.read_counts[first + MISSED_OWN_WRITE] += misses_own
     versions.add_store_read(S, row, store, last if is_outdated else 0)
