@@ -20,6 +20,8 @@ def main() -> None:
         sys.exit("the repository keeps compiled code only for Linux on x86-64; `make wheel` serves other platforms")
     with TemporaryDirectory() as scratch:
         files = {ROOT / name: code for name, code in compile_object_files(Path(scratch)).items()}
+    # Code that can raise embeds the path of its source, so it would differ between clones. It compiles on first use.
+    files = {path: code for path, code in files.items() if bytes(ROOT) not in code and b"site-packages" not in code}
     if "--check" in sys.argv:
         stored = {path: path.read_bytes() for path in prebuilt.FOLDER.rglob("*.o")}
         if differing := sorted({path.name for path, _ in stored.items() ^ files.items()}):
