@@ -60,7 +60,7 @@ def cpu_share(known: SystemFacts, name: str, cpu: Fact, own_s: float) -> float:
     if cpu.value > 1.5 * own_s:
         known.warnings.append(
             f"{name} uses {format_duration(cpu.value)} of CPU for each request, "
-            f"and its own time is {format_duration(own_s)}. The "
+            f"and its self time is {format_duration(own_s)}. The "
             "rest, such as work in the background, is not in the scenario."
         )
     return min(float(cpu.value / own_s), 1.0)
