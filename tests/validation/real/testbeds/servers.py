@@ -81,6 +81,11 @@ class Servers:
 
         return {server.name: total(server.process.pid) / os.sysconf("SC_CLK_TCK") for server in self.running}
 
+    def stop_last(self) -> None:
+        process = self.running.pop().process
+        process.terminate()
+        process.wait()
+
     def stop(self) -> None:
         """Stop callers before the servers that they call."""
         for server in reversed(self.running):
