@@ -4,6 +4,7 @@ from sim.accounting.mechanisms import (  # noqa: F401
     _clients,
     _effects,
     _placement,
+    _probes,
     _retries,
     _traffic,
     admission,

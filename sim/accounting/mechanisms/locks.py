@@ -10,6 +10,7 @@ from statistics import fmean
 from typing import Any
 
 from sim.accounting.account import Account
+from sim.accounting.mechanisms.detection import shorter_timers
 from sim.accounting.phrases import counted, duration, names, percent
 from sim.accounting.registry import mechanism
 from sim.accounting.resource import (
@@ -178,6 +179,20 @@ def _orphaned_lease(
     yield Resource(users, text, [shorter], LIKELY, f"lease of {key} in {store}", needs_trigger=True)
 
 
+def _retry_delay(account: Account, store: str, key: str, users: tuple[str, ...], busy: float) -> Iterator[Resource]:
+    """Yield the delay between attempts to take a lock, if clients poll for it and it is mostly free."""
+    settings = dict(account.stores("retry_delay", "retry_jitter")).get(store)
+    if not settings or pressure(busy):
+        return
+    timers, changes = shorter_timers(settings, ("retry_delay", "retry_jitter"))
+    text = (
+        f"the lock {key} in {store} is held only {percent(busy)} of the time, but requests of {names(users)} "
+        f"that find it taken sleep before they try again ({timers})"
+    )
+    shorter = Relaxation(f"a shorter retry delay in {store}", account.change_store(store, changes))
+    yield Resource(users, text, [shorter], (LIKELY + STRUCTURAL) / 2, f"retries for {key} in {store}", busy)
+
+
 @mechanism(
     "distributed lock", stations=["lock"], keys="step.guard store.retry_limit store.retry_delay store.retry_jitter"
 )
@@ -188,6 +203,8 @@ def distributed_locks(account: Account) -> Iterator[Resource]:
             continue
         users, station = tuple(dict.fromkeys(name for name, _ in steps)), account.station("lock", key)
         yield from _orphaned_lease(account, store, key, steps)
+        if station:
+            yield from _retry_delay(account, store, key, users, station.busy)
         text = f"requests of {names(users)} take the lock {key} in {store} one at a time"
         text += f", and hold it {percent(station.busy)} of the time" if station else ""
         unlocked: dict[str, Any] = {}

@@ -17,6 +17,7 @@ from sim.accounting.resource import (
     CONTENDED,
     HELD,
     INHERENT,
+    LIKELY,
     POSSIBLE,
     SATURATED,
     SOURCE_OF_LOAD,
@@ -194,11 +195,13 @@ def slowdowns(account: Account) -> Iterator[Resource]:
 @mechanism("contention between cores", keys="service.core_contention")
 def contending_cores(account: Account) -> Iterator[Resource]:
     for name, service, _ in account.written_services():
-        if account.form.services[name].core_contention and service.instances and service.instances[0].cores > 1:
+        contention = account.form.services[name].core_contention
+        if contention and service.instances and service.instances[0].cores > 1:
             text = f"the threads of {name} contend with each other, so its CPU time per request grows with its cores"
             change = Relaxation(f"no contention in {name}", {f"services.{name}.core_contention": None})
             busy = account.during_harm("instance", account.instances(name))
-            yield Resource((name,), text, [change], SOURCE_OF_LOAD * pressure(busy))
+            lost_share = 1.0 - 1.0 / contention.factor(service.instances[0].cores)  # a delay even on idle cores
+            yield Resource((name,), text, [change], max(SOURCE_OF_LOAD * pressure(busy), LIKELY * lost_share))
 
 
 @mechanism("varying machine speed", keys="service.speed_variation")

@@ -212,3 +212,20 @@ def _leader_reads(account: Account) -> Iterator[Resource]:
             stale = Relaxation("stale reads, which may return outdated values", changes)
             priority = max(SOURCE_OF_LOAD * pressure(1.5 * account.cpu.get(name, 0.0)), INHERENT)
             yield Resource((name,), text, [stale], priority)
+
+
+@mechanism("distant leader", "condition")
+def _distant_leaders(account: Account) -> Iterator[Resource]:
+    zone_of = {node.name: node.zone for node in account.model.nodes}
+    for name, store in account.stores("leader_zone"):
+        if not store.leader_zone or name not in account.services:
+            continue
+        callers = [edge.client for edge in account.edges if edge.section == "services" and edge.to.service == name]
+        caller_zones = {zone_of.get(at.node) for caller in callers for at in account.services[caller].instances}
+        nearby = [zone for at in account.services[name].instances if (zone := zone_of[at.node]) in caller_zones]
+        if nearby and store.leader_zone not in caller_zones:
+            text = f"the leader of {name} starts in zone {store.leader_zone}, which has no instance of {names(callers)}"
+            moved = Relaxation(
+                f"the leader in zone {nearby[0]}", account.change_store(name, {"leader_zone": nearby[0]})
+            )
+            yield Resource((name,), text, [moved], LIKELY)

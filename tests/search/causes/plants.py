@@ -727,3 +727,22 @@ def dns_lookups(at: Site) -> None:
     at.tree["registry"] = {"dns": {"nodes": names, "ndots": 5}}
     at.serve(io="5ms")
     at.policy(transport={"tcp": {"max_idle": 0}})
+
+
+@plant("distant leader", "network latency")
+def distant_leader(at: Site) -> None:
+    zone = at.link(latency="120ms")
+    nodes = at.add("nodes", "members", {"count": 3, "zones": ["default", zone]})
+    at.store({"consul": {"nodes": nodes, "leader_zone": zone}}, "put")
+
+
+@plant("idle connections", "connection limit")
+def idle_connections(at: Site) -> None:
+    at.serve(io="2ms", max_connections=20)
+    at.policy(transport={"tcp": {"min_connections": 30}})
+
+
+@plant("expensive health checks", CPU)
+def expensive_health_checks(at: Site) -> None:
+    at.serve(endpoints={"main": [{"cpu": at.time(0.5)}], "status": [{"cpu": "400ms"}]}, concurrency=threads(1))
+    at.policy(health={"haproxy": {"interval": "1s", "timeout": "20s", "endpoint": "status"}})

@@ -79,6 +79,12 @@ FURTHER = {
     "orphaned-lease": (["fault", "distributed lock"], "its lease of 25 s"),
     "strict-standby": (["fault", "synchronous replication"], "strict: true"),
     "full-coverage": (["fault", "slow failover"], "with full_coverage all shards stop"),
+    "core-contention": (["contention between cores"], "the threads of jvm"),
+    "costly-health-check": (["expensive health checks"], "api.status needs 100 ms"),
+    "costly-readiness": (["expensive health checks"], "api.health needs 600 ms"),
+    "distant-leader": (["network latency"], "starts in zone c"),
+    "redlock-retry-delay": (["distributed lock"], "retry_delay: 1s"),
+    "idle-connections-fill-server": (["connection limit"], "5 connections open (min_connections)"),
 }
 CONTRIBUTORS = {
     "n-plus-one": ["network latency"],
@@ -106,6 +112,8 @@ CONTRIBUTORS = {
     "retry-same": ["ineffective retries"],
     "six-connections": ["short timeout"],
     "strict-standby": ["abandoned work"],
+    "distant-leader": ["distant leader"],
+    "idle-connections-fill-server": ["idle connections"],
 }
 FIXES = {
     "same-node": "count=2",
@@ -125,6 +133,7 @@ FIXES = {
     "keda-polling": "keda.min=1",
     "orphaned-lease": "lock.lease=",
     "strict-standby": "replicas=2",
+    "redlock-retry-delay": "retry_delay=100ms",
 }
 BURSTS = ("max-poll", "visibility")
 """These send messages in bursts, so a part of their backlog is normal."""
