@@ -8,6 +8,7 @@ from typing import Any
 
 from sim.accounting.account import Account
 from sim.accounting.culprits import CUT_OFF
+from sim.accounting.mechanisms._probes import probe_load
 from sim.accounting.mechanisms.machines import more_instances
 from sim.accounting.phrases import calls, counted, names
 from sim.accounting.registry import mechanism
@@ -203,6 +204,8 @@ def ejections(account: Account) -> Iterator[Resource]:
                 key, value = ("readiness_probe", "none") if is_probed else ("registry", "static")
                 options["readiness probing"] = {f"services.{name}.{key}": value}
         for rule, changes in options.items():
+            if rule in PROBES and any(name in load.services for load in probe_load(account)):
+                continue  # a rerun without probes would also remove their load, and prove nothing about ejection
             text = f"{rule} takes running instances of {name} out of rotation when they are slow or fail"
             kept = [Relaxation(f"no {rule} for {name}", changes)]
             probed = [one for one in account.services[name].endpoints if one.name == "health" and rule in PROBES]

@@ -62,11 +62,10 @@ class MalformedJsonError(DsimError):
 def first_bytes(file: Path, most: int) -> bytes:
     """Return the first `most` decompressed bytes of a file, without consuming standard input. Raises: DsimError."""
     check_readable(file)
-    if str(file) == STANDARD_INPUT:
-        return standard_input().peek(most)[:most]
     try:
-        with file.open("rb") as raw:
-            if not raw.peek(8).startswith((GZIP, ZSTD, ZIP)):
+        is_piped = str(file) == STANDARD_INPUT
+        with io.BufferedReader(io.BytesIO(standard_input().peek(most))) if is_piped else file.open("rb") as raw:
+            if not (first := raw.peek(8)[:8]).startswith((GZIP, ZSTD, ZIP)) and first[4:] != ZSTD:
                 return raw.read(most)
             return next(_decompress(raw, file), b"")[:most]
     except TruncatedFileError:
@@ -241,7 +240,7 @@ def standard_input() -> io.BufferedReader:
 
 @lru_cache(maxsize=1)
 def _buffered_reader(raw: Any) -> io.BufferedReader:
-    return io.BufferedReader(raw, 1 << 16)
+    return io.BufferedReader(raw, 1 << 18)  # `first_bytes` needs a whole block of zstd, up to 128 KiB
 
 
 @contextmanager
