@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Literal
 
+from sim.core._dataclasses import dataclass
 from sim.core.distributions import Distribution
 
 

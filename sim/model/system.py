@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Any, Literal
 
+from sim.core._dataclasses import dataclass
 from sim.model._effect_rules import EffectRules
 from sim.model.billing import Billing
 from sim.model.calls import (

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import hashlib
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Any, ClassVar, Self
 
 import numpy as np
 
+from sim.core._dataclasses import dataclass
 from sim.core.distributions.base import EMPIRICAL, REPLAY, CompiledDistribution, Distribution
 from sim.core.distributions.files import load_column
 from sim.core.errors import DsimError

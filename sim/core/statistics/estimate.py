@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import math
-from dataclasses import dataclass, replace
+from dataclasses import replace
 
+from sim.core._dataclasses import dataclass
 from sim.core.equality import equal_nan
 
 NAN = float("nan")

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import math
 import re
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from datetime import date, timedelta
 from functools import lru_cache
 from typing import NamedTuple
 
 import numpy as np
 
+from sim.core._dataclasses import dataclass
 from sim.core.errors import DsimError
 from sim.core.parameters import required_setting, setting
 from sim.core.traffic.base import EVERY, Arrivals, CompiledArrivals

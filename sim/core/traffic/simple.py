@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import math
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import Any, ClassVar
 
 import numpy as np
 
+from sim.core._dataclasses import dataclass
 from sim.core.distributions import Distribution, Parameter, Scaled
 from sim.core.errors import DsimError
 from sim.core.parameters import Parameters, required_setting, setting

@@ -16,9 +16,10 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import ClassVar
 
+from sim.core._dataclasses import dataclass
 from sim.model.checks.base import SENTENCES_MAX, Check
 from sim.model.checks.events import UNKNOWN, Event, Operation
 

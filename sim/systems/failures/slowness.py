@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
-
+from sim.core._dataclasses import dataclass
 from sim.core.parameters import required_setting
 from sim.model import Fault
 from sim.model.forms.fields import form_fields_from_dataclass, make_form_subclass

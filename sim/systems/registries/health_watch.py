@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
-
+from sim.core._dataclasses import dataclass
 from sim.model import HealthCheck
 
 NAME = "health"

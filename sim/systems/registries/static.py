@@ -6,8 +6,7 @@ default if a scenario names no registry.
 
 from __future__ import annotations
 
-from dataclasses import dataclass
-
+from sim.core._dataclasses import dataclass
 from sim.systems.registries.form import Registry
 
 

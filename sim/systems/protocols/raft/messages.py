@@ -7,7 +7,7 @@ term after it and is granted for that term.
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from sim.core._dataclasses import dataclass
 
 
 @dataclass(frozen=True, slots=True)
