@@ -82,17 +82,6 @@ def server_limits(account: Account) -> Iterator[Resource]:
         )
 
 
-@mechanism("idle connections", "condition")
-def _idle_connections(account: Account) -> Iterator[Resource]:
-    for name, edges in account.edges_by_callee(lambda policy: isinstance(policy.transport, Tcp)):
-        eager = [edge for edge in edges if _tcp(edge).min_connections]
-        if eager and account.attempts(edges, "too_many"):
-            most = max(_tcp(edge).min_connections for edge in eager)
-            text = f"each pool for {calls(eager)} keeps up to {counted(most, 'connection')} open (min_connections)"
-            changes = account.calls.change_parameters(eager, "transport", {"min_connections": 0})
-            yield Resource((name,), text, [Relaxation("connections opened on demand", changes)], HELD)
-
-
 @mechanism("connection pooler", stations=["connections", "workers"], keys="store.pgbouncer")
 def poolers(account: Account) -> Iterator[Resource]:
     for name, store in account.stores("pgbouncer"):

@@ -13,6 +13,7 @@ from dataclasses import dataclass, field
 from heapq import heappop, heappush
 from itertools import count, islice
 
+from sim.accounting._tuning import tuned_settings
 from sim.accounting.registry import Candidate
 from sim.answer.harm import Backlog, Latency
 from sim.core.errors import DsimError
@@ -109,13 +110,36 @@ class CauseSearch:
         for step in islice(steps, CONTRIBUTOR_TRIALS):
             if len(found) == MAX_CONTRIBUTORS or reruns.spent >= self.usual_runs:
                 break
-            reruns.limit, most = self.usual_runs, MIN_SHARE if step.is_trigger else 1.0 - CONTRIBUTION
+            reruns.limit = self.usual_runs
             is_new = all(step.candidate.identity[1] != one.steps[0].candidate.identity[1] for one in found)
-            if is_new and (system := reruns.build([step])):
-                with suppress(BudgetSpentError, DsimError):
-                    if all(reruns.remaining(system, part) <= most for part in ([reruns.typical], self._confirming())):
-                        found.append(system)
+            if is_new and (system := self._test_alone(step)):
+                found.append(system)
         return found
+
+    def find_setting(self, named: Sequence[Step], culprits: Sequence[str]) -> Counterfactual | None:
+        """Return a setting near the harm that no named step covers, and whose default removes most of the harm."""
+        reruns, resources = self.reruns, [step.candidate.resource for step in named]
+        reruns.limit = self.usual_runs if named else self.most_runs
+        known = [option.changes for one in resources for option in (*one.relaxations, *one.remedies)]
+        services = dict.fromkeys([*(name for one in resources for name in one.services), *culprits])
+        settings = tuned_settings(reruns.actual.scenario.forms[reruns.variant].given, services, known)
+        said = " ".join(one.text for one in resources)
+        unmentioned = (one for one in settings if f"{one.resource.name.rpartition('.')[2]}:" not in said)
+        for setting in islice(unmentioned, CONTRIBUTOR_TRIALS):
+            if reruns.spent < reruns.limit and (
+                system := self._test_alone(Step(setting, setting.resource.relaxations[0]))
+            ):
+                return system
+        return None
+
+    def _test_alone(self, step: Step) -> Counterfactual | None:
+        """Return the counterfactual with only this step, if that removes most of the harm."""
+        reruns, most = self.reruns, MIN_SHARE if step.is_trigger else 1.0 - CONTRIBUTION
+        if system := reruns.build([step]):
+            with suppress(BudgetSpentError, DsimError):
+                if all(reruns.remaining(system, part) <= most for part in ([reruns.typical], self._confirming())):
+                    return system
+        return None
 
     def _confirming(self) -> list[int]:
         least, most = min(self.reruns.amounts.values()), max(self.reruns.amounts.values())

@@ -18,7 +18,7 @@ from sim.engine.observed._effects import allowed_repeats, mean_count, violations
 from sim.experiment import Results
 from sim.search.budget import RunBudget
 from sim.search.causes.reruns import Counterfactual, Reruns, Simulate, overrides
-from sim.search.causes.search import MAJORITY, CauseSearch
+from sim.search.causes.search import MAJORITY, MAX_CONTRIBUTORS, CauseSearch
 
 USUAL_EVENTS, MOST_EVENTS, RUN_OVERHEAD_EVENTS = 5_000_000, 40_000_000, 100_000
 """The simulated events that reruns may always use; those while most harm is unexplained; and the fixed cost of a
@@ -66,7 +66,9 @@ def prove_cause(results: Results, variant: str, simulate: Simulate, *, thorough:
     search = CauseSearch(Reruns(diagnosis, simulate), usual, most)
     if not any(search.reruns.amounts.values()):
         return diagnosis.cause
-    if (causes := search.find_causes()).steps:
+    if not (causes := search.find_causes()).steps:
+        causes = search.find_setting((), diagnosis.symptom.culprits) or causes
+    if causes.steps:
         cause = _confirmed_cause(diagnosis.symptom, search, causes)
     else:
         untested = [one for one in diagnosis.candidates if one.identity not in search.refuted]
@@ -106,6 +108,11 @@ def _confirmed_cause(symptom: RootCause, search: CauseSearch, causes: Counterfac
     parts.append(f"Confirmed by a rerun: {subject} {extent} of {reruns.harm.noun}")
     parts += [factor.sentence for factor in factors if factor.role == "amplifier"]
     contributors = search.find_contributors([*causes.steps, *design.steps])
+    named = [step for system in (causes, design, *contributors) for step in system.steps]
+    design = search.find_remedy(design, contributors)
+    if len(contributors) < MAX_CONTRIBUTORS and (setting := search.find_setting(named, symptom.culprits)):
+        contributors.append(setting)
+        design = design if design.steps else setting
     for system in contributors:
         (candidate, relaxation), removed = system.steps[0], 1.0 - reruns.remaining(system)
         factors.append(Factor.from_candidate(candidate, "contributor"))
@@ -113,7 +120,6 @@ def _confirmed_cause(symptom: RootCause, search: CauseSearch, causes: Counterfac
     culprits = _culprits(symptom, main)
     on_path = [symptom.chain.index(name, 1) for name in culprits if name in symptom.chain[1:]]
     chain = symptom.chain[: max(on_path) + 1] if on_path else ()
-    design = search.find_remedy(design, contributors)
     fix = _fix(reruns, design) if design.steps else None
     return RootCause(". ".join(parts), culprits, chain, share, True, True, tuple(factors), fix)
 

@@ -53,5 +53,5 @@ def find_suspect(system: LintedSystem, trial: LintTrial, results: Results, simul
         weight=1.0,
         rule="proved_cause",
     )
-    stations = next(one.stations for one in mechanisms() if one.name == factor.mechanism)
+    stations = next((one.stations for one in mechanisms() if one.name == factor.mechanism), ())
     return Suspect(suspicion, not {"cpu", "node", "workers"}.isdisjoint(stations))

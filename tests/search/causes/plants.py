@@ -736,12 +736,6 @@ def distant_leader(at: Site) -> None:
     at.store({"consul": {"nodes": nodes, "leader_zone": zone}}, "put")
 
 
-@plant("idle connections", "connection limit")
-def idle_connections(at: Site) -> None:
-    at.serve(io="2ms", max_connections=20)
-    at.policy(transport={"tcp": {"min_connections": 30}})
-
-
 @plant("expensive health checks", CPU)
 def expensive_health_checks(at: Site) -> None:
     at.serve(endpoints={"main": [{"cpu": at.time(0.5)}], "status": [{"cpu": "400ms"}]}, concurrency=threads(1))

@@ -8,6 +8,7 @@ import pytest
 
 import sim
 from sim.answer import answer
+from sim.engine.measures.availability import pooled_availability
 from sim.experiment.bottleneck import stations
 
 CASES = Path(__file__).parent / "cases"
@@ -84,7 +85,7 @@ FURTHER = {
     "costly-readiness": (["expensive health checks"], "api.health needs 600 ms"),
     "distant-leader": (["network latency"], "starts in zone c"),
     "redlock-retry-delay": (["distributed lock"], "retry_delay: 1s"),
-    "idle-connections-fill-server": (["connection limit"], "5 connections open (min_connections)"),
+    "idle-connections-fill-server": (["connection limit"], "at most 25 connections"),
 }
 CONTRIBUTORS = {
     "n-plus-one": ["network latency"],
@@ -113,8 +114,19 @@ CONTRIBUTORS = {
     "six-connections": ["short timeout"],
     "strict-standby": ["abandoned work"],
     "distant-leader": ["distant leader"],
-    "idle-connections-fill-server": ["idle connections"],
 }
+SETTINGS = {
+    "boot-loop": "services.api.liveness_probe.period",
+    "bottleneck-counts-outage": "services.worker.calls.db.retry.backoff",
+    "costly-health-check": "services.proxy.calls.api.health.haproxy.interval",
+    "costly-readiness": "services.api.readiness_probe.period",
+    "idle-connections-fill-server": "services.app.calls.db.transport.tcp.min_connections",
+    "keda-polling": "services.worker.autoscale.keda.cooldown",
+    "poison": "services.worker.consume.mq.jobs.prefetch",
+    "prestop": "registry.kubernetes.proxy_sync",
+    "soft-readiness": "registry.kubernetes.period",
+}
+"""The settings that are named last, because their default also removes most of the harm."""
 FIXES = {
     "same-node": "count=2",
     "scan-pollution": "evict: sieve",
@@ -149,7 +161,9 @@ def test_the_cause_is_confirmed_and_nothing_else(name: str) -> None:
     (cause,), (mechanisms, fact) = sim.why(run(name)).values(), (EXPECTED | FURTHER)[name]
     assert cause.is_confirmed and cause.share > (0.5 if name in BURSTS else 0.9) and fact in cause.sentence
     assert [factor.mechanism for factor in cause.factors if factor.role != "contributor"] == mechanisms
-    assert [factor.mechanism for factor in cause.factors if factor.role == "contributor"] == CONTRIBUTORS.get(name, [])
+    contributors = CONTRIBUTORS.get(name, []) + ["non-default setting"] * (name in SETTINGS)
+    assert [factor.mechanism for factor in cause.factors if factor.role == "contributor"] == contributors
+    assert name not in SETTINGS or cause.factors[-1].name == SETTINGS[name]
     assert name not in FIXES or FIXES[name] in cause.fix.options
 
 
@@ -166,6 +180,15 @@ def test_the_cause_is_confirmed_and_nothing_else(name: str) -> None:
 def test_failures_are_named_by_their_mechanism(name: str, phrase: str) -> None:
     results = run(name)
     assert phrase in answer(results, results.variants[0]).lines["Failed"]
+
+
+@pytest.mark.parametrize("name", ["core-contention", "idle-connections-fill-server"])
+def test_a_harmful_setting_is_found_without_any_mechanism(monkeypatch: pytest.MonkeyPatch, name: str) -> None:
+    monkeypatch.setattr("sim.accounting.registry.mechanisms", list)
+    (cause,) = sim.why(run(name)).values()
+    assert cause.is_confirmed and cause.sentence.startswith("Non-default setting: services.")
+    fixed = sim.run(sim.load(CASES / f"{name}.yaml", [*cause.fix.changes, "run.seed=99"]), workers=1)
+    assert pooled_availability(fixed.runs, "users") > 0.97
 
 
 def test_closed_users_do_not_overload_their_server() -> None:
