@@ -63,8 +63,8 @@ def first_bytes(file: Path, most: int) -> bytes:
     """Return the first `most` decompressed bytes of a file, without consuming standard input. Raises: DsimError."""
     check_readable(file)
     try:
-        is_piped = str(file) == STANDARD_INPUT
-        with io.BufferedReader(io.BytesIO(standard_input().peek(most))) if is_piped else file.open("rb") as raw:
+        source: Any = io.BytesIO(standard_input().peek(most)) if str(file) == STANDARD_INPUT else io.FileIO(file)
+        with io.BufferedReader(source) as raw:
             if not (first := raw.peek(8)[:8]).startswith((GZIP, ZSTD, ZIP)) and first[4:] != ZSTD:
                 return raw.read(most)
             return next(_decompress(raw, file), b"")[:most]
