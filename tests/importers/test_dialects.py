@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from pathlib import Path
 
 import numpy as np
@@ -9,8 +10,10 @@ import pytest
 
 from sim.importers._formats import unsupported_reason
 from sim.importers.fitting._writing.yaml_text import format_yaml
+from sim.importers.loadtests import wrk
 from sim.importers.monitoring.latency import latency_from_log_times
 from sim.importers.monitoring.lines import _LineParser, parse_log_line
+from sim.importers.telemetry.reading import read_spans
 from tests.importers.formats_written import EPOCH_MS, LOAD_TESTS, LOGS, requests
 from tests.importers.test_formats import read
 
@@ -120,3 +123,29 @@ def test_wrk_without_its_first_lines_is_refused_by_name() -> None:
 def test_haproxy_with_a_unix_time(time: str, fraction_s: float, vague_s: float) -> None:
     line = parse_log_line(f'192.0.2.1:5 {time} in app/a 0/0/0/7/8 200 85 - - ---- 1/1/0/1/0 0/0 "GET / HTTP/1.1"')
     assert line and (line.at_s - 1.7e9, line.vague_s, line.length_s) == (fraction_s, vague_s, 0.008)
+
+
+@pytest.mark.parametrize("times, start_s", [({}, 0.003), ({"timestamp": 2000}, 0.001)])
+def test_an_untimed_span_with_a_textual_id_keeps_its_children(
+    tmp_path: Path, times: dict[str, int], start_s: float
+) -> None:
+    spans: list[dict[str, object]] = [
+        {"id": "root", "timestamp": 1000, "duration": 9000},
+        {"id": "call", "parentId": "root", "kind": "CLIENT", **times},
+        {"id": "served", "parentId": "call", "kind": "SERVER", "timestamp": 4000, "duration": 2000},
+        {"id": "served", "parentId": "call"},
+        {"id": "leaf", "parentId": "root"},
+    ]
+    (file := tmp_path / "spans.json").write_text(json.dumps([span | {"traceId": "request-1"} for span in spans]))
+    table = read_spans([file])
+    (call,) = np.flatnonzero(table.parent == 0)
+    assert sorted(table.parent) == [-1, 0, call]
+    assert (table.start_s[call], table.end_s[call]) == pytest.approx((start_s, 0.005))
+    assert "their children: 1." in table.notes[0] and table.notes[1].startswith("2 spans have no start")
+
+
+def test_a_trimmed_wrk_run_does_not_add_its_errors_to_the_run_before() -> None:
+    run = "Thread Stats Avg Stdev\nLatency 10ms\n1000 requests in 1s, 1MB read\n"
+    text = f"2 threads and 10 connections\n{run}{run}Non-2xx or 3xx responses: 500\n"
+    (stage,) = wrk.read_text(text, "wrk.txt")
+    assert wrk.is_text(text) and stage.error_share == 0 and "left out: 1." in stage.notes[-1]

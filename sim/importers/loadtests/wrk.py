@@ -10,11 +10,12 @@ from dataclasses import replace
 from functools import partial
 
 from sim.core.errors import DsimError
-from sim.importers.loadtests._rows import read_runs
+from sim.importers.loadtests._rows import read_runs, with_notes
 from sim.importers.loadtests.durations import parse_seconds
 from sim.importers.loadtests.stage import QUANTILES, Stage, drop_latencies_if_many_failed, think_time_s
 
-_START = re.compile(r"^[^\S\n]*Running \S+ test @ .*\n\s*(\d+) threads and (\d+) connections", re.MULTILINE)
+_START = re.compile(r"^[^\S\n]*(\d+) threads and (\d+) connections", re.MULTILINE)
+_TABLE = re.compile(r"Thread Stats\s+Avg\s+Stdev")
 _TOTAL = re.compile(r"(\d+) requests in (\S+),")
 _SOCKET_ERRORS = re.compile(r"Socket errors: connect (\d+), read (\d+), write (\d+), timeout (\d+)")
 _PERCENTILE = re.compile(r"^[^\S\n]*(\d+(?:\.\d+)?)%\s+(\S+)\s*$", re.MULTILINE)
@@ -23,7 +24,7 @@ _RATE_OPTION = re.compile(r"\bwrk2?\b.*\s(?:-R\s*|--rate[=\s]\s*)(\d+)([kM]?)\b"
 
 def is_text(head: str) -> bool:
     """Return whether a file begins like the output of wrk or wrk2."""
-    return bool(_START.search(head))
+    return bool(_START.search(head) and (" test @ " in head or _TABLE.search(head)))
 
 
 def read_text(text: str, source: str) -> list[Stage]:
@@ -37,8 +38,13 @@ def read_text(text: str, source: str) -> list[Stage]:
         # Every thread opens the same number of connections.
         opened = max(connections // threads * threads, 1)
         rate_option = [None, *_RATE_OPTION.finditer(before)][-1]
+        tables = list(_TABLE.finditer(report))
+        report = report[: tables[1].start()] if len(tables) > 1 else report
         runs.append(partial(_build_stage, report, connections=opened, rate_option=rate_option))
-    return read_runs(runs, source)
+    stages = read_runs(runs, source)
+    if (trimmed := len(_TABLE.findall(text)) - len(starts)) > 0:
+        return with_notes(stages, f"Runs of {source} without a number of connections were left out: {trimmed}.")
+    return stages
 
 
 def _build_stage(report: str, source: str, connections: int, rate_option: re.Match[str] | None) -> Stage:

@@ -9,7 +9,8 @@ from collections.abc import Iterable
 from sim.importers.known import ServiceLink, SystemPart
 from sim.importers.manifests._source_code import CodeAddress, setting_name
 from sim.importers.manifests.calls import _NOT_A_CALL, _NOT_A_ROUTE, HostResolver, address_stem, parts_named_in
-from sim.importers.manifests.containers import Container
+from sim.importers.manifests.containers import Container, Variable
+from sim.importers.manifests.store_addresses import store_addresses
 from sim.importers.products import name_suggests
 
 _READ_BY_FRAMEWORKS = re.compile(r"^(SPRING|QUARKUS|MICRONAUT|CELERY|PGHOST)|__|[.a-z]")
@@ -32,8 +33,21 @@ def drop_unread_variables(containers: Iterable[Container]) -> None:
             and (group[0].variables[name].value or "").startswith("http")
         )
         for container in group if (name, where) in read or is_unused else ():
-            if name not in container.code.words:
+            if name not in container.code.words or name in container.code.unused_settings:
                 del container.variables[name]
+
+
+def add_required_stores(container: Container) -> None:
+    """Assume that a missing file of variables sets the store addresses that the code reads without a default."""
+    if any(store_addresses(container)):
+        return
+    required = {
+        address.variable: Variable(None, address.where)
+        for address in container.code.addresses
+        if address.variable and not address.value
+    }
+    for store in store_addresses(Container("", "", "", required)):
+        container.variables.setdefault(store.variable, required[store.variable])
 
 
 def code_links(part: SystemPart, container: Container, hosts: HostResolver) -> list[ServiceLink]:
@@ -43,6 +57,8 @@ def code_links(part: SystemPart, container: Container, hosts: HostResolver) -> l
     """
     by_file = defaultdict[str, list[tuple[CodeAddress, str]]](list)
     for address in container.code.addresses if part.role == "service" else ():
+        if setting_name(address) in container.code.unused_settings and not part.is_gateway:
+            continue
         by_file[address.where.rpartition(":")[0]] += [
             (address, name) for name in _callees(address, part, container, hosts)
         ]
@@ -72,6 +88,9 @@ def _callees(address: CodeAddress, part: SystemPart, container: Container, hosts
     if not callees and ((stem and not value) or is_local):
         named = hosts.by_variable(stem or name)
         is_specific = part.is_gateway or "SERVICE" in name or bool(re.search(r"front|\bui\b", part.name))
+        is_specific |= bool(
+            address.variable and "_" in (stem or "") and named == (stem or "").lower().replace("_", "-")
+        )
         callees = [named] if named and is_specific and hosts.parts[named].role == "service" else []
     if not callees and part.is_gateway and (port := re.search(r"//localhost:([0-9]+)", value)):
         owners = [other.name for other in hosts.parts.values() if other.role == "service" and port[1] in other.ports]

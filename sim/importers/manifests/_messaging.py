@@ -14,7 +14,7 @@ from sim.importers.products import name_words, product_pattern
 _CONSUMER = product_pattern("messaging", "consumers")
 _TOPIC = re.compile(r"\b(topics?|queues?|subjects?|destination)\b")
 _NOT_A_NAME = re.compile(
-    r"\b(host|port|url|uri|user(name)?|pass(word)?|driver|connection|type|enabled?|create|prefix)\b"
+    r"\b(host|port|url|uri|user(name)?|pass(word)?|driver|connection|type|enabled?|create|prefix|limit\w*|address)\b"
 )
 _INPUT = re.compile(r"\b(in|input|inbound|incoming|source|consumer?|subscribe|sub|listen(er)?|read)\b")
 _OUTPUT = re.compile(r"\b(out|output|outbound|outgoing|sink|target|dest|producer?|publish(er)?|pub|write)\b")

@@ -17,12 +17,15 @@ from sim.importers.manifests.containers import _WORKLOAD_SUFFIX, Container
 from sim.importers.manifests.dockerfiles import parse_dockerfile
 from sim.importers.manifests.documents import file_label, read_manifest_text
 from sim.importers.manifests.mounts import configuration_files, copied_files, usual_nginx_file
+from sim.importers.products import product_pattern
 
 MAX_LEVELS = 3
 _MANIFEST_FOLDER = re.compile(
     r"\.?(k8s.*|kube.*|kustomize|manifests?|deploy(ments?)?|infra(structure)?|docker|(docker-)?compose)", re.IGNORECASE
 )
 _SOURCE_PARENTS = re.compile(r"src|(micro-?)?services?|apps?|back-?end|server|packages", re.IGNORECASE)
+_AFFIXES = (r"^[^-_]+[-_]", r"[-_]([a-z]*[0-9]\w*|app|prod|production|staging|dev)$", r"^([^-_]+[-_]){2}")
+"""What a service's name may add to that of its folder: `shop-cart`, `cart-v2`, `my-shop-cart`."""
 _GENERIC_NAME = re.compile(r"services?|server|apps?|api|worker|config|db")
 
 
@@ -56,11 +59,13 @@ class ProjectFolders:
         nested = [inner for folder in near if _SOURCE_PARENTS.fullmatch(folder.name) for inner in _subfolders(folder)]
         nested[:0] = [
             inner
-            for folder in nested
-            if _SOURCE_PARENTS.fullmatch(folder.name) and folder.name != "src"
+            for folder in (*nested, *near)
+            if not product_pattern("code", "skipped").fullmatch(folder.name) and folder not in parents
+            if folder in nested or any(root not in parents or os.path.exists(root / ".git") for root in roots)
             for inner in _subfolders(folder)
             if os.path.isfile(inner / "Dockerfile")
         ]
+        near.sort(key=lambda folder: os.path.isfile(folder / "Dockerfile"))  # The last of equal names wins.
         self._folders = {
             _stem(folder.name): folder
             for folder in (*(root for root in roots if root not in parents), *nested, *near)
@@ -79,7 +84,7 @@ class ProjectFolders:
     def sources(self, name: str, container: Container) -> list[Path]:
         """Return the folder that has the name of a service, or else of its image."""
         names = (name, container.image_short_name)
-        unprefixed = (re.sub(r"^[^-_]+[-_]", "", text) for text in names)  # as shop-cart
+        unprefixed = (re.sub(affix, "", text) for affix in _AFFIXES for text in names)
         stems = [*map(_stem, names), *(stem for stem in map(_stem, unprefixed) if not _GENERIC_NAME.fullmatch(stem))]
         return list(filter(None, map(self._folders.get, stems)))[:1]
 

@@ -21,6 +21,7 @@ from sim.importers.manifests.documents import read_manifest_text
 from sim.importers.products import name_words, product_pattern
 
 MAX_FOLDERS, MAX_FILE_BYTES, MAX_BYTES, MAX_LINE_LENGTH = 2000, 200_000, 2_000_000, 400
+MAX_SETTINGS = 200
 _COMMENT = re.compile(r"^\s*(?://|#|\*|/\*).*|\s(?://|#) .*")
 _HINT = re.compile(r"://|:[0-9]{2}|URL|URI|HOST|ADDR|BROKER|SERVERS|ENDPOINT|DSN|SERVICE|[Hh]ost")
 _LITERAL = re.compile(
@@ -57,6 +58,8 @@ class SourceCode:
     serves: str = ""
     is_complete: bool = False
     """Whether there is code and all of it was searched, so that the absence of a word means something."""
+    unused_settings: frozenset[str] = frozenset()
+    """The addresses of services that a settings module declares and no code uses."""
 
 
 def search_source_code(folder: Path) -> SourceCode:
@@ -96,7 +99,26 @@ def search_source_code(folder: Path) -> SourceCode:
         _first_use(texts, key, uses) for key in ("consumes", "publishes", "serves")
     )
     code.is_complete = bool(texts) and not has_gaps and not is_front_end
+    code.unused_settings = _unused_settings(code, texts) if code.is_complete else frozenset()
     return code
+
+
+def _unused_settings(code: SourceCode, texts: dict[str, str]) -> frozenset[str]:
+    """Return the settings such as `cart_url` that occur on one line only, if other files use such a setting by name."""
+    declared = [
+        address
+        for address in code.addresses
+        if re.search(r"/(config|settings)\.\w+:", address.where) and address.value.startswith("http")
+        if re.fullmatch(r"(?i)(?!base)\w+url", address.identifier)
+    ]
+    if len(declared) > MAX_SETTINGS or not any(code.words[address.identifier.upper()] > 1 for address in declared):
+        return frozenset()
+    return frozenset(
+        setting_name(address)
+        for address in declared
+        if code.words[address.identifier.upper()] == 1 and code.words[address.variable] <= 1
+        if sum(address.identifier in line for line in texts[address.where.rpartition(":")[0]].split("\n")) == 1
+    )
 
 
 def _source_files(folder: Path) -> tuple[list[Path], bool]:

@@ -26,8 +26,9 @@ _HOST = re.compile(
 _NOT_A_CALL = re.compile(
     r"^(OTEL|JAEGER|ZIPKIN|DD|SENTRY|STATSD)_|^NO_PROXY$|CORS|ORIGIN|ALLOWED|REDIRECT|PUBLIC_|ADVERTISED"
     r"|^(VITE|REACT_APP|VUE_APP)_|TRUSTED|CALLBACK|^VIRTUAL_HOST$|^LETSENCRYPT_|METRICS_EXPORT"
+    r"|ISSUER|AUDIENCE|JWK_SET"
 )
-_NOT_A_ROUTE = re.compile(r"^EUREKA|SWAGGER|SPRINGDOC|ISSUER|AUDIENCE|FRONTEND|GLOBALCONFIGURATION")
+_NOT_A_ROUTE = re.compile(r"^EUREKA|SWAGGER|SPRINGDOC|FRONTEND|GLOBALCONFIGURATION")
 _LINK_FOR_BROWSERS = re.compile(r"(FRONTEND|CLIENT|SITE|APP|WEB)_(BASE_)?URL")
 """Variables with which a back end writes links to its front end."""
 _QUEUE = re.compile(r"BROKER|QUEUE|CELERY(?!_RESULT)|SIDEKIQ|BULL|(^|_)RQ_|JOBS?_|MESSENGER")
@@ -116,6 +117,8 @@ def infer_links(
             first.is_in_code |= link.is_in_code
             first.is_for_browsers |= link.is_for_browsers
             first.is_doubtful &= not link.is_in_code
+    for link in links.values() if part.is_gateway and container.code.is_complete else ():
+        link.is_doubtful |= not link.is_in_code and _is_unused_store(link, container, hosts.parts[link.callee])
     databases = [name for name in links if hosts.parts[name].role == "database"]
     for target, keys in _call_settings(container):
         named = hosts.by_variable(target) if target else None
@@ -238,9 +241,11 @@ def _is_unused_store(link: ServiceLink, container: Container, store: SystemPart)
     """Return whether code that has a shared address of a store names neither its variable nor such a store."""
     if store.role not in ("database", "broker") or container.file_settings:
         return False
+    if store.role == "broker" and (container.code.consumes or container.code.publishes):
+        return False
     variable = link.why.removesuffix(", by its name").rpartition(" ")[2].upper()
     names = {variable, *re.findall(r"[A-Z]{4,}", store.product.upper()), "SPRINGFRAMEWORK"}
-    names |= {"DATABASE", "DB", "PRISMA"} if store.role == "database" else {"BROKER"}
+    names |= {"DATABASE", "DB", "PRISMA", "MONGOOSE", "PG"} if store.role == "database" else {"BROKER", "AMQP", "RMQ"}
     return not any(word in names or not names.isdisjoint(word.split("_")) for word in container.code.words)
 
 

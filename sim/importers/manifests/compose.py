@@ -14,7 +14,7 @@ from sim.core.words import listed, truncate_names
 from sim.importers.command_lines import expand_shell_variables, one_line_command
 from sim.importers.known import ServiceLink, SystemFacts, SystemPart
 from sim.importers.manifests._application_files import read_application_files, read_env_files
-from sim.importers.manifests._code_links import code_links, drop_unread_variables
+from sim.importers.manifests._code_links import add_required_stores, code_links, drop_unread_variables
 from sim.importers.manifests._discovery import discovery_links, registered_names
 from sim.importers.manifests._limit_files import add_limit_files
 from sim.importers.manifests._project_folders import ProjectFolders
@@ -80,6 +80,8 @@ class _ComposeReader:
             name: bind_mounts(service, self.files.configs, self.files) for name, service in self.services.items()
         }
         self.project_folders = ProjectFolders([files[0][0]])
+        self.missing_env_files = set[str]()
+        """The services that have an `env_file` which is not there."""
         self.containers = {name: self._read_container(name) for name in self.services}
         self._add_source_code()
         sources = {
@@ -117,7 +119,7 @@ class _ComposeReader:
         )
         command = one_line_command(" ".join(words))
         where = service.where(next((key for key in ("command", "entrypoint") if key in service), "image"))
-        container = Container(self.files.text(service, "image"), command, where, dict(self._variables(service)))
+        container = Container(self.files.text(service, "image"), command, where, dict(self._variables(name)))
         if build:
             apply_build(container, service, build)
         expand_shell_variables(container)
@@ -159,16 +161,20 @@ class _ComposeReader:
                 code = replace(code, addresses=stores, consumes="", publishes="")
             for container in containers:
                 container.code = code
+        for name in self.missing_env_files:
+            add_required_stores(self.containers[name])
         drop_unread_variables(self.containers.values())
 
-    def _variables(self, service: ManifestMap) -> Iterator[tuple[str, Variable]]:
+    def _variables(self, service_name: str) -> Iterator[tuple[str, Variable]]:
         """Yield the variables of `env_file`, then those of `environment`. A value that is not known is None."""
+        service = self.services[service_name]
         for item in service.list("env_file"):
             written = item.text("path") if isinstance(item, ManifestMap) else item if isinstance(item, str) else ""
             file = self.files.folder_of(service, "env_file") / self.files.interpolated(written, service, "env_file")
             yield from read_variables(file, self.files.values_at(service, "env_file")).items()
             if not os.path.isfile(file):
                 self.known.notes.append(f"The env_file {file.name} is not there, so calls and settings may be missing.")
+                self.missing_env_files.add(service_name)
                 template = read_variables(file.with_name(f"{file.name}.example"), {}) if file.name else {}
                 for address in store_addresses(
                     Container(
@@ -229,6 +235,7 @@ class _ComposeReader:
         names = [self.files.text(service, key) for key in ("container_name", "hostname")]
         for network in map(networks.map, networks):
             names += [self.files.interpolated(alias, network, "aliases") for alias in network.texts("aliases")]
+            names.append(self.files.text(network, "ipv4_address"))
         return list(filter(None, names))
 
     def _add_ports(self, part: SystemPart, service: ManifestMap) -> None:
@@ -309,7 +316,10 @@ class _ComposeReader:
                 guessed = [link for link in guessed if not proxied and link.why.partition(" ")[0] in routes]
             elif part.is_gateway:
                 for link in guessed:  # A gateway waits for the services to which it routes.
-                    link.is_doubtful &= not link.why.endswith("depends_on")
+                    link.is_doubtful &= not link.why.endswith("depends_on") or parts[link.callee].role in (
+                        "database",
+                        "broker",
+                    )
             elif (
                 part.role == "proxy"
                 and not _serves_only_files(part, container)

@@ -9,6 +9,7 @@ import re
 import sys
 from array import array
 from base64 import b64decode
+from hashlib import blake2b
 from itertools import compress
 from operator import not_
 from typing import Any
@@ -142,19 +143,25 @@ def _in_camel_case(value: Any) -> Any:
 
 
 def id_number(text: str | None) -> int:
-    """Return the last 64 bits of an id in hex or base64, or 0 if there is none."""
+    """Return the last 64 bits of an id in hex or base64, or 0 if there is none. Other text is hashed."""
     if not text:
         return 0
-    return int.from_bytes(b64decode(text)[-8:]) if text[-1] == "=" else int(text[-16:], 16)
+    try:
+        return int.from_bytes(b64decode(text)[-8:]) if text[-1] == "=" else int("0" + text[-16:], 16)
+    except ValueError:  # Anonymized and converted traces have ids such as UUIDs or `span-1`.
+        return int.from_bytes(blake2b(text.encode(), digest_size=8).digest())
 
 
 def upper_bits(text: str) -> int:
     """Return the first 64 bits of a trace id in hex or in base64; 0 if it has only 64."""
-    return int.from_bytes(b64decode(text)[-16:-8]) if text[-1:] == "=" else int(text[-32:-16] or "0", 16)
+    try:
+        return int.from_bytes(b64decode(text)[-16:-8]) if text[-1:] == "=" else int("0" + text[-32:-16], 16)
+    except ValueError:
+        return 0
 
 
 def read_message(message: OtlpMessage, to: SpanCollector) -> None:
-    """Add a message's spans to a collector. Raises: ValueError for an invalid id or time."""
+    """Add a message's spans to a collector. Raises: ValueError for an invalid time."""
     for batch in message.resource_spans:
         resource = {
             attribute.key: attribute.value.string_value or attribute.value.int_value

@@ -8,13 +8,23 @@ from typing import Any
 
 import numpy as np
 
-from sim.importers.telemetry.labels import CONSUMER, SENDERS, SERVER, UNKNOWN, SpanLabel, make_label, without_values
+from sim.importers.telemetry.labels import (
+    CONSUMER,
+    INTERNAL,
+    SENDERS,
+    SERVER,
+    UNKNOWN,
+    SpanLabel,
+    make_label,
+    without_values,
+)
 from sim.importers.telemetry.processes import ASYNC_SCOPES, TracedProcess
 
 NONE, MISSING = -1, -2
 """Parent indices for a root span, and for a span whose parent is not in the files."""
 LABEL_CACHE_SIZE = 50_000
 """Size of the label cache. Paths and queries that contain values may never repeat."""
+_MAX_UNTIMED_DEPTH = 8
 _MIX = np.uint64(0x9E3779B97F4A7C15)
 
 
@@ -112,6 +122,9 @@ class SpanCollector:
         links = np.frombuffer(self.links, np.uint64).reshape(-1, 3)
         linked = np.zeros_like(own)
         linked[links[:, 0].astype(np.int64)] = _span_key(links[:, 1], links[:, 2])
+        start_us, length_us, estimated = _timed_by_children(start_us, length_us, own, above, kind)
+        if estimated:
+            notes = [*notes, f"Spans without a start or a length were timed by their children: {estimated:,}."]
         timed = np.flatnonzero((start_us > 0) & (length_us >= 0))
         rows = timed[np.argsort(own[timed])]
         if (own[rows][1:] == own[rows][:-1]).any():  # Sorting by one key is several times as fast.
@@ -150,6 +163,40 @@ class SpanCollector:
 
 def _span_key(trace: np.ndarray, span: np.ndarray) -> np.ndarray:
     return np.asarray(trace * _MIX + span)
+
+
+def _timed_by_children(
+    start_us: np.ndarray, length_us: np.ndarray, own: np.ndarray, above: np.ndarray, kind: np.ndarray
+) -> tuple[np.ndarray, np.ndarray, int]:
+    """Let untimed inner spans cover their children, which would else lose their caller. Return all starts and lengths,
+    and the number of estimates.
+
+    A root stays untimed, because its request may be unfinished. So does a fragment of a span that also has a timed row.
+    """
+    is_timed = (start_us > 0) & (length_us >= 0)
+    if is_timed.all():
+        return start_us, length_us, 0
+    sides = _span_key(own, kind.astype(np.uint64))
+    is_fragment = np.where(kind == INTERNAL, np.isin(own, own[is_timed]), np.isin(sides, sides[is_timed]))
+    rows = np.flatnonzero(is_timed | (~is_fragment & (above != 0)))
+    parents = _parent_rows(own[rows], above[rows], np.zeros_like(own[rows]), kind[rows])
+    is_needed = (parents >= 0) & ~is_timed[rows[np.maximum(parents, 0)]]
+    children, parents = rows[is_needed], rows[parents[is_needed]]
+    first_us = np.where(start_us > 0, start_us, np.iinfo(np.int64).max)
+    last_us = np.where(is_timed, start_us + length_us, 0)
+    for _ in range(_MAX_UNTIMED_DEPTH):
+        np.minimum.at(first_us, parents, first_us[children])
+        # Nobody waits for a consumer.
+        ends_us = np.where(
+            kind[children] == CONSUMER, np.minimum(first_us[parents], last_us[children]), last_us[children]
+        )
+        np.maximum.at(last_us, parents, ends_us)
+    is_estimated = ~is_timed & (last_us > 0)
+    return (
+        np.where(is_estimated, first_us, start_us),
+        np.where(is_estimated, last_us - first_us, length_us),
+        int(is_estimated.sum()),
+    )
 
 
 def _parent_rows(own: np.ndarray, above: np.ndarray, linked: np.ndarray, kind: np.ndarray) -> np.ndarray:
