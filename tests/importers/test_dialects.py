@@ -10,7 +10,8 @@ import pytest
 
 from sim.importers._formats import unsupported_reason
 from sim.importers.fitting._writing.yaml_text import format_yaml
-from sim.importers.loadtests import wrk
+from sim.importers.fitting.description import FitOptions, describe_traces
+from sim.importers.loadtests import jmeter, wrk
 from sim.importers.monitoring.latency import latency_from_log_times
 from sim.importers.monitoring.lines import _LineParser, parse_log_line
 from sim.importers.telemetry.reading import read_spans
@@ -149,3 +150,32 @@ def test_a_trimmed_wrk_run_does_not_add_its_errors_to_the_run_before() -> None:
     text = f"2 threads and 10 connections\n{run}{run}Non-2xx or 3xx responses: 500\n"
     (stage,) = wrk.read_text(text, "wrk.txt")
     assert wrk.is_text(text) and stage.error_share == 0 and "left out: 1." in stage.notes[-1]
+
+
+def test_debug_samplers_are_not_requests_and_rows_without_a_url_are_noted() -> None:
+    samplers = [("home", 50, "http://shop"), ("query", 50, "null"), ("Debug Sampler", 0, "null")] * 5
+    rows = [(EPOCH_MS + 100 * number, *sampler) for number, sampler in enumerate(samplers)]
+    csv = "timeStamp,label,elapsed,URL,success\n" + "".join("{},{},{},{},true\n".format(*row) for row in rows)
+    xml = "<testResults>" + "".join('<sample ts="{}" lb="{}" t="{}"/>'.format(*row) for row in rows)
+    for (stage,) in (jmeter.read_xml(xml, "a.jtl"), jmeter.read_csv(csv, "a.jtl")):
+        assert (stage.count, stage.mean_s) == pytest.approx((10, 0.05))
+        assert "5 rows of a.jtl (debug samplers" in str(stage.notes)
+    assert "without a URL count as requests: 5." in str(stage.notes)
+
+
+def test_a_traefik_line_without_a_router_is_not_taken_for_nginx() -> None:
+    line = parse_log_line('10.0.0.1 - - [04/Jan/2024:13:00:00 +0000] "GET / HTTP/2.0" 404 19 "-" "-" 1 - - 7ms')
+    assert line and line[0] == "traefik"
+
+
+def test_a_pure_client_is_named_and_a_dns_lookup_is_no_service(tmp_path: Path) -> None:
+    chain = [("robot", "CLIENT", "get"), ("cart", "SERVER", "get"), ("cart", "CLIENT", "dns.lookup")]
+    spans = [
+        {"traceId": "1", "id": str(depth + 1), "parentId": str(depth), "kind": kind, "name": name}
+        | {"timestamp": 1000 + depth, "duration": 900 - 100 * depth, "localEndpoint": {"serviceName": service}}
+        for depth, (service, kind, name) in enumerate(chain)
+    ]
+    (file := tmp_path / "spans.json").write_text(json.dumps(spans))
+    description = describe_traces(read_spans([file]), [], FitOptions("x", per_s=1.0), ())
+    assert description.system and list(description.system.parts) == ["cart"]
+    assert "Services that only send requests count as users: robot." in description.notes

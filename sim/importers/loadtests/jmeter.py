@@ -16,12 +16,14 @@ from xml.parsers import expat
 import numpy as np
 
 from sim.core.errors import DsimError
-from sim.importers.loadtests._rows import DroppedRows, Text, text_chunks
+from sim.importers.loadtests._rows import DroppedRows, Text, text_chunks, with_notes
 from sim.importers.loadtests.requests import LoadTestRequests, cut_into_stages
 from sim.importers.loadtests.stage import Stage
 from sim.importers.loadtests.table import CsvTable, _read_batches, find_header
 
 _SUMS = "transactions that sum up other rows"
+_DEBUG_ROWS = "debug samplers, which send no request"
+_DEBUG_LABEL = re.compile(r"\bDebug ?(Sampler|PostProcessor)\b", re.IGNORECASE)
 _SUB_RESULT = re.compile(r"(.*)-\d+")
 _TRANSACTION = "Number of samples in transaction"
 _DEFAULT_HEADER = (
@@ -67,7 +69,7 @@ def read_csv(text: Text, source: str) -> list[Stage]:
     first = next(chunks, "")
     text = chain([_missing_header(first) + first], chunks)
     batches = [_csv_columns(table, labels) for table in _read_batches(text, _is_header, dropped)]
-    start_s, latency_s, is_ok, users, label, is_transaction = map(np.concatenate, zip(*batches, strict=True))
+    start_s, latency_s, is_ok, users, label, is_transaction, lacks_url = map(np.concatenate, zip(*batches, strict=True))
     del batches
     is_transaction &= not is_transaction.all()
     parents = {name for name in labels if f"{name}-0" in labels}
@@ -77,12 +79,22 @@ def read_csv(text: Text, source: str) -> list[Stage]:
     dropped.update(
         {_SUMS: int(is_transaction.sum()), "sub-results of other rows": int((is_child & ~is_transaction).sum())}
     )
+    is_request = ~is_transaction & ~is_child
+    is_debug = is_request & (np.array([bool(_DEBUG_LABEL.search(name)) for name in labels])[label])
+    dropped[_DEBUG_ROWS] += int(is_debug.sum())
     requests = LoadTestRequests(start_s, latency_s, is_ok, users if users.any() else None)
-    return dropped.report(cut_into_stages(requests.select_rows(~is_transaction & ~is_child), source), source)
+    is_request &= ~is_debug
+    stages = dropped.report(cut_into_stages(requests.select_rows(is_request), source), source)
+    if 0 < (count := int((is_request & lacks_url).sum())) < is_request.sum():
+        return with_notes(
+            stages, f"Rows of {source} without a URL count as requests: {count:,}. Remove those of scripts."
+        )
+    return stages
 
 
 def _csv_columns(table: CsvTable, labels: dict[str, int]) -> tuple[np.ndarray, ...]:
-    """Return each row's start, latency, success, threads, number in `labels`, and whether it is a transaction."""
+    """Return each row's start, latency, success, threads, number in `labels`, whether it is a transaction, and whether
+    it lacks a URL."""
     success = [cell.lower() for cell in table.column_text("success")]
     if (wrong := next((row for row, cell in enumerate(success) if cell not in ("true", "false")), None)) is not None:
         raise table.cell_error("success", wrong, "must be true or false")
@@ -97,6 +109,7 @@ def _csv_columns(table: CsvTable, labels: dict[str, int]) -> tuple[np.ndarray, .
         table.numeric_column(threads, is_required=True) if threads else np.zeros(len(success)),
         np.array([labels.setdefault(name, len(labels)) for name in names], np.int32),
         np.array(is_transaction),
+        np.array([url == "null" for url in table.column_text("url")] if "url" in table else [False] * len(success)),
     )
 
 
@@ -105,11 +118,14 @@ class _XmlSamples:
 
     def __init__(self) -> None:
         self.requests, self.transactions = array("d"), array("d")
-        self._depth_in_request = 0
+        self._depth_in_request = self.debug_count = 0
 
     def start(self, name: str, attributes: dict[str, str]) -> None:
         if self._depth_in_request:
             self._depth_in_request += 1
+        elif name == "sample" and _DEBUG_LABEL.search(attributes.get("lb", "")):
+            self._depth_in_request = 1
+            self.debug_count += 1
         elif name in ("httpSample", "sample"):
             is_transaction = attributes.get("rm", "").startswith(_TRANSACTION)
             self._depth_in_request = 0 if is_transaction else 1
@@ -145,6 +161,7 @@ def read_xml(text: Text, source: str) -> list[Stage]:
     dropped = DroppedRows(
         {
             _SUMS: len(samples.transactions) // 4 if samples.requests else 0,
+            _DEBUG_ROWS: samples.debug_count,
             "cut short at the end of the file": int(last != ">"),
         }
     )

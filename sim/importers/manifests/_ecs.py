@@ -60,7 +60,8 @@ def read_ecs(files: Sequence[Path]) -> SystemFacts:
         if service.text("taskDefinition")
     }
     workloads, families, tasks = Workloads(), set[str](), dict[str, list[SystemPart]]()
-    for task in (document.map("taskDefinition") or document for document in documents):
+    entries = [entry for document in documents for entry in document.maps("taskDefinitions") or [document]]
+    for task in (entry.map("taskDefinition") or entry for entry in entries):
         if (family := task.text("family") or task.file) in families:
             workloads.known.notes.append(f"Left out: {task.file}, a second definition of its task family.")
         elif task.maps("containerDefinitions"):

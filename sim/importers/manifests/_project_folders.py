@@ -17,7 +17,7 @@ from sim.importers.manifests.containers import _WORKLOAD_SUFFIX, Container
 from sim.importers.manifests.dockerfiles import parse_dockerfile
 from sim.importers.manifests.documents import file_label, read_manifest_text
 from sim.importers.manifests.mounts import configuration_files, copied_files, usual_nginx_file
-from sim.importers.products import product_pattern
+from sim.importers.products import name_words, product_pattern
 
 MAX_LEVELS = 3
 _MANIFEST_FOLDER = re.compile(
@@ -55,6 +55,7 @@ class ProjectFolders:
         self.used, self.unreadable = list[str](), list[str]()
         parents = dict.fromkeys(Path(os.path.abspath(file)).parent for file in manifests if os.path.isfile(file))
         roots = dict.fromkeys(root for folder in parents for root in _project_roots(folder))
+        self._roots = list(roots)
         near = [folder for root in roots for folder in _subfolders(root)]
         nested = [inner for folder in near if _SOURCE_PARENTS.fullmatch(folder.name) for inner in _subfolders(folder)]
         nested[:0] = [
@@ -86,7 +87,14 @@ class ProjectFolders:
         names = (name, container.image_short_name)
         unprefixed = (re.sub(affix, "", text) for affix in _AFFIXES for text in names)
         stems = [*map(_stem, names), *(stem for stem in map(_stem, unprefixed) if not _GENERIC_NAME.fullmatch(stem))]
-        return list(filter(None, map(self._folders.get, stems)))[:1]
+        if found := list(filter(None, map(self._folders.get, stems))):
+            return found[:1]
+        longer = [  # as frontend_streamlit
+            folder
+            for folder in self._folders.values()
+            if name_words(folder.name)[:1] == [stems[0]] and os.path.isfile(folder / "Dockerfile")
+        ]
+        return longer if len(longer) == 1 and not _GENERIC_NAME.fullmatch(stems[0]) else []
 
     def served_files(self, name: str) -> list[Path]:
         """Return the file with a service's name in a folder such as `config-server` or `config-repo`."""
@@ -98,8 +106,11 @@ class ProjectFolders:
         try:
             read_application_files(container, folders, {}, self.served_files(name))
             read_env_files(container, folders)
+            for file in (root / f"Dockerfile.{_stem(name)}" for root in self._roots):
+                if os.path.isfile(file):
+                    _add_nginx_build(container, file)
             for folder in folders:
-                _add_nginx_build(container, folder)
+                _add_nginx_build(container, folder / "Dockerfile")
                 container.code = search_source_code(folder)
                 is_used = container.file_settings or container.base_image or container.code.words
                 self.used += [file_label(folder)] if is_used else []
@@ -107,8 +118,8 @@ class ProjectFolders:
             self.unreadable.append(name)
 
 
-def _add_nginx_build(container: Container, folder: Path) -> None:
-    file = folder / "Dockerfile"
+def _add_nginx_build(container: Container, file: Path) -> None:
+    folder = file.parent
     stage = parse_dockerfile(read_manifest_text(file) if os.path.isfile(file) else "", file_label(file), "", {})
     usual = {} if stage.base_image else usual_nginx_file([folder])
     if "nginx" not in stage.base_image and not usual:

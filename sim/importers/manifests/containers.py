@@ -83,7 +83,11 @@ def describe_container(part: SystemPart, container: Container, *, needs_others: 
     `shop-mysql` that depends on other services is an application.
     """
     needs_others = needs_others or any(name.endswith(("_HOST", "_URL", "_URI")) for name in container.variables)
-    names = (container.image_short_name, short_image_name(container.base_image), part.name.lower())
+    names = (
+        container.image_short_name,
+        short_image_name(container.base_image).removesuffix("-unprivileged"),
+        part.name.lower(),
+    )
     product = next(filter(_is_known_product, names), container.image_short_name)
     part.also += [value for value, _ in [container.variables.get("OTEL_SERVICE_NAME", (None, ""))] if value]
     part.program = part.program or container.image

@@ -158,7 +158,7 @@ class SpanLabel(NamedTuple):
     """The sampling probability of the span's trace, or 0 if not recorded."""
     is_tail_sampled: bool
     is_connect: bool
-    """Whether the span is a database client acquiring or opening a connection, without a query."""
+    """Whether the span is a DNS lookup, or a database client acquiring or opening a connection."""
     shape: int
     """Distinguishes the SQL statements or routes that share an operation; 0 if there is nothing to distinguish."""
     shape_name: str
@@ -211,7 +211,7 @@ def make_label(
         kind == SERVER and fields["cluster"].startswith("inbound|"),
         _sampling_probability(fields),
         bool(fields["tail"]),
-        kind == CLIENT and bool(fields["store"]) and name in CONNECTS,
+        kind == CLIENT and (name in CONNECTS if fields["store"] else name == "dns.lookup"),
         *_span_shape(fields),
         "quorum" if _is_true(fields["consistent_read"]) else fields["consistency"].lower()[:20],
         not is_client and bool(fields["trigger"] or _is_true(fields["cold_start"])),

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import json
 from pathlib import Path
 
 import pytest
 
+from sim.importers.fitting._inputs.sources import read_sources
 from tests.importers.manifests.test_platforms import project
 
 CART = "cart: {build: cart, ports: ['80:80']}, stock: {image: stock}, tax-engine: {image: tax}"
@@ -55,3 +57,29 @@ def test_a_destination_of_a_route_is_not_a_topic(tmp_path: Path) -> None:
 def test_sources_are_found_in_groups_and_without_affixes(tmp_path: Path, name: str) -> None:
     files = {"server/api/cart/Dockerfile": "FROM node", "server/api/cart/main.js": 'get("http://stock")'}
     assert project(tmp_path, name + ": {image: x, ports: [80]}, stock: {image: y}", files).calls[name] == ["stock"]
+
+
+def test_sources_are_found_in_the_only_folder_that_starts_with_the_name(tmp_path: Path) -> None:
+    files = {"cart_flask/Dockerfile": "FROM python", "cart_flask/main.py": 'get("http://stock")'}
+    assert project(tmp_path, "cart: {image: x, ports: [80]}, stock: {image: y}", files).calls["cart"] == ["stock"]
+
+
+def test_routes_are_read_from_a_named_dockerfile_with_unprivileged_nginx(tmp_path: Path) -> None:
+    workloads = (
+        f"apiVersion: v1\nkind: Pod\nmetadata: {{name: {name}, labels: {{app: {name}}}}}\n"
+        f"spec: {{containers: [{{name: main, image: {name}}}]}}\n---\n"
+        f"apiVersion: v1\nkind: Service\nmetadata: {{name: {name}}}\nspec: {{selector: {{app: {name}}}}}\n"
+        for name in ("frontend", "cart")
+    )
+    (tmp_path / "all.yaml").write_text("---\n".join(workloads))
+    (tmp_path / "Dockerfile.frontend").write_text("FROM nginxinc/nginx-unprivileged\nCOPY a.conf /etc/nginx/conf.d/")
+    (tmp_path / "a.conf").write_text("server { location / { proxy_pass http://cart; } }")
+    (known,) = read_sources([tmp_path / "all.yaml"]).known
+    assert known.parts["frontend"].role == "proxy"
+    assert [(link.caller, link.callee) for link in known.links] == [("frontend", "cart")]
+
+
+def test_a_list_of_task_definitions_is_read(tmp_path: Path) -> None:
+    tasks = [{"family": name, "containerDefinitions": [{"name": name, "image": name}]} for name in ("cart", "stock")]
+    (file := tmp_path / "tasks.json").write_text(json.dumps({"taskDefinitions": tasks}))
+    assert list(read_sources([file]).known[0].parts) == ["cart", "stock"]

@@ -387,7 +387,17 @@ class _RecordingBuilder:
             self.notes.append(
                 f"Spans are missing in {count_with_noun(len(broken), 'trace')}, so no steps were taken from them."
             )
+        self._note_external_clients()
         return entries, len(np.setdiff1d(broken, trace[entries]))
+
+    def _note_external_clients(self) -> None:
+        """Name the services that call others but serve no request, because the scenario does not have them."""
+        callers, servers = (
+            {self.spans.labels[number].service for number in np.flatnonzero(np.bincount(self.spans.label[mask]))}
+            for mask in (self.roles.is_call & ~self.roles.is_cut & (self.roles.owner == NONE), self.roles.is_handler)
+        )
+        if names := sorted(callers - servers):
+            self.notes.append(f"Services that only send requests count as users: {listed(truncate_names(names, 3))}.")
 
     def _named_endpoints(self) -> list[RecordedEndpoint]:
         """Name the endpoints. The consumers and jobs of a service that has other work become separate services."""
