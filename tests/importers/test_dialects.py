@@ -179,3 +179,10 @@ def test_a_pure_client_is_named_and_a_dns_lookup_is_no_service(tmp_path: Path) -
     description = describe_traces(read_spans([file]), [], FitOptions("x", per_s=1.0), ())
     assert description.system and list(description.system.parts) == ["cart"]
     assert "Services that only send requests count as users: robot." in description.notes
+
+
+def test_transactions_are_recognized_under_an_upper_case_header() -> None:
+    messages = ["OK", "Number of samples in transaction : 1"] * 5
+    rows = "".join(f"{EPOCH_MS + 100 * number},50,home,{message},true\n" for number, message in enumerate(messages))
+    (stage,) = jmeter.read_csv(f"TIMESTAMP,ELAPSED,LABEL,RESPONSEMESSAGE,SUCCESS\n{rows}", "a.jtl")
+    assert stage.count == 5

@@ -99,7 +99,8 @@ def _csv_columns(table: CsvTable, labels: dict[str, int]) -> tuple[np.ndarray, .
     if (wrong := next((row for row, cell in enumerate(success) if cell not in ("true", "false")), None)) is not None:
         raise table.cell_error("success", wrong, "must be true or false")
     threads = next((key for key in ("all_threads", "allthreads") if key in table), None)
-    messages = table.column_text("response_message") if "response_message" in table else [""] * len(success)
+    message_key = next((key for key in ("response_message", "responsemessage") if key in table), None)
+    messages = table.column_text(message_key) if message_key else [""] * len(success)
     is_transaction = [message.startswith(_TRANSACTION) for message in messages]
     names = ("" if is_sum else name for name, is_sum in zip(table.column_text("label"), is_transaction, strict=True))
     return (
