@@ -26,6 +26,7 @@ DESCRIPTIVE = frozenset(
         "timeout",
         "deadline",
         "concurrency",
+        "leader_elected",
         "change",
         "at",
     }
@@ -72,6 +73,11 @@ def _blocks(tree: Mapping[str, Any], service: str) -> Iterator[tuple[str, Any]]:
 def _is_changed(key: str, value: Any, changes: Changes) -> bool:
     replaced = ((at, new) for at, new in changes.items() if f"{key}.".startswith(f"{at}."))
     return any(dict(_leaves(at, new)).get(key) != value for at, new in replaced)
+
+
+def is_mentioned(key: str, text: str) -> bool:
+    """Return whether a text gives the value of the setting with this dotted key."""
+    return f"{key.rpartition('.')[2]}:" in text
 
 
 def tuned_settings(tree: Mapping[str, Any], services: Collection[str], known: Collection[Changes]) -> list[Candidate]:

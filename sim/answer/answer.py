@@ -255,7 +255,7 @@ def brief_answer(results: Results, variant: str) -> Answer:
         total_traffic(results, variant),
         (),
         next(iter(ranked), None),
-        replace(failures, unrelated=diagnosis.unrelated_faults if failures.during else ()),
+        replace(failures, unrelated=(*failures.unrelated, *diagnosis.unrelated_faults) if failures.during else ()),
         no_recovery,
         None if no_recovery else growing,
         (

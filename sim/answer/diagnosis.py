@@ -156,5 +156,8 @@ class Diagnosis:
     def failure_phrase(self, outcome: str, service: str) -> str:
         """Return the wording of the mechanisms that report this outcome at a service, or "" if none does."""
         resources = (one.resource for one in (self.candidates if outcome in AMBIGUOUS else ()))
-        phrases = [one.failures[outcome] for one in resources if service in one.services and outcome in one.failures]
-        return " or ".join(dict.fromkeys(phrases)).replace("{}", "{0}")
+        phrases = (
+            one.failures.get(f"{outcome} in {service}", one.failures.get(outcome) if service in one.services else None)
+            for one in resources
+        )
+        return " or ".join(dict.fromkeys(filter(None, phrases))).replace("{}", "{0}")

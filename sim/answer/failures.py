@@ -47,6 +47,8 @@ MIN_REPORTED_SHARE = 0.1
 MAX_NAMES = 3
 MAX_ACTIVE_FRACTION = 0.5
 """A fault that is active for more than this fraction of the time is not used to explain when failures happen."""
+MIN_EXCESS = 1.5
+"""A fault is mentioned only if it coincides with this multiple of the failures that it would by chance."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -133,7 +135,9 @@ def summarize_failures(
     found = sorted(
         (FailureReason(ended, at, text) for (ended, text), at in by_end.items()), key=lambda reason: -reason.count
     )
-    return FailureSummary(offered, late, tuple(found), _failure_share_by_fault(results, variant), len(runs))
+    during, outline = _failure_share_by_fault(results, variant), results.models[variant]
+    by_chance = (cause for cause, share in during.items() if share < MIN_EXCESS * _chance_share(runs, outline, cause))
+    return FailureSummary(offered, late, tuple(found), during, len(runs), tuple(by_chance))
 
 
 def _count_reasons(run: Run, outline: Outline) -> Counter[tuple[str, str]]:
@@ -235,6 +239,18 @@ def _failure_share_by_fault(results: Results, variant: str) -> dict[str, float]:
         if total
         else {}
     )
+
+
+def _chance_share(runs: Sequence[Run], outline: Outline, cause: str) -> float:
+    """Return the share of evenly spread failures that would end during a fault or just after it."""
+    names, lag_s = {fault.name for fault in outline.faults if fault.cause == cause}, failure_lag_s(outline)
+    covered_s = 0.0
+    for run in runs:
+        until_s = run.warmup_s
+        for start_s, end_s in sorted(fault[1:] for fault in run.faults if fault[0] in names):
+            covered_s += max(min(end_s + lag_s, run.end_s) - max(start_s, until_s), 0.0)
+            until_s = max(until_s, end_s + lag_s)
+    return covered_s / sum(run.measured_s for run in runs)
 
 
 def _active_fraction(runs: Sequence[Run], faults: Sequence[FaultOutline], cause: str) -> float:

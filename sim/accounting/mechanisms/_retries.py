@@ -6,9 +6,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from sim.accounting.account import Account
-from sim.accounting.phrases import calls, names
+from sim.accounting.phrases import calls, names, own_errors
 from sim.accounting.registry import mechanism
-from sim.accounting.resource import CONTENDED, POSSIBLE, Relaxation, Resource
+from sim.accounting.resource import CONTENDED, POSSIBLE, SOURCE_OF_LOAD, Relaxation, Resource
 from sim.accounting.settings import Edge, with_parameters
 from sim.core.units import ascii_duration
 
@@ -64,3 +64,17 @@ def missing_retries(account: Account) -> Iterator[Resource]:
             retried = Relaxation("retries at another instance", account.calls.change(edges, "retry", policy))
             text, priority = f"refused or reset {calls(edges)} are not retried", POSSIBLE * account.significance(failed)
             yield Resource((name,), text, [retried], priority, rejections=failed, contributes=True, needs_trigger=True)
+
+
+@mechanism("calls to standbys")
+def standby_calls(account: Account) -> Iterator[Resource]:
+    for name, service, written in account.written_services():
+        edges, count = [edge for edge in account.edges if edge.to.service == name], len(service.instances)
+        if written.get("leader_elected") and count > 1 and (failed := account.attempts(edges, "error")):
+            text = f"only the leader of {count} instances serves {calls(edges)}, and each attempt at a standby fails"
+            policy = {"attempts": count, "server": "untried", "backoff": "none"}
+            search = Relaxation("immediate retries at each instance", account.calls.change(edges, "retry", policy))
+            failures = own_errors(account, [name], "rejected by a standby of {}")
+            is_main = failures and not account.has_harmful_fault and account.share([name], "fails")
+            priority = (SOURCE_OF_LOAD if is_main else POSSIBLE) * account.significance(failed)
+            yield Resource((name,), text, [search], priority, rejections=failed, failures=failures)

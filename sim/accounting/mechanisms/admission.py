@@ -9,7 +9,7 @@ from typing import Any
 from sim.accounting.account import Account
 from sim.accounting.holders import holder_suffix, main_client_suffix
 from sim.accounting.overload_text import rate_limit_sentence
-from sim.accounting.phrases import calls, counted, hot_key_suffix, names, percent
+from sim.accounting.phrases import calls, counted, duration, hot_key_suffix, names, percent
 from sim.accounting.registry import mechanism
 from sim.accounting.resource import (
     CONTENDED,
@@ -118,6 +118,7 @@ def client_limits(account: Account) -> Iterator[Resource]:
         noun = "throttle" if not bound else "rate limiter" if bound.is_rate else "bulkhead"
         text = f"{calls(edges)} pass a {noun} ({limit.name})"
         text += f" that admits {bound.most:,g} {'a second' if bound.is_rate else 'at once'}" if bound else ""
+        text += " per server" if "maxconn" in limit.params else ""
         text += f"; {blocked:,.0f} per run are rejected" if blocked else ""
         text += holder_suffix(account, name, "its slots") if noun == "bulkhead" and name in account.services else ""
         relaxations = [Relaxation(f"no {noun} for {name}", account.calls.change(edges, "limit", "none"))]
@@ -140,11 +141,21 @@ def breakers(account: Account) -> Iterator[Resource]:
             continue
         text = f"the breaker for {calls(edges)} opens"
         relaxations = [Relaxation(f"no circuit breaker for {name}", account.calls.change(edges, "breaker", "none"))]
-        if open_s := edges[0].policy.filters["breaker"][0].params.get("open_for"):
+        parameters = edges[0].policy.filters["breaker"][0].params
+        if open_s := parameters.get("open_for"):
             text += f", and stays open for {format_configured_duration(open_s)} each time"
             shorter = {"open_for": ascii_duration(max(open_s / 20, min(open_s, 0.5)))}
             changes = account.calls.change_parameters(edges, "breaker", shorter)
             relaxations.insert(0, Relaxation(f"a breaker that stays open for {shorter['open_for']}", changes))
+        latencies = (scope.latency for scope in account.call_scopes(edges) if scope.latency.count)
+        if (slow_s := parameters.get("slow_after")) and any(one.quantile_s(0.9) > slow_s for one in latencies):
+            text += (
+                f"; it counts calls over {format_configured_duration(slow_s)} as slow, and successful ones take "
+                f"{duration(account.call_latency_s(edges))} on average"
+            )
+            longer = ascii_duration(10 * slow_s)
+            changes = account.calls.change_parameters(edges, "breaker", {"slow_after": longer})
+            relaxations.insert(0, Relaxation(f"a slow-call threshold of {longer}", changes))
         priority, failures = (
             HELD * account.significance(blocked),
             {"barred": "blocked before {} by an open circuit breaker"},

@@ -8,7 +8,16 @@ from typing import Any
 from sim.accounting.account import Account
 from sim.accounting.phrases import calls, names, overload_suffix, percent
 from sim.accounting.registry import mechanism
-from sim.accounting.resource import INHERENT, POSSIBLE, SOURCE_OF_LOAD, STRUCTURAL, Relaxation, Resource, pressure
+from sim.accounting.resource import (
+    INHERENT,
+    LIKELY,
+    POSSIBLE,
+    SOURCE_OF_LOAD,
+    STRUCTURAL,
+    Relaxation,
+    Resource,
+    pressure,
+)
 from sim.accounting.settings import Edge, with_parameters
 from sim.core.numbers import format_configured_duration
 from sim.core.units import ascii_duration, format_size, parse_size
@@ -142,6 +151,20 @@ def stampedes(account: Account) -> Iterator[Resource]:
         is_likely = account.share(shielded) and culprit is not None and culprit.stampeding_cache == cache
         priority = SOURCE_OF_LOAD + POSSIBLE if is_likely else INHERENT * pressure(account.saturation(*shielded))
         yield Resource(shielded, text, [once], priority, f"{cache.client} → {cache.service}")
+
+
+@mechanism("cache lock")
+def _cache_locks(account: Account) -> Iterator[Resource]:
+    for cache, edges, shielded in _cached_calls(account):
+        (written,) = with_parameters(account.calls.written(edges[0], "cache"), {}).values()
+        if written.get("single_flight") == "nginx":
+            text = (
+                f"{calls(edges)} that wait for another's refill poll the lock only every 500 ms (single_flight: nginx)"
+            )
+            changes = account.calls.change_parameters(edges, "cache", {"single_flight": True})
+            woken = Relaxation("waiters that continue as soon as the entry is filled", changes)
+            priority = LIKELY * account.share([cache.client], "work")
+            yield Resource((cache.client, *shielded), text, [woken], priority, f"{cache.client} → {cache.service}")
 
 
 @mechanism("synchronized expiry", "condition")

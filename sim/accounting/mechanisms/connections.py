@@ -6,7 +6,7 @@ import math
 from collections.abc import Iterator
 
 from sim.accounting.account import Account
-from sim.accounting.phrases import calls, counted, names, percent
+from sim.accounting.phrases import calls, counted, names, own_errors, percent
 from sim.accounting.registry import mechanism
 from sim.accounting.resource import (
     CONTENDED,
@@ -26,6 +26,8 @@ from sim.core.numbers import format_configured_duration
 from sim.core.units import ascii_duration, format_size
 from sim.model import Tcp
 from sim.model.clients import LOCAL_PORTS
+from sim.model.steps.step import walk_steps
+from sim.model.steps.transaction import Transaction
 
 NOTABLE_CORES = 0.2
 """Connection setup that keeps this many cores busy has the full priority of a source of load."""
@@ -97,7 +99,22 @@ def poolers(account: Account) -> Iterator[Resource]:
             )
             evidence = max(pressure(busy), account.share([name], "queue", "line", "way", "silent"), POSSIBLE)
             relaxation = Relaxation(f"a PgBouncer pool of {larger:,}", account.change_store(name, keys))
-            yield Resource((name,), text, [relaxation], HELD * evidence, "", busy, account.waiting_s([name], "queue"))
+            waiting_s = account.waiting_s([name], "queue")
+            clients = _timed_out_transactions(account, name) if pressure(busy) else ()
+            failures = own_errors(account, clients, "timed out in {} waiting for a database connection")
+            yield Resource((name,), text, [relaxation], HELD * evidence, "", busy, waiting_s, failures=failures)
+
+
+def _timed_out_transactions(account: Account, store: str) -> Iterator[str]:
+    """Yield each service whose handlers fail only after the timeout of their transactions in a store."""
+    for name, service, _ in account.written_services():
+        for step in walk_steps(service.steps):
+            if (
+                isinstance(step, Transaction)
+                and step.store == store
+                and (account.waiting_s([name], "fails") or 0.0) >= (step.timeout_s or math.inf)
+            ):
+                yield name
 
 
 def _connections(account: Account, edges: list[Edge], counter: str) -> float:

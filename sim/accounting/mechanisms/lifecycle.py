@@ -7,6 +7,7 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from sim.accounting.account import Account
+from sim.accounting.mechanisms.machines import more_instances
 from sim.accounting.phrases import counted, duration, names, overload_suffix, percent
 from sim.accounting.registry import mechanism
 from sim.accounting.resource import (
@@ -23,7 +24,7 @@ from sim.accounting.resource import (
 from sim.accounting.settings import change_parameters, scaled_time
 from sim.core.numbers import format_configured_duration
 from sim.core.units import ascii_duration
-from sim.engine.observed.journal import PENDING, RESTARTED
+from sim.engine.observed.journal import KILLED, PENDING, RESTARTED
 from sim.model import Service
 from sim.model.forms.scalar import to_inline_yaml
 from sim.model.steps.step import calls_in
@@ -111,6 +112,14 @@ def autoscaler_limits(account: Account) -> Iterator[Resource]:
             yield Resource(
                 (name,), text, [raised, early], SOURCE_OF_LOAD * evidence, utilization=account.saturation(name)
             )
+    scaling = {name for name, *_ in _autoscaled(account)}
+    for name, service, written in account.written_services():
+        if written.get("autoscale", "none") != "none" and name not in scaling:  # min equals max
+            text = f"the autoscaler of {name} is pinned at its max of {counted(service.most, 'instance')}"
+            text, busy = text + overload_suffix(account, [name]), account.saturation(name)
+            yield Resource(
+                (name,), text, [more_instances(account, name, 2)], CONTENDED * pressure(account.cpu[name]), "", busy
+            )
     pending = {line.subject for run in account.runs for line in run.logged(PENDING)}
     for group, nodes, hosted in account.node_groups():
         if waiting := tuple(name for name in hosted if name in pending):
@@ -194,6 +203,8 @@ def shutdowns(account: Account) -> Iterator[Resource]:
             continue
         lost = account.outcomes(name, "killed") + account.outcomes(name, "refused")
         text = f"instances of {name} stop while they still have or receive requests"
+        if service.stop and account.events(name, KILLED):
+            text += f"; they are killed after a grace period of {format_configured_duration(service.stop.grace_s)}"
         delay_s = max(4 * service.serves_on_s, 10.0)
         grace_s = delay_s + max(
             service.stop.grace_s if service.stop else 0.0, 30.0, 4 * account.service_latency_s(name)

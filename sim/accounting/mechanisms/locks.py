@@ -11,7 +11,7 @@ from typing import Any
 
 from sim.accounting.account import Account
 from sim.accounting.mechanisms.detection import shorter_timers
-from sim.accounting.phrases import counted, duration, names, percent
+from sim.accounting.phrases import counted, duration, names, own_errors, percent
 from sim.accounting.registry import mechanism
 from sim.accounting.resource import (
     CONTENDED,
@@ -52,7 +52,7 @@ def _lock_resource(
     waiting_s = sum(use.waited_s for use in uses) / max(sum(use.waits for use in uses), 1)
     facts = [f"is locked {percent(held)} of the time"] if held >= 0.01 else []
     facts += [f"makes requests wait {duration(waiting_s)} on average"] if waiting_s else []
-    failed = 0.0
+    aborts: dict[str, float] = {}
     for counter, noun in (
         ("timeouts", "lock timeout"),
         ("deadlocks", "deadlock"),
@@ -60,7 +60,10 @@ def _lock_resource(
     ):
         if count := sum(getattr(use, counter) for use in uses) / len(account.runs):
             facts.append(f"causes {counted(count, noun)} per run")
-            failed += count
+            aborts[f"{noun}s"] = count
+    failed, phrase = sum(aborts.values()), f"failed in {{}} because of {' or '.join(aborts)}"
+    timeouts = aborts.get("lock timeouts", 0.0)  # the other aborts may succeed in another attempt
+    failures = own_errors(account, (name for name, _ in steps), phrase, timeouts) if aborts else {}
     holder = longest.blocker if longest.blocker != longest.longest_waiter else ""
     text = f"{label} in {owner} {names(facts)}" + (f"; {longest.longest_waiter} waits for {holder}" if holder else "")
     if holder and longest.waited_for_exclusive and any(step.body.get("mode") == "shared" for _, step in steps):
@@ -82,7 +85,7 @@ def _lock_resource(
         Relaxation(f"each row of {key} split into 16", {} if callees else rows),
     ]
     yield Resource(
-        services, text, relaxations, priority, f"{key} in {owner}", held, waiting_s, failed, holder, remedies=remedies
+        services, text, relaxations, priority, f"{key} in {owner}", held, waiting_s, failed, holder, failures, remedies
     )
 
 
@@ -212,4 +215,8 @@ def distributed_locks(account: Account) -> Iterator[Resource]:
             unlocked |= step.replaced_by([one for one in step.body["steps"] if "guard" not in one] or [{"io": "0s"}])
         busy = station.busy if station else None
         priority = max(CONTENDED * pressure(busy or 0.0), STRUCTURAL)
-        yield Resource(users, text, [Relaxation(f"no lock {key}", unlocked)], priority, f"{key} in {store}", busy)
+        gives_up = store in dict(account.stores("retry_limit"))
+        impatient = (name for name, step in steps if gives_up or "wait" in step.body)
+        failures = own_errors(account, impatient, "failed in {} at a distributed lock")
+        removal = Relaxation(f"no lock {key}", unlocked)
+        yield Resource(users, text, [removal], priority, f"{key} in {store}", busy, failures=failures)

@@ -12,10 +12,20 @@ from sim.accounting.holders import holder_suffix, main_holder
 from sim.accounting.mechanisms.stores import spread_keys
 from sim.accounting.phrases import counted
 from sim.accounting.registry import mechanism
-from sim.accounting.resource import CONTENDED, HELD, INHERENT, SOURCE_OF_LOAD, Changes, Relaxation, Resource, pressure
+from sim.accounting.resource import (
+    CONTENDED,
+    HELD,
+    INHERENT,
+    POSSIBLE,
+    SOURCE_OF_LOAD,
+    Changes,
+    Relaxation,
+    Resource,
+    pressure,
+)
 from sim.core.names import Endpoint
 from sim.core.numbers import format_configured_duration
-from sim.core.units import ascii_duration
+from sim.core.units import ascii_duration, format_size
 from sim.model.steps.fail import Fail
 from sim.model.steps.step import walk_steps
 
@@ -76,7 +86,9 @@ def partitions(account: Account) -> Iterator[Resource]:
                 busy,
             )
         instances = max(len(account.services[one.service].instances), 1)
-        if one.settings.at_once * instances >= count:
+        # More partitions also help producers, so a rerun alone cannot show that the consumers are too few.
+        is_publishing = account.share([one.queue.service]) > account.share(account.downstream(one.service))
+        if one.settings.at_once * instances >= count and not is_publishing:
             text = (
                 f"{one.queue} has {counted(count, 'partition')}, so at most as many "
                 f"consumers of {one.service} work at once"
@@ -142,10 +154,25 @@ def rebalances(account: Account) -> Iterator[Resource]:
             yield Resource((one.service,), text, [sooner], CONTENDED, one.backlog)
 
 
+def _producer_window(account: Account, name: str, topic: str, settings: Any) -> Resource:
+    """Return the limit on the messages that a producer sends to a partition in one round trip."""
+    messages = max(int(settings.batch_bytes / (settings.size_bytes or 1.0)), 1)
+    text = (
+        f"producers of {name}.{topic} send at most {counted(settings.in_flight * messages, 'message')} to a partition "
+        f"per round trip (in_flight: {settings.in_flight}, batch: {format_size(settings.batch_bytes)})"
+    )
+    keys: dict[str, Any] = {f"topics.{topic}.batch": format_size(16 * messages * settings.size_bytes, 3)}
+    keys |= {f"topics.{topic}.in_flight": 5} if settings.in_flight < 5 else {}
+    wider = Relaxation("more messages in flight", account.change_store(name, keys))
+    priority = HELD if messages == 1 or settings.in_flight == 1 else POSSIBLE
+    return Resource((name,), text, [wider], priority * account.share([name], "work"), f"window of {name}.{topic}")
+
+
 @mechanism("producer batching", keys="step.publish")
 def producers(account: Account) -> Iterator[Resource]:
     for name, store in account.stores("topics"):
         for topic, settings in store.topics.items():
+            yield _producer_window(account, name, topic, settings)
             if (linger_s := settings.linger_s) and (waiting_s := account.waiting_s([name])):
                 text = f"producers of {name}.{topic} linger for {format_configured_duration(linger_s)} to fill a batch"
                 sooner = Relaxation("no linger", account.change_store(name, {f"topics.{topic}.linger": "0s"}))

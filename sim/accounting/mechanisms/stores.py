@@ -129,6 +129,13 @@ def replication(account: Account) -> Iterator[Resource]:
                 f"requests to {name} wait for its replicas "
                 f"({', '.join(f'{key}: {to_inline_yaml(value)}' for key, value in strict.items())})"
             )
+            text += ", and writes are refused without enough of them" if "min_replicas_to_write" in strict else ""
+            local = {key: "local_quorum" for key, value in strict.items() if value == "quorum"}
+            has_regions = len(account.tree.get("network", {}).get("regions", ())) > 1
+            regional = Relaxation(
+                "a quorum within the region, which may miss recent writes of other regions",
+                account.change_store(name, local) if local and has_regions else {},
+            )
             majority: dict[str, Any] = {f"topics.{topic}.min_insync": count - 1 for topic, count in insync.items()}
             majority |= {key: "quorum" for key, value in strict.items() if value == "all" and "consistency" in key}
             quorum = Relaxation(
@@ -147,7 +154,7 @@ def replication(account: Account) -> Iterator[Resource]:
                 [quorum, weaker],
                 LIKELY if account.share([name]) else INHERENT,
                 waiting_s=account.waiting_s([name], "work"),
-                remedies=[spare],
+                remedies=[spare, regional],
             )
 
 

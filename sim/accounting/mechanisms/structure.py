@@ -133,6 +133,8 @@ def service_times(account: Account) -> Iterator[Resource]:
         text = f"{label} needs {duration(total_s)} per request on average, mostly {noun}"
         if waiting_s := account.waiting_s([name], "work"):
             text += f"; slow requests spend {duration(waiting_s)} or more in {name} itself"
+        if relays := [owner for owner, step in account.steps("relay") if name in called_services(step.body["steps"])]:
+            text += f"; the outbox relay in {names(relays)} waits for it, one row at a time"
         faster = Relaxation(f"less {noun} in {name}", _faster(account, name, kind))
         evidence = max(
             math.sqrt(account.share([name], "work")),

@@ -62,7 +62,8 @@ def _bounded(inputs: StationInputs, station: MeasuredStation) -> MeasuredStation
     """Limit the load that a station carries. Below saturation, retries are part of the work of the offered load. A
     saturated link or pool of channel workers, which counts no requests, carries at most its computed capacity."""
     most = math.inf if inputs.load.keeps_up or station.busy >= FULL else inputs.load.offered_per_s
-    if station.busy >= FULL and station.kind in ("link", "workers"):
+    counts_requests = any(("instance", name) in inputs.runs[0].scope_of for name in station.members)
+    if station.busy >= FULL and station.kind in ("link", "workers") and not counts_requests:
         for limit in inputs.computed_limits(only_if_shown=False):
             if limit.kind == station.kind and limit.name in station.members and limit.utilization > 1.0:
                 most = station.busy * limit.rate_per_s / limit.utilization

@@ -13,7 +13,7 @@ from dataclasses import dataclass, field
 from heapq import heappop, heappush
 from itertools import count, islice
 
-from sim.accounting._tuning import tuned_settings
+from sim.accounting._tuning import is_mentioned, tuned_settings
 from sim.accounting.registry import Candidate
 from sim.answer.harm import Backlog, Latency
 from sim.core.errors import DsimError
@@ -124,7 +124,7 @@ class CauseSearch:
         services = dict.fromkeys([*(name for one in resources for name in one.services), *culprits])
         settings = tuned_settings(reruns.actual.scenario.forms[reruns.variant].given, services, known)
         said = " ".join(one.text for one in resources)
-        unmentioned = (one for one in settings if f"{one.resource.name.rpartition('.')[2]}:" not in said)
+        unmentioned = (one for one in settings if not is_mentioned(one.resource.name, said))
         for setting in islice(unmentioned, CONTRIBUTOR_TRIALS):
             if reruns.spent < reruns.limit and (
                 system := self._test_alone(Step(setting, setting.resource.relaxations[0]))

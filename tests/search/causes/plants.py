@@ -740,3 +740,16 @@ def distant_leader(at: Site) -> None:
 def expensive_health_checks(at: Site) -> None:
     at.serve(endpoints={"main": [{"cpu": at.time(0.5)}], "status": [{"cpu": "400ms"}]}, concurrency=threads(1))
     at.policy(health={"haproxy": {"interval": "1s", "timeout": "20s", "endpoint": "status"}})
+
+
+@plant("cache lock", is_local=False)
+def cache_lock(at: Site) -> None:
+    at.serve(io="80ms")
+    at.keys({"hot": {"keys": 100000, "few": 1, "share": "95%", "moves_after": at.rate // 3}})
+    at.policy(cache={"shared": {"in": at.add("stores", "cache", "redis"), "single_flight": "nginx"}})
+
+
+@plant("calls to standbys", is_local=False)
+def calls_to_standbys(at: Site) -> None:
+    at.serve(instances=4, io="2ms", leader_elected=at.add("stores", "locks", "etcd"))
+    at.policy(balance="random")

@@ -86,8 +86,19 @@ FURTHER = {
     "distant-leader": (["network latency"], "starts in zone c"),
     "redlock-retry-delay": (["distributed lock"], "retry_delay: 1s"),
     "idle-connections-fill-server": (["connection limit"], "at most 25 connections"),
+    "kafka-in-flight": (["producer batching"], "in_flight: 1"),
+    "nginx-cache-lock": (["cache lock"], "every 500 ms"),
+    "hpa-max": (["autoscaling limit"], "its max of 2 instances"),
+    "short-grace": (["rollout", "abrupt shutdown"], "grace period of 1 s"),
+    "standby-gets-calls": (["calls to standbys"], "only the leader of 3 instances"),
+    "slow-outbox-relay": (["service time"], "one row at a time"),
+    "slow-call-breaker": (["circuit breaker"], "over 150 ms as slow"),
+    "global-quorum": (["synchronous replication"], "read_consistency: quorum"),
 }
 CONTRIBUTORS = {
+    "kafka-in-flight": ["network latency"],
+    "global-quorum": ["network latency"],
+    "short-grace": ["missing retry"],
     "n-plus-one": ["network latency"],
     "dns-forever": ["missing retry"],
     "prestop": ["missing retry"],
@@ -128,6 +139,8 @@ SETTINGS = {
 }
 """The settings that are named last, because their default also removes most of the harm."""
 FIXES = {
+    "global-quorum": "local_quorum",
+    "slow-call-breaker": "slow_after: 1.5s",
     "same-node": "count=2",
     "scan-pollution": "evict: sieve",
     "backup-disk": "backup.nodes=",
@@ -172,6 +185,9 @@ def test_the_cause_is_confirmed_and_nothing_else(name: str) -> None:
     [
         ("failed-says-no-instance", "failed in api"),
         ("two-causes", "failed in tax"),
+        ("lock-timeout", "failed in api because of lock timeouts"),
+        ("payment-in-transaction", "timed out in api waiting for a database connection"),
+        ("standby-gets-calls", "rejected by a standby of scheduler"),
         ("server-rate-limit", "rejected by the rate limit of search"),
         ("why-hides-out-of-memory", "cut off when router ran out of memory"),
         pytest.param("rollout-called-crash", "the rollout stopped an instance of gateway", marks=pytest.mark.slow),
@@ -238,3 +254,28 @@ def test_a_bad_release_is_named_with_its_values() -> None:
     rollout = "rollouts={v2: {at: 10s, service: bank, change: {io: 2s}}}"
     scenario = sim.load(CASES / "deep-chain.yaml", ["services.bank.io=5ms", "run.replications=1", rollout])
     assert "changes io from 5ms to 2s" in sim.why(sim.run(scenario, workers=1))["baseline"].sentence
+
+
+@pytest.mark.parametrize(
+    "steps, phrase",
+    [
+        ("{mutex: {key: k, wait: 5ms, steps: [{io: 20ms}]}}", "because of lock timeouts"),
+        ("{mutex: {key: k, wait: 5ms, steps: [{io: 6ms}]}}, {fail: 50%}", "failed in api (total"),
+        ("{lock: {store: pg, key: k, mode: optimistic, steps: [{io: 20ms}]}}", "because of optimistic conflicts"),
+        ("{lock: {store: locks, key: k, wait: 50ms, steps: [{io: 40ms}]}}", "at a distributed lock"),
+    ],
+)
+def test_errors_are_attributed_to_a_lock_only_if_it_causes_them(steps: str, phrase: str) -> None:
+    changes = [f"services.api.steps=[{steps}]", "stores.locks=etcd", "run.duration=9s"]
+    results = sim.run(sim.load(CASES / "lock-timeout.yaml", changes), workers=1)
+    assert phrase in answer(results, "baseline").lines["Failed"]
+
+
+def test_a_fault_that_coincides_with_harm_by_chance_is_not_mentioned() -> None:
+    assert "ads trouble" not in answer(run("rwlock-reload"), "baseline").lines["Late"]
+
+
+def test_a_pool_is_held_only_until_a_hanging_call_times_out() -> None:
+    pool = stations(run("payment-in-transaction"), "baseline")[0]
+    # At least 28/s less 3 standard errors. Abandoned transactions count as served, so the offered load is the bound.
+    assert 24.5 < pool.full_at_per_s < 35.0

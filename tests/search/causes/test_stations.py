@@ -18,10 +18,10 @@ from tests.search.causes.test_planted import built_in
 WITHOUT_STATION = {
     "change the demand on a station": "cache misses, cache stampede, connection churn, duplicated load, fan-out, "
     "hot shard, load imbalance, redelivery, retry storm, slowdown under concurrency, contention between cores, "
-    "varying machine speed, reads at the leader, reconnect storm",
+    "varying machine speed, reads at the leader, reconnect storm, expensive health checks, calls to standbys",
     "add time for which a station is held": "connection setup, network latency, packet loss, producer batching, "
     "retry backoff, sequential calls, synchronous replication, TCP window, DNS lookups, "
-    "blocking two-phase commit",
+    "blocking two-phase commit, cache lock",
     "concern correctness": "dual write, incomplete compensation, no safe idempotency key, rejected duplicates",
     "act on events or amounts, not at a rate": "abrupt shutdown, accept queue, autoscaling lag, bad release, "
     "circuit breaker, ejection of live instances, keep-alive race, lock order, out of memory, probe restarts, "
