@@ -1,0 +1,10 @@
+services:
+  app:
+    build: .
+    command: ./server
+  nginx:
+    depends_on:
+    - app
+    image: nginx
+    ports:
+    - 80:80
