@@ -75,7 +75,13 @@ class Account:
 
     def steps(self, *kinds: str) -> list[tuple[str, WrittenStep]]:
         """Return the written steps of these kinds, each with its service."""
-        return [(name, step) for name, step in self._steps if step.kind in kinds]
+        if kinds not in self._steps_by_kinds:
+            self._steps_by_kinds[kinds] = [(name, step) for name, step in self._steps if step.kind in kinds]
+        return self._steps_by_kinds[kinds].copy()
+
+    @cached_property
+    def _steps_by_kinds(self) -> dict[tuple[str, ...], list[tuple[str, WrittenStep]]]:
+        return {}
 
     def stores(self, *keys: str) -> Iterator[tuple[str, Any]]:
         """Yield the name and the settings of each store whose kind has all these keys."""

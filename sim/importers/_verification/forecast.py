@@ -21,6 +21,8 @@ from sim.search._latency_ranges import ForecastRange, latency_range
 
 VISITS, REQUESTS = 200_000, (2_000, 20_000)
 """The requests of one simulation, counted at every service, and the bounds on its user requests."""
+MIN_TEST_REQUESTS, MOST_TESTS = 200, 15
+"""A short test with at least this many requests is simulated up to this often, and its median percentiles are taken."""
 CONGESTED = 0.9
 """Utilization above which latency depends on how long the load lasts."""
 THROUGHPUT_ERROR, ERROR_SHARE_ERROR = 0.03, 0.005
@@ -82,4 +84,15 @@ class Forecaster:
         latency_s = self._workload.replay_stage(model, idle, 200, capacity_per_s, 0.0).mean_s or 1.0
         entry = StageObservation(stage, None, 1.0, stage.is_open and per_s > CONGESTED * capacity_per_s, False)
         requests = int(np.clip(VISITS / max(visits, 1.0), *REQUESTS))
-        return self._workload.replay_stage(model, entry, requests, capacity_per_s, latency_s)
+        pooled = self._workload.replay_stage(model, entry, requests, capacity_per_s, latency_s)
+        count = round(per_s * (stage.duration_s or 0.0))
+        if not stage.is_open or entry.is_overloaded or not MIN_TEST_REQUESTS <= count <= requests / 3:
+            return pooled
+        # Rare slow periods set the percentiles of a long run, but a short test seldom meets one.
+        plans = (replace(model.run, seed=seed) for seed in range(min(requests // count, MOST_TESTS)))
+        tests = [
+            self._workload.replay_stage(replace(model, run=plan), entry, count, capacity_per_s, latency_s)
+            for plan in plans
+        ]
+        typical_s = {q: float(np.median([test.latency_s(q) or math.inf for test in tests])) for q in pooled.quantiles_s}
+        return replace(pooled, quantiles_s=typical_s)
