@@ -235,6 +235,15 @@ class Account:
         """Return the highest utilization of these services' cores and workers during the harm."""
         return max((use.get(name, 0.0) for name in services for use in (self.cpu, self.workers)), default=0.0)
 
+    def mean_saturation(self, service: str) -> float:
+        """Return the same as `saturation`, but as a mean over the initial instances and the whole first run."""
+        outline = self.outline.service(service)
+        series = [
+            one for _, one in self.runs[0].windows.columns_of_scopes("instance", {at.name for at in outline.instances})
+        ]
+        uses = [(one["utilization"], _in_service(one) / (outline.workers or np.inf)) for one in series]
+        return float(np.nanmean(uses, axis=(0, 2)).max()) if uses else 0.0
+
     @cached_property
     def _call_scopes(self) -> dict[tuple[str, str, Endpoint], list[Scope]]:
         found = defaultdict(list)

@@ -57,8 +57,11 @@ def capacity_sentence(culprit: Culprit, *, is_cpu: bool | None = None) -> str:
         text = f"{culprit.blamed} has {size}, needs {cost} and {serves}"
     else:
         is_steady = abs(use.running - round(use.running)) < 0.1
-        count = f"{round(use.running):,}" if is_steady else f"On average {_format_number(use.running)}"
-        text = f"{count} instances of {culprit.blamed}, each with {size}, need {cost} and {serves} together"
+        count = f"{round(use.running):,}" if is_steady else _format_number(use.running)
+        text = (
+            f"{count} instances of {culprit.blamed}{'' if is_steady else ' on average'}, each with "
+            f"{size}, need {cost} and {serves} together"
+        )
     return f"{text}; {_load_text(culprit, capacity_per_s)}"
 
 

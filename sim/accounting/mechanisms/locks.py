@@ -213,6 +213,9 @@ def distributed_locks(account: Account) -> Iterator[Resource]:
         unlocked: dict[str, Any] = {}
         for _, step in steps:
             unlocked |= step.replaced_by([one for one in step.body["steps"] if "guard" not in one] or [{"io": "0s"}])
+        callees = {callee for name in users for callee in account.downstream(name)} - set(users)
+        for step in (step for name, step in account.steps("guard") if name in callees):
+            unlocked |= step.replaced_by([{"io": "0s"}])  # a guard rejects requests that hold no lock
         busy = station.busy if station else None
         priority = max(CONTENDED * pressure(busy or 0.0), STRUCTURAL)
         gives_up = store in dict(account.stores("retry_limit"))

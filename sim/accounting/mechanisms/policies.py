@@ -171,6 +171,17 @@ def _slow_node_suffix(account: Account, name: str) -> str:
     return f"; the node {slowest} has {percent(ratio)} of the speed of the fastest" if ratio < 1.0 else ""
 
 
+def _utilization_beside_idle_instances(account: Account, name: str, edges: Sequence[Edge]) -> float:
+    """Return a service's mean utilization if a balancer that ignores the load is likely to queue requests at some
+    instances while others are idle; otherwise 0. Round robin does so only if the instances or the requests differ."""
+    balancer = edges[0].policy.balance.policy
+    if balancer not in ("random", "round_robin") or account.has_harmful_fault:
+        return 0.0
+    mean = account.mean_saturation(name)
+    most = SATURATED if balancer == "random" or _slow_node_suffix(account, name) else 0.5
+    return mean if mean < most else 0.0
+
+
 def _routing_rules(policy: CallPolicy) -> Iterator[tuple[str, str, str]]:
     """Yield each key that restricts where calls go, with its description and the value that lifts it."""
     if policy.by_connection:
@@ -215,4 +226,9 @@ def imbalance(account: Account) -> Iterator[Resource]:
             lifted = Relaxation(f"{key}: {value} for {name}", account.calls.change(edges, key, value))
             is_by_design = has_skew and (not account.events(name, "down", "paused", "up") or key != "balance")
             priority = (SOURCE_OF_LOAD if is_by_design else POSSIBLE) * evidence
+            if key == "balance" and not has_skew and (mean := _utilization_beside_idle_instances(account, name, edges)):
+                text = (
+                    f"with {rule}, requests wait at some instances of {name}, whose mean utilization is {percent(mean)}"
+                )
+                text, priority = text + _slow_node_suffix(account, name), SOURCE_OF_LOAD * evidence
             yield Resource((name,), text, [lifted], priority, f"{key} of {name}", account.saturation(name))

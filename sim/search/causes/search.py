@@ -51,6 +51,8 @@ class CauseSearch:
     most_runs: int
     refuted: set[tuple[str, str]] = field(default_factory=set)
     """The candidates that did not help on their own."""
+    excluded: Collection[str] = ()
+    """The mechanisms that are not tried."""
 
     def find_causes(self) -> Counterfactual:
         """Return the counterfactual without the confirmed causes. It has no steps if there are none."""
@@ -154,8 +156,9 @@ class CauseSearch:
                 if (better := self._improve(system, roles)) is None:
                     break
                 system, before = better, system
-                # An amplifier that a later one makes needless was only its symptom.
-                retests_all = roles == AMPLIFIERS and self.reruns.spent < self.reruns.limit
+                # An amplifier that a later one makes needless was only its symptom, but redundancy hides any of them.
+                is_specific = system.steps[-1].candidate.mechanism.name != "no redundancy"
+                retests_all = roles == AMPLIFIERS and is_specific and self.reruns.spent < self.reruns.limit
                 system = self._without_needless_steps(system, start if retests_all else before)
         return system
 
@@ -170,6 +173,8 @@ class CauseSearch:
             steps = [Step(candidate, relaxation) for relaxation in candidate.resource.relaxations]
             is_resized = any(f"services.{name}.instances" in changed for name in candidate.resource.services[:1])
             is_added = is_resized or all(step.relaxation.changes.keys() <= changed for step in steps)
+            if candidate.mechanism.name in self.excluded:
+                continue
             if is_added and candidate.identity not in known:
                 continue  # a relaxation has added this resource
             for number, step in enumerate(step for step in steps if not applied.issuperset(overrides([step]))):

@@ -64,6 +64,8 @@ def prove_cause(results: Results, variant: str, simulate: Simulate, *, thorough:
     most = MOST_RUNS if thorough else min(max(int(MOST_EVENTS / cost), FEWEST_RUNS, 2 * len(runs)), MOST_RUNS)
     usual = most if thorough else min(int(max(USUAL_EVENTS / cost, USUAL_SHARE * len(runs))), most)
     search = CauseSearch(Reruns(diagnosis, simulate), usual, most)
+    if not (thorough or is_growing) and diagnosis.has_excessive_delay:
+        search.excluded = ("service time",)  # less work shortens any p99, but this delay far exceeds the work
     if not any(search.reruns.amounts.values()):
         return diagnosis.cause
     if not (causes := search.find_causes()).steps:

@@ -207,6 +207,23 @@ def test_a_harmful_setting_is_found_without_any_mechanism(monkeypatch: pytest.Mo
     assert pooled_availability(fixed.runs, "users") > 0.97
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "name, variant, mechanism",
+    [
+        ("random-routing", "random_250", "load imbalance"),
+        ("balancers", "round_robin", "load imbalance"),
+        ("highest-load", "own_queues", "load imbalance"),
+        ("stuck-breaker", "timeout", "circuit breaker"),
+        ("locks", "clocks", "distributed lock"),
+    ],
+)
+def test_the_cause_agrees_with_the_gallerys_lesson(name: str, variant: str, mechanism: str) -> None:
+    cause = sim.why(sim.run(sim.load(name), variants=[variant], workers=1))[variant]
+    named = [factor.mechanism for factor in cause.factors if factor.role != "trigger"]
+    assert cause.is_confirmed and named[0] == mechanism and "service time" not in named
+
+
 def test_closed_users_do_not_overload_their_server() -> None:
     lines = answer(run("why-overload-of-closed-users"), "baseline").lines
     assert not {"Why", "Failed"} & lines.keys() and "arrive" not in lines["Slowest"]
