@@ -16,12 +16,13 @@ interface Timeline {
   used: Set<string>;
 }
 
-const KINDS: Record<string, string> = {
-  work: "working",
-  calls: "waiting for calls",
-  wait: "queued",
-  network: "on the network",
-  lost: "no reply",
+// The thickness is in percent of the row height.
+const KINDS: Record<string, { label: string; thickness: number }> = {
+  work: { label: "working", thickness: 64 },
+  calls: { label: "waiting for calls", thickness: 64 },
+  wait: { label: "queued", thickness: 36 },
+  network: { label: "on the network", thickness: 10 },
+  lost: { label: "no reply", thickness: 10 },
 };
 const OUTCOMES: Record<string, string> = {
   timeout: "timed out",
@@ -82,7 +83,7 @@ function legend(used: Set<string>) {
     .map((kind) => {
       const sample = svg("svg", { class: "sample" });
       bar(sample, kind, 0, 1);
-      return make("span", {}, sample, KINDS[kind]);
+      return make("span", {}, sample, KINDS[kind].label);
     });
   return make("p", { className: "keys", "aria-hidden": "true" }, ...keys);
 }
@@ -128,14 +129,12 @@ function axis(scene: Timeline) {
   );
 }
 
-const THICKNESS: Record<string, number> = { work: 64, calls: 64, wait: 36, way: 10, lost: 10 }; // in percent of the row height
-
 function bar(picture: SVGElement, kind: string, from: number, to: number) {
   const place = {
     x: percent(from),
-    y: `${50 - THICKNESS[kind] / 2}%`,
+    y: `${50 - KINDS[kind].thickness / 2}%`,
     width: percent(to - from),
-    height: `${THICKNESS[kind]}%`,
+    height: `${KINDS[kind].thickness}%`,
   };
   svg("rect", { class: `piece ${kind}`, ...place }, picture);
 }
@@ -150,7 +149,7 @@ function callRow({ span, depth }: CallRow, scene: Timeline) {
   }
   const words = pieces
     .filter(({ kind }) => kind !== "network")
-    .map(({ kind, from_s, to_s }) => `${KINDS[kind]} ${seconds(to_s - from_s)}`)
+    .map(({ kind, from_s, to_s }) => `${KINDS[kind].label} ${seconds(to_s - from_s)}`)
     .join(", ");
   return make(
     "tr",

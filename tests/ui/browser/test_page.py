@@ -77,6 +77,8 @@ def test_a_user_changes_settings_injects_faults_undoes_traces_and_saves(
         tab.evaluate("page.openTrace(19, true)")
         tab.wait_for_selector("#trace:not([hidden]) tbody tr")
         assert "ms" in tab.inner_text("#trace")
+        tab.evaluate("page.openTrace(4, false)")
+        assert tab.locator("#trace tbody .piece.network").first.get_attribute("height") == "10%"
         tab.keyboard.press("Escape")
 
         tab.get_by_role("button", name="File").click()
