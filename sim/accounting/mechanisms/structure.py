@@ -114,7 +114,7 @@ def _faster(account: Account, name: str, kind: str) -> Changes:
     "work",
     keys=(
         "step.cpu step.io step.choose service.cpu service.io service.cpu_scale service.io_scale "
-        "service.cpu_share store.read_io store.write_io"
+        "service.cpu_share service.cpu_wait store.read_io store.write_io"
     ),
 )
 def service_times(account: Account) -> Iterator[Resource]:

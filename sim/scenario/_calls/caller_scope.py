@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import sys
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
@@ -41,8 +42,9 @@ class CallerScope:
         findings: Findings,
         databases: Sequence[str] = (),
         contention: float = 1.0,
+        cpu_wait: float = 0.0,
     ) -> None:
-        self._contention = contention
+        self._contention, self._cpu_wait = contention, cpu_wait
         self.name = name
         self._databases = databases
         self._open_transactions: list[str] = []
@@ -58,7 +60,8 @@ class CallerScope:
         result: list[Step] = []
         for form in forms:
             try:
-                result += scaled_steps(self._wrap_with_shared_cache(form.resolve(self)), self.caller, self._contention)
+                step = self._wrap_with_shared_cache(form.resolve(self))
+                result += scaled_steps(step, self.caller, self._contention, self._cpu_wait)
             except (MistakeError, MistakesError) as error:
                 self.findings.add_error(form, error)
         return tuple(result)
@@ -157,10 +160,10 @@ class CallerScope:
                 self.findings.add_error(self.caller, error, "calls", reference)
 
 
-def scaled_steps(step: Step, service: ServiceForm, contention: float = 1.0) -> tuple[Step, ...]:
+def scaled_steps(step: Step, service: ServiceForm, contention: float = 1.0, cpu_wait: float = 0.0) -> tuple[Step, ...]:
     """Return the steps that replace one step after `cpu_scale`, `io_scale` and `cpu_share` are applied: the step
     itself, a scaled copy, or a CPU step and a wait that share one random draw. `contention` multiplies CPU
-    time only."""
+    time only, and `cpu_wait` adds that share of the CPU time to the wait."""
     if isinstance(step, Cpu):
         duration, scale, share = step.work, service.cpu_scale, 1.0
     elif isinstance(step, Io):
@@ -169,11 +172,12 @@ def scaled_steps(step: Step, service: ServiceForm, contention: float = 1.0) -> t
         return (step,)
     if service.cpu_share is not None:
         share = service.cpu_share
-    if share == 1.0:
+    if share == 1.0 and not cpu_wait:
         return (Cpu(_scale_duration(duration, scale * contention), step.draw),)
     if share == 0.0:
         return (Io(_scale_duration(duration, scale), step.draw),)
-    work, wait = _scale_duration(duration, scale * share * contention), _scale_duration(duration, scale * (1.0 - share))
+    work = _scale_duration(duration, scale * share * contention)
+    wait = _scale_duration(duration, scale * (1.0 - share + share * cpu_wait))
     return Cpu(work, step.draw), IoRemainder(wait, step.draw)
 
 
@@ -182,10 +186,26 @@ def contention_factor(service: ServiceForm, instances: Sequence[Instance], nodes
     instance."""
     if service.core_contention is None or not instances or isinstance(service.concurrency, EventLoop):
         return 1.0
-    first = instances[0]
-    limits = [first.cores, nodes[first.node].cores, *([first.scheduler.at_once] if first.scheduler else [])]
-    limits += [service.concurrency.workers] if isinstance(service.concurrency, Threads) else []
-    return service.core_contention.factor(min(filter(None, limits)))
+    return service.core_contention.factor(min(_cores_and_workers(service, instances[0], nodes)))
+
+
+def cpu_wait_factor(service: ServiceForm, instances: Sequence[Instance], nodes: Mapping[str, Node]) -> float:
+    """Return the wait that `cpu_wait` adds to a service's CPU steps, as a share of them."""
+    if not service.cpu_wait or not instances or isinstance(service.concurrency, EventLoop):
+        return 0.0
+    return service.cpu_wait * competing_share(*_cores_and_workers(service, instances[0], nodes))
+
+
+def competing_share(cores: float, workers: float) -> float:
+    """Return the share of `cpu_wait` that applies. Nobody waits beside an idle core if there is only one core, or one
+    for each worker."""
+    return max(1.0 - cores / workers, 0.0) if cores > 1.0 else 0.0
+
+
+def _cores_and_workers(service: ServiceForm, instance: Instance, nodes: Mapping[str, Node]) -> tuple[float, float]:
+    limits = instance.cores, nodes[instance.node].cores, instance.scheduler.at_once if instance.scheduler else None
+    workers = service.concurrency.workers if isinstance(service.concurrency, Threads) else math.inf
+    return min(filter(None, limits)), workers
 
 
 def _scale_duration(duration: Distribution, factor: float) -> Distribution:

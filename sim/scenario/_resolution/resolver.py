@@ -13,7 +13,7 @@ from sim.model import Component, Endpoint, Model, ServerConnectionLimits, Servic
 from sim.model.forms import MistakeError, MistakesError, shares
 from sim.model.limits import bounded
 from sim.model.steps.step import max_loop_depth
-from sim.scenario._calls.caller_scope import CallerScope, contention_factor
+from sim.scenario._calls.caller_scope import CallerScope, contention_factor, cpu_wait_factor
 from sim.scenario._calls.calls import CallPolicyResolver, shared_caches
 from sim.scenario._calls.channels import channel_programs, report_deadlock
 from sim.scenario._calls.cycles import unconditional_call_cycles
@@ -85,7 +85,8 @@ def resolve(form: ScenarioForm, variant: str, findings: Findings) -> Model | Non
 
     def scope_of(name: str, service: ServiceForm) -> CallerScope:
         contention = contention_factor(service, placement.instances[name], placement.nodes)
-        return CallerScope(name, service, callees, policies, stores, findings, database_stores(form), contention)
+        wait = cpu_wait_factor(service, placement.instances[name], placement.nodes)
+        return CallerScope(name, service, callees, policies, stores, findings, database_stores(form), contention, wait)
 
     services = [
         _resolve_service(name, scope_of(name, service), placement, sessions) for name, service in form.services.items()

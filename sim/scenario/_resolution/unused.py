@@ -85,6 +85,7 @@ def _check_scales(form: ScenarioForm, services: Sequence[Service], findings: Fin
             ("io_scale", "io", Io),
             ("cpu_share", "cpu or io", Cpu),
             ("core_contention", "cpu", Cpu),
+            ("cpu_wait", "cpu", Cpu),
             ("speed_variation", "cpu", Cpu),
         ):
             if key in written.given:

@@ -170,6 +170,9 @@ class ServiceForm(Form):
     core_contention: Annotated[CoreContention | None, *settings_field(CoreContention)] = declare_optional(
         "how CPU time grows with the cores that an instance can use", "{each: 0.1, above: 2}"
     )
+    cpu_wait: Scale | None = declare_optional(
+        "the time that threads wait although a core is idle, as a share of their CPU time", "25%"
+    )
     speed_variation: Annotated[SpeedVariation | None, *settings_field(SpeedVariation)] = declare_optional(
         "how the speed of its nodes changes over time", "{cv: 0.2, over: 5s}"
     )

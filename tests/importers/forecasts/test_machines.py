@@ -55,3 +55,19 @@ def test_queueing_is_not_mistaken_for_a_varying_speed(utilization) -> None:
         )
         <= 1
     )
+
+
+@pytest.mark.parametrize(
+    "keys, latency_ms",
+    [
+        ("cores: 2", 14),
+        ("cores: 2, concurrency: {threads: {workers: 8}}", 13),
+        ("cores: 2, cpu_share: 50%, cpu_scale: 200%", 24),
+        ("cores: 2, concurrency: {threads: {workers: 2}}", 10),
+        ("cores: 2, scheduler: {at_once: 1}", 10),
+        ("cores: 1", 10),
+    ],
+)
+def test_cpu_wait_needs_several_cores_and_more_workers(keys, latency_ms) -> None:
+    latency = users(f"{{cpu: 10ms, cpu_wait: 40%, {keys}}}", "constant(2/s)", "20s").latency
+    assert latency.mean_s == pytest.approx(latency_ms / 1e3, rel=0.005)

@@ -14,17 +14,21 @@ from dataclasses import replace
 from sim.core.numbers import format_quantity
 from sim.importers.fitting._cpu.contention import CpuContentionEstimate
 from sim.importers.fitting._cpu.cpu_plan import CoreCount, CpuPlan, ServiceWorkload
-from sim.importers.fitting._cpu.cpu_range import add_core_contention, add_cpu_range
+from sim.importers.fitting._cpu.cpu_range import add_core_contention, add_cpu_range, format_percentage
 from sim.importers.fitting._cpu.machine_speed import estimate_speed_variation
 from sim.importers.fitting._cpu.slowdown import SlowdownEstimator
 from sim.importers.fitting._writing.names import to_valid_identifier, unique_name
 from sim.importers.known import Basis, Fact, SharedHost, SystemFacts, UncertainRange
+from sim.scenario._calls.caller_scope import competing_share
 
 UNDECIDED = 0.92
 """CPU share at or above which complete traces count as not having ruled out that all self time is CPU time."""
 ROUND_TRIP_S = 5e-4
 """Assumed time per database call for the network and the client library."""
 MANY_CORES = 8
+NEGLIGIBLE_WAIT = 0.05
+MOST_UNEVEN_UTILIZATION = 0.35
+"""The highest utilization at which `cpu_wait` was compared with real programs. Its bound is not extrapolated."""
 MOSTLY_WAITING = 0.05
 """CPU share of self time below which the speed and the number of cores hardly matter."""
 
@@ -41,6 +45,7 @@ def plan_service_cpu(
         if host is not None:
             _add_machine(result, host, cores, group)
         for workload, plan in group:
+            _add_cpu_wait(workload, plan)
             if host is None:
                 _add_cores_setting(known, workload, plan)
     highest = max((plan.utilization for plan in plans.values()), default=0.0)
@@ -220,6 +225,27 @@ def _subtract_queueing(workload: ServiceWorkload, plan: CpuPlan, factor: float, 
     plan.self_scale = max(1.0 - in_self * wait_s / workload.self_s, least)
     if calls_s:
         plan.calls_scale = max(1.0 - (1.0 - in_self) * wait_s / workload.store_calls_s, 0.3)
+
+
+def _add_cpu_wait(workload: ServiceWorkload, plan: CpuPlan) -> None:
+    """Attribute unexplained self time to uneven use of the cores, up to what a separate queue for each would cause.
+
+    Unlike I/O, that wait ends when workers or cores are removed.
+    """
+    if not (workload.measured and workload.is_aggregate and plan.cores.basis == Basis.CONFIGURED) or workload.is_store:
+        return
+    threads = workload.part.keys.get("concurrency")
+    workers = threads.value["threads"]["workers"] if threads and isinstance(threads.value, dict) else math.inf
+    cores = min(plan.cores.count, workload.max_usable_cores or math.inf)
+    share = 0.0 if workload.server.is_event_loop else competing_share(cores, workers)
+    utilization = min(plan.utilization, MOST_UNEVEN_UTILIZATION)
+    most_s = share * plan.cpu_s * (queueing_factor(utilization, 1) - queueing_factor(utilization, cores))
+    unexplained_s = plan.self_scale * workload.self_s - plan.cpu_s
+    wait_s = min(unexplained_s, most_s)
+    if wait_s > NEGLIGIBLE_WAIT * plan.cpu_s and unexplained_s < plan.cpu_s and workload.part.role == "service":
+        plan.wait_scale = 1.0 - wait_s / (plan.self_scale * workload.self_s)
+        why = "assumed: time that the CPU counter does not explain is spent waiting for a core, not for I/O"
+        plan.keys["cpu_wait"] = Fact(format_percentage(wait_s / plan.cpu_s / share), why, Basis.ASSUMED)
 
 
 def _int_if_whole(cores: float) -> float:

@@ -31,6 +31,8 @@ class ServiceWorkload:
     contention: CpuContentionEstimate | None = None
     is_timed: bool = True
     """Whether `self_s` comes from measured latencies."""
+    is_aggregate: bool = False
+    """Whether the times come from metrics or logs, rather than from traces."""
 
     @property
     def max_usable_cores(self) -> int | None:
@@ -77,6 +79,8 @@ class CpuPlan:
     """The highest utilization that is plausible at the recorded load."""
     keys: Keys = field(default_factory=dict)
     unknowns: dict[str, UncertainRange] = field(default_factory=dict)
+    wait_scale: float = 1.0
+    """The share of the self time, after `self_scale`, that `cpu_wait` does not account for."""
 
     @property
     def is_demand_known(self) -> bool:

@@ -23,7 +23,7 @@ from sim.importers.fitting._from_metrics.flows import RequestFlows
 from sim.importers.fitting._writing.counts import percentages
 from sim.importers.fitting._writing.distributions import format_duration
 from sim.importers.fitting._writing.names import endpoint_name, unique_name
-from sim.importers.fitting._writing.yaml_text import CommentedValue
+from sim.importers.fitting._writing.yaml_text import CommentedValue, without_own_comment
 from sim.importers.known import MeasuredLoad, ServiceLink, SystemPart
 from sim.importers.monitoring.latency import SIZE, FixedRandom
 from sim.importers.monitoring.loads import rate_or_count
@@ -108,14 +108,21 @@ class MetricsHandlerFitter:
         work = CpuSplit()
         if plan.is_demand_known:
             self_s = float(sample_s.mean()) if factor else self.self_time_s[part.name]
-            work = CpuSplit.from_demand(plan.cpu_s * (factor or 1.0), plan.self_scale * self_s, plan.why)
+            work = CpuSplit.from_demand(
+                plan.cpu_s * (factor or 1.0), plan.self_scale * plan.wait_scale * self_s, plan.why
+            )
             work = replace(work, background_s=work.background_s * float(sample_s.mean()) / self_s)
-            sample_s = remove_queueing_delay(sample_s, plan.self_scale)
-        return [
-            *work.self_time_steps(sample_s, _evidence_comment(load, bool(self.graph.calls[part.name]))),
-            *calls,
-            *work.background_work_steps(),
-        ]
+            sample_s = plan.wait_scale * remove_queueing_delay(sample_s, plan.self_scale)
+        own = work.self_time_steps(sample_s, _evidence_comment(load, bool(self.graph.calls[part.name])))
+        position = self._leading_queries(part, calls) if plan.is_demand_known else 0
+        return [*calls[:position], *own, *calls[position:], *work.background_work_steps()]
+
+    def _leading_queries(self, part: SystemPart, calls: list[Any]) -> int:
+        """Return how many of these steps are assumed to precede the CPU time. A handler computes on what it has read,
+        so its work piles up while its database is stalled."""
+        if any(self.graph.parts[link.callee].role != "database" for link in self.graph.calls[part.name]):
+            return 0
+        return sum("fail" not in without_own_comment(step) for step in calls)
 
     def _measured_calls(self, part: SystemPart, route: str) -> list[MeasuredCall]:
         found = []

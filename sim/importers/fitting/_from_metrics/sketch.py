@@ -174,6 +174,7 @@ class MetricsScenarioBuilder:
             peak=peak,
             measured=measured,
             is_timed=part.name in self.measured.self_time_s,
+            is_aggregate=True,
         )
 
     def _describe_system(self) -> None:
