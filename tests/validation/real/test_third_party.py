@@ -2,16 +2,16 @@
 
 import pytest
 
-from tests.validation.real.third_party.programs import PROGRAMS
-from tests.validation.real.third_party.scores import scores
+import sim
+from tests.validation.real.third_party.scores import DATA, MEASURED, scores
 
 pytestmark = pytest.mark.slow
 
 
-@pytest.mark.parametrize("name", PROGRAMS)
+@pytest.mark.parametrize("name", MEASURED)
 def test_every_range_that_held_at_first_sight_still_holds(name: str) -> None:
     blind, today = scores(name), scores(name, refit=True)
-    assert blind["held"].sum() >= 5 and today["held"][blind["held"]].all()
+    assert len(MEASURED) >= 8 and blind["held"].sum() >= 5 and today["held"][blind["held"]].all()
     capacity = today.set_index("phase").loc["capacity"]
     assert capacity["held"] and capacity["high"] <= 2.0 * capacity["low"]
 
@@ -20,3 +20,15 @@ def test_rare_slow_periods_do_not_set_the_percentiles_of_a_short_test() -> None:
     """The speed varies in InfluxDB's recording. The p99 of one long run is 9 times that of the real test of 30 s."""
     p99 = scores("influxdb", refit=True).set_index(["phase", "figure"]).loc["75% load", "p99_ms"]
     assert p99["forecast"] < 3.0 * p99["real"]
+
+
+def test_waiting_for_a_core_is_not_fitted_as_io() -> None:
+    """Redmine's requests took 40 % longer than their CPU time, yet two workers kept both cores busy."""
+    figures = scores("redmine", refit=True).set_index("phase")
+    assert figures.loc["pool of 1", "forecast"] == pytest.approx(figures.loc["pool of 1", "real"], rel=0.1)
+
+
+def test_work_piles_up_behind_a_stalled_database() -> None:
+    model = sim.fit(DATA / "phpmyadmin" / "recording").scenario.resolve("baseline")
+    (app,) = (service for service in model.services if service.name == "app")
+    assert {type(endpoint.steps[0]).__name__ for endpoint in app.endpoints} == {"Call"}
