@@ -97,6 +97,9 @@ def _build_stage(metrics: Metrics, source: str) -> Stage:
         paced=sent < 1.05 * iterations,
     )
     stage = _with_inferred_load(stage, metrics, iterations / duration_s, sent_per_s)
+    if not failed:
+        note = f"{source} has no http_req_failed, so every request that was sent is assumed to have succeeded."
+        stage = replace(stage, notes=(*stage.notes, note))
     return stage if _SUCCESSFUL in metrics else drop_latencies_if_many_failed(stage)
 
 

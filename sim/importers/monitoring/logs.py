@@ -122,6 +122,11 @@ class AccessLogs:
             )
         if not len(rows):
             return known
+        if (rows["length"] >= 1.0).any() and not (rows["length"] > np.floor(rows["length"])).any():
+            known.warnings.append(
+                f"The request times of {where} are all whole numbers, and were read as seconds. If they have another "
+                "unit, the latencies and the capacity are wrong; convert them to seconds."
+            )
         if retried := int((rows["tries"] > 1).sum()):
             known.notes.append(
                 f"The proxy tried {retried:,} requests more than once; all their tries count as one call."
