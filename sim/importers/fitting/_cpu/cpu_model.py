@@ -28,7 +28,7 @@ ROUND_TRIP_S = 5e-4
 MANY_CORES = 8
 NEGLIGIBLE_WAIT = 0.05
 MOST_UNEVEN_UTILIZATION = 0.35
-"""The highest utilization at which `cpu_wait` was compared with real programs. Its bound is not extrapolated."""
+"""Cap on the utilization in the bound on `cpu_wait`. The real programs were recorded at 22 to 32 % of two cores."""
 MOSTLY_WAITING = 0.05
 """CPU share of self time below which the speed and the number of cores hardly matter."""
 
