@@ -70,7 +70,10 @@ def _build_stage(before: str, duration_s: float, report: str, source: str) -> St
     mean_s, option = figures["Average"] * kept / (count - errors), _WORKERS_OPTION.findall(before)
     users = max(int(option[-1]) if option else round(mean_s * count / duration_s), 1)
     percentiles = {int(percent) / 100: float(time) for percent, time in re.findall(r"(\d+)%+ in ([\d.]+) secs", report)}
-    note = f"The number of workers in {source} is estimated from its rate and latency; put the hey command above it."
+    note = (
+        f"The number of workers in {source} is estimated from its rate and latency, assuming no rate limit (-q); "
+        "put the hey command above it."
+    )
     stage = Stage(
         source=source,
         duration_s=duration_s,

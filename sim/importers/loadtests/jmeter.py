@@ -120,16 +120,23 @@ class _XmlSamples:
     def __init__(self) -> None:
         self.requests, self.transactions = array("d"), array("d")
         self._depth_in_request = self.debug_count = 0
+        self._may_be_transaction = False
+        """Whether the open sample has no message, so that only HTTP samples within it can show a transaction."""
 
     def start(self, name: str, attributes: dict[str, str]) -> None:
+        if name == "httpSample" and self._depth_in_request == 1 and self._may_be_transaction:
+            self.transactions.extend(self.requests[-4:])
+            del self.requests[-4:]
+            self._depth_in_request = 0
         if self._depth_in_request:
             self._depth_in_request += 1
         elif name == "sample" and _DEBUG_LABEL.search(attributes.get("lb", "")):
-            self._depth_in_request = 1
+            self._depth_in_request, self._may_be_transaction = 1, False
             self.debug_count += 1
         elif name in ("httpSample", "sample"):
             is_transaction = attributes.get("rm", "").startswith(_TRANSACTION)
             self._depth_in_request = 0 if is_transaction else 1
+            self._may_be_transaction = name == "sample" and not attributes.get("rm")
             (self.transactions if is_transaction else self.requests).extend(
                 (
                     float(attributes["ts"]) / 1000.0,

@@ -11,6 +11,9 @@ from sim.importers.manifests.calls import parse_manifest_duration
 from sim.importers.monitoring.lines import AccessLogLine, _unix_time_s
 
 _CONSOLE = re.compile(r"(\d{4}[/-]\d\d[/-]\d\d[ T]\S+|\d[\d.e+]{9,})\s+\S+\s+http\.log\.access[^{]*(\{.*)")
+_MAX_UNHANDLED_S = 0.005
+"""Caddy logs status 0 if no handler matched, and responds at once with 200. It also does if the client disconnected
+before the upstream responded (caddyserver/caddy#7827). Longer requests are assumed to be of the second kind."""
 
 
 def is_entry(fields: dict[str, Any]) -> bool:
@@ -30,13 +33,12 @@ def parse_entry(fields: dict[str, Any]) -> AccessLogLine | None:
     end_s = _unix_time_s(re.sub(r"^(\d{4})/(\d\d)/", r"\1-\2-", end)) if isinstance(end, str) else float(end)
     while 1e11 < end_s < math.inf:  # milliseconds or nanoseconds
         end_s /= 1e3
-    # Status 0 means that no handler wrote one, and the client got 200.
     return AccessLogLine(
         "caddy",
         end_s - (length_s if length_s > 0.0 else 0.0),
         0.001 if end_s % 1.0 else 1.0,
         f"{request['method']} {request['uri']}",
-        int(fields["status"]) or 200,
+        int(fields["status"]) or (499 if length_s > _MAX_UNHANDLED_S else 200),
         length_s,
     )
 

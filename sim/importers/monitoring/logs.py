@@ -9,6 +9,7 @@ from collections.abc import Callable, Iterable, Iterator
 from functools import lru_cache, partial
 from math import isinf
 from pathlib import Path
+from typing import Any
 
 import numpy as np
 
@@ -49,7 +50,7 @@ _QUERY = re.compile(r"\?.*")
 _BATCH_LINES = 400
 
 
-class _Interner(dict[object, int]):
+class _Interner(dict[Any, int]):
     def __missing__(self, key: object) -> int:
         return self.setdefault(key, len(self))
 
@@ -122,9 +123,10 @@ class AccessLogs:
             )
         if not len(rows):
             return known
-        if (rows["length"] >= 1.0).any() and not (rows["length"] > np.floor(rows["length"])).any():
+        is_nginx = np.array([proxy == "nginx" for proxy, _, _ in self.upstreams])  # also any unknown JSON layout
+        if doubt := _unit_doubt(rows["length"][is_nginx[rows["upstream"]]]):
             known.warnings.append(
-                f"The request times of {where} are all whole numbers, and were read as seconds. If they have another "
+                f"The request times of {where} {doubt}, and were read as seconds. If they have another "
                 "unit, the latencies and the capacity are wrong; convert them to seconds."
             )
         if retried := int((rows["tries"] > 1).sum()):
@@ -138,6 +140,17 @@ class AccessLogs:
         for name, own in reading.hosts(rows):
             reading.host(name, own)
         return known
+
+
+def _unit_doubt(times: np.ndarray) -> str:
+    """Return why request times may not be nginx's seconds with three decimals, or ""."""
+    if not len(times := times[times > 0.0]):
+        return ""
+    if (times == np.floor(times)).all():
+        return "are all whole numbers"
+    if (median := float(np.median(times))) >= 1.0:
+        return f"have a median of {median:,.1f}"
+    return "have more decimals than nginx writes" if (np.abs(times - times.round(3)) > 1e-6).any() else ""
 
 
 def _http_requests(lines: list[AccessLogLine | None]) -> list[AccessLogLine]:

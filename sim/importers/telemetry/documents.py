@@ -433,7 +433,8 @@ class _JsonStream:
     def syntax_error(self, at: int) -> MalformedJsonError:
         """Return the error for invalid JSON. It does not quote the text, which may hold a secret."""
         column = at - self.text.rfind("\n", 0, at)
-        return self._error(at, "is not valid JSON" + (f" at column {column:,}" if column > 1 else ""), NEEDED_JSON)
+        reason = "is not valid JSON" + (f" at column {column:,}" if column > 1 else "")
+        return self._error(at, reason, "give the file as its tool wrote it, without comments or other text")
 
     def _error(self, at: int, reason: str, advice: str) -> MalformedJsonError:
         return MalformedJsonError(f"{self.file}:{self.line_of(at)}", reason, advice)
