@@ -10,7 +10,7 @@ from sim.importers.calibration.evaluation import CalibrationEvaluator
 from sim.importers.calibration.parameters import CalibrationParameter
 from sim.model.forms.scalar import to_inline_yaml
 from sim.model.steps.cpu import Cpu
-from sim.model.steps.io import Io
+from sim.model.steps.io import Io, IoRemainder
 from sim.model.steps.step import walk_steps
 from sim.scenario import Scenario
 from sim.scenario._editing.changes import ComparedVariant
@@ -43,10 +43,15 @@ class CandidateParameters:
         self.work: dict[str, SelfTime] = {}
         for service in evaluator.model.services:
             cpu_s = io_s = 0.0
+            is_split = service.name in self.form.services and self.form.services[service.name].cpu_share is not None
             for endpoint in service.endpoints:
                 visits = evaluator.visits.get(f"{service.name}.{endpoint.name}", 0.0)
                 cpu_s += visits * sum(step.work.mean() for step in walk_steps(endpoint.steps) if isinstance(step, Cpu))
-                io_s += visits * sum(step.wait.mean() for step in walk_steps(endpoint.steps) if isinstance(step, Io))
+                io_s += visits * sum(
+                    step.wait.mean()
+                    for step in walk_steps(endpoint.steps)
+                    if isinstance(step, Io) and (is_split or not isinstance(step, IoRemainder))  # not `cpu_wait`
+                )
             if service.name in self.form.services and cpu_s + io_s > 0.0:
                 self.work[service.name] = SelfTime(cpu_s, io_s)
         self.measured = {name for name in self.work if self._has_measured_cpu(scenario, name)}

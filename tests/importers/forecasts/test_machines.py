@@ -7,8 +7,12 @@ import pytest
 
 import sim
 from sim.engine import simulate
+from sim.importers.calibration.candidates import CandidateParameters
+from sim.importers.calibration.evaluation import CalibrationEvaluator
+from sim.importers.calibration.evidence import LoadTestEvidence
 from sim.importers.fitting._cpu.machine_speed import estimate_speed_variation
 from sim.importers.known import RequestTimes
+from sim.importers.loadtests.stage import Stage
 from sim.systems._speed_variation import speed_factors
 
 
@@ -71,3 +75,16 @@ def test_queueing_is_not_mistaken_for_a_varying_speed(utilization) -> None:
 def test_cpu_wait_needs_several_cores_and_more_workers(keys, latency_ms) -> None:
     latency = users(f"{{cpu: 10ms, cpu_wait: 40%, {keys}}}", "constant(2/s)", "20s").latency
     assert latency.mean_s == pytest.approx(latency_ms / 1e3, rel=0.005)
+
+
+@pytest.mark.parametrize("keys, scales", [("cpu_wait: 40%", ["cpu"]), ("cpu_share: 50%", ["cpu", "io"])])
+def test_calibration_does_not_take_cpu_wait_for_io(keys, scales) -> None:
+    services = f"services: {{app: {{cpu: 10ms, cores: 2, {keys}}}}}"
+    scenario = sim.load_text(
+        f"scenario: s\n{services}\ntraffic: {{users: {{to: app, arrivals: poisson(9/s)}}}}", "s.yaml"
+    )
+    evidence = LoadTestEvidence([Stage(source="", rate_per_s=9.0, mean_s=0.02)])
+    candidates = CandidateParameters(scenario, CalibrationEvaluator(scenario, evidence, lambda *_: None))
+    assert [one.key for one in candidates.scale_parameters(["app"])] == [
+        f"services.app.{kind}_scale" for kind in scales
+    ]

@@ -208,12 +208,15 @@ def _remove_queueing(group: list[tuple[ServiceWorkload, CpuPlan]], cores: CoreCo
             plan.cpu_s /= max(1.0 - idle / cores.count, 0.5)
 
 
+def _worker_count(workload: ServiceWorkload) -> float:
+    threads = workload.part.keys.get("concurrency")
+    return float(threads.value["threads"]["workers"]) if threads and isinstance(threads.value, dict) else math.inf
+
+
 def _subtract_queueing(workload: ServiceWorkload, plan: CpuPlan, factor: float, cores: float) -> None:
     if workload.contention or not plan.cpu_s:
         return
-    threads = workload.part.keys.get("concurrency")
-    if threads and isinstance(threads.value, dict):  # the wait for a worker is not in the recorded time
-        factor = min(factor, max(threads.value["threads"]["workers"] / cores - 1.0, 0.0))
+    factor = min(factor, max(_worker_count(workload) / cores - 1.0, 0.0))  # The wait for a worker is not recorded.
     calls_s = min(workload.store_calls_s, workload.self_s)
     in_self = workload.self_s / (workload.self_s + calls_s)
     if workload.server.is_event_loop:  # half of the wait precedes the span; the rest is in its calls, if it has any
@@ -234,10 +237,8 @@ def _add_cpu_wait(workload: ServiceWorkload, plan: CpuPlan) -> None:
     """
     if not (workload.measured and workload.is_aggregate and plan.cores.basis == Basis.CONFIGURED) or workload.is_store:
         return
-    threads = workload.part.keys.get("concurrency")
-    workers = threads.value["threads"]["workers"] if threads and isinstance(threads.value, dict) else math.inf
     cores = min(plan.cores.count, workload.max_usable_cores or math.inf)
-    share = 0.0 if workload.server.is_event_loop else competing_share(cores, workers)
+    share = 0.0 if workload.server.is_event_loop else competing_share(cores, _worker_count(workload))
     utilization = min(plan.utilization, MOST_UNEVEN_UTILIZATION)
     most_s = share * plan.cpu_s * (queueing_factor(utilization, 1) - queueing_factor(utilization, cores))
     unexplained_s = plan.self_scale * workload.self_s - plan.cpu_s

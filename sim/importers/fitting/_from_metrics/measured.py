@@ -113,8 +113,9 @@ class MetricsHandlerFitter:
             )
             work = replace(work, background_s=work.background_s * float(sample_s.mean()) / self_s)
             sample_s = plan.wait_scale * remove_queueing_delay(sample_s, plan.self_scale)
-        own = work.self_time_steps(sample_s, _evidence_comment(load, bool(self.graph.calls[part.name])))
         position = self._leading_queries(part, calls) if plan.is_demand_known else 0
+        comment = _evidence_comment(load, bool(self.graph.calls[part.name]))
+        own = work.self_time_steps(sample_s, f"{comment}; placed after the queries by default" if position else comment)
         return [*calls[:position], *own, *calls[position:], *work.background_work_steps()]
 
     def _leading_queries(self, part: SystemPart, calls: list[Any]) -> int:
