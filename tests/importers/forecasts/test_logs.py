@@ -6,7 +6,7 @@ import pytest
 import sim
 from sim.core.errors import DsimError
 from sim.engine import simulate
-from tests.importers.forecasts.files import log, write
+from tests.importers.forecasts.files import counter, log, write
 
 STEADY = np.sort(np.random.default_rng(1).uniform(0, 60, 600))
 BURSTY = np.sort(np.r_[STEADY[::2], np.linspace(20, 25, 300)])
@@ -48,3 +48,14 @@ def test_query_parameters_separate_routes_only_where_the_cost_differs(tmp_path) 
     assert sorted(row.recorded.p50_s for row in found.agreements) == pytest.approx([0.02, 0.06, 0.2], rel=0.1)
     assert "GET /?s" in found.text
     assert not any(word in found.text + str(found.files) for word in ("SECRET", "word", "utm"))
+
+
+@pytest.mark.parametrize("cpu_s, is_stall", [(0.02, True), (0.06, False)])
+def test_rare_long_requests_are_stalls_unless_the_cpu_counter_explains_them(tmp_path, cpu_s, is_stall) -> None:
+    latencies_s = np.where(np.arange(600) % 50, 0.025, 2.0)
+    files = {"access.log": log(STEADY, latencies_s, ["/a", "/b/c"] * 300), "cpu.json": counter([10 * cpu_s] * 6)}
+    found = sim.fit(write(tmp_path, files))
+    assert ("stalls, assumed to use no CPU" in found.text) == is_stall
+    (service,) = found.scenario.resolve("baseline").services
+    least_s, most_s = sorted(endpoint.steps[0].work.mean() for endpoint in service.endpoints)
+    assert (most_s < 1.1 * least_s) == is_stall and least_s + most_s == pytest.approx(2 * cpu_s, rel=0.05)

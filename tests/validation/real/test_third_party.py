@@ -3,6 +3,9 @@
 import pytest
 
 import sim
+from sim.importers._verification.forecast import Forecaster
+from sim.importers.loadtests.stage import Stage
+from tests.validation.real.third_party.rig import CLOSED_S, USERS
 from tests.validation.real.third_party.scores import DATA, MEASURED, scores
 
 pytestmark = pytest.mark.slow
@@ -11,9 +14,18 @@ pytestmark = pytest.mark.slow
 @pytest.mark.parametrize("name", MEASURED)
 def test_every_range_that_held_at_first_sight_still_holds(name: str) -> None:
     blind, today = scores(name), scores(name, refit=True)
-    assert len(MEASURED) >= 8 and blind["held"].sum() >= 5 and today["held"][blind["held"]].all()
+    assert len(MEASURED) >= 12 and blind["held"].sum() >= 5 and today["held"][blind["held"]].all()
     capacity = today.set_index("phase").loc["capacity"]
-    assert capacity["held"] and capacity["high"] <= 2.0 * capacity["low"]
+    assert capacity["high"] <= 2.0 * capacity["low"]
+    assert capacity["held"] or name == "seaweedfs"  # Its test did not reach the capacity; see the next test.
+
+
+def test_rare_stalls_keep_a_few_users_from_saturating_the_cores() -> None:
+    """Some of SeaweedFS's responses take 10 s, both in the recording and with 8 users."""
+    forecaster = Forecaster(sim.fit(DATA / "seaweedfs" / "recording").scenario, "baseline")
+    _, low, high = forecaster.stage(Stage(source="", users=USERS, duration_s=CLOSED_S))["throughput"]
+    capacity = scores("seaweedfs").set_index("phase").loc["capacity"]
+    assert low <= capacity["real"] <= high < capacity["forecast"]
 
 
 def test_rare_slow_periods_do_not_set_the_percentiles_of_a_short_test() -> None:

@@ -179,7 +179,7 @@ def _add_costs(database: SystemPart, known: SystemFacts, server: SqlServer, pool
     why += f", and {queries} queries in a call" if queries > 1 else ""
     database.keys["accept_cpu"] = Fact(format_duration(cost_s), why, Basis.ASSUMED)
     if any(pool.settings["max_idle"] for pool in pools):  # else the sum of both parts is measured
-        database.unknowns["accept_cpu"] = _cost_range(database.name, cost_s)
+        database.unknowns["accept_cpu"] = _cost_range(database.name, cost_s, queries)
     for pool, per_s in zip(pools, rates, strict=True):
         assert pool.transport
         cost_s = _take_from_handlers(
@@ -211,8 +211,10 @@ def _scaled_cpu(steps: Any, factor: float) -> Any:
     return [_scaled_cpu(step, factor) for step in steps] if isinstance(steps, list) else steps
 
 
-def _cost_range(name: str, cost_s: float) -> UncertainRange:
-    high, low = (format_duration(factor * cost_s) for factor in ACCEPT_CPU_RANGE)
+def _cost_range(name: str, cost_s: float, queries: int = 1) -> UncertainRange:
+    """Return the range of a call's cost. Instead of the estimated `queries`, it may consist of one large query."""
+    most, least = ACCEPT_CPU_RANGE
+    high, low = format_duration(most * cost_s), format_duration(least * cost_s / queries)
     return UncertainRange(
         high, low, f"the CPU time of a new connection to {name}", "a load test that reaches saturation"
     )

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Container
 from dataclasses import replace
 
 from sim.core.words import service_name_stem
 from sim.importers.fitting._cpu.cpu_metrics import entry_for_part, measured_cpu
 from sim.importers.fitting._cpu.cpu_model import queueing_factor
 from sim.importers.fitting._from_metrics.graph import CallGraph
+from sim.importers.fitting._from_metrics.stalls import split_stalls
 from sim.importers.fitting._writing.names import to_valid_identifier
 from sim.importers.known import LatencySample, MeasuredLoad, ServiceLink, SystemFacts, SystemPart
 from sim.importers.manifests.containers import OWN_STORE
@@ -39,7 +41,7 @@ def add_measured_databases(known: SystemFacts) -> None:
             )
 
 
-def infer_database_times(graph: CallGraph) -> set[str]:
+def infer_database_times(graph: CallGraph, stalling: Container[str] = ()) -> set[str]:
     """Give each database without request counts the routes of its caller, with a share of the caller's latency.
 
     Returns: the databases that have measured or inferred times, and so become services instead of built-in stores.
@@ -56,7 +58,10 @@ def infer_database_times(graph: CallGraph) -> set[str]:
         if busy and busy.value >= BUSY_CORES:
             found.add(name)
         link, caller = into[name][0], graph.parts[into[name][0].caller]
-        served = combine_loads(list(caller.routes.values())) if caller.routes else None
+        routes = {
+            route: split_stalls(load)[0] if caller.name in stalling else load for route, load in caller.routes.items()
+        }
+        served = combine_loads(list(routes.values())) if routes else None
         if len(into[name]) > 1 or link.load or not served or not served.latency or not served.per_s:
             continue
         if busy:
@@ -67,8 +72,7 @@ def infer_database_times(graph: CallGraph) -> set[str]:
             is_routed = all(other.routes and other.routes.keys() <= caller.routes.keys() for other in into[caller.name])
             share = min(time_s / served.latency.mean_s, 0.95)
             part.routes = {
-                route: _scale_load(load, share)
-                for route, load in (caller.routes if is_routed else {"": served}).items()
+                route: _scale_load(load, share) for route, load in (routes if is_routed else {"": served}).items()
             }
             link.routes = dict.fromkeys(part.routes, 1.0)
             found.add(name)

@@ -4,7 +4,7 @@ traces."""
 from __future__ import annotations
 
 import math
-from collections.abc import Callable
+from collections.abc import Callable, Container
 from dataclasses import dataclass, replace
 from typing import Any
 
@@ -20,8 +20,9 @@ from sim.importers.fitting._cpu.self_time import (
     sample_distribution,
 )
 from sim.importers.fitting._from_metrics.flows import RequestFlows
+from sim.importers.fitting._from_metrics.stalls import Stalls, split_stalls
 from sim.importers.fitting._writing.counts import percentages
-from sim.importers.fitting._writing.distributions import format_duration
+from sim.importers.fitting._writing.distributions import fit_distribution, format_duration
 from sim.importers.fitting._writing.names import endpoint_name, unique_name
 from sim.importers.fitting._writing.yaml_text import CommentedValue, without_own_comment
 from sim.importers.known import MeasuredLoad, ServiceLink, SystemPart
@@ -51,6 +52,7 @@ class MetricsHandlerFitter:
     Args:
         call: returns the steps that make a call over a link.
         work: returns the step assumed for a part without measurements.
+        stalling: the services whose stalls become a step of their own.
     """
 
     def __init__(
@@ -58,7 +60,9 @@ class MetricsHandlerFitter:
         flows: RequestFlows,
         call: Callable[[ServiceLink], list[CommentedValue]],
         work: Callable[[SystemPart], CommentedValue],
+        stalling: Container[str] = (),
     ) -> None:
+        self._stalling, self._stalls = stalling, dict[tuple[str, str], Stalls]()
         self.flows, self.graph, self.call, self.work = flows, flows.graph, call, work
         self.draws = FixedRandom()
         self.endpoints = {name: self._endpoints_by_route(self.graph.parts[name]) for name in self.graph.order}
@@ -89,10 +93,15 @@ class MetricsHandlerFitter:
         routes = self.endpoints[part.name]
         calls = self._distribute_calls(part, {route: self._measured_calls(part, route) for route in routes})
         for route, (_, load) in routes.items():
-            sample_s, called_s, mode = self._split_latency(part, load, calls[route])
+            usual, stalls = split_stalls(load) if load and part.name in self._stalling else (load, None)
+            sample_s, called_s, mode = self._split_latency(part, usual, calls[route])
             steps, errors = self._call_and_failure_steps(part, load, calls[route], mode)
             self.parts[part.name, route] = sample_s, steps
             whole_s = self.draws.shuffled(sample_s) + called_s if self.is_timed else called_s
+            if stalls:
+                self._stalls[part.name, route] = stalls
+                count = round(stalls.share * SIZE)
+                whole_s[:count] += np.resize(stalls.wait_s, count)
             self.outcomes[part.name, route] = whole_s, errors
         if any(load and load.latency for _, load in routes.values()):
             sizes = [rate_or_count(load) if load else 1.0 for _, load in routes.values()]
@@ -114,8 +123,12 @@ class MetricsHandlerFitter:
             work = replace(work, background_s=work.background_s * float(sample_s.mean()) / self_s)
             sample_s = plan.wait_scale * remove_queueing_delay(sample_s, plan.self_scale)
         position = self._leading_queries(part, calls) if plan.is_demand_known else 0
-        comment = _evidence_comment(load, bool(self.graph.calls[part.name]))
-        own = work.self_time_steps(sample_s, f"{comment}; placed after the queries by default" if position else comment)
+        own = work.self_time_steps(sample_s, _evidence_comment(load, bool(self.graph.calls[part.name])))
+        if position:
+            own[0] = CommentedValue(own[0].value, f"{own[0].comment}; assumed to follow the queries")
+        if stalls := self._stalls.get((part.name, route)):
+            wait = CommentedValue({"io": fit_distribution(stalls.wait_s)}, f"{load.why}: stalls, assumed to use no CPU")
+            own += _weighted_choice_step([stalls.share, 1.0 - stalls.share], [[wait], []])
         return [*calls[:position], *own, *calls[position:], *work.background_work_steps()]
 
     def _leading_queries(self, part: SystemPart, calls: list[Any]) -> int:

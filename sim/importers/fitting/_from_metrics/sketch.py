@@ -22,6 +22,7 @@ from sim.importers.fitting._from_metrics.flows import DEFAULT_PER_S, RequestFlow
 from sim.importers.fitting._from_metrics.graph import CallGraph
 from sim.importers.fitting._from_metrics.graph_questions import call_questions, entry_and_caller_questions
 from sim.importers.fitting._from_metrics.measured import MetricsHandlerFitter
+from sim.importers.fitting._from_metrics.stalls import stalling_services
 from sim.importers.fitting._from_traces.suspicions import FEW_REQUESTS
 from sim.importers.fitting._inputs.reconciliation import UNKNOWN_RATE
 from sim.importers.fitting._writing.distributions import format_duration
@@ -76,10 +77,11 @@ class MetricsScenarioBuilder:
         """The names of each broker's queues."""
         for queue in self.graph.queues:
             self.queues.setdefault(queue.broker, []).append(queue.name)
-        self.described, self.inferred = SystemFacts(), infer_database_times(self.graph)
+        stalling = stalling_services(self.graph)
+        self.described, self.inferred = SystemFacts(), infer_database_times(self.graph, stalling)
         self.stores = {name: store for name, part in self.parts.items() if (store := self._store_entry(part))}
         self.flows = RequestFlows(self.graph, per_s)
-        self.measured = MetricsHandlerFitter(self.flows, self._call_steps, _assumed_step)
+        self.measured = MetricsHandlerFitter(self.flows, self._call_steps, _assumed_step, stalling)
         self.arrivals = TrafficBuilder(name, self.measured, per_s is not None)
         workloads = (self._service_workload(part) for part in self.parts.values() if part.name not in self.stores)
         self.workloads = {workload.part.name: workload for workload in workloads if workload}
@@ -187,6 +189,15 @@ class MetricsScenarioBuilder:
         }
         self.described.traffic = self.arrivals.sources
         self._add_callbacks()
+        self._add_possible_cancellation()
+
+    def _add_possible_cancellation(self) -> None:
+        """Let the optimistic corner drop abandoned requests, as a Go program does if it passes on their context."""
+        for name, workload in self.workloads.items():
+            if workload.measured and workload.server.language == "go" and self.graph.calls[name]:
+                about = f"whether {name} stops working on requests whose users gave up"
+                unknown = UncertainRange(None, "cancel", about, "an overload test with a timeout")
+                self.described.unknowns |= {("traffic", key, "on_timeout"): unknown for key in self.described.traffic}
 
     def _add_callbacks(self) -> None:
         """Send each call or message that closes a cycle to an endpoint that neither calls services nor publishes."""
