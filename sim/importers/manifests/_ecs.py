@@ -15,10 +15,12 @@ from sim.core.words import listed
 from sim.importers.command_lines import Variable, one_line_command
 from sim.importers.known import Fact, SystemFacts, SystemPart
 from sim.importers.manifests._ecs_scaling import add_autoscaler
+from sim.importers.manifests._project_folders import ProjectFolders
 from sim.importers.manifests._workloads import Workloads, positive_integer
 from sim.importers.manifests.calls import address_stem
-from sim.importers.manifests.containers import Container
+from sim.importers.manifests.containers import Container, is_store_image, is_tool
 from sim.importers.manifests.documents import ManifestMap, file_label, parse_documents, read_manifest_text
+from sim.importers.manifests.nginx import PASSES
 
 _PLACEHOLDER = re.compile(r"\$\{[^{}]*\}|\{\{[^{}]*\}\}|<[\w -]+>|\$[A-Z_]+")
 _STRING_OR_PLACEHOLDER = re.compile(rf'("(?:[^"\\\n]|\\.)*")|(//.*)|{_PLACEHOLDER.pattern}')
@@ -60,6 +62,7 @@ def read_ecs(files: Sequence[Path]) -> SystemFacts:
         if service.text("taskDefinition")
     }
     workloads, families, tasks = Workloads(), set[str](), dict[str, list[SystemPart]]()
+    workloads.project = ProjectFolders(files)
     entries = [entry for document in documents for entry in document.maps("taskDefinitions") or [document]]
     for task in (entry.map("taskDefinition") or entry for entry in entries):
         if (family := task.text("family") or task.file) in families:
@@ -117,8 +120,7 @@ def add_task(workloads: Workloads, task: ManifestMap, instances: Fact | None) ->
     parts: dict[str, SystemPart] = {}
     for name, entry in definitions.items():
         is_usable = name and name not in workloads.known.parts and not _PLACEHOLDER.search(name)
-        part = workloads.add_container(name if is_usable else task.text("family") or name, _container(entry), instances)
-        part.listens |= bool(entry.list("portMappings"))
+        part = _add_container(workloads, name if is_usable else task.text("family") or name, entry, instances)
         part.role = "tool" if name in one_off else part.role
         parts |= {name: part} if part.role != "tool" else {}
     for name, part in parts.items():
@@ -128,6 +130,24 @@ def add_task(workloads: Workloads, task: ManifestMap, instances: Fact | None) ->
         if unread := [key for key in _NOT_READ if definitions[name].get(key)]:
             workloads.known.notes.append(f"Not read: {listed(unread)} of {part.name}.")
     return parts
+
+
+def _add_container(workloads: Workloads, name: str, entry: ManifestMap, instances: Fact | None) -> SystemPart:
+    container = _container(entry)
+    if not is_store_image(container) and not is_tool(container, name):
+        workloads.project.complete(name, container)
+        if entry.list("environmentFiles"):
+            workloads.project.assume_missing_variables(name, container)
+    part = workloads.add_container(name, container, instances)
+    part.ports = [port.text("containerPort") for port in entry.maps("portMappings")]
+    part.listens |= bool(entry.list("portMappings"))
+    return part
+
+
+def _serves_only_files(container: Container) -> bool:
+    """Return whether a container is a front end whose nginx passes no requests on."""
+    has_routes = any(directive in text for text, _ in container.files for directive in PASSES)
+    return bool(container.base_image) and "nginx" not in container.image and not has_routes
 
 
 def _container(entry: ManifestMap) -> Container:
@@ -169,11 +189,10 @@ def _link_within_task(
     ports = re.findall(r"(?:localhost|127\.0\.0\.1):(\d+)", values)
     linked = {text.partition(":")[0] for text in entry.texts("links")}
     awaited = {other.text("containerName") for other in entry.maps("dependsOn")}
+    is_proxy = part.role == "proxy" and not _serves_only_files(workloads.containers[part.name])
     for other, callee in parts.items():
         is_addressed = any(port.text("containerPort") in ports for port in definitions[other].maps("portMappings"))
-        is_backend = (
-            part.role == "proxy" and callee.role == "service" and not (callee.consumer or callee.background or linked)
-        )
+        is_backend = is_proxy and callee.role == "service" and not (callee.consumer or callee.background or linked)
         is_store = other in awaited and callee.role in ("database", "broker")
         if other != name and (other in linked or is_addressed or is_backend or is_store):
             workloads.link(part, callee, f"{entry.where()} in the same task")

@@ -14,18 +14,30 @@ from pathlib import Path
 
 from sim.core.errors import DsimError
 from sim.importers.command_lines import Variable
-from sim.importers.known import SystemFacts
+from sim.importers.known import SystemFacts, SystemPart
+from sim.importers.manifests._dependencies import (
+    add_database_engine,
+    add_driver_addresses,
+    database_drivers,
+    is_application_folder,
+    store_drivers,
+)
 from sim.importers.manifests._source_code import search_source_code
 from sim.importers.manifests._workloads import Workloads, positive_integer
 from sim.importers.manifests.compose_builds import add_settings_files
 from sim.importers.manifests.containers import Container
 from sim.importers.manifests.documents import ManifestMap, file_label, parse_documents, read_manifest_text
-from sim.importers.manifests.store_addresses import guess_store_product
+from sim.importers.manifests.store_addresses import (
+    _LOOPBACK,
+    can_hold_jobs,
+    guess_store_product,
+    is_general_database,
+    store_addresses,
+)
 from sim.importers.manifests.variables import read_variables
 from sim.importers.products import PRODUCTS
 
 _PROCESS = re.compile(r"\s*([\w-]+)\s*:\s*(\S.*)")
-_PACKAGE_FILES = ("requirements.txt", "pyproject.toml", "Pipfile", "package.json", "Gemfile", "go.mod", "composer.json")
 _ONE_OFF = re.compile(r"release|(post|pre)-?deploy|console|rake|css|js|tests?")
 
 
@@ -62,31 +74,56 @@ def _add_application(file: Path, workloads: Workloads) -> None:
         for name in env
         if env.map(name).text("required") != "false" or env.map(name).text("value")
     }
-    variables = read_variables(file.with_name(".env"), {}) | variables
+    variables = _deployed_variables(file.with_name(".env")) | variables
     plans = [*app.texts("addons"), *(addon.text("plan") for addon in app.maps("addons"))]
     products = dict.fromkeys(
         PRODUCTS["add_ons"].get(re.split("[:-]", plan)[0]) or guess_store_product(plan, []) for plan in plans
     )
     stores = [workloads.add_store(product, product, f"{app.where('addons')} addons") for product in products if product]
-    if not documents:
-        variables = _stores_in_code(file.parent) | variables
+    if not stores:
+        variables = {name: value for name, value in _stores_in_code(file.parent).items() if name not in env} | variables
+    processes = []
     for name, (command, where) in _processes(file, workloads.known.notes).items():
         inline = {key: Variable(value, where) for key, value in re.findall(r"(?<!\S)([A-Z_]+)=([^\s$]+)", command)}
         container, formation = Container("", command, where, variables | inline), app.map("formation", name)
         add_settings_files(container, None, {"/app": file.parent})
         part = workloads.add_container(name, container, positive_integer(formation, "quantity", formation.where()))
         part.program = str(file)
+        processes.append((part, container))
         if name == "web":
             part.is_entry, part.listens, part.entry_evidence, part.consumer = True, True, f"{where} web", None
         elif _ONE_OFF.fullmatch(name) or formation.text("quantity") == "0":
             part.role = "tool"
         for store in stores:
             workloads.link(part, store, store.origin)
+    _add_implied_stores(file.parent, processes, stores)
+
+
+def _deployed_variables(file: Path) -> dict[str, Variable]:
+    """Return the variables of an env file without empty ones and local stores, which the platform replaces."""
+    variables = read_variables(file, {})
+    local = {found.variable for found in store_addresses(Container("", "", "", variables)) if found.host in _LOOPBACK}
+    return {name: variable for name, variable in variables.items() if variable.value and name not in local}
+
+
+def _add_implied_stores(folder: Path, processes: list[tuple[SystemPart, Container]], add_ons: list[SystemPart]) -> None:
+    """Add the database of an application's driver and the queue of its workers, if no add-on provides them."""
+    drivers = store_drivers(folder)
+    implied = {} if any(map(is_general_database, add_ons)) else database_drivers(drivers)
+    queues = {product: where for product, where in drivers.items() if product not in database_drivers(drivers)}
+    has_queue = any(store.role == "broker" or can_hold_jobs(store) for store in add_ons)
+    for part, container in processes:
+        if part.consumer and not has_queue and (product := part.consumer.keeps_jobs_in) != "database":
+            implied |= {product: container.where} if product else queues
+    for _, container in processes:
+        if not any(map(is_general_database, add_ons)):
+            add_database_engine(container, drivers)
+        add_driver_addresses(container, implied)
 
 
 def _stores_in_code(folder: Path) -> dict[str, Variable]:
     """Return the usual variables of add-ons that the code reads, if the folder is the root of an application."""
-    if not any(os.path.isfile(folder / name) for name in _PACKAGE_FILES):
+    if not is_application_folder(folder):
         return {}
     return {
         address.variable: Variable(None, address.where)

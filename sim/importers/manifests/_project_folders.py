@@ -5,32 +5,47 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Iterable
+from functools import cached_property
 from pathlib import Path
 
 from sim.core._confinement import is_readable
 from sim.core.errors import DsimError
-from sim.core.words import service_name_stem
+from sim.core.words import listed, service_name_stem, truncate_names
 from sim.importers.manifests._application_files import read_application_files, read_env_files
+from sim.importers.manifests._dependencies import (
+    add_database_engine,
+    add_expected_addresses,
+    is_application_folder,
+    store_drivers,
+    unusable_addresses,
+)
+from sim.importers.manifests._image_builds import add_nginx_build, add_usual_nginx_file, build_folders
 from sim.importers.manifests._source_code import search_source_code
-from sim.importers.manifests.compose_builds import ImageBuild
 from sim.importers.manifests.containers import _WORKLOAD_SUFFIX, Container
-from sim.importers.manifests.dockerfiles import parse_dockerfile
-from sim.importers.manifests.documents import file_label, read_manifest_text
-from sim.importers.manifests.mounts import configuration_files, copied_files, usual_nginx_file
+from sim.importers.manifests.documents import file_label
 from sim.importers.products import name_words, product_pattern
 
-MAX_LEVELS = 3
+MAX_LEVELS = 4
 _MANIFEST_FOLDER = re.compile(
-    r"\.?(k8s.*|kube.*|kustomize|manifests?|deploy(ments?)?|infra(structure)?|docker|(docker-)?compose)", re.IGNORECASE
+    r"\.?(k8s.*|kube.*|kustomize|manifests?|deploy(ments?)?|infra(structure)?|docker|(docker-)?compose"
+    r"|.*[-_](k8s|kubernetes|manifests?)|k3s|[ae]ks|gke|openshift|(dev|git)?ops|yamls?|aws|ecs.*|task-?def.*)",
+    re.IGNORECASE,
 )
 _SOURCE_PARENTS = re.compile(r"src|(micro-?)?services?|apps?|back-?end|server|packages", re.IGNORECASE)
 _AFFIXES = (r"^[^-_]+[-_]", r"[-_]([a-z]*[0-9]\w*|app|prod|production|staging|dev)$", r"^([^-_]+[-_]){2}")
 """What a service's name may add to that of its folder: `shop-cart`, `cart-v2`, `my-shop-cart`."""
 _GENERIC_NAME = re.compile(r"services?|server|apps?|api|worker|config|db")
+_TIER_FOLDERS = {
+    r"(.*[-_])?front(-?end)?|client|ui": ("frontend", "front", "client", "ui"),
+    r"(.*[-_])?back(-?end)?|server|api": ("backend", "back", "server"),
+}
+"""The usual folders of an application's tiers, by the workload's name. `cart-api` may be one of many back ends."""
 
 
 def _stem(name: str) -> str:
-    return service_name_stem(re.sub(r"^(service|svc)[-_]", "", _WORKLOAD_SUFFIX.sub("", name)))
+    return service_name_stem(
+        re.sub(r"^(service|svc|ms)[-_]|[-_](microservice|ms|srv|container)$", "", _WORKLOAD_SUFFIX.sub("", name))
+    )
 
 
 def _project_roots(folder: Path) -> list[Path]:
@@ -48,11 +63,17 @@ def _subfolders(folder: Path) -> list[Path]:
     return [path for path in sorted(folder.glob("[!.]*")) if is_readable(path) and os.path.isdir(path)]
 
 
+def _source_rank(folder: Path) -> int:
+    """Return how many of a package file and a Dockerfile a folder has."""
+    return is_application_folder(folder) + os.path.isfile(folder / "Dockerfile")
+
+
 class ProjectFolders:
     """The folders around some manifests. `used` lists those that `complete` took settings from."""
 
     def __init__(self, manifests: Iterable[Path]) -> None:
         self.used, self.unreadable = list[str](), list[str]()
+        self._own_folders = dict[str, list[Path]]()
         parents = dict.fromkeys(Path(os.path.abspath(file)).parent for file in manifests if os.path.isfile(file))
         roots = dict.fromkeys(root for folder in parents for root in _project_roots(folder))
         self._roots = list(roots)
@@ -66,10 +87,10 @@ class ProjectFolders:
             for inner in _subfolders(folder)
             if os.path.isfile(inner / "Dockerfile")
         ]
-        near.sort(key=lambda folder: os.path.isfile(folder / "Dockerfile"))  # The last of equal names wins.
+        ranked = sorted([*nested, *near], key=_source_rank)  # The last of equal names wins.
         self._folders = {
             _stem(folder.name): folder
-            for folder in (*(root for root in roots if root not in parents), *nested, *near)
+            for folder in (*(root for root in roots if root not in parents), *ranked)
             if folder not in parents
         }
         self._served = {
@@ -100,32 +121,74 @@ class ProjectFolders:
         """Return the file with a service's name in a folder such as `config-server` or `config-repo`."""
         return list(filter(None, [self._served.get(_stem(name))]))
 
+    @cached_property
+    def _built(self) -> dict[str, Path]:
+        return {_stem(name): folder for root in self._roots for name, folder in build_folders(root)}
+
+    @cached_property
+    def _root_drivers(self) -> dict[str, str]:
+        return next(filter(None, map(store_drivers, self._roots)), {})
+
+    def _image_sources(self, name: str, container: Container) -> list[Path]:
+        """Return the folder of an image: by its name, by the project's build files, or by its tier."""
+        named = self.sources(name, container)
+        stems = [_stem(name), _stem(container.image_short_name)]
+        bare = _WORKLOAD_SUFFIX.sub("", name).removesuffix("-container")
+        tier = next((names for pattern, names in _TIER_FOLDERS.items() if re.fullmatch(pattern, bare)), ())
+        inner = [path for folder in named for path in _subfolders(folder) if _source_rank(path) == 2]
+        candidates = [
+            *named,
+            *map(self._built.get, stems),
+            *(inner if len(inner) == 1 else ()),
+            *map(self._folders.get, tier),
+        ]
+        return [folder for folder in candidates if folder and _source_rank(folder)][:1] or named
+
     def complete(self, name: str, container: Container) -> None:
         """Add the addresses and routes in a service's sources to a container whose manifest has no build."""
-        folders = self.sources(name, container)
+        folders = self._own_folders[name] = self._image_sources(name, container)
         try:
             read_application_files(container, folders, {}, self.served_files(name))
             read_env_files(container, folders)
-            for file in (root / f"Dockerfile.{_stem(name)}" for root in self._roots):
-                if os.path.isfile(file):
-                    _add_nginx_build(container, file)
+            for file in self._named_dockerfiles(name):
+                add_nginx_build(container, file, [*self._roots, *folders])
             for folder in folders:
-                _add_nginx_build(container, folder / "Dockerfile")
+                add_nginx_build(container, folder / "Dockerfile", self._roots)
                 container.code = search_source_code(folder)
                 is_used = container.file_settings or container.base_image or container.code.words
                 self.used += [file_label(folder)] if is_used else []
+            add_usual_nginx_file(container, self._roots)
+            add_database_engine(container, self._drivers(name) or self._root_drivers)
         except DsimError:  # The user did not name these files, so they must not stop the fit.
             self.unreadable.append(name)
 
+    def _named_dockerfiles(self, name: str) -> list[Path]:
+        stems = dict.fromkeys([_stem(name), _stem(re.sub(_AFFIXES[0], "", name))])
+        names = [file for stem in stems for file in (f"Dockerfile.{stem}", f"{stem}.Dockerfile")]
+        files = (root / folder / file for root in self._roots for folder in (".", "docker") for file in names)
+        return list(filter(os.path.isfile, files))
 
-def _add_nginx_build(container: Container, file: Path) -> None:
-    folder = file.parent
-    stage = parse_dockerfile(read_manifest_text(file) if os.path.isfile(file) else "", file_label(file), "", {})
-    usual = {} if stage.base_image else usual_nginx_file([folder])
-    if "nginx" not in stage.base_image and not usual:
-        return
-    container.base_image = stage.base_image or "nginx"
-    copied = {} if container.files else usual or configuration_files(copied_files(ImageBuild(folder, "", stage)))
-    for target, path in copied.items():
-        container.files.append((read_manifest_text(path), file_label(path)))
-        container.file_targets[file_label(path)] = target
+    def _drivers(self, name: str) -> dict[str, str]:
+        return next(map(store_drivers, self._own_folders.get(name, ())), {})
+
+    def assume_missing_variables(self, name: str, container: Container) -> None:
+        """Give a completed service the store addresses that a missing file of variables probably has."""
+        add_expected_addresses(container, self._drivers(name))
+
+    def drop_unusable_addresses(self, name: str, container: Container, shared: Iterable[str]) -> None:
+        """Remove the `shared` store addresses of a completed gateway or front end that has no driver for them.
+
+        Other services often get their drivers from a common library, so that their package files prove nothing.
+        """
+        is_edge = not {"gateway", "apigateway", "frontend"}.isdisjoint(name_words(name))
+        if is_edge and any(map(is_application_folder, self._own_folders.get(name, ()))):
+            for variable in unusable_addresses(container, self._drivers(name)).intersection(shared):
+                del container.variables[variable]
+
+    def notes(self) -> list[str]:
+        """Return the notes on the folders that were used or could not be read."""
+        texts = (
+            (self.used, "By their names, these folders were taken as the sources of workloads: {}."),
+            (self.unreadable, "The sources of these workloads cannot be read, so calls may be missing: {}."),
+        )
+        return [text.format(listed(truncate_names(list(dict.fromkeys(names)), 5))) for names, text in texts if names]

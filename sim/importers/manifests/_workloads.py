@@ -11,9 +11,19 @@ from typing import Any
 from sim.importers.command_lines import expand_shell_variables
 from sim.importers.input_limits import check_service_count
 from sim.importers.known import Basis, Fact, ServiceLink, SystemFacts, SystemPart
+from sim.importers.manifests._code_links import code_links
+from sim.importers.manifests._project_folders import ProjectFolders
 from sim.importers.manifests.calls import HostResolver, infer_links
 from sim.importers.manifests.containers import Container, describe_container, describe_store
+from sim.importers.manifests.nginx import nginx_links
 from sim.importers.manifests.store_addresses import StoreFinder, _mark_managed
+from sim.importers.products import name_words
+
+_PRIVATE_HOST = re.compile(
+    r"(?P<host>\b[\w-]{1,63}\.(?:[\w-]{1,63}\.){0,3}(?:local|internal)\b|(?<=http://)[\w-]{1,63}(?![\w.-]))"
+    r"(?::(?P<port>[0-9]+))?"
+)
+"""A name in Cloud Map (SERVICE.NAMESPACE) or a short one of Service Connect."""
 
 
 class Workloads:
@@ -21,6 +31,7 @@ class Workloads:
 
     def __init__(self) -> None:
         self.known, self.containers = SystemFacts(), dict[str, Container]()
+        self.project = ProjectFolders(())
 
     def add_part(self, name: str, origin: str) -> SystemPart:
         """Add a part under a valid name that no other has. Raises: DsimError if there are too many."""
@@ -59,22 +70,45 @@ class Workloads:
     def finish(self, description: str) -> SystemFacts:
         """Add the calls and stores that the containers' variables name, and return the facts."""
         parts, declared = self.known.parts, defaultdict[str, list[ServiceLink]](list)
-        names = {host: part.name for part in parts.values() for host in part.also} | {name: name for name in parts}
-        for container in self.containers.values():  # Cloud Map's names are SERVICE.NAMESPACE.
-            for host in re.findall(
-                r"\b[\w-]{1,63}\.(?:[\w-]{1,63}\.){0,3}(?:local|internal)\b",
-                " ".join(value or "" for value, _ in container.variables.values()),
-            ):
-                names |= {host: names[first]} if (first := host.partition(".")[0]) in names else {}
-        hosts = HostResolver(parts, names)
+        hosts = HostResolver(parts, self._host_names())
         stores = StoreFinder(parts, [(parts[name], [container], hosts) for name, container in self.containers.items()])
         for link in self.known.links:
             declared[link.caller].append(link)
         for name, container in self.containers.items():
             also = [*declared[name], *stores.store_links(parts[name], [container], hosts)]
-            self.known.links += infer_links(parts[name], container, hosts, also)
+            also += code_links(parts[name], container, hosts)
+            links = infer_links(parts[name], container, hosts, also)
+            links += nginx_links(parts[name], container, hosts, self.known.notes, resolves_replicas=False)
+            self.known.links += {link.callee: link for link in links}.values()
         self.known.read.append(description)
+        self.known.notes += self.project.notes()
         return self.known
+
+    def _host_names(self) -> dict[str, str]:
+        """Return the part for each host name. Private names are registered outside the files, so they are guessed."""
+        parts = self.known.parts
+        names = {host: part.name for part in parts.values() for host in part.also} | {name: name for name in parts}
+        for caller, container in self.containers.items():
+            texts = [
+                *(value or "" for value, _ in container.variables.values()),
+                *(text for text, _ in container.files),
+            ]
+            for found in _PRIVATE_HOST.finditer(" ".join(texts)):
+                label = found["host"].partition(".")[0]
+                if name := names.get(label) or self._similar_server(caller, label, found["port"]):
+                    names.setdefault(found["host"], name)
+        return names
+
+    def _similar_server(self, caller: str, label: str, port: str | None) -> str | None:
+        """Return the only other server whose name has all words of a host, or one of them if it has the port."""
+        words = set(name_words(label)) - {"service", "svc"}
+        found = [
+            part.name
+            for part in self.known.parts.values()
+            if part.name != caller and part.ports and (shared := words.intersection(name_words(part.name)))
+            if (port in part.ports if port else shared == words)
+        ]
+        return found[0] if len(found) == 1 else None
 
 
 def positive_integer(mapping: Mapping[str, Any], key: str, where: str) -> Fact | None:

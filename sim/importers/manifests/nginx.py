@@ -59,6 +59,7 @@ def nginx_links(
             keys = _policy(directive, settings, upstream, servers.count(callee), instances.value if instances else 1)
             link = ServiceLink(part.name, callee, f"{directive.where} {directive.name}", Basis.CONFIGURED, keys)
             link.cache = cache
+            link.is_doubtful = hosts.parts[callee].role == "broker"  # HTTP leads to its management console.
             if (first := links.get(callee)) and (first.cache and first.cache.value) != (cache and cache.value):
                 notes.append(f"{link.why} caches {callee} differently; the settings of {first.why} were used.")
             if callee != part.name and _fact_values(links.setdefault(callee, link).keys) != _fact_values(keys):

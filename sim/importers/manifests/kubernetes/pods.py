@@ -11,9 +11,17 @@ from sim.core.units import format_duration
 from sim.importers.command_lines import GUNICORN_FILE, expand_shell_variables, one_line_command
 from sim.importers.input_limits import check_service_count
 from sim.importers.known import Basis, Fact, Role, SystemPart
+from sim.importers.manifests._dependencies import add_database_engine, add_driver_addresses
 from sim.importers.manifests._project_folders import ProjectFolders
-from sim.importers.manifests.containers import Container, Variable, describe_container, is_store_image, is_tool
+from sim.importers.manifests.containers import (
+    Container,
+    Variable,
+    describe_container,
+    is_store_image,
+    is_tool,
+)
 from sim.importers.manifests.documents import ManifestMap
+from sim.importers.manifests.kubernetes._store_hints import identify_store_by_port, products_of_secrets
 from sim.importers.manifests.kubernetes.objects import (
     KubernetesObject,
     ObjectIndex,
@@ -22,6 +30,7 @@ from sim.importers.manifests.kubernetes.objects import (
     without_none,
 )
 from sim.importers.manifests.kubernetes.origins import ROUTES
+from sim.importers.manifests.store_addresses import guess_store_product
 from sim.importers.products import PRODUCTS
 from sim.systems.stores import names_of
 
@@ -173,8 +182,9 @@ def _read_workload(
     part.ports = [port.text("containerPort") for port in pairs[0][0].maps("ports")]
     count = _read_replica_count(found, objects)
     if not is_store_image(main := found.containers[0]) and not is_tool(main, name):
-        project.complete(manifest.name, main)
+        _complete_from_project(found, objects, project)
     describe_container(part, found.containers[0])
+    identify_store_by_port(part, main)
     add_ons = PRODUCTS["kubernetes"]["add_on_namespaces"]
     if (
         manifest.namespace in add_ons and any(other.namespace not in add_ons for other in objects.of_kind(*SERVING))
@@ -200,6 +210,20 @@ def _read_workload(
     if first:
         part.remarks.append("the duration of its init containers is not modelled: set start")
     return found
+
+
+def _complete_from_project(workload: KubernetesWorkload, objects: ObjectIndex, project: ProjectFolders) -> None:
+    """Add what the sources tell. A missing ConfigMap or Secret such as `mysql-env` stands for that store's address."""
+    name, container, missing = workload.manifest.name, workload.containers[0], list[str]()
+    shared = dict(_env_from_config_maps(workload.main, workload.manifest, objects, missing))
+    project.complete(name, container)
+    project.drop_unusable_addresses(
+        name, container, shared.keys() - {item.text("name") for item in workload.main.maps("env")}
+    )
+    if missing:
+        project.assume_missing_variables(name, container)
+        products = filter(None, (guess_store_product(source, []) for source in missing if name not in source))
+        add_driver_addresses(container, dict.fromkeys(products, workload.main.where("envFrom")))
 
 
 def _is_scaled_by_keda(manifest: KubernetesObject, objects: ObjectIndex) -> bool:
@@ -237,6 +261,7 @@ def _read_container(
         if (name := target.rpartition("/")[2]) in (GUNICORN_FILE, "sidekiq.yml"):
             container.settings_files[name] = text, place
     expand_shell_variables(container)
+    add_database_engine(container, products_of_secrets(body))
     return container
 
 

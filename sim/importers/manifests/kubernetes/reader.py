@@ -73,9 +73,8 @@ def read_kubernetes(documents: Sequence[ManifestMap], files: Sequence[Path] = ()
     for workload in found:
         workload.record_origin()
     jobs = [job.name for job in objects.of_kind(*JOBS) if not job.body.map("metadata").list("ownerReferences")]
+    known.notes += project.notes()
     for names, text in (
-        (project.used, "By their names, these folders were taken as the sources of workloads: {}."),
-        (project.unreadable, "The sources of these workloads cannot be read, so calls may be missing: {}."),
         (missing, "These ConfigMaps or Secrets are not in the files, so calls may be missing: {}."),
         (lost, "These addresses match nothing in the files, so their calls are missing: {}."),
         (jobs, "Jobs serve no requests, and were left out: {}. If a job calls services, add traffic with cron."),

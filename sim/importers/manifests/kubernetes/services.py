@@ -40,6 +40,9 @@ class ServiceResolver:
             key: [workload] for key, workload in self._named.items() if workload.manifest.kind == "KnativeService"
         }
         self.behind |= {service.key: self._selected_workloads(service) for service in objects.of_kind("Service")}
+        for service in objects.of_kind("Service"):
+            if ".svc" in (host := service.spec.text("externalName")):  # an alias of another Service
+                self.behind[service.key] = self.behind.get(service_key(host, service.namespace), [])
         self.names: dict[ObjectKey, str] = {}
         self._rules = {
             service_key(rule.spec.text("host"), rule.namespace): rule for rule in objects.of_kind("DestinationRule")
@@ -188,6 +191,7 @@ class ServiceResolver:
         self.names[key] = part.name
         part.listens |= not service or service.spec.text("clusterIP") != "None"
         if service:
+            part.ports = part.ports or [port.text("port") for port in service.spec.maps("ports")]
             if service.spec.text("type") in ("LoadBalancer", "NodePort"):
                 _mark_entry(part, service)
             for workload in shares:
