@@ -18,10 +18,10 @@ from sim.importers.manifests.containers import Container
 from sim.importers.manifests.documents import ManifestMap, file_label, parse_documents, read_manifest_text
 from sim.importers.manifests.variables import read_variables
 
-MAX_FILES, MAX_VALUES = 30, 5000
+MAX_FILES, MAX_VALUES, MAX_VALUE_LENGTH = 30, 5000, 2000
 _FILE_NAME = re.compile(
     r"(application|bootstrap|appsettings|ocelot|yarp|krakend|kong|envoy|traefik|dynamic|apisix|tyk|gateway|route[rs]"
-    r"|config(?:uration)?)(?:[._-]([\w.-]+))?\.(ya?ml|json|properties|toml|tmpl)",
+    r"|config(?:uration)?|prod(?:uction)?|settings)(?:[._-]([\w.-]+))?\.(ya?ml|json|properties|toml|tmpl)",
     re.IGNORECASE,
 )
 _FOLDERS = (".", "src/main/resources", "src/main/resources/config", "config", "configs", "conf", "etc")
@@ -42,7 +42,7 @@ def read_application_files(
     profiles = _active_profiles(container, variables, directories)
     files = [file for folder in dict.fromkeys(directories) for file in _files_in(folder, profiles)]
     files += [
-        *served,
+        *(file for own in served for file in _served_with(own, profiles)),
         *(file for folder in mounts.values() if folder not in directories for file in _files_in(folder, profiles)),
     ]
     files += [
@@ -54,10 +54,26 @@ def read_application_files(
     for values in sources:
         for name, (value, where) in islice(values, MAX_VALUES):
             if name not in variables:
-                text = _PLACEHOLDER.sub(
-                    lambda found: variables.get(_variable_name(found[1])) or found[2] or "", value or ""
-                )
-                container.file_settings[name] = Variable(text, where)
+                container.file_settings[name] = Variable(value or "", where)
+    given = {_variable_name(name): value for name, value in container.variables.items()}
+    settings = {name: one for name, one in container.file_settings.items() if "${" not in (one.value or "")} | given
+    for name, (value, where) in container.file_settings.items():
+        container.file_settings[name] = Variable(resolve_placeholders(value or "", settings), where)
+
+
+def resolve_placeholders(text: str, settings: Mapping[str, Variable]) -> str:
+    """Replace each `${cart.url:default}` by the setting `CART_URL`, or else by its default."""
+
+    def value(found: re.Match[str]) -> str:
+        setting = settings.get(_variable_name(found[1]))
+        return ((setting and setting.value) or found[2] or "")[:MAX_VALUE_LENGTH]
+
+    return _PLACEHOLDER.sub(value, text)
+
+
+def _served_with(file: Path, profiles: set[str]) -> list[Path]:
+    """Return a service's file on a configuration server, and those for its active profiles."""
+    return [file, *filter(os.path.isfile, (file.with_stem(f"{file.stem}-{name}") for name in sorted(profiles)))]
 
 
 def _active_profiles(container: Container, variables: Mapping[str, str | None], directories: list[Path]) -> set[str]:
@@ -84,7 +100,7 @@ def _config_map_values(container: Container, profiles: set[str]) -> Iterator[tup
 def read_env_files(container: Container, folders: Iterable[Path]) -> None:
     """Add the `.env` that a program loads from its own folder, or else its template, to its `file_settings`."""
     for folder in folders:
-        files = (folder / f".env{suffix}" for suffix in ("", ".docker", ".example", ".sample", ".template"))
+        files = (folder / f".env{suffix}" for suffix in ("", ".docker", ".example", ".sample", ".template", ".dist"))
         found = read_variables(next(filter(os.path.isfile, files), folder / ".env"), {})
         container.file_settings |= {
             name: Variable(value, f"{folder.name}/{where}")
@@ -108,7 +124,7 @@ def _files_in(folder: Path, profiles: set[str]) -> list[Path]:
         for found in matches
         if not found[2]
         or found[2].lower() in profiles
-        or found[1].lower() not in ("application", "bootstrap", "appsettings", "config", "ocelot")
+        or found[1].lower() not in ("application", "bootstrap", "appsettings", "config", "ocelot", "settings")
         if os.path.isfile(folder / found[0])
     ]
 

@@ -3,15 +3,23 @@
 from __future__ import annotations
 
 import re
-from collections import defaultdict
-from collections.abc import Iterable
+from collections import Counter, defaultdict
+from collections.abc import Iterable, Mapping, Set
 
 from sim.importers.known import ServiceLink, SystemPart
-from sim.importers.manifests._source_code import CodeAddress, setting_name
-from sim.importers.manifests.calls import _NOT_A_CALL, _NOT_A_ROUTE, HostResolver, address_stem, parts_named_in
+from sim.importers.manifests._application_files import resolve_placeholders
+from sim.importers.manifests._source_code import STUB, CodeAddress, setting_name
+from sim.importers.manifests.calls import (
+    _NOT_A_CALL,
+    _NOT_A_ROUTE,
+    HostResolver,
+    _local_port_owner,
+    address_stem,
+    parts_named_in,
+)
 from sim.importers.manifests.containers import Container, Variable
-from sim.importers.manifests.store_addresses import store_addresses
-from sim.importers.products import name_suggests
+from sim.importers.manifests.store_addresses import address_product, store_addresses
+from sim.importers.products import PRODUCTS, name_suggests, name_words
 
 _READ_BY_FRAMEWORKS = re.compile(r"^(SPRING|QUARKUS|MICRONAUT|CELERY|PGHOST)|__|[.a-z]")
 
@@ -76,11 +84,15 @@ def code_links(part: SystemPart, container: Container, hosts: HostResolver) -> l
 
 def _callees(address: CodeAddress, part: SystemPart, container: Container, hosts: HostResolver) -> list[str]:
     """Resolve an address. A variable overrides its default; without a host, the name tells the callee."""
+    if address.value.startswith(STUB):
+        return _stub_callees(address.value.removeprefix(STUB), part, hosts)
     name = setting_name(address)
     if _NOT_A_CALL.search(name) or (_NOT_A_ROUTE.search(name) and not part.is_gateway):
         return []
     given = container.variables.get(name) or container.file_settings.get(name)
     value, stem = (given and given.value) or address.value, address_stem(name)
+    if value.startswith("lb://"):
+        value = resolve_placeholders(value, container.file_settings | container.variables)
     callees = list(parts_named_in(value, hosts, is_address=stem is not None))
     if not callees and value.startswith("lb://"):  # The services may share a prefix, as in shop-cart.
         callees = list(filter(None, [hosts.by_variable(part.name.partition("-")[0] + value.removeprefix("lb://"))]))
@@ -92,11 +104,43 @@ def _callees(address: CodeAddress, part: SystemPart, container: Container, hosts
             address.variable and "_" in (stem or "") and named == (stem or "").lower().replace("_", "-")
         )
         callees = [named] if named and is_specific and hosts.parts[named].role == "service" else []
-    if not callees and part.is_gateway and (port := re.search(r"//localhost:([0-9]+)", value)):
-        owners = [other.name for other in hosts.parts.values() if other.role == "service" and port[1] in other.ports]
-        callees = owners if len(owners) == 1 and not name_suggests(owners[0], "user_interfaces") else []
+    if not callees and part.is_gateway:
+        callees = _local_port_owner(value, hosts)
     return [
         callee
         for callee in callees
         if part.is_gateway or "service" in callee or not name_suggests(callee, "user_interfaces")
     ]
+
+
+def _stub_callees(name: str, part: SystemPart, hosts: HostResolver) -> list[str]:
+    """Return the service that an RPC client is named after. NestJS's tokens may instead stand for a broker's queue."""
+    if name.isupper() and any(other.role == "broker" for other in hosts.parts.values()):
+        return []
+    stem = "_".join(name_words(name)).upper()
+    named = hosts.by_variable(stem) or hosts.by_variable(part.name.partition("-")[0] + name)
+    return [named] if named and hosts.parts[named].role == "service" else []
+
+
+def doubt_shared_stores(
+    parts: Mapping[str, SystemPart],
+    containers: Mapping[str, Container],
+    links: list[ServiceLink],
+    awaited: Set[tuple[str, str]],
+) -> None:
+    """Doubt a store's address in a shared file for a program that neither waits for the store nor has code for it.
+
+    `awaited` has the start order, as (service, dependency).
+    """
+    sharing = Counter((link.why, link.callee) for link in links)
+    needed = {(parts[name].program, store) for name, store in awaited if name in parts}
+    stores = {store for _, store in needed}
+    for link in links:
+        known = PRODUCTS["addresses"].get(address_product(parts[link.callee]))
+        if not known or sharing[link.why, link.callee] < 2 or link.is_in_code or link.caller not in containers:
+            continue
+        code = containers[link.caller].code
+        if link.callee in stores and (parts[link.caller].program, link.callee) not in needed and code.is_complete:
+            clients = PRODUCTS["code"]["database_clients" if known.get("is_database") else "queue_clients"]
+            pattern = re.compile("|".join([known["words"], *clients]), re.IGNORECASE)
+            link.is_doubtful |= not any(map(pattern.match, code.words))

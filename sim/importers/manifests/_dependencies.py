@@ -4,8 +4,7 @@ from __future__ import annotations
 
 import os
 import re
-import tomllib
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
 
 from sim.core._confinement import is_readable
@@ -20,14 +19,14 @@ from sim.importers.manifests.store_addresses import (
     guess_store_product,
     store_addresses,
 )
+from sim.importers.products import PRODUCTS, name_words
 
 PACKAGE_FILES = (
     *("requirements.txt", "requirements/base.txt", "requirements/prod*.txt", "pyproject.toml", "Pipfile"),
     *("package.json", "Gemfile", "go.mod", "composer.json", "pom.xml", "build.gradle*", "*.csproj", "mix.exs"),
 )
-_TABLE = tomllib.loads(Path(__file__).with_name("_drivers.toml").read_text("utf-8"))
-DRIVERS: dict[str, str] = _TABLE["drivers"]
-_SQL_ENGINES: frozenset[str] = frozenset(_TABLE["sql_engines"])
+DRIVERS: dict[str, str] = PRODUCTS["drivers"]
+_SQL_ENGINES: frozenset[str] = frozenset(PRODUCTS["assumed"]["sql_engines"])
 _ENGINE_FILES = ("config/database.yml", "prisma/schema.prisma")
 _ENGINE_SETTING = re.compile(r'\s*(?:adapter: *|provider *= *")(\w+)')
 _NOT_A_DEPENDENCY = re.compile(r'\s*(#|//|<!--|"?(description|name|keywords)\b)|.*(// indirect|@types/)')
@@ -105,6 +104,16 @@ def unusable_addresses(container: Container, drivers: Mapping[str, str]) -> set[
         if address.product in (ANY_DATABASE, *DRIVERS) and address.product not in usable
         if address.variable.upper() not in container.code.words
     }
+
+
+def drop_unusable_addresses(name: str, container: Container, folder: Path, shared: Iterable[str]) -> None:
+    """Remove the `shared` store addresses of a gateway or front end that has no driver for them.
+
+    Other services often get their drivers from a common library, so that their package files prove nothing.
+    """
+    if {"gateway", "apigateway", "frontend", "dashboard"} & {*name_words(name)} and is_application_folder(folder):
+        for variable in unusable_addresses(container, store_drivers(folder)).intersection(shared):
+            del container.variables[variable]
 
 
 def _addresses_in(variables: dict[str, Variable]) -> list[StoreAddress]:

@@ -18,6 +18,7 @@ _NOT_A_NAME = re.compile(
 )
 _INPUT = re.compile(r"\b(in|input|inbound|incoming|source|consumer?|subscribe|sub|listen(er)?|read)\b")
 _OUTPUT = re.compile(r"\b(out|output|outbound|outgoing|sink|target|dest|producer?|publish(er)?|pub|write)\b")
+_RECEIVING = re.compile(r"CONSUM|SUBSCRI|.LISTENER|.PATTERN|READER|HANDLER$|CELERY")
 _DEAD_LETTERS = re.compile(r"\b(dlq|dlt|dead|retry)\b")
 
 
@@ -41,8 +42,12 @@ def read_messaging(settings: Mapping[str, Variable]) -> _Messaging:
 
 def with_code_evidence(messaging: _Messaging, code: SourceCode) -> _Messaging:
     """Let the code decide the role. A consumer group in the settings of a pure publisher is unused."""
+    if code.is_complete and not any(map(_RECEIVING.search, code.words)):
+        messaging = replace(messaging, never_consumes=bool(code.serves))
     if not code.consumes and not code.publishes:
-        return messaging
+        has_client = product_pattern("code", "brokers").search(" ".join(code.words).lower())
+        has_routes = bool(code.serves) if code.is_complete and not messaging.consumer_evidence else None
+        return replace(messaging, has_no_client=code.is_complete and not has_client, has_routes=has_routes)
     is_unused = code.is_complete and not messaging.inputs
     return replace(
         messaging,

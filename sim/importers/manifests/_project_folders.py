@@ -15,9 +15,9 @@ from sim.importers.manifests._application_files import read_application_files, r
 from sim.importers.manifests._dependencies import (
     add_database_engine,
     add_expected_addresses,
+    drop_unusable_addresses,
     is_application_folder,
     store_drivers,
-    unusable_addresses,
 )
 from sim.importers.manifests._image_builds import add_nginx_build, add_usual_nginx_file, build_folders
 from sim.importers.manifests._source_code import search_source_code
@@ -176,14 +176,9 @@ class ProjectFolders:
         add_expected_addresses(container, self._drivers(name))
 
     def drop_unusable_addresses(self, name: str, container: Container, shared: Iterable[str]) -> None:
-        """Remove the `shared` store addresses of a completed gateway or front end that has no driver for them.
-
-        Other services often get their drivers from a common library, so that their package files prove nothing.
-        """
-        is_edge = not {"gateway", "apigateway", "frontend"}.isdisjoint(name_words(name))
-        if is_edge and any(map(is_application_folder, self._own_folders.get(name, ()))):
-            for variable in unusable_addresses(container, self._drivers(name)).intersection(shared):
-                del container.variables[variable]
+        """Remove the `shared` store addresses that a completed service cannot use."""
+        for folder in self._own_folders.get(name, ()):
+            drop_unusable_addresses(name, container, folder, shared)
 
     def notes(self) -> list[str]:
         """Return the notes on the folders that were used or could not be read."""

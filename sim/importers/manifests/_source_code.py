@@ -9,7 +9,7 @@ from __future__ import annotations
 import os
 import re
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Container, Iterator
 from dataclasses import dataclass, field
 from itertools import islice
 from pathlib import Path
@@ -22,17 +22,21 @@ from sim.importers.products import name_words, product_pattern
 
 MAX_FOLDERS, MAX_FILE_BYTES, MAX_BYTES, MAX_LINE_LENGTH = 2000, 200_000, 2_000_000, 400
 MAX_SETTINGS = 200
+STUB = "stub://"
+"""The prefix of an address that is only the name in an RPC client, as in `NewCartServiceClient`."""
+_GENERATED = re.compile(r"GrpcGenerated|GeneratedCode|protobufPackage|ServiceImplBase implements")
 _COMMENT = re.compile(r"^\s*(?://|#|\*|/\*).*|\s(?://|#) .*")
 _HINT = re.compile(r"://|:[0-9]{2}|URL|URI|HOST|ADDR|BROKER|SERVERS|ENDPOINT|DSN|SERVICE|[Hh]ost")
 _LITERAL = re.compile(
-    r"""["'`]((?:[\w+:]+:///?|\S*@tcp\()[^"'`\s]+|[A-Za-z][\w.-]*:[0-9]{2,5}\b)"""
+    r"""(?:["'`]|\$\{[\w.-]+:)((?:[\w+:]+:///?|\S*@tcp\()[^"'`\s]+|[A-Za-z][\w.-]*:[0-9]{2,5}\b)"""
     r"""|(?i:host(?:name)?)["']?\)?\s*(?:[:=,]|\|\||\?\?|or)\s*["']([\w.-]+)["']"""
 )
 _VARIABLE = re.compile(r"""(?:env\.|["']|\$\{)([A-Z][A-Z0-9]*_[A-Z0-9_]+)\b""")
 _ASSIGNED = re.compile(r"""\b([A-Za-z_][\w-]*)["']?(?:: ?\w+)?\s*(?::?=|:(?![/0-9]))""")
-_FEIGN = re.compile(r'@FeignClient\s*\(\s*(?:[^()]{0,200}?\b(?:name|value)\s*=\s*)?"([\w-]+)"')
+_FEIGN = re.compile(r'@FeignClient\s*\(\s*(?:[^()]{0,200}?\b(?:name|value)\s*=\s*)?"([\w${}.:-]+)"')
 _FEIGN_IMPORT = re.compile(r"^import (?!org\.spring)(?=.*[fF]eign)[\w.]+\.((\w+?)(?:Feign)?Client)\b", re.MULTILINE)
-_HELPER = re.compile(r"\b(?:function|def|func|const) ((?i:consume|subscribe|publish)\w*)(?:\(| = (?:async )?\()")
+_CONNECTION_MODULE = re.compile(r"/src/(?:config|lib|utils?)/((?:redis|kafka|rabbit|mongo|elastic)[\w.-]*)\.[jt]s$")
+_HELPER = re.compile(r"\b(?:function|def|func|const|async) ((?i:consume|subscribe|publish)\w*)(?:\(| = (?:async )?\()")
 _HELPER_USE = re.compile(r"\b((?i:consume|subscribe|publish)\w*+)(?:[()]| = )|target=(\w+)")
 
 
@@ -56,20 +60,23 @@ class SourceCode:
     consumes: str = ""
     publishes: str = ""
     serves: str = ""
+    role: str = ""
+    """`gateway` or `tool`, if the code forwards requests or only starts a registry or the like."""
     is_complete: bool = False
     """Whether there is code and all of it was searched, so that the absence of a word means something."""
     unused_settings: frozenset[str] = frozenset()
     """The addresses of services that a settings module declares and no code uses."""
 
 
-def search_source_code(folder: Path) -> SourceCode:
-    """Search a folder without its tests and dependencies. Of a web front end, only the server's files count."""
+def search_source_code(folder: Path, others: Container[Path] = ()) -> SourceCode:
+    """Search a folder without its tests, its dependencies and the folders of `others`. Of a web front end, only the
+    server's files count."""
     package = _read_small_file(folder / "package.json") or ""
     is_front_end = bool(product_pattern("code", "browser_packages").search(package)) or (
         os.path.isfile(folder / "index.html") and not package
     )
     texts, code = dict[str, str](), SourceCode()
-    size, (files, has_gaps) = 0, _source_files(folder)
+    size, (files, has_gaps) = 0, _source_files(folder, others)
     for file in files:
         path = file.relative_to(folder).as_posix()
         if is_front_end and not product_pattern("code", "front_end_servers").fullmatch(path):
@@ -85,7 +92,10 @@ def search_source_code(folder: Path) -> SourceCode:
         code.words.update(set(re.findall(r"\w+", " ".join([text, *long_lines]).upper())))
         if product_pattern("code", "programs").fullmatch(file.name):
             texts[f"{folder.name}/{path}"] = text
-    code.addresses = [address for label, text in texts.items() for address in _addresses(text, label)]
+    used = {label: text for label, text in texts.items() if has_gaps or not _is_unimported(label, texts)}
+    code.addresses = [address for label, text in used.items() for address in _addresses(text, label)]
+    roles = (role for role in ("gateway", "tool") if any(map(product_pattern("code", role).search, texts.values())))
+    code.role = next(roles, "")
     classes = {Path(label).stem for label in texts}
     code.addresses += [  # clients from a shared library, which are named after their service
         CodeAddress(f"lb://{found[2]}", "", "", _location(label, text, found.start()))
@@ -101,6 +111,12 @@ def search_source_code(folder: Path) -> SourceCode:
     code.is_complete = bool(texts) and not has_gaps and not is_front_end
     code.unused_settings = _unused_settings(code, texts) if code.is_complete else frozenset()
     return code
+
+
+def _is_unimported(label: str, texts: dict[str, str]) -> bool:
+    """Return whether a file is a JavaScript module for a store's connection that no other file imports."""
+    module = _CONNECTION_MODULE.search(label)
+    return bool(module and not any(f"/{module[1]}" in text for other, text in texts.items() if other != label))
 
 
 def _unused_settings(code: SourceCode, texts: dict[str, str]) -> frozenset[str]:
@@ -121,7 +137,7 @@ def _unused_settings(code: SourceCode, texts: dict[str, str]) -> frozenset[str]:
     )
 
 
-def _source_files(folder: Path) -> tuple[list[Path], bool]:
+def _source_files(folder: Path, others: Container[Path]) -> tuple[list[Path], bool]:
     """Return the files to search, and whether a limit left some out."""
     is_skipped = product_pattern("code", "skipped").fullmatch
     wanted = [product_pattern("code", key) for key in ("programs", "templates")]
@@ -131,6 +147,7 @@ def _source_files(folder: Path) -> tuple[list[Path], bool]:
             return files, True
         is_package = "/src/main/" in Path(parent).as_posix()[len(str(folder)) :]  # as com/example
         folders[:] = sorted(name for name in folders if (is_package and name != "static") or not is_skipped(name))
+        folders[:] = [name for name in folders if Path(parent, name) not in others]
         for name in sorted(names):
             if any(pattern.fullmatch(name) for pattern in wanted) and not is_skipped(name):
                 files.append(Path(parent, name))
@@ -151,6 +168,8 @@ def _location(label: str, text: str, position: int) -> str:
 
 
 def _addresses(text: str, label: str) -> Iterator[CodeAddress]:
+    for stub in () if _GENERATED.search(text) else product_pattern("code", "stubs").finditer(text):
+        yield CodeAddress(f"{STUB}{stub[stub.lastindex or 0]}", "", "", _location(label, text, stub.start()))
     for client in _FEIGN.finditer(text):
         yield CodeAddress(f"lb://{client[1]}", "", "", _location(label, text, client.start()))
     lines = text.split("\n")

@@ -19,17 +19,20 @@ ADDRESS = re.compile(
     r"(?:^|_|(?<=^PG))(?:HOSTS?|HOSTNAME|ADDRS?|ADDRESS|ADDRESSES|URLS?|URIS?|ENDPOINTS?|SERVERS?|BROKERS?|DSN"
     r"|CONNECTION_?STRING|UPSTREAM)$"
 )
+_JOINED_ADDRESS = re.compile(r"(?<=[A-Z])(?:(?:BASE)?UR[LI]|CONNECTIONSTRING)$|(?<=REDIS)_CONFIGURATION$")
+"""Endings of names in camel case, and of .NET's settings."""
 _HOST = re.compile(
-    r"(://(?:[^/\s]{0,300}@)?|@(?:tcp\()?|(?i:host|server)=|(?i:\"host\"|address): \"?|(?<![\w./@-]))"
+    r"(://(?:[^/\s]{0,300}@)?|@(?:tcp\()?|(?i:host|server|data source)=(?:tcp:)?"
+    r"|(?i:\"host\"|address): \"?|(?<![\w./@-]))"
     r"([A-Za-z0-9][\w.-]*)(:[0-9$])?"
 )
 _NOT_A_CALL = re.compile(
     r"^(OTEL|JAEGER|ZIPKIN|DD|SENTRY|STATSD)_|^NO_PROXY$|CORS|ORIGIN|ALLOWED|REDIRECT|PUBLIC_|ADVERTISED"
-    r"|^(VITE|REACT_APP|VUE_APP)_|TRUSTED|CALLBACK|^VIRTUAL_HOST$|^LETSENCRYPT_|METRICS_EXPORT"
+    r"|^(VITE|REACT_APP|VUE_APP)_(?!\w*PROXY)|TRUSTED|CALLBACK|^VIRTUAL_HOST$|^LETSENCRYPT_|METRICS_EXPORT"
     r"|ISSUER|AUDIENCE|JWK_SET"
 )
 _NOT_A_ROUTE = re.compile(r"^EUREKA|SWAGGER|SPRINGDOC|FRONTEND|GLOBALCONFIGURATION")
-_LINK_FOR_BROWSERS = re.compile(r"(FRONTEND|CLIENT|SITE|APP|WEB)_(BASE_)?URL")
+_LINK_FOR_BROWSERS = re.compile(r"(FRONT_?END|FRONT|CLIENT|SITE|APP|WEB)_(BASE_)?URL|FRONTEND(_HOST|_DOMAIN)?")
 """Variables with which a back end writes links to its front end."""
 _QUEUE = re.compile(r"BROKER|QUEUE|CELERY(?!_RESULT)|SIDEKIQ|BULL|(^|_)RQ_|JOBS?_|MESSENGER")
 _SECRET = re.compile(r"PASS|SECRET|TOKEN|CREDENTIAL|PRIVATE|_KEY$|_PIN$")
@@ -152,9 +155,9 @@ def is_cache_part(part: SystemPart) -> bool:
 def address_stem(variable: str) -> str | None:
     """Return `CART` for `CART_ADDR`, or None if the name is not that of an address that the program connects to."""
     upper = _normalized_name(variable)
-    if upper.startswith("CONNECTIONSTRINGS_"):
+    if "CONNECTIONSTRINGS_" in upper:
         return upper
-    suffix = ADDRESS.search(upper)
+    suffix = ADDRESS.search(upper) or _JOINED_ADDRESS.search(upper)
     return upper[: suffix.start()] if suffix and not _NOT_A_CALL.search(upper) else None
 
 
@@ -196,6 +199,17 @@ def _file_setting_links(part: SystemPart, container: Container, hosts: HostResol
         is_default = not value or re.search(r"\b(localhost|127\.0\.0\.1)\b", value)
         if is_default and ("SERVICE" in stem or part.is_gateway) and (named := hosts.by_variable(stem)):
             yield ServiceLink(part.name, named, f"{where} a configuration file, by a setting's name")
+        elif part.is_gateway:
+            for callee in _local_port_owner(value or "", hosts):
+                yield ServiceLink(part.name, callee, f"{where} a configuration file, by the port")
+
+
+def _local_port_owner(address: str, hosts: HostResolver) -> list[str]:
+    """Return the only back end that has the port of an address on localhost, if there is one."""
+    if not (port := re.search(r"//localhost:([0-9]+)", address)):
+        return []
+    owners = [other.name for other in hosts.parts.values() if other.role == "service" and port[1] in other.ports]
+    return owners if len(owners) == 1 and not name_suggests(owners[0], "user_interfaces") else []
 
 
 def _variable_links(part: SystemPart, container: Container, hosts: HostResolver) -> list[ServiceLink]:
@@ -245,7 +259,11 @@ def _is_unused_store(link: ServiceLink, container: Container, store: SystemPart)
         return False
     variable = link.why.removesuffix(", by its name").rpartition(" ")[2].upper()
     names = {variable, *re.findall(r"[A-Z]{4,}", store.product.upper()), "SPRINGFRAMEWORK"}
-    names |= {"DATABASE", "DB", "PRISMA", "MONGOOSE", "PG"} if store.role == "database" else {"BROKER", "AMQP", "RMQ"}
+    names |= (
+        {"DATABASE", "DB", "PRISMA", "MONGOOSE", "MONGODB", "PG"}
+        if store.role == "database"
+        else {"BROKER", "AMQP", "RMQ"}
+    )
     return not any(word in names or not names.isdisjoint(word.split("_")) for word in container.code.words)
 
 
@@ -254,11 +272,12 @@ def _doubt_databases_of_others(part: SystemPart, links: list[ServiceLink], hosts
     owners = [
         (link, owner)
         for link in links
-        if (found := re.search(r" (\w+?)_(?:DB|DATABASE|MONGO(?:DB)?)_\w+$", link.why))
+        if (found := re.search(r" (\w+?)_(?:DB|DATABASE|MONGO(?:DB)?|POSTGRES|MYSQL)_\w+(?:,|$)", link.why))
         if (owner := hosts.by_variable(found[1])) and hosts.parts[owner].role == "service"
     ]
-    for link, owner in owners if len({owner for _, owner in owners}) > 2 else ():
-        link.is_doubtful |= owner != part.name
+    names = {owner for _, owner in owners}
+    for link, owner in owners:
+        link.is_doubtful |= owner != part.name and (len(names) > 2 or (part.name in names and ".env" in link.why))
 
 
 def unresolved_addresses(container: Container, hosts: HostResolver) -> Iterator[str]:
@@ -279,7 +298,8 @@ def parts_named_in(text: str, hosts: HostResolver, *, is_address: bool) -> Itera
     call."""
     for found in _HOST.finditer(text):
         is_bare = not found[1] and not found[3]
-        if text.startswith(("://", "+"), found.end(2)) or (is_bare and not is_address):
+        is_option = text.endswith("=", 0, found.start()) or text.startswith(("=", " Id=", " ID="), found.end())
+        if text.startswith(("://", "+"), found.end(2)) or (is_bare and (is_option or not is_address)):
             continue
         is_registered = text.endswith("lb", 0, found.start())  # Spring's lb://NAME is the name in a registry
         if part := hosts.by_host(found[2]) or (hosts.by_variable(found[2]) if is_registered else None):

@@ -4,9 +4,8 @@ from __future__ import annotations
 
 import os
 import re
-from collections import defaultdict
+from collections import Counter
 from collections.abc import Iterator, Sequence
-from dataclasses import replace
 from pathlib import Path
 
 from sim.core.errors import DsimError
@@ -14,11 +13,24 @@ from sim.core.words import listed, truncate_names
 from sim.importers.command_lines import expand_shell_variables, one_line_command
 from sim.importers.known import ServiceLink, SystemFacts, SystemPart
 from sim.importers.manifests._application_files import read_application_files, read_env_files
-from sim.importers.manifests._code_links import add_required_stores, code_links, drop_unread_variables
-from sim.importers.manifests._discovery import discovery_links, registered_names
+from sim.importers.manifests._code_links import (
+    add_required_stores,
+    code_links,
+    doubt_shared_stores,
+    drop_unread_variables,
+)
+from sim.importers.manifests._compose_sources import (
+    add_driver_evidence,
+    add_source_code,
+    drop_unset_addresses,
+    own_folder,
+    template_stores,
+)
+from sim.importers.manifests._dependencies import is_application_folder
+from sim.importers.manifests._discovery import discovery_links, registered_names, replica_links
+from sim.importers.manifests._image_builds import add_nginx_build
 from sim.importers.manifests._limit_files import add_limit_files
 from sim.importers.manifests._project_folders import ProjectFolders
-from sim.importers.manifests._source_code import search_source_code
 from sim.importers.manifests.calls import (
     _NOT_A_CALL,
     HostResolver,
@@ -42,14 +54,17 @@ from sim.importers.manifests.documents import ManifestMap, file_label, read_mani
 from sim.importers.manifests.mounts import bind_mounts, configuration_files, copied_files, usual_nginx_file
 from sim.importers.manifests.nginx import nginx_links
 from sim.importers.manifests.proxy_labels import add_label_routes
-from sim.importers.manifests.store_addresses import StoreFinder, guess_store_product, store_addresses
+from sim.importers.manifests.store_addresses import StoreFinder
 from sim.importers.manifests.store_replicas import merge_store_servers
 from sim.importers.manifests.variables import read_variables
 from sim.importers.products import name_suggests
 
 SWARM_KEYS = ("placement", "update_config", "endpoint_mode", "rollback_config", "mode")
 """Keys of a Compose file's `deploy` section that only Docker Swarm reads."""
-RUNS_ONCE = re.compile(r"(.*[-_])?(init|migrate|migrations?|seed|seeder|setup|tests?)|(init|migrate|seed)[-_].*")
+RUNS_ONCE = re.compile(
+    r"(.*[-_])?(init|migrate|migrations?|seed|seeder|setup|tests?|testing|e2e)|(init|migrate|seed)[-_].*"
+)
+_MODULE_PARENTS = (".", "services", "apps")
 _LOOPBACK = re.compile(r"127\.|localhost|\[?::1\b")
 
 
@@ -83,12 +98,13 @@ class _ComposeReader:
         self.missing_env_files = set[str]()
         """The services that have an `env_file` which is not there."""
         self.containers = {name: self._read_container(name) for name in self.services}
+        self.once = self._one_off_services()
         self._add_source_code()
         sources = {
             name: (copied_files(build) if build else {}) | self.mounts[name] for name, build in self.builds.items()
         }
         self.known.notes += add_limit_files(self.containers, sources, self.folder, limit_files)
-        self.settings, self.once = self._settings_reader(), self._one_off_services()
+        self.settings = self._settings_reader()
         self.disabled = self._disabled_services()
         self.known.parts = {name: self._service_part(name, everything.where(name)) for name in self.services}
         self._add_proxy_files(nginx)
@@ -130,39 +146,43 @@ class _ComposeReader:
             mounts = (copied_files(build) if build else {}) | self.mounts[name]
             folders = self._project_folders(name, container)
             read_application_files(container, folders, mounts, self.project_folders.served_files(name))
+            if not build and not self.mounts[name]:
+                for folder in folders:
+                    add_nginx_build(container, folder / "Dockerfile", [self.folder])
             read_env_files(
                 container, [folder for folder in folders if not self.folder.resolve().is_relative_to(folder.resolve())]
             )
         return container
 
     def _project_folders(self, name: str, container: Container) -> list[Path]:
-        """Return where a service's sources may be: its build, or a folder with its name beside the Compose file."""
+        """Return where a service's sources may be: its build, a module that a build argument names, a folder with its
+        name beside the Compose file, or a mounted project."""
         build = self.builds[name]
         built = [build.context, build.dockerfile_folder or build.context] if build else []
-        return [*built, *self.project_folders.sources(name, container)]
+        arguments = self.services[name].map("build", "args")
+        words = [text for text in map(arguments.text, arguments) if re.fullmatch(r"\w[\w/-]{0,99}", text)]
+        modules = [folder / parent / word for folder in built[:1] for word in words for parent in _MODULE_PARENTS]
+        folders = [*built, *filter(is_application_folder, modules), *self.project_folders.sources(name, container)]
+        if any(map(is_application_folder, folders)) or "nginx" in container.image + container.base_image:
+            return folders
+        mounted = [path for path in self.mounts[name].values() if os.path.isdir(path) and is_application_folder(path)]
+        return [*(path for path in mounted if path.name not in ("shared", "common", "libs")), *folders]
 
     def _add_source_code(self) -> None:
-        """Search each service's own folder. Of code that several services run, only the addresses of stores count."""
-        owners = defaultdict[Path, list[Container]](list)
-        for name, container in self.containers.items():
-            folders = [folder.resolve() for folder in self._project_folders(name, container)]
-            own = [folder for folder in folders if not self.folder.resolve().is_relative_to(folder)]
-            inner = [folder for folder in own if folder.is_relative_to(own[0]) and "docker" not in folder.name.lower()]
-            if own and not is_store_image(container) and not is_tool(container, name):
-                owners[(inner or own)[-1]].append(container)
-        for folder, containers in owners.items():
-            code = search_source_code(folder)
-            if len(containers) > 1:
-                stores = [
-                    address
-                    for address in code.addresses
-                    if guess_store_product(f"{address.variable} {address.value.partition(':')[0]}", [])
-                ]
-                code = replace(code, addresses=stores, consumes="", publishes="")
-            for container in containers:
-                container.code = code
+        folders = {
+            name: own_folder(self.folder, self._project_folders(name, container))
+            for name, container in self.containers.items()
+            if not is_store_image(container) and not is_tool(container, name) and name not in self.once
+        }
+        contexts = {name: build.context.resolve() for name in folders if (build := self.builds[name])}
+        sharing = Counter(contexts.values())
+        folders |= {name: folder for name, folder in contexts.items() if not folders[name] and sharing[folder] == 1}
+        add_source_code(self.containers, {name: folder for name, folder in folders.items() if folder})
         for name in self.missing_env_files:
             add_required_stores(self.containers[name])
+        for name, folder in (contexts | {name: folder for name, folder in folders.items() if folder}).items():
+            add_driver_evidence(name, self.containers[name], folder, lacks_variables=name in self.missing_env_files)
+        drop_unset_addresses([self.containers[name] for name in folders if name not in self.missing_env_files])
         drop_unread_variables(self.containers.values())
 
     def _variables(self, service_name: str) -> Iterator[tuple[str, Variable]]:
@@ -175,14 +195,8 @@ class _ComposeReader:
             if not os.path.isfile(file):
                 self.known.notes.append(f"The env_file {file.name} is not there, so calls and settings may be missing.")
                 self.missing_env_files.add(service_name)
-                template = read_variables(file.with_name(f"{file.name}.example"), {}) if file.name else {}
-                for address in store_addresses(
-                    Container(
-                        "", "", "", {name: Variable(value or None, where) for name, (value, where) in template.items()}
-                    )
-                ):
-                    if file.parent != self.folder:  # A service's own template tells which stores it needs.
-                        yield address.variable, Variable(None, address.where)
+                if file.parent != self.folder:  # A service's own template tells which stores it needs.
+                    yield from template_stores(file)
         given = service.map("environment")
         for name, value in given.items():
             missing: list[str] = []
@@ -263,7 +277,7 @@ class _ComposeReader:
         for name in proxies:
             build = self.builds[name]
             paths[name] = configuration_files((copied_files(build) if build else {}) | self.mounts[name])
-            if not paths[name] and name in nginx:
+            if not paths[name] and name in nginx and not self.containers[name].files:
                 folders = [*([build.context] if build else []), *([self.folder] if len(nginx) == 1 else [])]
                 paths[name] = usual_nginx_file(folders)
         targets = {path.resolve(): target for found in paths.values() for target, path in found.items()}
@@ -329,6 +343,11 @@ class _ComposeReader:
                     link.is_doubtful = parts[link.callee].role in ("database", "broker") and not part.is_pooler
             self.known.links += {link.callee: link for link in (*guessed, *proxied)}.values()
         _doubt_shared_addresses(parts, self.known.links)
+        awaited = {
+            (name, names.get(other, other)) for name in self.services for other in self.services[name].map("depends_on")
+        }
+        doubt_shared_stores(parts, self.containers, self.known.links, awaited)
+        self.known.links += replica_links(programs, self.known.links)
         self.known.links += links_to_own_stores(parts, self.known.links)
 
     def _links_through_host(self, part: SystemPart) -> Iterator[ServiceLink]:
@@ -353,7 +372,7 @@ class _ComposeReader:
         """
         service = self.services[part.name]
         for name in (text.partition(":")[0] for text in service.texts("links")):
-            if name in names:
+            if name in names and (not (linked := self.known.parts[names[name]]).consumer or linked.listens):
                 yield ServiceLink(part.name, names[name], f"{service.where('links')} links")
         for callee in (self.known.parts[names[name]] for name in service.map("depends_on") if name in names):
             is_store = callee.role in ("database", "broker") or callee.is_pooler
@@ -373,6 +392,6 @@ def _has_unknown_backends(proxy: Container, links: Sequence[ServiceLink]) -> boo
     """Return whether a proxy may forward requests, and only its start order tells where. A configuration that forwards
     nothing serves static files."""
     forwards = any(re.search(r"(?m)^[^#\n]*(_pass\b|proxy|backend|cluster)", text) for text, _ in proxy.files)
-    if not proxy.files and not proxy.file_settings:
+    if (not proxy.files and not proxy.file_settings) or "nginx-proxy" in proxy.image + proxy.base_image:
         return True
     return (forwards or not proxy.files) and all(link.is_doubtful for link in links)

@@ -24,7 +24,7 @@ from sim.importers.manifests.store_settings import (
     parse_lock_timeout,
 )
 from sim.importers.manifests.workers import infer_background, infer_consumer, is_monitoring_command, runs_server
-from sim.importers.products import PRODUCTS, name_words, product_pattern
+from sim.importers.products import PRODUCTS, name_suggests, name_words, product_pattern
 from sim.systems.stores import STORES, BrokerStore, Store, names_of
 
 
@@ -61,7 +61,7 @@ PROXIES: dict[str, dict[str, str]] = PRODUCTS["proxies"]
 
 
 _GATEWAY_NAME = re.compile(r"gateway|(?:^|[-_.]|api)gw(?:$|[-_.])|zuul|ocelot|^edge(?:-serv\w+)?$", re.IGNORECASE)
-_WORKLOAD_SUFFIX = re.compile(r"-depl(oy(ment)?)?$")
+_WORKLOAD_SUFFIX = re.compile(r"-(dep(l(oy(ment)?)?)?|replicaset|stateful-?set|sts|pod)$")
 _OTHER_GATEWAY = re.compile(r"pay|sms|mail|push|mqtt|llm|egress|outbound", re.IGNORECASE)
 _ROUTE_SETTING = re.compile(
     r"(?:CLOUD_GATEWAY|ZUUL)_\w*(?:ROUTES|LOCATOR)|ROUTES_\w*DOWNSTREAM|REVERSEPROXY_+CLUSTERS", re.IGNORECASE
@@ -93,7 +93,7 @@ def describe_container(part: SystemPart, container: Container, *, needs_others: 
     part.program = part.program or container.image
     mounted = [ConfigFile(container.file_targets.get(where, ""), text, where) for text, where in container.files]
     container.limits = read_limits(container, [*mounted, *container.limit_files], part.remarks)
-    if is_tool(container, part.name):
+    if is_tool(container, part.name) or (container.code.role == "tool" and not container.code.serves):
         part.role = "tool"
     elif LOADS.fullmatch(product) or LOADS.fullmatch(part.name.lower()):
         part.role = "load"
@@ -164,6 +164,8 @@ def _describe_application(part: SystemPart, container: Container) -> None:
     part.is_gateway = bool(_GATEWAY_NAME.search(part.name) and not _OTHER_GATEWAY.search(part.name)) or any(
         map(_ROUTE_SETTING.search, settings)
     )
+    part.is_gateway |= container.code.role == "gateway" and not name_suggests(part.name, "user_interfaces")
+    part.is_loopback_only |= bool(product_pattern("images", "backing").fullmatch(container.image_short_name))
     part.consumer = infer_consumer(part.name, container)
     part.background = None if part.consumer else infer_background(part.name, container)
     _add_concurrency(part, container)

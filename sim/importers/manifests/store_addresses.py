@@ -26,6 +26,8 @@ _UNUSED_WORDS = {"test", "testing", "dev", "local", "shadow", "exporter", "bind"
 _URL = re.compile(r"(?:jdbc:|r2dbc:)?([a-z][a-z0-9]*)(?:\+[\w+]+)?://(?:\S*@)?([^/?,;\s]*)", re.IGNORECASE)
 _IN_CLUSTER = re.compile(r"\.svc\b|^(10|172|192)[0-9.]+$|^host\.docker\.internal$")
 """Hosts with a dot that may still be a service of the files: a cluster IP, or a port published on Docker's host."""
+_EMBEDDED = re.compile(r"^(sqlite|file|jdbc:(h2|sqlite|hsqldb|derby))|^[./]|:memory:|\.(db|sqlite3?)(;|$)")
+_SQL_SERVER = re.compile(r"initial catalog=|,1433\b|user( id)?=sa;|trustservercertificate", re.IGNORECASE)
 _LOOPBACK = ("localhost", "127.0.0.1", "0.0.0.0", "[::1]")
 
 
@@ -74,6 +76,20 @@ class StoreFinder:
         for address in sorted(addresses, key=lambda found: (found.product == ANY_DATABASE, not found.host)):
             if address.product != ANY_BROKER and not self._candidates(address):
                 self._add_store(address)
+        for part, containers, hosts in applications:
+            for address in self._remote_in_files(containers[0], hosts) if part.role == "service" else ():
+                if not self._candidates(address):
+                    self._add_store(address)
+
+    def _remote_in_files(self, container: Container, hosts: HostResolver) -> list[StoreAddress]:
+        """Return the addresses in configuration files of products that neither the manifests nor variables have."""
+        settings = {name: one for name, one in container.file_settings.items() if "/.env" not in one.where}
+        taken = _overridden_products(container) | self._declared | {ANY_BROKER}
+        return [
+            address
+            for address in store_addresses(Container("", "", "", settings))
+            if address.product not in taken and address.host not in ("", *_LOOPBACK) and not hosts.by_host(address.host)
+        ]
 
     def _identify_custom_stores(self, client: SystemPart, container: Container, hosts: HostResolver) -> None:
         """Recognize a store with an unknown image by the scheme of a URL that leads to it."""
@@ -107,10 +123,13 @@ class StoreFinder:
         for found in container.code.addresses:
             if (name := setting_name(found) or "URL") not in container.variables:
                 in_files.variables.setdefault(name, Variable(found.value or None, found.where))
-        overridden = {address.product for address in store_addresses(container)}
-        if ANY_DATABASE in overridden or any(map(_is_database, overridden)):
-            overridden |= {ANY_DATABASE, *filter(_is_database, PRODUCTS["addresses"])}
-        return [
+        overridden = _overridden_products(container)
+        remote = [
+            ServiceLink(part.name, store.name, f"{address.where} a configuration file")
+            for address in self._remote_in_files(container, hosts)
+            for store in self._candidates(address)[:1]
+        ]
+        return remote + [
             ServiceLink(part.name, stores[0].name, f"{address.where} by the store's product")
             for address in store_addresses(in_files)
             if address.host in _LOOPBACK or not ("." in address.host or hosts.by_host(address.host))
@@ -178,6 +197,14 @@ class StoreFinder:
         self._index_store(part)
 
 
+def _overridden_products(container: Container) -> set[str]:
+    """Return the products whose addresses in files give way to variables. Any database overrides all others."""
+    products = {address.product for address in store_addresses(container)}
+    if ANY_DATABASE in products or any(map(_is_database, products)):
+        products |= {ANY_DATABASE, *filter(_is_database, PRODUCTS["addresses"])}
+    return products
+
+
 def _mark_managed(part: SystemPart, servers: int = 1) -> None:
     """Mark the size of a store as assumed, because its servers are not in the files."""
     why = "the servers that its address lists" if servers > 1 else "assumed: its servers are not in these files"
@@ -220,12 +247,17 @@ def store_addresses(container: Container) -> Iterator[StoreAddress]:
         stem, url = address_stem(name), _URL.match(value or "")
         if value == "" or (stem is None and not url) or _UNUSED_WORDS.intersection(name_words(name)):
             continue
-        place = url[2] if url else re.split(r"[,;\s]", re.sub(r"(?i)^.*\b(host|server)=", "", (value or "")[:500]))[0]
+        place = (
+            url[2]
+            if url
+            else re.split(r"[,;\s]", re.sub(r"(?i)^.*\b(host|server|data source)=(tcp:)?", "", (value or "")[:500]))[0]
+        )
         host, port = re.fullmatch(r"(.*?)(?::([0-9]*))?", place).groups("")  # type: ignore[union-attr]
         if url and not url[1].lower().startswith("http"):
             product = _product_named([url[1].lower()])
-        elif stem is not None and not re.search(r"^(sqlite|file|jdbc:(h2|sqlite))|^[./]", value or ""):
+        elif stem is not None and not _EMBEDDED.search(value or ""):
             product = _product_of_variable(container, stem, port, is_http=bool(url))
+            product = "mssql" if product == ANY_DATABASE and _SQL_SERVER.search(value or "") else product
         else:
             continue
         if product:

@@ -8,8 +8,9 @@ from dataclasses import dataclass
 
 from sim.importers.fitting._from_metrics.queues import JobQueue
 from sim.importers.known import Basis, ServiceLink, SystemFacts, SystemPart
-from sim.importers.products import name_suggests
+from sim.importers.products import name_suggests, name_words
 
+_FOR_BROWSERS = ("user_interfaces", "identity_providers")
 _FRONT_NAMES = ("user_interfaces", "applications")
 
 
@@ -86,6 +87,13 @@ def _behind_gateways(
         if name not in behind and (parts[name].role == "proxy" or parts[name].is_gateway):
             behind |= reachable_parts([name], edges) - {name}
     has_routes = any(parts[name].role == "service" for name in behind)
+    backends = {name for name in parts if name_words(name)[-1:] == ["backend"] or name == "api"}
+    behind |= {  # What the only back end calls is internal.
+        callee
+        for caller, callee in edges
+        if backends == {caller} and parts[callee].role == "service" and (callee, caller) not in edges
+        if not parts[callee].is_gateway and not any(name_suggests(callee, key) for key in _FOR_BROWSERS)
+    }
     return [
         name
         for name in entries

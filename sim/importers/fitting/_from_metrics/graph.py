@@ -120,6 +120,7 @@ class CallGraph:
             for name, part in self.parts.items()
             if len(brokers) == 1 and name not in linked and (name, brokers[0]) not in self.known.denied_calls
             if part.messaging.topics or part.messaging.inputs or part.messaging.outputs
+            if not part.messaging.has_no_client
         ]
 
     def _links_of_only_application(self, links: list[ServiceLink]) -> list[ServiceLink]:
@@ -136,7 +137,7 @@ class CallGraph:
         if not is_one or any(link.load for link in links):
             return []
         used = {address_product(self.parts[link.callee]) or link.callee for link in links}
-        stores = [part for part in self.parts.values() if part.role in PASSIVE and not part.routes]
+        stores = [part for part in self.parts.values() if part.role in PASSIVE and not (part.routes or part.background)]
         return [
             ServiceLink(service.name, store.name, "no other application can use it")
             for store in stores
@@ -173,7 +174,8 @@ class CallGraph:
     def _can_call_back(self, link: ServiceLink) -> bool:
         caller, callee = self.parts[link.caller], self.parts[link.callee]
         return (
-            all(part.role == "service" and not (part.routes or part.is_gateway) for part in (caller, callee))
+            all(part.role == "service" and not part.routes for part in (caller, callee))
+            and not caller.is_gateway
             and not link.load
         )
 

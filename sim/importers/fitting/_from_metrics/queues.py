@@ -9,8 +9,9 @@ from dataclasses import dataclass, field, replace
 from sim.importers.fitting._writing.names import unique_name
 from sim.importers.known import Basis, Fact, QueueConsumer, ServiceLink, SystemFacts, SystemPart
 from sim.importers.manifests.store_addresses import address_product, can_hold_jobs, is_general_database
-from sim.importers.products import name_suggests
+from sim.importers.products import PRODUCTS, name_suggests
 
+_FRAMEWORK_WORKERS = {worker["name"] for worker in PRODUCTS["workers"]}
 _IDLE_CLIENT = QueueConsumer(Fact("", "it has the broker's address and no callers", Basis.GUESSED))
 
 
@@ -77,7 +78,8 @@ class QueuePlan:
         callees = [self.parts[link.callee] for link in self._out[part.name]]
         stores = [callee for callee in callees if callee.role in ("database", "broker")]
         has_queue = any(store.role == "broker" or can_hold_jobs(store) for store in stores)
-        if part.routes or (part.is_entry and not has_queue) or (callees and not stores):
+        is_server = part.is_entry and not (part.has_only_port and part.messaging.has_routes is False and stores)
+        if part.routes or (is_server and not has_queue) or (callees and not stores):
             return None
         if consumer.program.basis == Basis.ASSUMED:
             return None if callers or part.listens or not (stores or self._job_stores) else consumer
@@ -97,6 +99,7 @@ class QueuePlan:
                 if (
                     not why
                     and part.name in named
+                    and not part.messaging.never_consumes
                     and len(named) < len(clients)
                     and not any(
                         name in self.consumers and name != part.name and self.parts[name].consumer for name in named
@@ -114,7 +117,7 @@ class QueuePlan:
                         )
                         or part.messaging.has_routes
                         or self._into[part.name]
-                        or (part.listens and part.messaging.is_producer)
+                        or (part.listens and part.messaging.is_producer and part.messaging.has_routes is None)
                     ):
                         self.serving.add(part.name)
 
@@ -243,8 +246,12 @@ class QueuePlan:
         linked = {(link.caller, link.callee): link for link in self.links}
         clients = {store: self._clients(store, linked) for store in {queue.store for queue in self.queues}}
         only_application = next(iter(self._programs.values())) if len(self._programs) == 1 else []
+        likely = {queue: self._likely_publishers(queue, clients[queue.store]) for queue in self.queues}
+        placed = {(name, queue.store) for queue in self.queues for name in (*likely[queue], *queue.consumers)}
         for queue in self.queues:
-            names = self._likely_publishers(queue, clients[queue.store]) or (
+            # A topic that matches no queue may be an exchange or a routing key, so it says nothing.
+            unmatched = [name for name in clients[queue.store].everyone if (name, queue.store) not in placed]
+            names = likely[queue] + (unmatched if queue.broker == queue.store else []) or (
                 [] if queue.name in self.serving or self.parts[queue.broker].has_outside_jobs else only_application
             )
             queue.publishers = [name for name in names if (name, queue.store) not in self.known.denied_calls]
@@ -300,8 +307,10 @@ class QueuePlan:
         """Give a worker without a known database those of the service that runs the same program."""
         for name in self.consumers:
             own, siblings = self._database_links(name), self._siblings(name)[:1]
+            if self.consumers[name].program.value in _FRAMEWORK_WORKERS and len(self._programs) == 1:
+                siblings = next(iter(self._programs.values()))[:1]
             self.links += [
-                ServiceLink(name, link.callee, f"it runs the same program as {link.caller}")
+                ServiceLink(name, link.callee, f"it runs the jobs of {link.caller}")
                 for link in (self._database_links(siblings[0]) if siblings and not own else ())
                 if (name, link.callee) not in self.known.denied_calls
             ]

@@ -1,0 +1,111 @@
+"""What a Compose project's settings, drivers and client code say about its calls."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.importers.manifests.test_platforms import project
+
+PAIR = "cart: {build: cart, ports: ['80:80']}, stock: {image: x}"
+FEIGN = '@FeignClient(name = "${peer.name}")'
+
+
+@pytest.mark.parametrize(
+    "files",
+    [
+        {"main.go": "pb.NewStockServiceClient(conn)"},
+        {"a.py": "shop_pb2_grpc.StockStub(channel)"},
+        {"A.java": "StockServiceGrpc.newBlockingStub(channel)"},
+        {"a.ts": "@Inject('STOCK_SERVICE') client"},
+        {"A.java": '@Value("${peer.url:http://stock:81}")'},
+        {"A.java": FEIGN, "application.yml": "peer: {name: stock}"},
+        {"application.yml": "peer: {name: stock, url: 'http://${peer.name}/a'}"},
+        {"config/prod.yaml": "peer: http://stock"},
+    ],
+)
+def test_a_client_names_its_service(tmp_path, files) -> None:
+    assert project(tmp_path, PAIR, {f"cart/{name}": text for name, text in files.items()}).calls == {"cart": ["stock"]}
+
+
+@pytest.mark.parametrize(
+    "keys, folder",
+    [("build: .", "."), ("build: {args: {APP: basket}}", "apps/basket"), ("image: x, volumes: ['./www:/app']", "www")],
+)
+def test_where_the_sources_of_a_service_are(tmp_path, keys, folder) -> None:
+    files = {f"{folder}/go.mod": "", f"{folder}/a.go": 'Get("http://stock")', "stock/a.go": 'Get("http://tax")'}
+    services = f"cart: {{{keys}, ports: ['1']}}, stock: {{build: stock}}, tax: {{image: y}}"
+    assert project(tmp_path, services, files).calls == {"cart": ["stock"], "stock": ["tax"]}
+
+
+@pytest.mark.parametrize(
+    "address, callees",
+    [
+        ("Data Source=cart.db", None),
+        ("Server=tcp:sql.example.com,1433;Database=stock;User Id=sa;", ["mssql"]),
+        ("mongodb://db.example.com/a?authSource=stock", ["mongo"]),
+    ],
+)
+def test_only_the_host_of_a_connection_string_is_called(tmp_path, address, callees) -> None:
+    services = PAIR.replace("build: cart", f"image: y, environment: {{ConnectionStrings__Main: '{address}'}}")
+    assert project(tmp_path, services).calls.get("cart") == callees
+
+
+@pytest.mark.parametrize("host, callees", [("db.example.com", ["mysql"]), ("localhost", None)])
+def test_a_managed_store_in_a_configuration_file(tmp_path, host, callees) -> None:
+    files = {"cart/application.properties": f"spring.datasource.url=jdbc:mysql://me:hunter2@{host}/a"}
+    fitted = project(tmp_path, PAIR, files)
+    assert fitted.calls.get("cart") == callees and "hunter2" not in fitted.text and host not in fitted.text
+
+
+def test_a_template_and_a_driver_suggest_a_database(tmp_path) -> None:
+    files = {"cart/.env.sample": "MONGO_URI=", "cart/requirements.txt": "pymongo"}
+    assert project(tmp_path, PAIR, files).calls == {"cart": ["mongo"]}
+
+
+@pytest.mark.parametrize("main, callees", [("import './config/redis'", ["redis"]), ("start()", None)])
+def test_a_connection_module_counts_if_it_is_imported(tmp_path, main, callees) -> None:
+    files = {"cart/src/config/redis.ts": "connect('redis://redis:6379')", "cart/src/main.ts": main}
+    assert project(tmp_path, PAIR + ", redis: {image: redis}", files).calls.get("cart") == callees
+
+
+@pytest.mark.parametrize("code, callers", [("start()", {"cart"}), ("new UserRepository()", {"cart", "auth"})])
+def test_a_shared_store_address_needs_a_start_order_or_client_code(tmp_path, code, callers) -> None:
+    services = """cart: {build: cart, env_file: .env, ports: ['1'], depends_on: [pg]}, pg: {image: postgres},
+        auth: {build: auth, env_file: .env, ports: ['2']}"""
+    files = {".env": "POSTGRES_HOST=pg", "cart/a.js": "start()", "auth/a.js": code}
+    assert project(tmp_path, services, files).calls.keys() == callers
+
+
+def test_zuul_routes_to_registered_services_and_the_registry_is_a_tool(tmp_path) -> None:
+    services = ", ".join(f"{name}: {{build: {name}, ports: ['1']}}" for name in ("door", "book", "cart", "user"))
+    files = {f"{name}/application.yml": f"spring.application.name: {name}" for name in ("book", "cart", "user")}
+    files |= {"door/A.java": '@EnableZuulProxy @FeignClient("user")', "book/A.java": "@EnableEurekaServer"}
+    fitted = project(tmp_path, services, files)
+    assert (fitted.entries, fitted.calls) == (["door"], {"door": ["cart", "user"]})
+
+
+def test_a_gateway_reaches_every_replica_of_a_registered_name(tmp_path) -> None:
+    services = "gateway: {build: gateway, ports: ['1']}, one: {build: cart}, two: {build: cart}"
+    files = {"gateway/application.yml": "uri: lb://cart", "cart/application.yml": "spring.application.name: cart"}
+    assert project(tmp_path, services, files).calls == {"gateway": ["one", "two"]}
+
+
+def test_a_call_back_through_the_gateway_is_kept(tmp_path) -> None:
+    services = """gateway: {image: a, ports: ['1'], environment: {CART_URL: 'http://cart'}},
+        cart: {image: b, environment: {GATEWAY_URL: 'http://gateway'}}"""
+    assert "call: gateway.callback" in project(tmp_path, services).text
+
+
+@pytest.mark.parametrize(
+    "caller, image, entries", [("backend", "x", 1), ("shop", "ollama/ollama", 1), ("shop", "x", 2)]
+)
+def test_a_port_behind_the_back_end_is_not_for_users(tmp_path, caller, image, entries) -> None:
+    services = f"{caller}: {{image: a, ports: ['1'], environment: [A_URL=http://model]}}"
+    assert len(project(tmp_path, f"{services}, model: {{image: {image}, ports: ['2']}}").entries) == entries
+
+
+def test_a_publisher_whose_topic_matches_no_queue_still_publishes(tmp_path) -> None:
+    services = """mq: {image: rabbitmq}, worker: {image: w, depends_on: [mq], environment: [INPUT_QUEUE=a]},
+        cart: {image: c, ports: ['1'], depends_on: [mq], environment: [OUTPUT_QUEUE=a]},
+        blog: {image: b, ports: ['2'], depends_on: [mq], environment: [OUTPUT_TOPIC=b]}"""
+    assert sorted(project(tmp_path, services).publishers["worker"]) == ["blog", "cart"]
