@@ -82,8 +82,9 @@ def template_variables(missing: Path) -> dict[str, Variable]:
     return next((read_variables(file, {}) for file in files if os.path.isfile(file)), {})
 
 
-def template_stores(missing: Path) -> Iterator[tuple[str, Variable]]:
+def template_stores(missing: Path, *, only_databases: bool = False) -> Iterator[tuple[str, Variable]]:
     """Yield the variables for stores in the template of a missing file, without their example values."""
     variables = {name: Variable(value or None, where) for name, (value, where) in template_variables(missing).items()}
     for address in store_addresses(Container("", "", "", variables)):
-        yield address.variable, Variable(None, address.where)
+        if not only_databases or database_drivers({address.product: ""}):
+            yield address.variable, Variable(None, address.where)

@@ -54,7 +54,7 @@ from sim.importers.manifests.documents import ManifestMap, file_label, read_mani
 from sim.importers.manifests.mounts import bind_mounts, configuration_files, copied_files, usual_nginx_file
 from sim.importers.manifests.nginx import nginx_links
 from sim.importers.manifests.proxy_labels import add_label_routes
-from sim.importers.manifests.store_addresses import StoreFinder
+from sim.importers.manifests.store_addresses import StoreFinder, _is_database, guess_store_product
 from sim.importers.manifests.store_replicas import merge_store_servers
 from sim.importers.manifests.variables import read_variables
 from sim.importers.products import name_suggests
@@ -197,11 +197,17 @@ class _ComposeReader:
                 self.missing_env_files.add(service_name)
                 if file.parent != self.folder:  # A service's own template tells which stores it needs.
                     yield from template_stores(file)
+                elif self.builds[service_name] and self._has_no_database():
+                    yield from template_stores(file, only_databases=True)
         given = service.map("environment")
         for name, value in given.items():
             missing: list[str] = []
             text = self.files.interpolated(value if isinstance(value, str) else f"${{{name}}}", given, name, missing)
             yield name, Variable(text or (None if missing else ""), given.where(name))
+
+    def _has_no_database(self) -> bool:
+        products = (guess_store_product(service.text("image"), []) for service in self.services.values())
+        return not any(map(_is_database, products))
 
     def _one_off_services(self) -> set[str]:
         waits = [service.map("depends_on") for service in self.services.values()]
