@@ -19,6 +19,7 @@ from typing import Any, NamedTuple, cast
 import msgspec
 
 from sim.importers._formats import LOG, detectors_and_readers, formats_of
+from sim.importers.monitoring._durations import stated_duration_s
 
 _MONTHS = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"]
 _DATE = r"\d\d/\w{3}/\d{4}:\d\d:\d\d:\d\d"
@@ -38,6 +39,7 @@ _INGRESS = re.compile(rf" \d+ (\d+\.\d+) \[([^\]]*)\](?: \[([^\]]*)\])? ({_SEVER
 _TRAEFIK = re.compile(r' (?:\d+|-) (?:"([^"]*)"|-) (?:"([^"]*)"|-) (\d+)ms\s*$')
 _NAMED = re.compile(r'(\w+)[=:] ?(?:"([^"]*)"|([^\s,]+(?:, [\d.]+)*))')
 _SECONDS = re.compile(r'(?<![^\s"\[])\d+\.\d{3}(?:(?:, | : )(?:\d+\.\d{3}|-))*(?![^\s"\]])')
+_LEADING_TIMES = re.compile(r"(?:\d{1,4}\.\d{3} )+")
 _ENVOY = re.compile(
     rf"\[({_ISO})(\.\d+)?(Z|[+-][\d:]+)\] ({_QUOTED}) (\d+) ([A-Za-z,-]+) "
     rf'(?:[^\s"]+ ){{0,2}}?(?:{_QUOTED} ){{0,2}}\d+ \d+ (\d+) (\d+|-)'
@@ -50,23 +52,38 @@ _HAPROXY = re.compile(
 _HAPROXY_EPOCH = re.compile(r" (\[[^ \]]{24}\] )?([0-9]{10})(\.[0-9]{3})? (?=[^ ]+ [^ /]+/)")
 _KEYS = {
     "start": ("start_time",),
-    "end": ("msec", "time_iso8601", "time_local", "time", "timestamp", "@timestamp"),
-    "method": ("method", "request_method"),
-    "path": ("path", "request_uri", "uri", "x-envoy-origin-path", "url"),
-    "status": ("response_code", "status"),
-    "length": ("request_time", "rt", "req_time", "requesttime", "responsetime", "duration"),
-    "waited": ("upstream_response_time", "urt", "upstream_time", "ups_resp_time", "upstreamtime"),
-    "server": ("upstream_addr", "upstream_host", "upstreamhost", "ua", "upstream"),
+    "end": ("msec", "time_iso8601", "time_local", "time", "timestamp", "@timestamp", "ts"),
+    "method": ("method", "request_method", "http_method", "requestMethod"),
+    "path": ("path", "request_uri", "uri", "x-envoy-origin-path", "url", "requestUrl", "route"),
+    "status": ("response_code", "status", "status_code", "statusCode", "http_status"),
+    "length": ("request_time", "rt", "req_time", "reqtime", "requesttime", "responsetime", "duration"),
+    "waited": ("upstream_response_time", "urt", "upstream_time", "ups_resp_time", "upstreamtime", "apptime"),
+    "server": ("upstream_addr", "upstream_host", "upstreamhost", "upstream", "ua"),
 }
+_ADDRESS = re.compile(r"unix:|[\w.:\[\]-]+:\d+(?:$|[, ])|[\d.]+$")
+"""The key `ua` holds the upstream's address in some layouts, and the user agent in others."""
+_NESTED = ("@fields", "http", "httpRequest", "req", "res")
+"""JSON keys under which loggers group the fields of a request."""
+_UNKNOWN_PROXY = "proxy"
+"""The writer of a custom layout that states the unit of its times."""
 _FAILURE_FLAG = re.compile(r"\b(UT|UC|UR|UF|UH|UO|URX|LR|LH|FI|RL|DT|SI|UPE|UMSDR)\b")
 """Envoy's response flags for failures. The status stays 200 if the headers had been sent, and in gRPC."""
 _ENVOY_KEYS = frozenset(("start_time", "method", "path", "response_code", "duration", "upstream_host"))
+_ENVOY_DETAILS = ("authority", "upstream_cluster", "requested_server_name", "response_flags")
 _WRAPPED = ("log", "message")
 """JSON keys under which log collectors store the original line."""
 _NO_VALUE = re.compile(r'(": ?)-?(?= ?[,}])')
 _decode_json = msgspec.json.Decoder().decode
 _PARSE_ERRORS = ValueError, LookupError, TypeError, AttributeError, OverflowError, RecursionError, msgspec.DecodeError
-_NOT_PLAIN_NGINX = ("start_time", "response_code", "proxy_upstream_name", "upstream_name", "@fields")
+_NOT_PLAIN_NGINX = (
+    "start_time",
+    "response_code",
+    "proxy_upstream_name",
+    "upstream_name",
+    "ua",
+    "response_flags",
+    *_NESTED,
+)
 _AS_NGINX = re.compile(r"\d+\.\d{1,3}")
 
 
@@ -110,11 +127,15 @@ def _parse_nginx(text: str) -> AccessLogLine | None:
             "ingress-nginx", _unix_time_s(date), request[1:-1], status, length, other or name, server, waited
         )
     length, waited, server = _appended_fields(rest)
+    if not length and "." in text[1:5] and (leading := _LEADING_TIMES.match(text)):
+        length, waited, _ = _appended_fields(leading[0])
     return _nginx_line("nginx", _unix_time_s(date), request[1:-1], status, length, "", server, waited)
 
 
 def _parse_custom_nginx(text: str) -> AccessLogLine | None:
-    """Parse any `log_format` in which `$status` follows `$request`, and that of Nginx Proxy Manager."""
+    """Parse any `log_format` in which `$status` follows `$request`, LTSV, and that of Nginx Proxy Manager."""
+    if "\tstatus:" in text and (line := _parse_ltsv(text)):
+        return line
     if not (date := _CUSTOM_TIME.search(text)) or _ENVOY.search(text) or _HAPROXY.search(text):
         return None
     if found := _PROXY_MANAGER.search(text):
@@ -125,13 +146,19 @@ def _parse_custom_nginx(text: str) -> AccessLogLine | None:
     return _nginx_line("nginx", _unix_time_s(date[0]), found[1], found[2], length, "", server, waited)
 
 
+def _parse_ltsv(text: str) -> AccessLogLine | None:
+    """Parse labeled tab-separated values."""
+    fields = dict(field.partition(":")[::2] for field in text.strip().split("\t"))
+    fields["time"] = fields.get("time", "").strip("[]")
+    fields.setdefault("request", fields.get("req", ""))
+    return _parse_custom_fields(fields)
+
+
 @lru_cache(maxsize=1 << 14)
 def _appended_fields(rest: str) -> tuple[str, str, str]:
     """Return the request time, the upstream time and the upstream's address among the fields after `combined`."""
     named = {key: one or other for key, one, other in _NAMED.findall(rest)} if "=" in rest or ":" in rest else {}
-    length, waited, server = (
-        (_first_field(named, key) for key in ("length", "waited", "server")) if named else ("",) * 3
-    )
+    length, waited, server = _known_values(named)[-3:] if named else ("",) * 3
     if not length:
         length, waited = _guess_unnamed_times([time for time in _SECONDS.findall(rest) if time.index(".") < 9])
     return length, waited, server
@@ -355,46 +382,65 @@ def _parse_json(text: str) -> AccessLogLine | None:
         found = json.loads(_NO_VALUE.sub(r"\1null", text))
     for key in _WRAPPED:
         if key in found and isinstance(inner := found[key], str) and (line := parse_log_line(inner)):
-            return line
+            return _prefer_timed_wrapper(line, found) if math.isnan(line.length_s) else line
     for matches, parse in detectors_and_readers(LOG):
         if matches(found):
             return cast("AccessLogLine | None", parse(found))
-    if isinstance(found.get("@fields"), dict):
-        found |= found["@fields"]
-    values = [""] * len(_KEYS)
-    for position, key in _present_keys(tuple(found)):
-        if (value := found[key]) is not None and value != "":
-            values[position] = str(value)
-    start, end, method, path, status, length, waited, server = values
-    request = (
-        f"{method} {path}"
-        if method and path
-        else str(found.get("request") or ("? - - -" if path.strip("-") else "- - -"))
-    )
+    return _parse_custom_fields(found)
+
+
+def _prefer_timed_wrapper(line: AccessLogLine, wrapper: dict[str, Any]) -> AccessLogLine:
+    """Return the request in the fields around a line without a duration, if they have one; else that line."""
+    with suppress(*_PARSE_ERRORS):
+        if (outer := _parse_custom_fields(wrapper)) and outer.length_s >= 0.0:
+            return outer._replace(request=line.request)
+    return line
+
+
+def _parse_custom_fields(fields: dict[str, Any]) -> AccessLogLine | None:
+    """Parse a structured line whose keys the user chose."""
+    _flatten(fields)
+    start, end, method, path, status, length, waited, server = _known_values(fields)
     if not (status := status.removesuffix(".0")) or not (start or end):
         return None
-    if start or "response_code" in found:
-        authority, cluster = str(found.get("authority") or ""), str(found.get("upstream_cluster") or "")
-        asked = str(found.get("requested_server_name") or "")
-        return _envoy_line(
-            _unix_time_s(start or end),
-            request,
-            status,
-            length,
-            authority,
-            server,
-            cluster,
-            asked,
-            str(found.get("response_flags")),
-        )
-    if (
-        "duration" in found and length == str(found["duration"]) and not _AS_NGINX.fullmatch(length)
-    ):  # another program's, in any unit
-        length = ""
-    name = str(found.get("proxy_upstream_name") or found.get("upstream_name") or "").strip("-")
-    return _nginx_line(
-        "ingress-nginx" if name else "nginx", _unix_time_s(end), request, status, length, name, server, waited
+    get, at_s = fields.get, _unix_time_s(start or end)
+    request = (
+        f"{method} {path}" if method and path else str(get("request") or ("? - - -" if path.strip("-") else "- - -"))
     )
+    is_unitless = length == str(get("duration"))  # any program's, in any unit
+    is_nginx = not is_unitless and _AS_NGINX.fullmatch(length) and "response_flags" not in fields
+    stated_s = None if is_nginx else stated_duration_s(fields)
+    resembles_envoy = stated_s is None and (start or "response_code" in fields)
+    if not is_nginx and (resembles_envoy or "response_flags" in fields or "upstream_cluster" in fields):
+        host, cluster, sni, flags = (str(get(key) or "") for key in _ENVOY_DETAILS)
+        length = length if stated_s is None else str(1e3 * stated_s)
+        return _envoy_line(at_s, request, status, length, host, server, cluster, sni, flags)
+    name = str(get("proxy_upstream_name") or get("upstream_name") or "").strip("-")
+    proxy = "ingress-nginx" if name else "nginx" if stated_s is None else _UNKNOWN_PROXY
+    if stated_s is not None:
+        length = str(stated_s)
+    elif is_unitless and not _AS_NGINX.fullmatch(length):
+        length = ""
+    line = _nginx_line(proxy, at_s, request, status, length, name, server, waited)
+    return line._replace(at_s=at_s) if start else line
+
+
+def _flatten(fields: dict[str, Any]) -> None:
+    """Move grouped fields to the top level."""
+    for key in _NESTED:
+        if key in fields and isinstance(group := fields[key], dict):
+            fields |= group
+    if "res" in fields and "responseTime" in fields:  # pino-http
+        fields["response_time_ms"] = fields["responseTime"]
+
+
+def _known_values(fields: dict[str, Any]) -> list[str]:
+    """Return the value for each entry of `_KEYS`, or ""."""
+    values = [""] * len(_KEYS)
+    for position, key in _present_keys(tuple(fields)):
+        if (value := fields[key]) is not None and value != "" and (key != "ua" or _ADDRESS.match(str(value))):
+            values[position] = str(value)
+    return values
 
 
 def _parse_json_batch(texts: list[str]) -> list[AccessLogLine | None]:
@@ -407,6 +453,7 @@ def _parse_json_batch(texts: list[str]) -> list[AccessLogLine | None]:
                 return list(map(parse, entries))
         if (
             "request_time" in names
+            and stated_duration_s(entries[0]) is None
             and names.isdisjoint(_NOT_PLAIN_NGINX)
             and all(entry.keys() == names for entry in entries)
         ):
@@ -441,13 +488,6 @@ def _present_keys(names: tuple[str, ...]) -> list[tuple[int, str]]:
     return [(position, key) for position, keys in enumerate(_KEYS.values()) for key in reversed(keys) if key in names]
 
 
-def _first_field(fields: dict[str, Any], meaning: str) -> str:
-    for key in _KEYS[meaning]:
-        if (value := fields.get(key)) is not None and value != "":
-            return str(value)
-    return ""
-
-
 @lru_cache(maxsize=4096)
 def _common_log_time_s(date: str) -> float:
     clock = int(date[12:14]), int(date[15:17]), int(date[18:20])
@@ -462,7 +502,10 @@ def _unix_time_s(date: str) -> float:
         return (found if found.tzinfo else found.replace(tzinfo=UTC)).timestamp()
     if date[2:3] == "/":
         return _common_log_time_s(date)
-    return float(date) / (1000.0 if float(date) > 1e11 else 1.0)
+    time = float(date)
+    while 1e11 < time < 1e19:  # milliseconds, microseconds or nanoseconds
+        time /= 1e3
+    return time
 
 
 def parse_log_line(text: str) -> AccessLogLine | None:

@@ -27,7 +27,7 @@ from sim.importers.known import (
 )
 from sim.importers.monitoring._queries import QueryShapes
 from sim.importers.monitoring.latency import QUICK_S, TICK_S, FixedRandom, downsample, latency_from_log_times
-from sim.importers.monitoring.lines import AccessLogLine, _LineParser
+from sim.importers.monitoring.lines import _UNKNOWN_PROXY, AccessLogLine, _LineParser
 from sim.importers.monitoring.loads import OTHER, kept_routes
 from sim.importers.telemetry.documents import TextLines, paused_garbage_collection
 from sim.importers.telemetry.labels import METHODS, path_template
@@ -123,12 +123,7 @@ class AccessLogs:
             )
         if not len(rows):
             return known
-        is_nginx = np.array([proxy == "nginx" for proxy, _, _ in self.upstreams])  # also any unknown JSON layout
-        if doubt := _unit_doubt(rows["length"][is_nginx[rows["upstream"]]]):
-            known.warnings.append(
-                f"The request times of {where} {doubt}, and were read as seconds. If they have another "
-                "unit, the latencies and the capacity are wrong; convert them to seconds."
-            )
+        known.warnings += self._unit_warnings(rows, where)
         if retried := int((rows["tries"] > 1).sum()):
             known.notes.append(
                 f"The proxy tried {retried:,} requests more than once; all their tries count as one call."
@@ -140,6 +135,23 @@ class AccessLogs:
         for name, own in reading.hosts(rows):
             reading.host(name, own)
         return known
+
+    def _unit_warnings(self, rows: np.ndarray, where: str) -> Iterator[str]:
+        nginx_s, stated_s = (
+            rows["length"][np.array([proxy == name for proxy, _, _ in self.upstreams])[rows["upstream"]]]
+            for name in ("nginx", _UNKNOWN_PROXY)
+        )
+        if doubt := _unit_doubt(nginx_s):  # also any unknown JSON layout
+            yield (
+                f"The request times of {where} {doubt}, and were read as seconds. If they have another "
+                "unit, the latencies and the capacity are wrong; convert them to seconds."
+            )
+        # Many configurations of nginx log its seconds under a key such as duration_ms.
+        if len(stated_s := stated_s[stated_s > 0.0]) and np.quantile(stated_s, 0.25) < 0.001:
+            yield (
+                f"Many request times of {where} are below 1 ms in the unit that the log states. If they are "
+                "seconds, as in nginx, the latencies and the capacity are wrong; rename their key to request_time."
+            )
 
 
 def _unit_doubt(times: np.ndarray) -> str:
