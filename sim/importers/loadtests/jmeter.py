@@ -119,14 +119,15 @@ class _XmlSamples:
 
     def __init__(self) -> None:
         self.requests, self.transactions = array("d"), array("d")
-        self._depth_in_request = self.debug_count = 0
+        self._depth_in_request = self.debug_count = self.ambiguous_count = 0
         self._may_be_transaction = False
-        """Whether the open sample has no message, so that only HTTP samples within it can show a transaction."""
+        """Whether the open sample has no message, so that only samples within it can show a transaction."""
 
     def start(self, name: str, attributes: dict[str, str]) -> None:
-        if name == "httpSample" and self._depth_in_request == 1 and self._may_be_transaction:
+        if self._depth_in_request == 1 and self._may_be_transaction and name in ("httpSample", "sample"):
             self.transactions.extend(self.requests[-4:])
             del self.requests[-4:]
+            self.ambiguous_count -= 1
             self._depth_in_request = 0
         if self._depth_in_request:
             self._depth_in_request += 1
@@ -137,6 +138,7 @@ class _XmlSamples:
             is_transaction = attributes.get("rm", "").startswith(_TRANSACTION)
             self._depth_in_request = 0 if is_transaction else 1
             self._may_be_transaction = name == "sample" and not attributes.get("rm")
+            self.ambiguous_count += self._may_be_transaction
             (self.transactions if is_transaction else self.requests).extend(
                 (
                     float(attributes["ts"]) / 1000.0,
@@ -175,4 +177,11 @@ def read_xml(text: Text, source: str) -> list[Stage]:
     )
     start_s, latency_s, is_ok, users = np.frombuffer(samples.requests or samples.transactions).reshape(-1, 4).T
     requests = LoadTestRequests(start_s, latency_s, is_ok > 0.0, users if users.any() else None)
-    return dropped.report(cut_into_stages(requests, source), source)
+    stages = dropped.report(cut_into_stages(requests, source), source)
+    if 0 < samples.ambiguous_count < len(start_s):
+        return with_notes(
+            stages,
+            f"Samples of {source} that are not HTTP and have no message count as requests: "
+            f"{samples.ambiguous_count:,}. Remove those of transactions and scripts.",
+        )
+    return stages

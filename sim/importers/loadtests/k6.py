@@ -124,8 +124,9 @@ def _read_stages(samples: Samples, source: str) -> list[Stage]:
         dropped = dropped[:0]
     if not len(dropped) and _is_closed_loop_test(vus):
         vus = vus[np.argsort(vus[:, 0], kind="stable")]
-        latest = np.clip(np.searchsorted(vus[:, 0], start_s), 0, len(vus) - 1)
-        return cut_into_stages(replace(requests, users=np.maximum(vus[latest, 1], 1.0)), source)
+        sampled_s = vus[:, 0] + (0.5 if is_coarse else 0.0)
+        nearest = np.searchsorted((sampled_s[1:] + sampled_s[:-1]) / 2.0, start_s)
+        return cut_into_stages(replace(requests, users=np.maximum(vus[nearest, 1], 1.0)), source)
     per_iteration = len(durations) / max(samples["iterations"][:, 1].sum(), 1.0) if len(samples["iterations"]) else 1.0
     dropped_s = _spread_within_seconds(dropped[:, 0]) if is_coarse else dropped[:, 0]
     repeats = np.diff(np.round(np.cumsum(dropped[:, 1] * per_iteration)), prepend=0.0).astype(np.int64)

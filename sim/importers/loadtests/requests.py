@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
+from itertools import groupby, pairwise
 
 import numpy as np
 
@@ -21,6 +22,10 @@ _FEWEST_REQUESTS = 4
 MIN_STEP_BINS = 8
 """Minimum number of time bins in a stage of a closed-loop test. A shorter change of rate is a stall or the end of the
 test."""
+_MAX_RAMP_SHARE = 0.2
+"""Share of a run's requests between its steady periods above which these ramps become stages too."""
+_MIN_RAMP_LATENCIES = 5.0
+"""Minimum duration of a stage within a ramp, in mean latencies. A shorter one is far from a steady state."""
 LONGEST_PAUSE_S = 30.0
 """Longest pause between requests, in seconds, within one load test; a longer one separates two tests in one file."""
 
@@ -73,8 +78,25 @@ def cut_into_stages(requests: LoadTestRequests, source: str) -> list[Stage]:
         raise DsimError(f"has no period of steady load with at least {MIN_REQUESTS} requests; test for longer")
     total = len(requests.start_s) + len(requests.dropped_s)
     if (unused := total - sum(stage.count or 0 for stage in stages)) > 0:
-        return with_notes(stages, f"Left out: {unused:,} of {total:,} requests of {source} (outside steady load).")
+        note = f"Left out: {unused:,} of {total:,} requests of {source} (outside steady load)."
+        return with_notes(stages, note, *_bias_notes(stages, requests, source))
     return stages
+
+
+def _bias_notes(stages: list[Stage], requests: LoadTestRequests, source: str) -> Iterator[str]:
+    """Report if the stages differ from the whole test by more than a tenth in mean latency or error rate."""
+    successes = [(stage.count or 0) * (1.0 - (stage.error_share or 0.0)) for stage in stages]
+    if not sum(successes):
+        return
+    used_s = float(np.average([stage.mean_s or 0.0 for stage in stages], weights=successes))
+    whole_s = float(requests.latency_s[requests.is_ok].mean())
+    if not math.isclose(used_s, whole_s, rel_tol=0.1):
+        whole_ms, used_ms = 1e3 * whole_s, 1e3 * used_s
+        yield f"The mean latency is {whole_ms:,.1f} ms in all of {source}, but {used_ms:,.1f} ms in the part used."
+    used = 1.0 - sum(successes) / sum(stage.count or 0 for stage in stages)
+    whole = 1.0 - requests.is_ok.sum() / (len(requests.is_ok) + len(requests.dropped_s))
+    if not math.isclose(used, whole, rel_tol=0.1, abs_tol=0.01):
+        yield f"The error rate is {100 * whole:.1f} % in all of {source}, but {100 * used:.1f} % in the part used."
 
 
 def _drop_recovery_stages(stages: list[Stage]) -> list[Stage]:
@@ -115,13 +137,37 @@ class _ContinuousRun:
 
     def steady_stages(self) -> Iterator[Stage]:
         periods = self._steady_periods()
-        for first, last in periods:
-            if last - first < MIN_BINS and len(periods) > 1:
-                continue
-            if last - first >= 2 * MIN_BINS:  # the load may change anywhere within the bins at an edge
-                first, last = first + (first > 0), last - (last < len(self.edges_s) - 1)
-            if stage := self._build_stage(float(self.edges_s[first]), float(self.edges_s[last])):
-                yield stage
+        stages = {period: self._steady_stage(*period, is_whole=len(periods) == 1) for period in periods}
+        unsteady = sum(self._count(*period) for period in periods if not stages[period])
+        uses_ramps = any(stages.values()) and unsteady > _MAX_RAMP_SHARE * len(self.end_s)
+        for is_ramp, group in groupby(periods, lambda period: stages[period] is None):
+            adjacent = list(group)
+            if is_ramp and uses_ramps:
+                yield from self._ramp_stages(adjacent[0][0], adjacent[-1][1])
+            else:
+                yield from filter(None, map(stages.get, adjacent))
+
+    def _steady_stage(self, first: int, last: int, is_whole: bool) -> Stage | None:
+        if last - first < MIN_BINS and not is_whole:
+            return None
+        if last - first >= 2 * MIN_BINS:  # the load may change anywhere within the bins at an edge
+            first, last = first + (first > 0), last - (last < len(self.edges_s) - 1)
+        return self._build_stage(float(self.edges_s[first]), float(self.edges_s[last]))
+
+    def _ramp_stages(self, first: int, last: int) -> Iterator[Stage]:
+        """Cut a range of bins with a changing load into the shortest stages that have enough requests."""
+        cuts = [first]
+        for cut in range(first, last - MIN_BINS + 1):
+            if cut - cuts[-1] >= MIN_BINS and min(self._count(cuts[-1], cut), self._count(cut, last)) >= MIN_REQUESTS:
+                cuts.append(cut)
+        for from_s, to_s in pairwise(self.edges_s[[*cuts, last]].tolist()):
+            stage = self._build_stage(from_s, to_s)
+            if stage and to_s - from_s >= _MIN_RAMP_LATENCIES * (stage.mean_s or 0.0):
+                yield replace(stage, notes=(f"The load of {stage.source} is not steady, so its average is used.",))
+
+    def _count(self, first: int, last: int) -> int:
+        """Return the number of requests in a range of bins."""
+        return int(np.ptp(np.searchsorted(self.requests.start_s, self.edges_s[[first, last]])))
 
     def average_stage(self) -> list[Stage]:
         """Return the whole run as one stage, until its last response."""
@@ -172,7 +218,7 @@ class _ContinuousRun:
             error_share=1.0 - len(good_s) / count,
             timeout_s=self.timeout_s,
         )
-        users = self._constant_concurrency(rows, duration_s) if requests.users is None else requests.users[rows].mean()
+        users = self._constant_concurrency(rows, duration_s) if requests.users is None else self._mean_users(rows, to_s)
         if users and not dropped:
             think_s = think_time_s(float(users), count / duration_s, float(latency_s.mean()))
             return replace(stage, rate_per_s=None, users=max(round(users), 1), think_s=think_s)
@@ -182,6 +228,11 @@ class _ContinuousRun:
             per_second = np.unique(requests.start_s[rows], return_counts=True)[1]
             paced = bool(per_second.var() < 0.25 * per_second.mean() and per_second.mean() > 3.0)
         return replace(stage, paced=paced, max_in_flight=requests.max_in_flight if dropped else None)
+
+    def _mean_users(self, rows: slice, to_s: float) -> float:
+        """Return the time average of the users, as Little's law needs it. In a ramp, that over requests is higher."""
+        assert self.requests.users is not None
+        return float(np.average(self.requests.users[rows], weights=np.diff(self.requests.start_s[rows], append=to_s)))
 
     def _constant_concurrency(self, rows: slice, duration_s: float) -> int | None:
         """Return the number of requests in flight if it was constant, as in a closed loop without think time."""

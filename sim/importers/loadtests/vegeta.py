@@ -33,7 +33,7 @@ def _has_keys(head: str, *keys: str) -> bool:
 
 def is_json(head: str) -> bool:
     """Return whether a file begins like results in JSON."""
-    return _has_keys(head, "seq", "code", "timestamp", "latency", "bytes_out")
+    return _has_keys(head, "code", "timestamp", "latency", "bytes_out")
 
 
 def is_csv(head: str) -> bool:
