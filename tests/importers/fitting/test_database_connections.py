@@ -69,3 +69,11 @@ def test_the_default_pool_collapses_and_a_pool_of_two_does_not(tmp_path) -> None
         "source", "users"
     )
     assert small.unsuccessful_count < 0.01 * small.cohort.offered
+
+
+def test_a_request_is_split_into_queries_and_recovers_from_a_freeze(tmp_path) -> None:
+    """The real Gitea had 73 errors. If each cancelled call cost the connections of all queries, it would collapse."""
+    text, _ = fitted(tmp_path, GITEA)
+    freeze = "failures={frozen: {at: 100s, pause: {instance: db-1}, for: 5s}}"
+    users = run(text, 13.77, "traffic.users.timeout=3s", "run.duration=200s", freeze).scope("source", "users")
+    assert "on_timeout: cancel" in text and "repeat:" in text and 73 / 2 < users.unsuccessful_count < 73 * 2

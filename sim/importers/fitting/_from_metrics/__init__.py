@@ -15,6 +15,7 @@
 - `database_times`: Without traces, estimate the part of a service's latency that it spends in a database that has no
   request metrics.
 - `stalls`: Separate rare, very long waits from a service's latencies.
+- `queries`: Divide the one database call of a fitted handler into queries that alternate with its CPU time.
 - `proxy_caches`: Add the caches that proxies are configured with, or say why the scenario does not have them.
 - `connections`: Add the configured connection limits of SQL databases, and the cost of reconnecting.
 """

@@ -10,10 +10,10 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from typing import Any, NamedTuple
 
-from sim.accounting.settings import scaled_time
 from sim.importers.fitting._cpu.cpu_metrics import entry_for_part
+from sim.importers.fitting._from_metrics.queries import scale_steps, split_into_queries
 from sim.importers.fitting._writing.distributions import format_duration
-from sim.importers.fitting._writing.yaml_text import CommentedValue, without_own_comment
+from sim.importers.fitting._writing.yaml_text import CommentedValue
 from sim.importers.fitting.assumptions import Assumption
 from sim.importers.known import Basis, Fact, SystemFacts, SystemPart, UncertainRange
 from sim.importers.manifests._limits import DATABASE_SQL
@@ -31,15 +31,15 @@ class SqlServer(NamedTuple):
     connect_cpu_s: float
 
 
-# PostgreSQL's costs, with QUERY_CPU_S, were chosen to match one overload of Gitea; a connection measured 12 to 19 ms
+# A connection to PostgreSQL measured 12 to 19 ms; the lower end and QUERY_CPU_S match one overload of Gitea
 # (docs/reference/accuracy.md). MySQL's are assumed.
-PROCESS_PER_CONNECTION = SqlServer(LOCKING_STORE_IMAGES, 100, 0.010, 0.002)
+PROCESS_PER_CONNECTION = SqlServer(LOCKING_STORE_IMAGES, 100, 0.012, 0.002)
 THREAD_PER_CONNECTION = SqlServer(r".*(mysql|mariadb|percona).*", 151, 0.0005, 0.0002)
 ACCEPT_CPU_RANGE = 1.3, 0.3
 """The pessimistic and the optimistic factor on `accept_cpu_s`."""
 QUERY_CPU_S, MAX_QUERIES = 0.0012, 30
 """Without traces, one call stands for all queries of a request, and each of them can reconnect. Their number is
-estimated from the database's CPU time. The share that reconnects does not depend on it, so it multiplies the cost."""
+estimated from the database's CPU time. Where the call is not split into them, that number multiplies the cost."""
 MAX_RECORDED_SHARE = 0.5
 """The largest share of a measured CPU time that is attributed to reconnecting."""
 NEGLIGIBLE_SHARE, ITERATIONS = 0.005, 8
@@ -108,7 +108,11 @@ def add_database_connections(system: SystemFacts, known: SystemFacts) -> Iterato
         database = system.parts[name]
         _add_connection_limit(database, configured, server, pools)
         if churning:
-            _add_costs(database, known, server, churning)
+            queries = _queries_per_call(database, _busy_cores(known, name))
+            is_split = len(pools) == 1 and split_into_queries(pools[0].client, database, queries)
+            _add_costs(database, known, server, churning, calls=queries if is_split else 1)
+            if is_split:
+                _assume_cancellation(system, pools[0].client.name)
         elif not database.observed and _busy_cores(known, name):
             yield from _add_possible_churn(database, known, server, [one for one in pools if _may_churn(one, known)])
 
@@ -170,22 +174,32 @@ def _bounded_cost_s(cost_s: float, connects_per_s: float, cores: float) -> float
     return min(cost_s, MAX_RECORDED_SHARE * cores / connects_per_s) if cores and connects_per_s else cost_s
 
 
-def _add_costs(database: SystemPart, known: SystemFacts, server: SqlServer, pools: list[_Pool]) -> None:
+def _assume_cancellation(system: SystemFacts, client: str) -> None:
+    """Let requests end when their users give up. Gitea and SeaweedFS both recovered from a freeze as if they did."""
+    about = f"whether {client} stops working on requests whose users gave up"
+    for name, source in system.traffic.items():
+        cancel = CommentedValue("cancel", "assumed for a Go program", basis=Basis.ASSUMED)
+        system.traffic[name] = replace(source, value=source.value | {"on_timeout": cancel})
+        system.unknowns["traffic", name, "on_timeout"] = UncertainRange("abandon", None, about, "an overload test")
+
+
+def _add_costs(database: SystemPart, known: SystemFacts, server: SqlServer, pools: list[_Pool], calls: int) -> None:
+    """Add the cost of connecting. The queries of a request are divided among this many `calls`."""
     cores = _busy_cores(known, database.name)
     queries = _queries_per_call(database, cores)
     rates = _recorded_connects_per_s(database, cores, pools, queries * server.accept_cpu_s)
     cost_s = _take_from_handlers(database, queries * server.accept_cpu_s, sum(rates), cores)
     why = f"assumed: {format_duration(cost_s / queries)} for a new connection"
-    why += f", and {queries} queries in a call" if queries > 1 else ""
-    database.keys["accept_cpu"] = Fact(format_duration(cost_s), why, Basis.ASSUMED)
+    why += f", and {queries} queries in a call" if queries > calls else ""
+    database.keys["accept_cpu"] = Fact(format_duration(cost_s / calls), why, Basis.ASSUMED)
     if any(pool.settings["max_idle"] for pool in pools):  # else the sum of both parts is measured
-        database.unknowns["accept_cpu"] = _cost_range(database.name, cost_s, queries)
+        database.unknowns["accept_cpu"] = _cost_range(database.name, cost_s / calls, queries // calls)
     for pool, per_s in zip(pools, rates, strict=True):
         assert pool.transport
         cost_s = _take_from_handlers(
             pool.client, queries * server.connect_cpu_s, per_s, _busy_cores(known, pool.client.name)
         )
-        value = {DATABASE_SQL: pool.settings | {"connect_cpu": format_duration(cost_s)}}
+        value = {DATABASE_SQL: pool.settings | {"connect_cpu": format_duration(cost_s / calls)}}
         why = f"{pool.transport.why}; connect_cpu is assumed"
         pool.client.calls[database.name]["transport"] = replace(pool.transport, value=value, why=why)
 
@@ -196,19 +210,8 @@ def _take_from_handlers(part: SystemPart, cost_s: float, connects_per_s: float, 
     if cores and (share := cost_s * connects_per_s / cores) > NEGLIGIBLE_SHARE:
         part.remarks.append(f"an estimated {100 * share:.0f} % of its measured CPU time opens connections")
         for handler in part.handlers.values():
-            handler.steps = _scaled_cpu(handler.steps, round(float(1.0 - share), 2))
+            handler.steps = scale_steps(handler.steps, round(float(1.0 - share), 2))
     return cost_s
-
-
-def _scaled_cpu(steps: Any, factor: float) -> Any:
-    if isinstance(steps, CommentedValue):
-        return replace(steps, value=_scaled_cpu(steps.value, factor))
-    if isinstance(steps, dict):
-        return {
-            key: scaled_time(without_own_comment(value), factor) if key == "cpu" else _scaled_cpu(value, factor)
-            for key, value in steps.items()
-        }
-    return [_scaled_cpu(step, factor) for step in steps] if isinstance(steps, list) else steps
 
 
 def _cost_range(name: str, cost_s: float, queries: int = 1) -> UncertainRange:

@@ -111,9 +111,10 @@ class MetricsHandlerFitter:
     def route_steps(self, part: SystemPart, route: str, plan: CpuPlan, factor: float | None) -> list[Any]:
         """Return the steps of a route. `factor` is its CPU demand relative to the service's, where that is known."""
         (sample_s, calls), load = self.parts[part.name, route], self.endpoints[part.name][route][1]
+        position = self._leading_queries(part, calls) if plan.is_demand_known else 0
         if not load or not load.latency:
             cpu = CommentedValue({"cpu": f"exponential({format_duration(plan.cpu_s * (factor or 1.0))})"}, plan.why)
-            return [cpu if plan.is_demand_known else self.work(part), *calls]
+            return [*calls[:position], cpu if plan.is_demand_known else self.work(part), *calls[position:]]
         work = CpuSplit()
         if plan.is_demand_known:
             self_s = float(sample_s.mean()) if factor else self.self_time_s[part.name]
@@ -122,7 +123,6 @@ class MetricsHandlerFitter:
             )
             work = replace(work, background_s=work.background_s * float(sample_s.mean()) / self_s)
             sample_s = plan.wait_scale * remove_queueing_delay(sample_s, plan.self_scale)
-        position = self._leading_queries(part, calls) if plan.is_demand_known else 0
         own = work.self_time_steps(sample_s, _evidence_comment(load, bool(self.graph.calls[part.name])))
         if position:
             own[0] = CommentedValue(own[0].value, f"{own[0].comment}; assumed to follow the queries")

@@ -189,15 +189,6 @@ class MetricsScenarioBuilder:
         }
         self.described.traffic = self.arrivals.sources
         self._add_callbacks()
-        self._add_possible_cancellation()
-
-    def _add_possible_cancellation(self) -> None:
-        """Let the optimistic corner drop abandoned requests, as a Go program does if it passes on their context."""
-        for name, workload in self.workloads.items():
-            if workload.measured and workload.server.language == "go" and self.graph.calls[name]:
-                about = f"whether {name} stops working on requests whose users gave up"
-                unknown = UncertainRange(None, "cancel", about, "an overload test with a timeout")
-                self.described.unknowns |= {("traffic", key, "on_timeout"): unknown for key in self.described.traffic}
 
     def _add_callbacks(self) -> None:
         """Send each call or message that closes a cycle to an endpoint that neither calls services nor publishes."""
