@@ -305,6 +305,8 @@ class SystemPart:
     """The scenario keys of each queue of this broker."""
     ports: list[str] = field(default_factory=list, kw_only=True)
     """The ports that it publishes on Docker's host, or its container ports in Kubernetes."""
+    is_internal: bool = field(default=False, kw_only=True)
+    """Whether its image, name or gRPC port suggests that it serves other services, not users."""
     has_only_port: bool = field(default=False, kw_only=True)
     """Whether nothing but a published port makes it an entry point. Behind a gateway, that port is for debugging."""
 

@@ -18,15 +18,16 @@ from sim.importers.manifests.calls import (
     parts_named_in,
 )
 from sim.importers.manifests.containers import Container, Variable
-from sim.importers.manifests.store_addresses import address_product, store_addresses
-from sim.importers.products import PRODUCTS, name_suggests, name_words
+from sim.importers.manifests.store_addresses import StoreAddress, address_product, store_addresses
+from sim.importers.products import PRODUCTS, name_suggests, name_words, product_pattern
 
 _READ_BY_FRAMEWORKS = re.compile(r"^(SPRING|QUARKUS|MICRONAUT|CELERY|PGHOST)|__|[.a-z]")
 
 
 def drop_unread_variables(containers: Iterable[Container]) -> None:
     """Remove a shared address from the services whose code does not name it, if the code of another one does."""
-    sharing = defaultdict[tuple[str, str], list[Container]](list)
+    sharing, containers = defaultdict[tuple[str, str], list[Container]](list), list(containers)
+    _drop_unused_brokers(containers)
     for container in containers:
         for name, (_, where) in container.variables.items() if container.code.is_complete else ():
             if address_stem(name) and not _READ_BY_FRAMEWORKS.search(name):
@@ -43,6 +44,27 @@ def drop_unread_variables(containers: Iterable[Container]) -> None:
         for container in group if (name, where) in read or is_unused else ():
             if name not in container.code.words or name in container.code.unused_settings:
                 del container.variables[name]
+
+
+def _drop_unused_brokers(containers: list[Container]) -> None:
+    """Remove a broker's shared address from the services without client code, if another one has such code."""
+    sharing = defaultdict[StoreAddress, list[Container]](list)
+    for container in containers:
+        for address in store_addresses(container) if container.code.is_complete else ():
+            if product_pattern("code", "brokers").match(address.product):
+                sharing[address].append(container)
+    for address, group in sharing.items():
+        if any(container.code.consumes or container.code.publishes for container in group):
+            for container in group:
+                if not _has_client_code(container, address.product):
+                    del container.variables[address.variable]
+
+
+def _has_client_code(container: Container, product: str) -> bool:
+    """Return whether an identifier in a service's code suggests that it uses a kind of store."""
+    known = PRODUCTS["addresses"][product]
+    clients = PRODUCTS["code"]["database_clients" if known.get("is_database") else "queue_clients"]
+    return any(map(re.compile("|".join([known["words"], *clients]), re.IGNORECASE).match, container.code.words))
 
 
 def add_required_stores(container: Container) -> None:
@@ -136,11 +158,9 @@ def doubt_shared_stores(
     needed = {(parts[name].program, store) for name, store in awaited if name in parts}
     stores = {store for _, store in needed}
     for link in links:
-        known = PRODUCTS["addresses"].get(address_product(parts[link.callee]))
-        if not known or sharing[link.why, link.callee] < 2 or link.is_in_code or link.caller not in containers:
+        product = address_product(parts[link.callee])
+        if not product or sharing[link.why, link.callee] < 2 or link.is_in_code or link.caller not in containers:
             continue
         code = containers[link.caller].code
         if link.callee in stores and (parts[link.caller].program, link.callee) not in needed and code.is_complete:
-            clients = PRODUCTS["code"]["database_clients" if known.get("is_database") else "queue_clients"]
-            pattern = re.compile("|".join([known["words"], *clients]), re.IGNORECASE)
-            link.is_doubtful |= not any(map(pattern.match, code.words))
+            link.is_doubtful |= not _has_client_code(containers[link.caller], product)

@@ -69,7 +69,11 @@ def drop_unset_addresses(containers: list[Container]) -> None:
     given = {address.variable for container in containers for address in store_addresses(container)}
     for container in containers:
         unset = given - container.variables.keys() if any(store_addresses(container)) else set()
-        addresses = [one for one in container.code.addresses if one.value or one.variable not in unset]
+        addresses = [
+            one
+            for one in container.code.addresses
+            if one.variable not in unset or (one.value and "localhost" not in one.value)
+        ]
         container.code = replace(container.code, addresses=addresses)
         for name in unset & container.file_settings.keys():
             if "/.env." in container.file_settings[name].where:

@@ -148,6 +148,9 @@ def _source_files(folder: Path, others: Container[Path]) -> tuple[list[Path], bo
         is_package = "/src/main/" in Path(parent).as_posix()[len(str(folder)) :]  # as com/example
         folders[:] = sorted(name for name in folders if (is_package and name != "static") or not is_skipped(name))
         folders[:] = [name for name in folders if Path(parent, name) not in others]
+        if number and all(name in names and os.path.isfile(folder / name) for name in ("package.json", "Dockerfile")):
+            folders.clear()  # a project of its own
+            continue
         for name in sorted(names):
             if any(pattern.fullmatch(name) for pattern in wanted) and not is_skipped(name):
                 files.append(Path(parent, name))

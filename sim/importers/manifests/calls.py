@@ -19,7 +19,10 @@ ADDRESS = re.compile(
     r"(?:^|_|(?<=^PG))(?:HOSTS?|HOSTNAME|ADDRS?|ADDRESS|ADDRESSES|URLS?|URIS?|ENDPOINTS?|SERVERS?|BROKERS?|DSN"
     r"|CONNECTION_?STRING|UPSTREAM)$"
 )
-_JOINED_ADDRESS = re.compile(r"(?<=[A-Z])(?:(?:BASE)?UR[LI]|CONNECTIONSTRING)$|(?<=REDIS)_CONFIGURATION$")
+_JOINED_ADDRESS = re.compile(
+    r"(?<=[A-Z])(?:(?:BASE)?UR[LI]|CONNECTIONSTRING)$|(?<=REDIS)_CONFIGURATION$"
+    r"|(?:(?<=MQ|DB)|(?<=REDIS|KAFKA|MONGO))HOST(?:NAME)?$|BOOTSTRAPSERVERS$"
+)
 """Endings of names in camel case, and of .NET's settings."""
 _HOST = re.compile(
     r"(://(?:[^/\s]{0,300}@)?|@(?:tcp\()?|(?i:host|server|data source)=(?:tcp:)?"
@@ -192,7 +195,9 @@ def _file_setting_links(part: SystemPart, container: Container, hosts: HostResol
     for name, (value, where) in container.file_settings.items():
         if _NOT_A_CALL.search(name) or _NOT_A_ROUTE.search(name) or _LINK_FOR_BROWSERS.fullmatch(name):
             continue
-        is_address = bool(ADDRESS.search(name)) or name.endswith(("SERVICEID", "SERVICE_ID", "SERVICENAME", "_TARGET"))
+        is_address = address_stem(name) is not None or name.endswith(
+            ("SERVICEID", "SERVICE_ID", "SERVICENAME", "_TARGET")
+        )
         for callee in parts_named_in(value or "", hosts, is_address=is_address):
             yield ServiceLink(part.name, callee, f"{where} a configuration file")
         stem = address_stem(name) or ""

@@ -240,7 +240,7 @@ class _ComposeReader:
         describe_container(part, self.containers[name], needs_others=bool(service.map("depends_on")))
         part.is_gateway |= (
             part.role == "service"
-            and bool(build and build.context.name.lower() in ("api-gateway", "gateway"))
+            and bool(build and re.fullmatch(r"(?i)((api|graphql)[-_]?)?gateway", build.context.name))
             and part.is_entry
         )
         if service.map("deploy", "restart_policy").text("condition") == "none" and not part.consumer:

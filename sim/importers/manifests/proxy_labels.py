@@ -30,6 +30,7 @@ def add_label_routes(
     Returns: the labels that affect calls but are not read, each with its location.
     """
     proxies = {part.product: part for part in known.parts.values() if part.role == "proxy"}
+    is_port_taken = any("443" in part.ports for part in known.parts.values())  # so no proxy can run elsewhere
     unread: dict[str, None] = {}
     for name, service in services.items():
         part = known.parts[name]
@@ -40,7 +41,7 @@ def add_label_routes(
             known.links.append(ServiceLink(proxies[product].name, name, f"{where} its labels", Basis.CONFIGURED))
         else:
             part.is_entry, part.is_loopback_only, part.entry_evidence = True, False, f"{where} a route of {product}"
-            part.has_only_port = False
+            part.has_only_port = is_port_taken
         labels = (*service.map("labels"), *service.map("deploy", "labels"))
         part.also += dict.fromkeys(found[1] for key in labels if (found := _ROUTE_NAME.match(key)))
         unread |= {

@@ -109,3 +109,26 @@ def test_a_publisher_whose_topic_matches_no_queue_still_publishes(tmp_path) -> N
         cart: {image: c, ports: ['1'], depends_on: [mq], environment: [OUTPUT_QUEUE=a]},
         blog: {image: b, ports: ['2'], depends_on: [mq], environment: [OUTPUT_TOPIC=b]}"""
     assert sorted(project(tmp_path, services).publishers["worker"]) == ["blog", "cart"]
+
+
+@pytest.mark.parametrize("name, port", [("stock", 50051), ("notifications", 81)])
+def test_a_called_internal_service_has_no_users(tmp_path, name, port) -> None:
+    services = f"cart: {{image: a, ports: ['1'], environment: [A_HOST={name}]}}"
+    assert project(tmp_path, f"{services}, {name}: {{image: b, ports: ['{port}:1']}}").entries == ["cart"]
+
+
+def test_kong_without_known_routes_reaches_the_services(tmp_path) -> None:
+    fitted = project(tmp_path, PAIR + ", door: {image: kong, ports: ['1']}")
+    assert (fitted.entries, fitted.calls) == (["door"], {"door": ["cart", "stock"]})
+
+
+def test_a_shared_broker_address_needs_client_code(tmp_path) -> None:
+    services = ", ".join(f"{name}: {{build: {name}, env_file: e, ports: ['1']}}" for name in ("cart", "user"))
+    files = {"e": "SPRING_KAFKA_SERVERS=mq", "cart/A.java": "kafkaTemplate.send(a)", "user/A.java": "class A {}"}
+    assert project(tmp_path, services + ", mq: {image: kafka}", files).calls == {"cart": ["mq"]}
+
+
+def test_a_worker_uses_the_database_of_the_application_that_it_waits_for(tmp_path) -> None:
+    services = """web: {image: a, ports: ['1'], depends_on: [pg, kv]}, pg: {image: postgres}, kv: {image: redis},
+        jobs: {image: b, command: celery worker, depends_on: [web, kv]}"""
+    assert project(tmp_path, services).calls["jobs"] == ["pg"]

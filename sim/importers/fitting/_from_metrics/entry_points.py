@@ -87,19 +87,25 @@ def _behind_gateways(
         if name not in behind and (parts[name].role == "proxy" or parts[name].is_gateway):
             behind |= reachable_parts([name], edges) - {name}
     has_routes = any(parts[name].role == "service" for name in behind)
-    backends = {name for name in parts if name_words(name)[-1:] == ["backend"] or name == "api"}
-    behind |= {  # What the only back end calls is internal.
-        callee
-        for caller, callee in edges
-        if backends == {caller} and parts[callee].role == "service" and (callee, caller) not in edges
-        if not parts[callee].is_gateway and not any(name_suggests(callee, key) for key in _FOR_BROWSERS)
-    }
+    behind |= _internal_services(parts, set(edges))
     return [
         name
         for name in entries
         if parts[name].has_only_port
         and (name in behind or (has_routes and name in consumers and not parts[name].is_gateway))
     ]
+
+
+def _internal_services(parts: Mapping[str, SystemPart], edges: set[tuple[str, str]]) -> set[str]:
+    """Return what the only back end or an orchestrator calls, and the called services that seem to be internal."""
+    backends = {name for name in parts if name_words(name)[-1:] in (["backend"], ["orchestrator"]) or name == "api"}
+    return {
+        callee
+        for caller, callee in edges
+        if backends == {caller} or (parts[callee].is_internal and "front" not in caller)
+        if parts[callee].role == "service" and not parts[callee].is_gateway and (callee, caller) not in edges
+        if not any(name_suggests(callee, key) for key in _FOR_BROWSERS)
+    }
 
 
 def reachable_parts(roots: Iterable[str], edges: Iterable[tuple[str, str]]) -> set[str]:

@@ -149,6 +149,9 @@ class CallGraph:
     def _default_routes(self, plan: QueuePlan) -> list[ServiceLink]:
         """Link the only gateway, if its routes are not known, to the servers that nothing else reaches."""
         gateways = [part.name for part in self.parts.values() if part.is_gateway]
+        gateways = gateways or [
+            name for name, part in self.parts.items() if name_suggests(part.product, "api_gateways")
+        ]
         gateways = [name for name in gateways if self.parts[name].is_entry] or gateways
         if len(gateways) != 1 or any(
             link.caller == gateways[0] and self.parts[link.callee].role not in PASSIVE

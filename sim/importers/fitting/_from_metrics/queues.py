@@ -305,10 +305,15 @@ class QueuePlan:
 
     def _add_shared_databases(self) -> None:
         """Give a worker without a known database those of the service that runs the same program."""
+        awaited = defaultdict[str, list[str]](list)
+        for link in self.known.links:
+            awaited[link.caller] += [link.callee] if link.why.endswith("depends_on") else []
         for name in self.consumers:
             own, siblings = self._database_links(name), self._siblings(name)[:1]
-            if self.consumers[name].program.value in _FRAMEWORK_WORKERS and len(self._programs) == 1:
-                siblings = next(iter(self._programs.values()))[:1]
+            if (
+                self.consumers[name].program.value in _FRAMEWORK_WORKERS and not siblings
+            ):  # It waits for its application.
+                siblings = [other for other in awaited[name] if self._database_links(other)][:1]
             self.links += [
                 ServiceLink(name, link.callee, f"it runs the jobs of {link.caller}")
                 for link in (self._database_links(siblings[0]) if siblings and not own else ())
