@@ -75,5 +75,7 @@ def test_a_request_is_split_into_queries_and_recovers_from_a_freeze(tmp_path) ->
     """The real Gitea had 73 errors. If each cancelled call cost the connections of all queries, it would collapse."""
     text, _ = fitted(tmp_path, GITEA)
     freeze = "failures={frozen: {at: 100s, pause: {instance: db-1}, for: 5s}}"
-    users = run(text, 13.77, "traffic.users.timeout=3s", "run.duration=200s", freeze).scope("source", "users")
-    assert "on_timeout: cancel" in text and "repeat:" in text and 73 / 2 < users.unsuccessful_count < 73 * 2
+    changes = "traffic.users.timeout=3s", "run.duration=130s", freeze
+    runs = [run(text, 13.77, *changes, f"run.seed={seed}").scope("source", "users") for seed in range(1, 9)]
+    errors = sum(users.unsuccessful_count for users in runs) / len(runs)
+    assert "on_timeout: cancel" in text and "repeat:" in text and 73 / 2 < errors < 73 * 2

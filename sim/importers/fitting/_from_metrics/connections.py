@@ -159,12 +159,14 @@ def _queries_per_call(database: SystemPart, cores: float) -> int:
     return min(max(round(cores / database.per_s / QUERY_CPU_S), 1), MAX_QUERIES)
 
 
-def _recorded_connects_per_s(database: SystemPart, cores: float, pools: list[_Pool], cost_s: float) -> list[float]:
+def _recorded_connects_per_s(
+    database: SystemPart, cores: float, pools: list[_Pool], cost_s: float, factor: float = 1.0
+) -> list[float]:
     """Return each pool's rate of new connections in the recording, taking the calls as evenly divided among them."""
     per_s = database.per_s / len(pools) if database.per_s > 0.0 else 0.0
     in_queries = cores
     for _ in range(ITERATIONS):  # the CPU time that is not spent on connecting sets the concurrency of queries
-        rates = [per_s * pool.reconnect_share(in_queries / len(pools)) for pool in pools]
+        rates = [factor * per_s * pool.reconnect_share(in_queries / len(pools)) for pool in pools]
         in_queries = (in_queries + cores - min(cost_s * sum(rates), MAX_RECORDED_SHARE * cores)) / 2.0
     return rates
 
@@ -187,7 +189,12 @@ def _add_costs(database: SystemPart, known: SystemFacts, server: SqlServer, pool
     """Add the cost of connecting. The queries of a request are divided among this many `calls`."""
     cores = _busy_cores(known, database.name)
     queries = _queries_per_call(database, cores)
-    rates = _recorded_connects_per_s(database, cores, pools, queries * server.accept_cpu_s)
+    factor = 1.0
+    if calls > 1 and pools[0].settings["max_idle"]:
+        # While one of two overlapping requests connects, the queries of the other find the pool free.
+        total = cores + _busy_cores(known, pools[0].client.name)
+        factor /= 1.0 + (cores / total) * (database.per_s * queries * server.accept_cpu_s / total)
+    rates = _recorded_connects_per_s(database, cores, pools, queries * server.accept_cpu_s, factor)
     cost_s = _take_from_handlers(database, queries * server.accept_cpu_s, sum(rates), cores)
     why = f"assumed: {format_duration(cost_s / queries)} for a new connection"
     why += f", and {queries} queries in a call" if queries > calls else ""
