@@ -82,7 +82,7 @@ FORMATS = (
         file_names=r"(?i)procfile([.-].*)?|.*\.procfile",
     ),
     InputFormat(METRICS, "Prometheus", "scrapes, query results, a server", "monitoring.reading"),
-    InputFormat(LOG, "HAProxy", "`option httplog`", "monitoring.lines", reader="_parse_haproxy"),
+    InputFormat(LOG, "HAProxy", "`option httplog`", "monitoring._haproxy", reader="parse_line"),
     InputFormat(LOG, "Envoy, Istio", "text", "monitoring.lines", reader="_parse_envoy"),
     InputFormat(LOG, "Envoy, Istio", "JSON", "monitoring.lines", "_is_envoy_json", "_parse_envoy_json"),
     InputFormat(LOG, "nginx", "`combined`, ingress-nginx, JSON", "monitoring.lines", reader="_parse_nginx"),

@@ -1,7 +1,7 @@
 """Parse one line of an access log. Nothing about the client is kept, and of the request only its method and path.
 
 Sources: nginx 1.28 `log_format combined`, ingress-nginx 1.12 "Log format", Envoy 1.34 "Default format string", Istio
-1.26 "Default access log format", HAProxy 2.8 §8.2.3, Traefik 3.7.9 (`pkg/middlewares/accesslog`).
+1.26 "Default access log format", Traefik 3.7.9 (`pkg/middlewares/accesslog`).
 """
 
 from __future__ import annotations
@@ -49,7 +49,6 @@ _HAPROXY = re.compile(
     rf"\[({_DATE})(\.[0-9]+)\] [^ ]+ ([^ /]+)/([^ ]+) (-?[0-9]+/-?[0-9]+/-?[0-9]+)/-?[0-9]+/\+?([0-9]+) "
     rf'(-?[0-9]+) (?:[^ ]+ [^ ]+ [^ ]+ ([A-Za-z-]{{2}}))?[^"{{]*(?:\{{.*\}} )?(?:"([^"]*))?'
 )
-_HAPROXY_EPOCH = re.compile(r" (\[[^ \]]{24}\] )?([0-9]{10})(\.[0-9]{3})? (?=[^ ]+ [^ /]+/)")
 _KEYS = {
     "start": ("start_time",),
     "end": ("msec", "time_iso8601", "time_local", "time", "timestamp", "@timestamp", "ts"),
@@ -328,49 +327,6 @@ def cluster_name(cluster: str, authority: str, sni: str) -> str:
     if not re.match(r"[a-zA-Z]", host) or host == "localhost":
         return "" if cluster.startswith("inbound") else "upstream"
     return host.partition(".")[0] if ".svc" in host or cluster.startswith("inbound") else host
-
-
-def _parse_haproxy(text: str) -> AccessLogLine | None:
-    """Parse an HAProxy line. The time in which the client sent its request is excluded."""
-    if not (found := _HAPROXY.search(text) or _HAPROXY.search(_HAPROXY_EPOCH.sub(_as_haproxy_date, text, 1))):
-        return None
-    date, part, backend, server, timers, whole, status, ending, request = found.groups("")
-    reading_s, queued_s = _haproxy_delays_s(timers)
-    length_s, code = int(whole) / 1000.0 - reading_s, int(status)
-    if server[0] == "<":
-        backend, server, queued_s = "", "", math.nan
-    if ending in ("SD", "sD") and 200 <= code < 500:  # the server broke off its response
-        code = 502
-    at_s, waited_s = _common_log_time_s(date) + float(part) + reading_s, length_s - queued_s
-    return _new_line(
-        (
-            "haproxy",
-            at_s,
-            0.001 if found.string is text or part != ".000" else 1.0,
-            request,
-            code,
-            length_s,
-            backend,
-            server,
-            waited_s,
-            1,
-            False,
-            ending == "sH",
-        )
-    )
-
-
-def _as_haproxy_date(found: re.Match[str]) -> str:
-    """Return the usual date for a Unix time that a custom layout has after it or in its place."""
-    at = datetime.fromtimestamp(int(found[2]), UTC)
-    return " " + (found[1] or f"[{at:%d}/{_MONTHS[at.month - 1]}/{at:%Y:%H:%M:%S}{found[3] or '.000'}] ")
-
-
-@lru_cache(maxsize=1 << 14)
-def _haproxy_delays_s(timers: str) -> tuple[float, float]:
-    """Return the time to read the request, and that in the queue; the latter is NaN if no server was reached."""
-    reading, queued, connecting = map(int, timers.split("/"))
-    return max(reading, 0) / 1000.0, math.nan if connecting == -1 else max(queued, 0) / 1000.0
 
 
 def _parse_json(text: str) -> AccessLogLine | None:
