@@ -8,6 +8,7 @@ from sim.importers.fitting._inputs.sources import read_sources
 from sim.importers.loadtests.jmeter import read_xml
 from sim.importers.loadtests.k6_summary import read_json
 from sim.importers.monitoring.lines import parse_log_line
+from tests.importers.formats_written import write_requests
 
 
 @pytest.mark.parametrize(
@@ -49,3 +50,8 @@ def test_a_jmeter_transaction_without_a_message_is_known_by_its_requests() -> No
     samples = (f'<sample ts="{ms}" t="20">{request(ms)}{request(ms + 50)}</sample>' for ms in range(0, 20_000, 100))
     (stage,) = read_xml(f"<testResults>{''.join(samples)}</testResults>", "a.jtl")
     assert (stage.count, stage.mean_s) == (400, pytest.approx(0.01))
+
+
+def test_haproxys_time_for_reading_requests_is_reported_as_excluded(tmp_path) -> None:
+    (facts,) = read_sources([write_requests("haproxy", 100, tmp_path / "a.log")]).known
+    assert any("exclude the time in which the client sent" in note for note in facts.notes)

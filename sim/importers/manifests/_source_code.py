@@ -35,7 +35,6 @@ _VARIABLE = re.compile(r"""(?:env\.|["']|\$\{)([A-Z][A-Z0-9]*_[A-Z0-9_]+)\b""")
 _ASSIGNED = re.compile(r"""\b([A-Za-z_][\w-]*)["']?(?:: ?\w+)?\s*(?::?=|:(?![/0-9]))""")
 _FEIGN = re.compile(r'@FeignClient\s*\(\s*(?:[^()]{0,200}?\b(?:name|value)\s*=\s*)?"([\w${}.:-]+)"')
 _FEIGN_IMPORT = re.compile(r"^import (?!org\.spring)(?=.*[fF]eign)[\w.]+\.((\w+?)(?:Feign)?Client)\b", re.MULTILINE)
-_CONNECTION_MODULE = re.compile(r"/src/(?:config|lib|utils?)/((?:redis|kafka|rabbit|mongo|elastic)[\w.-]*)\.[jt]s$")
 _HELPER = re.compile(r"\b(?:function|def|func|const|async) ((?i:consume|subscribe|publish)\w*)(?:\(| = (?:async )?\()")
 _HELPER_USE = re.compile(r"\b((?i:consume|subscribe|publish)\w*+)(?:[()]| = )|target=(\w+)")
 
@@ -115,7 +114,7 @@ def search_source_code(folder: Path, others: Container[Path] = ()) -> SourceCode
 
 def _is_unimported(label: str, texts: dict[str, str]) -> bool:
     """Return whether a file is a JavaScript module for a store's connection that no other file imports."""
-    module = _CONNECTION_MODULE.search(label)
+    module = product_pattern("code", "connection_modules").search(label)
     return bool(module and not any(f"/{module[1]}" in text for other, text in texts.items() if other != label))
 
 

@@ -12,18 +12,13 @@ from sim.importers.known import Basis, Fact, Keys, ServiceLink, SystemPart
 from sim.importers.manifests._limits import database_transport
 from sim.importers.manifests.containers import _WORKLOAD_SUFFIX, OWN_STORE, Container, runs_nginx
 from sim.importers.manifests.store_settings import LOCKING_STORE_IMAGES
-from sim.importers.products import name_suggests
+from sim.importers.products import name_suggests, product_pattern
 from sim.systems.stores.store import is_cache
 
 ADDRESS = re.compile(
     r"(?:^|_|(?<=^PG))(?:HOSTS?|HOSTNAME|ADDRS?|ADDRESS|ADDRESSES|URLS?|URIS?|ENDPOINTS?|SERVERS?|BROKERS?|DSN"
     r"|CONNECTION_?STRING|UPSTREAM)$"
 )
-_JOINED_ADDRESS = re.compile(
-    r"(?<=[A-Z])(?:(?:BASE)?UR[LI]|CONNECTIONSTRING)$|(?<=REDIS)_CONFIGURATION$"
-    r"|(?:(?<=MQ|DB)|(?<=REDIS|KAFKA|MONGO))HOST(?:NAME)?$|BOOTSTRAPSERVERS$"
-)
-"""Endings of names in camel case, and of .NET's settings."""
 _HOST = re.compile(
     r"(://(?:[^/\s]{0,300}@)?|@(?:tcp\()?|(?i:host|server|data source)=(?:tcp:)?"
     r"|(?i:\"host\"|address): \"?|(?<![\w./@-]))"
@@ -160,7 +155,7 @@ def address_stem(variable: str) -> str | None:
     upper = _normalized_name(variable)
     if "CONNECTIONSTRINGS_" in upper:
         return upper
-    suffix = ADDRESS.search(upper) or _JOINED_ADDRESS.search(upper)
+    suffix = ADDRESS.search(upper) or product_pattern("variables", "joined_addresses").search(upper)
     return upper[: suffix.start()] if suffix and not _NOT_A_CALL.search(upper) else None
 
 
@@ -277,7 +272,7 @@ def _doubt_databases_of_others(part: SystemPart, links: list[ServiceLink], hosts
     owners = [
         (link, owner)
         for link in links
-        if (found := re.search(r" (\w+?)_(?:DB|DATABASE|MONGO(?:DB)?|POSTGRES|MYSQL)_\w+(?:,|$)", link.why))
+        if (found := product_pattern("variables", "own_databases").search(link.why))
         if (owner := hosts.by_variable(found[1])) and hosts.parts[owner].role == "service"
     ]
     names = {owner for _, owner in owners}

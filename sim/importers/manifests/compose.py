@@ -84,9 +84,10 @@ class _ComposeReader:
     def __init__(
         self, files: Sequence[tuple[Path, ManifestMap]], nginx: Sequence[Path], limit_files: Sequence[Path]
     ) -> None:
-        self.known, self.folder = SystemFacts(), files[0][0].parent
+        self.known = SystemFacts()
         self.files = ComposeFiles(self.known.notes)
         everything = self.files.services(files)
+        self.folder = self.files.folder_of(files[0][1], "services")
         self.services = {name: service for name, service in everything.items() if isinstance(service, ManifestMap)}
         self.known.read.append(f"{len(self.services)} Compose service{'' if len(self.services) == 1 else 's'}")
         builds = BuildReader(self.files, self.services)

@@ -11,6 +11,7 @@ import re
 from collections.abc import Sequence
 from pathlib import Path
 
+from sim.core._confinement import is_readable
 from sim.core.errors import DsimError
 from sim.importers.manifests.documents import ManifestMap, file_label, parse_documents, read_manifest_text
 from sim.importers.manifests.variables import interpolate, read_variables
@@ -79,7 +80,9 @@ class ComposeFiles:
 
     def services(self, files: Sequence[tuple[Path, ManifestMap]]) -> ManifestMap:
         """Return the merged services of the files. Later files override earlier ones. Raises: DsimError."""
-        found, self._root = ManifestMap(), files[0][0].parent
+        found, self._root = ManifestMap(), _project_directory(*files[0])
+        if self._root != files[0][0].parent:
+            self.notes.append(f"The builds of {files[0][0].name} exist only from its parent folder, which was used.")
         self.root_values = _env_file_values([self._root / ".env"], {})
         for file, document in files:
             self.documents[file], self._projects[document.file] = document, (self._root, self.root_values)
@@ -160,6 +163,21 @@ class ComposeFiles:
         if base not in bases and os.path.isfile(other):
             raise DsimError(f"{place}: {name} extends a service that {other.name} does not have; correct the name")
         return merge_maps(self._resolve_extends(other, bases.map(base), base, depth + 1), service)
+
+
+def _project_directory(file: Path, document: ManifestMap) -> Path:
+    """Return the file's folder, or its parent if the file was evidently written for `--project-directory ..`."""
+    services = _declared_services(document)
+    builds = [(service.map("build"), service.text("build")) for service in map(services.map, services)]
+    paths = [
+        Path(build.text("context") or text, build.text("dockerfile") or "Dockerfile")
+        for build, text in builds
+        if build or text
+    ]
+    parent = Path(os.path.normpath(file.parent / ".."))
+    if not paths or not is_readable(parent) or any(os.path.exists(file.parent / path) for path in (".git", *paths)):
+        return file.parent
+    return parent if all(os.path.isfile(parent / path) for path in paths) else file.parent
 
 
 def _env_file_values(files: Sequence[Path], outer: dict[str, str]) -> dict[str, str]:

@@ -124,6 +124,8 @@ class AccessLogs:
         if not len(rows):
             return known
         known.warnings += self._unit_warnings(rows, where)
+        if any(proxy == "haproxy" for proxy, _, _ in self.upstreams):
+            known.notes.append("HAProxy's latencies exclude the time in which the client sent its request (TR or Tq).")
         if retried := int((rows["tries"] > 1).sum()):
             known.notes.append(
                 f"The proxy tried {retried:,} requests more than once; all their tries count as one call."

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.importers.manifests.test_platforms import project
+from tests.importers.manifests.test_platforms import Fitted, project, write_files
 
 PAIR = "cart: {build: cart, ports: ['80:80']}, stock: {image: x}"
 FEIGN = '@FeignClient(name = "${peer.name}")'
@@ -132,3 +132,9 @@ def test_a_worker_uses_the_database_of_the_application_that_it_waits_for(tmp_pat
     services = """web: {image: a, ports: ['1'], depends_on: [pg, kv]}, pg: {image: postgres}, kv: {image: redis},
         jobs: {image: b, command: celery worker, depends_on: [web, kv]}"""
     assert project(tmp_path, services).calls["jobs"] == ["pg"]
+
+
+def test_a_compose_file_for_the_parent_directory(tmp_path) -> None:
+    files = {"ops/compose.yaml": f"services: {{{PAIR.replace('build: cart', 'build: b')}}}", "b/Dockerfile": "FROM go"}
+    write_files(tmp_path, files | {"b/a.go": 'Get("http://stock")'})
+    assert Fitted(tmp_path / "ops/compose.yaml").calls == {"cart": ["stock"]}

@@ -179,6 +179,7 @@ class CallGraph:
         return (
             all(part.role == "service" and not part.routes for part in (caller, callee))
             and not caller.is_gateway
+            and not (callee.is_gateway and link.why.endswith("its code"))  # often the public URL, for links
             and not link.load
         )
 
