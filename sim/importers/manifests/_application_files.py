@@ -21,7 +21,7 @@ from sim.importers.manifests.variables import read_variables
 MAX_FILES, MAX_VALUES, MAX_VALUE_LENGTH = 30, 5000, 2000
 _FILE_NAME = re.compile(
     r"(application|bootstrap|appsettings|ocelot|yarp|krakend|kong|envoy|traefik|dynamic|apisix|tyk|gateway|route[rs]"
-    r"|config(?:uration)?|prod(?:uction)?|settings)(?:[._-]([\w.-]+))?\.(ya?ml|json|properties|toml|tmpl)",
+    r"|config(?:uration)?|prod(?:uction)?)(?:[._-]([\w.-]+))?\.(ya?ml|json|properties|toml|tmpl)",
     re.IGNORECASE,
 )
 _FOLDERS = (".", "src/main/resources", "src/main/resources/config", "config", "configs", "conf", "etc")
@@ -124,7 +124,7 @@ def _files_in(folder: Path, profiles: set[str]) -> list[Path]:
         for found in matches
         if not found[2]
         or found[2].lower() in profiles
-        or found[1].lower() not in ("application", "bootstrap", "appsettings", "config", "ocelot", "settings")
+        or found[1].lower() not in ("application", "bootstrap", "appsettings", "config", "ocelot", "prod", "production")
         if os.path.isfile(folder / found[0])
     ]
 

@@ -30,6 +30,7 @@ _SQL_ENGINES: frozenset[str] = frozenset(PRODUCTS["assumed"]["sql_engines"])
 _ENGINE_FILES = ("config/database.yml", "prisma/schema.prisma")
 _ENGINE_SETTING = re.compile(r'\s*(?:adapter: *|provider *= *")(\w+)')
 _NOT_A_DEPENDENCY = re.compile(r'\s*(#|//|<!--|"?(description|name|keywords)\b)|.*(// indirect|@types/)')
+_FOR_DEVELOPMENT = re.compile(r'"(?:devDependencies|require-dev)"[^}]*')
 _JSON_DEPENDENCY = re.compile(r'"([\w@/.-]+)"\s*:\s*"(?:[\^~>=*0-9]|latest)')
 MAX_LINE_LENGTH = 400
 
@@ -126,12 +127,13 @@ def database_drivers(drivers: Mapping[str, str]) -> dict[str, str]:
 
 
 def _files(folder: Path, patterns: tuple[str, ...]) -> list[Path]:
-    found = (file for pattern in patterns for file in sorted(folder.glob(pattern)))
+    found = (file for pattern in patterns if is_readable(folder) for file in sorted(folder.glob(pattern)))
     return [file for file in found if is_readable(file) and os.path.isfile(file)]
 
 
 def _lines(folder: Path, patterns: tuple[str, ...]) -> Iterator[tuple[str, str]]:
     for file in _files(folder, patterns):
         label = (folder.name / file.relative_to(folder)).as_posix()
-        for number, line in enumerate((_read_small_file(file) or "").splitlines(), 1):
+        text = _FOR_DEVELOPMENT.sub(lambda found: "\n" * found[0].count("\n"), _read_small_file(file) or "")
+        for number, line in enumerate(text.splitlines(), 1):
             yield line[:MAX_LINE_LENGTH], f"{label}:{number}"

@@ -48,7 +48,7 @@ def _builds(document: ManifestMap) -> Iterator[tuple[str, str, str]]:
 
 def add_nginx_build(container: Container, dockerfile: Path, roots: Sequence[Path]) -> None:
     """Add the configuration that an image based on nginx copies. Its context is the Dockerfile's folder or a root."""
-    text = read_manifest_text(dockerfile) if os.path.isfile(dockerfile) else ""
+    text = _read_small_file(dockerfile) or ""
     stage = parse_dockerfile(text, file_label(dockerfile), "", {})
     usual = {} if stage.base_image else usual_nginx_file([dockerfile.parent])
     if "nginx" not in stage.base_image and not usual:

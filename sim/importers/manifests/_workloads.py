@@ -107,6 +107,7 @@ class Workloads:
             for part in self.known.parts.values()
             if part.name != caller and part.ports and (shared := words.intersection(name_words(part.name)))
             if (port in part.ports if port else shared == words)
+            if shared == words or not shared <= {"api", "app", "server"}
         ]
         return found[0] if len(found) == 1 else None
 

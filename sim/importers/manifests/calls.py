@@ -24,6 +24,8 @@ _HOST = re.compile(
     r"|(?i:\"host\"|address): \"?|(?<![\w./@-]))"
     r"([A-Za-z0-9][\w.-]*)(:[0-9$])?"
 )
+_OPTION = re.compile(r"(?i)(database|db|catalog|schema|user|id|name|password|pwd|authSource|replicaSet)=$")
+"""The keys of a connection string whose values are not hosts."""
 _NOT_A_CALL = re.compile(
     r"^(OTEL|JAEGER|ZIPKIN|DD|SENTRY|STATSD)_|^NO_PROXY$|CORS|ORIGIN|ALLOWED|REDIRECT|PUBLIC_|ADVERTISED"
     r"|^(VITE|REACT_APP|VUE_APP)_(?!\w*PROXY)|TRUSTED|CALLBACK|^VIRTUAL_HOST$|^LETSENCRYPT_|METRICS_EXPORT"
@@ -298,7 +300,9 @@ def parts_named_in(text: str, hosts: HostResolver, *, is_address: bool) -> Itera
     call."""
     for found in _HOST.finditer(text):
         is_bare = not found[1] and not found[3]
-        is_option = text.endswith("=", 0, found.start()) or text.startswith(("=", " Id=", " ID="), found.end())
+        is_option = _OPTION.search(text[max(found.start() - 20, 0) : found.start()]) or text.startswith(
+            ("=", " Id=", " ID="), found.end()
+        )
         if text.startswith(("://", "+"), found.end(2)) or (is_bare and (is_option or not is_address)):
             continue
         is_registered = text.endswith("lb", 0, found.start())  # Spring's lb://NAME is the name in a registry

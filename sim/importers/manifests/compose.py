@@ -61,9 +61,7 @@ from sim.importers.products import name_suggests
 
 SWARM_KEYS = ("placement", "update_config", "endpoint_mode", "rollback_config", "mode")
 """Keys of a Compose file's `deploy` section that only Docker Swarm reads."""
-RUNS_ONCE = re.compile(
-    r"(.*[-_])?(init|migrate|migrations?|seed|seeder|setup|tests?|testing|e2e)|(init|migrate|seed)[-_].*"
-)
+RUNS_ONCE = re.compile(r"(.*[-_])?(init|migrate|migrations?|seed|seeder|setup|tests?|e2e)|(init|migrate|seed)[-_].*")
 _MODULE_PARENTS = (".", "services", "apps")
 _LOOPBACK = re.compile(r"127\.|localhost|\[?::1\b")
 

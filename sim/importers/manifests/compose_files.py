@@ -175,7 +175,11 @@ def _project_directory(file: Path, document: ManifestMap) -> Path:
         if build or text
     ]
     parent = Path(os.path.normpath(file.parent / ".."))
-    if not paths or not is_readable(parent) or any(os.path.exists(file.parent / path) for path in (".git", *paths)):
+    if (
+        set(paths) <= {Path("Dockerfile")}
+        or not is_readable(parent)
+        or any(os.path.exists(file.parent / path) for path in (".git", ".env", *paths))
+    ):
         return file.parent
     return parent if all(os.path.isfile(parent / path) for path in paths) else file.parent
 

@@ -28,6 +28,7 @@ _IN_CLUSTER = re.compile(r"\.svc\b|^(10|172|192)[0-9.]+$|^host\.docker\.internal
 """Hosts with a dot that may still be a service of the files: a cluster IP, or a port published on Docker's host."""
 _EMBEDDED = re.compile(r"^(sqlite|file|jdbc:(h2|sqlite|hsqldb|derby))|^[./]|:memory:|\.(db|sqlite3?)(;|$)")
 _SQL_SERVER = re.compile(r"initial catalog=|,1433\b|user( id)?=sa;|trustservercertificate", re.IGNORECASE)
+_MAX_REMOTE_STORES = 10
 _LOOPBACK = ("localhost", "127.0.0.1", "0.0.0.0", "[::1]")
 
 
@@ -89,7 +90,7 @@ class StoreFinder:
             address
             for address in store_addresses(Container("", "", "", settings))
             if address.product not in taken and address.host not in ("", *_LOOPBACK) and not hosts.by_host(address.host)
-        ]
+        ][:_MAX_REMOTE_STORES]
 
     def _identify_custom_stores(self, client: SystemPart, container: Container, hosts: HostResolver) -> None:
         """Recognize a store with an unknown image by the scheme of a URL that leads to it."""

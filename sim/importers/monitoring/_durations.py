@@ -46,5 +46,7 @@ def _text_duration_s(text: str) -> float:
 @lru_cache(maxsize=256)
 def _duration_keys(names: tuple[str, ...]) -> list[tuple[str, float | None]]:
     """Return the keys that name the duration of a whole request, each with its unit if it has one."""
+    # Beside the duration, Envoy's request and response durations are parts of it.
+    names = tuple(name for name in names if name.startswith("duration")) or names
     matches = ((name, _KEY.fullmatch(re.sub(r"[-_.]", "", name.lower()))) for name in names)
     return [(name, _UNITS_S.get(match[1])) for name, match in matches if match]

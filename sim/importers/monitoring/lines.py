@@ -365,9 +365,12 @@ def _parse_custom_fields(fields: dict[str, Any]) -> AccessLogLine | None:
     )
     is_unitless = length == str(get("duration"))  # any program's, in any unit
     is_nginx = not is_unitless and _AS_NGINX.fullmatch(length) and "response_flags" not in fields
+    is_nginx = is_nginx and not (start and "response_code" in fields)
     stated_s = None if is_nginx else stated_duration_s(fields)
     resembles_envoy = stated_s is None and (start or "response_code" in fields)
-    if not is_nginx and (resembles_envoy or "response_flags" in fields or "upstream_cluster" in fields):
+    if not is_nginx and (
+        resembles_envoy or "response_flags" in fields or ("upstream_cluster" in fields and "." not in length)
+    ):
         host, cluster, sni, flags = (str(get(key) or "") for key in _ENVOY_DETAILS)
         length = length if stated_s is None else str(1e3 * stated_s)
         return _envoy_line(at_s, request, status, length, host, server, cluster, sni, flags)
@@ -378,6 +381,8 @@ def _parse_custom_fields(fields: dict[str, Any]) -> AccessLogLine | None:
     elif is_unitless and not _AS_NGINX.fullmatch(length):
         length = ""
     line = _nginx_line(proxy, at_s, request, status, length, name, server, waited)
+    if stated_s is not None and line.waited_s > 1.5 * stated_s + 0.002:  # in another unit; the total stands for it
+        line = line._replace(waited_s=math.nan)
     return line._replace(at_s=at_s) if start else line
 
 
@@ -385,7 +390,7 @@ def _flatten(fields: dict[str, Any]) -> None:
     """Move grouped fields to the top level."""
     for key in _NESTED:
         if key in fields and isinstance(group := fields[key], dict):
-            fields |= group
+            fields |= group if key == "@fields" else group | fields
     if "res" in fields and "responseTime" in fields:  # pino-http
         fields["response_time_ms"] = fields["responseTime"]
 

@@ -41,6 +41,7 @@ def test_where_the_sources_of_a_service_are(tmp_path, keys, folder) -> None:
     "address, callees",
     [
         ("Data Source=cart.db", None),
+        ("Endpoint=stock", ["stock"]),
         ("Server=tcp:sql.example.com,1433;Database=stock;User Id=sa;", ["mssql"]),
         ("mongodb://db.example.com/a?authSource=stock", ["mongo"]),
     ],

@@ -17,6 +17,11 @@ COMMON = f'10.0.0.1 - - {DATE} "GET /a HTTP/1.1" 502 2'
     [
         REQUEST | {"duration_ms": 250, "db_duration_ms": 7},
         REQUEST | {"requestTimeUs": "250000", "ts": 17 * 10**17},
+        REQUEST | {"response_flags": "-", "request_duration_ms": 1, "duration": 250},
+        REQUEST | {"duration": "0.250", "upstream_cluster": "api"},
+        REQUEST | {"start_time": 1.7e9, "response_code": 502, "request_time": 250.0},
+        REQUEST | {"request_time": "0.250", "res": {"status_code": "OK"}},
+        REQUEST | {"duration_ms": 250, "upstream_response_time": 240},
         REQUEST | {"duration_s": 0.25},
         REQUEST | {"latency": 250_000_000, "latency_human": "250ms"},
         REQUEST | {"response_code": 502, "request_time": "0.250"},
@@ -32,7 +37,7 @@ COMMON = f'10.0.0.1 - - {DATE} "GET /a HTTP/1.1" 502 2'
 def test_every_layout_gives_the_same_request(layout) -> None:
     line = parse_log_line(layout if isinstance(layout, str) else json.dumps(layout))
     assert (line.request[:6], line.status) == ("GET /a", 502)
-    assert line.length_s == pytest.approx(0.25, abs=0.001)
+    assert line.length_s == pytest.approx(0.25, abs=0.001) and not line.waited_s > line.length_s
     assert line.at_s == pytest.approx(1.7e9, abs=0.25)
 
 

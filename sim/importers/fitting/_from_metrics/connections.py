@@ -11,9 +11,10 @@ from dataclasses import dataclass, replace
 from typing import Any, NamedTuple
 
 from sim.importers.fitting._cpu.cpu_metrics import entry_for_part
+from sim.importers.fitting._from_metrics.entry_points import reachable_parts
 from sim.importers.fitting._from_metrics.queries import scale_steps, split_into_queries
 from sim.importers.fitting._writing.distributions import format_duration
-from sim.importers.fitting._writing.yaml_text import CommentedValue
+from sim.importers.fitting._writing.yaml_text import CommentedValue, without_own_comment
 from sim.importers.fitting.assumptions import Assumption
 from sim.importers.known import Basis, Fact, SystemFacts, SystemPart, UncertainRange
 from sim.importers.manifests._limits import DATABASE_SQL
@@ -108,11 +109,12 @@ def add_database_connections(system: SystemFacts, known: SystemFacts) -> Iterato
         database = system.parts[name]
         _add_connection_limit(database, configured, server, pools)
         if churning:
-            queries = _queries_per_call(database, _busy_cores(known, name))
-            is_split = len(pools) == 1 and split_into_queries(pools[0].client, database, queries)
+            client, cores = pools[0].client, _busy_cores(known, name)
+            queries, is_mostly_client = _queries_per_call(database, cores), _busy_cores(known, client.name) > cores
+            is_split = len(pools) == 1 and is_mostly_client and split_into_queries(client, database, queries)
             _add_costs(database, known, server, churning, calls=queries if is_split else 1)
             if is_split:
-                _assume_cancellation(system, pools[0].client.name)
+                _assume_cancellation(system, client.name)
         elif not database.observed and _busy_cores(known, name):
             yield from _add_possible_churn(database, known, server, [one for one in pools if _may_churn(one, known)])
 
@@ -179,7 +181,11 @@ def _bounded_cost_s(cost_s: float, connects_per_s: float, cores: float) -> float
 def _assume_cancellation(system: SystemFacts, client: str) -> None:
     """Let requests end when their users give up. Gitea and SeaweedFS both recovered from a freeze as if they did."""
     about = f"whether {client} stops working on requests whose users gave up"
+    callers = reachable_parts([client], [(to, name) for name, part in system.parts.items() for to in part.calls])
     for name, source in system.traffic.items():
+        targets = without_own_comment(source.value["to"])
+        if callers.isdisjoint(to.partition(".")[0] for to in ([targets] if isinstance(targets, str) else targets)):
+            continue
         cancel = CommentedValue("cancel", "assumed for a Go program", basis=Basis.ASSUMED)
         system.traffic[name] = replace(source, value=source.value | {"on_timeout": cancel})
         system.unknowns["traffic", name, "on_timeout"] = UncertainRange("abandon", None, about, "an overload test")

@@ -5,10 +5,11 @@ A client returns its connection between two queries, so each of them can reconne
 
 from __future__ import annotations
 
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Container
 from dataclasses import replace
 from itertools import pairwise
+from statistics import fmean
 from typing import Any
 
 import numpy as np
@@ -25,37 +26,47 @@ _PERCENTILES = (0, 15, 40, 65, 85, 95, 99, 100)
 
 
 def split_into_queries(client: SystemPart, database: SystemPart, queries: int) -> bool:
-    """Rewrite both services, if each handler makes one call to an endpoint of its own and then computes.
+    """Rewrite both services, if each handler calls the database once and then computes. Return whether they were.
 
-    The number of queries varies as the CPU time did, and all mean times are kept. Returns: whether they were rewritten.
+    The number of queries varies as the client's CPU time did, which must be most of the request's time.
     """
-    endpoints = [_called_endpoint(handler.steps, database.name) for handler in client.handlers.values()]
+    handlers = list(client.handlers.values())
+    places = [place for handler in handlers if (place := _find_call(handler.steps, database.name))]
     is_measured = any(handler.recorded for handler in database.handlers.values())
-    if queries < MIN_QUERIES or is_measured or sorted(endpoints) != sorted(database.handlers):
+    if queries < MIN_QUERIES or is_measured or len(places) < len(handlers):
         return False
-    for handler, endpoint in zip(client.handlers.values(), endpoints, strict=True):
-        call, cpu = handler.steps[:2]
-        cpu_s = sample_distribution(without_own_comment(cpu)["cpu"])
-        percents = _count_percentages(queries * cpu_s / cpu_s.mean())
-        mean = sum(count * percent for count, percent in percents.items()) / 100.0
-        times = {count: f"{percent}%" for count, percent in percents.items()}
-        loop = {
-            "times": CommentedValue(times, f"assumed: about {queries} queries", is_line=True),
-            "steps": [call, replace(cpu, value={"cpu": f"exponential({format_duration(cpu_s.mean() / mean)})"})],
-        }
-        handler.steps[:2] = [{"repeat": loop}]
-        called = database.handlers[endpoint]
-        called.steps = scale_steps(called.steps, round(1.0 / mean, 4), ("cpu", "io"))
+    means = defaultdict[str, list[float]](list)
+    for handler, (endpoint, call_at, cpu_at) in zip(handlers, places, strict=True):
+        cpu = handler.steps.pop(cpu_at)
+        handler.steps[call_at], mean = _query_loop(handler.steps[call_at], cpu, queries)
+        means[endpoint].append(mean)
+    for endpoint, called in database.handlers.items():
+        called.steps = scale_steps(called.steps, round(1.0 / fmean(means[endpoint] or [queries]), 4), ("cpu", "io"))
     return True
 
 
-def _called_endpoint(steps: list[Any], database: str) -> str:
-    """Return the endpoint of a database that these steps call before a CPU step, or ""."""
-    first = [without_own_comment(step) for step in steps[:2]]
-    if list(map(list, first)) != [["call"], ["cpu"]]:
-        return ""
-    service, _, endpoint = first[0]["call"].partition(".")
-    return (endpoint or "main") if service == database else ""
+def _query_loop(call: Any, cpu: CommentedValue, queries: int) -> tuple[dict[str, Any], float]:
+    """Return a loop with the mean CPU time of a step, and its mean number of iterations."""
+    cpu_s = sample_distribution(cpu.value["cpu"])
+    deviations = cpu_s / cpu_s.mean() - 1.0
+    deviations *= np.sqrt(1.0 - 1.0 / max(queries * deviations.var(), 1.0))  # The exponential times vary too.
+    percents = _count_percentages(queries * (1.0 + deviations))
+    mean = sum(count * percent for count, percent in percents.items()) / 100.0
+    times = {count: f"{percent}%" for count, percent in percents.items()}
+    loop = {
+        "times": CommentedValue(times, f"assumed: about {queries} queries", is_line=True),
+        "steps": [call, replace(cpu, value={"cpu": f"exponential({format_duration(cpu_s.mean() / mean)})"})],
+    }
+    return {"repeat": loop}, mean
+
+
+def _find_call(steps: list[Any], database: str) -> tuple[str, int, int] | None:
+    """Return the endpoint and position of the only call to a database before a CPU step, and that step's position."""
+    values = [without_own_comment(step) for step in steps]
+    cpu_at = next((at for at, step in enumerate(values) if "cpu" in step), 0)
+    targets = (str(step.get("call", "")).partition(".") for step in values[:cpu_at])
+    found = [(endpoint or "main", at, cpu_at) for at, (name, _, endpoint) in enumerate(targets) if name == database]
+    return found[0] if len(found) == 1 else None
 
 
 def _count_percentages(sample: np.ndarray) -> Counter[int]:

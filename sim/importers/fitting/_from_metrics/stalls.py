@@ -15,8 +15,8 @@ from sim.importers.fitting._from_metrics.graph import CallGraph
 from sim.importers.known import MeasuredLoad
 from sim.importers.monitoring.loads import combine_loads
 
-STALL_FACTOR = 20.0
-"""A request has stalled if it took this many times the p90 of its route."""
+STALL_FACTOR, MIN_STALL_S = 20.0, 0.5
+"""A request has stalled if it took this many times the p90 of its route, and at least this long."""
 MIN_TIME_SHARE = 0.2
 """Share of a service's total time from which its stalls are fitted separately."""
 
@@ -33,7 +33,7 @@ def split_stalls(load: MeasuredLoad) -> tuple[MeasuredLoad, Stalls | None]:
     if not load.latency or load.own:
         return load, None
     sample_s = load.latency.sample_s
-    is_stall = sample_s > STALL_FACTOR * np.quantile(sample_s, 0.9)
+    is_stall = sample_s > max(STALL_FACTOR * float(np.quantile(sample_s, 0.9)), MIN_STALL_S)
     if not is_stall.any():
         return load, None
     usual = replace(load.latency, sample_s=sample_s[~is_stall])
