@@ -59,3 +59,17 @@ def test_rare_long_requests_are_stalls_unless_the_cpu_counter_explains_them(tmp_
     (service,) = found.scenario.resolve("baseline").services
     least_s, most_s = sorted(endpoint.steps[0].work.mean() for endpoint in service.endpoints)
     assert (most_s < 1.1 * least_s) == is_stall and least_s + most_s == pytest.approx(2 * cpu_s, rel=0.05)
+
+
+def test_the_total_time_at_a_proxy_includes_the_cpu_time_of_its_upstream(tmp_path) -> None:
+    compose = "services: {nginx: {image: nginx, ports: [80], depends_on: [web]}, web: {image: a}}"
+    files = {"access.log": log(STEADY, 0.03), "cpu.json": counter([0.2] * 6), "compose.yaml": compose}
+    run = simulate(sim.fit(write(tmp_path, files)).scenario.resolve("baseline"), 0)
+    assert run.scope("source", "users").latency.mean_s == pytest.approx(0.03, rel=0.1)
+
+
+def test_a_logged_time_includes_the_cpu_time_of_an_untimed_callee(tmp_path) -> None:
+    compose = "services: {shop: {image: b, ports: [80], links: [web]}, web: {image: a}}"
+    files = {"access.log": log(STEADY[::5], 0.03), "cpu.json": counter([0.04] * 6), "compose.yaml": compose}
+    run = simulate(sim.fit(write(tmp_path, files)).scenario.resolve("baseline"), 0)
+    assert run.scope("source", "users").latency.mean_s == pytest.approx(0.03, rel=0.1)

@@ -11,6 +11,7 @@ from typing import Any
 import numpy as np
 
 from sim.core.units import plain_number
+from sim.importers.fitting._cpu.cpu_metrics import measured_cpu
 from sim.importers.fitting._cpu.cpu_plan import CpuPlan
 from sim.importers.fitting._cpu.self_time import (
     CpuSplit,
@@ -188,12 +189,19 @@ class MetricsHandlerFitter:
             if whole_s is None or called_s.mean() <= 1.05 * whole_s.mean():
                 break
         if whole_s is None:
-            return sample_distribution(next(iter(self.work(part).value.values()))), called_s, mode
+            return sample_distribution(self._untimed_work(part)), called_s, mode
         return (
             resample_sorted(load.own.sample_s) if load and load.own else deconvolve(whole_s, called_s),
             called_s,
             mode,
         )
+
+    def _untimed_work(self, part: SystemPart) -> Any:
+        """Return the self time of a part without latencies, which its callers' measured latencies include."""
+        per_s = self.flows.rates[part.name] / self.flows.scale if self.flows.has_rates else None
+        if part.role == "service" and (cpu := measured_cpu(self.graph.known, part, per_s)):
+            return f"exponential({format_duration(cpu.cpu_s)})"
+        return next(iter(self.work(part).value.values()))
 
     def _call_time_samples_s(self, part: SystemPart, calls: list[MeasuredCall], mode: int) -> np.ndarray:
         found = np.zeros(SIZE)

@@ -23,6 +23,7 @@ from sim.importers.fitting._from_metrics.graph import CallGraph
 from sim.importers.fitting._from_metrics.graph_questions import call_questions, entry_and_caller_questions
 from sim.importers.fitting._from_metrics.measured import MetricsHandlerFitter
 from sim.importers.fitting._from_metrics.stalls import stalling_services
+from sim.importers.fitting._from_metrics.upstream_times import infer_upstream_times
 from sim.importers.fitting._from_traces.suspicions import FEW_REQUESTS
 from sim.importers.fitting._inputs.reconciliation import UNKNOWN_RATE
 from sim.importers.fitting._writing.distributions import format_duration
@@ -77,6 +78,7 @@ class MetricsScenarioBuilder:
         """The names of each broker's queues."""
         for queue in self.graph.queues:
             self.queues.setdefault(queue.broker, []).append(queue.name)
+        infer_upstream_times(self.graph)
         stalling = stalling_services(self.graph)
         self.described, self.inferred = SystemFacts(), infer_database_times(self.graph, stalling)
         self.stores = {name: store for name, part in self.parts.items() if (store := self._store_entry(part))}
