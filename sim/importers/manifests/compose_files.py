@@ -178,7 +178,7 @@ def _project_directory(file: Path, document: ManifestMap) -> Path:
     if (
         set(paths) <= {Path("Dockerfile")}
         or not is_readable(parent)
-        or any(os.path.exists(file.parent / path) for path in (".git", ".env", *paths))
+        or any(os.path.exists(file.parent / path) for path in (Path(".git"), Path(".env"), *paths))
     ):
         return file.parent
     return parent if all(os.path.isfile(parent / path) for path in paths) else file.parent
