@@ -87,8 +87,6 @@ class _Messaging:
     """Whether its code was searched in full, and only consumes."""
     has_no_client: bool = False
     """Whether its code was searched in full, and names no broker."""
-    never_consumes: bool = False
-    """Whether its code was searched in full, and only serves requests."""
     has_routes: bool | None = None
     """Whether its code has request handlers other than probes; None if that is not known."""
 

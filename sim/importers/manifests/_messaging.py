@@ -18,7 +18,6 @@ _NOT_A_NAME = re.compile(
 )
 _INPUT = re.compile(r"\b(in|input|inbound|incoming|source|consumer?|subscribe|sub|listen(er)?|read)\b")
 _OUTPUT = re.compile(r"\b(out|output|outbound|outgoing|sink|target|dest|producer?|publish(er)?|pub|write)\b")
-_RECEIVING = re.compile(r"CONSUM|SUBSCRI|.LISTENER|.PATTERN|READER|HANDLER$|CELERY")
 _DEAD_LETTERS = re.compile(r"\b(dlq|dlt|dead|retry)\b")
 
 
@@ -42,8 +41,6 @@ def read_messaging(settings: Mapping[str, Variable]) -> _Messaging:
 
 def with_code_evidence(messaging: _Messaging, code: SourceCode) -> _Messaging:
     """Let the code decide the role. A consumer group in the settings of a pure publisher is unused."""
-    if code.is_complete and not any(map(_RECEIVING.search, code.words)):
-        messaging = replace(messaging, never_consumes=bool(code.serves))
     if not code.consumes and not code.publishes:
         has_client = product_pattern("code", "brokers").search(" ".join(code.words).lower())
         has_routes = bool(code.serves) if code.is_complete and not messaging.consumer_evidence else None

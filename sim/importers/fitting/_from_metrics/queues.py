@@ -99,7 +99,6 @@ class QueuePlan:
                 if (
                     not why
                     and part.name in named
-                    and not part.messaging.never_consumes
                     and len(named) < len(clients)
                     and not any(
                         name in self.consumers and name != part.name and self.parts[name].consumer for name in named
