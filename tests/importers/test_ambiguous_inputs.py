@@ -55,3 +55,11 @@ def test_a_jmeter_transaction_without_a_message_is_known_by_its_requests() -> No
 def test_haproxys_time_for_reading_requests_is_reported_as_excluded(tmp_path) -> None:
     (facts,) = read_sources([write_requests("haproxy", 100, tmp_path / "a.log")]).known
     assert any("exclude the time in which the client sent" in note for note in facts.notes)
+
+
+@pytest.mark.parametrize("status", [0, 200])
+def test_the_assumption_about_caddys_status_0_is_reported(tmp_path, status) -> None:
+    entry = {"request": {"method": "GET", "uri": "/"}, "duration": 0.3, "status": status}
+    (log := tmp_path / "a.log").write_text("\n".join(json.dumps(entry | {"ts": 1.7e9 + n}) for n in range(30)))
+    (facts,) = read_sources([log]).known
+    assert any("assumed to be abandoned" in note for note in facts.notes) == (status == 0)

@@ -26,7 +26,10 @@ _UNUSED_WORDS = {"test", "testing", "dev", "local", "shadow", "exporter", "bind"
 _URL = re.compile(r"(?:jdbc:|r2dbc:)?([a-z][a-z0-9]*)(?:\+[\w+]+)?://(?:\S*@)?([^/?,;\s]*)", re.IGNORECASE)
 _IN_CLUSTER = re.compile(r"\.svc\b|^(10|172|192)[0-9.]+$|^host\.docker\.internal$")
 """Hosts with a dot that may still be a service of the files: a cluster IP, or a port published on Docker's host."""
-_EMBEDDED = re.compile(r"^(sqlite|file|jdbc:(h2|sqlite|hsqldb|derby))|^[./]|:memory:|\.(db|sqlite3?)(;|$)")
+_EMBEDDED = re.compile(
+    r"^(sqlite|file|jdbc:(h2|sqlite|hsqldb|derby))|^[./]|:memory:"
+    r"|(?i:(source|filename)=[^;]{0,300}\.db|\.sqlite3?)(;|$)"
+)
 _SQL_SERVER = re.compile(r"initial catalog=|,1433\b|user( id)?=sa;|trustservercertificate", re.IGNORECASE)
 _MAX_REMOTE_STORES = 10
 _LOOPBACK = ("localhost", "127.0.0.1", "0.0.0.0", "[::1]")
@@ -78,7 +81,10 @@ class StoreFinder:
             if address.product != ANY_BROKER and not self._candidates(address):
                 self._add_store(address)
         for part, containers, hosts in applications:
-            for address in self._remote_in_files(containers[0], hosts) if part.role == "service" else ():
+            remote = self._remote_in_files(containers[0], hosts) if part.role == "service" else []
+            if len(remote) > _MAX_REMOTE_STORES:
+                part.remarks.append(f"only the first {_MAX_REMOTE_STORES} of its {len(remote)} stores were added")
+            for address in remote[:_MAX_REMOTE_STORES]:
                 if not self._candidates(address):
                     self._add_store(address)
 
@@ -90,7 +96,7 @@ class StoreFinder:
             address
             for address in store_addresses(Container("", "", "", settings))
             if address.product not in taken and address.host not in ("", *_LOOPBACK) and not hosts.by_host(address.host)
-        ][:_MAX_REMOTE_STORES]
+        ]
 
     def _identify_custom_stores(self, client: SystemPart, container: Container, hosts: HostResolver) -> None:
         """Recognize a store with an unknown image by the scheme of a URL that leads to it."""

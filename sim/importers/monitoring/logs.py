@@ -126,6 +126,8 @@ class AccessLogs:
         known.warnings += self._unit_warnings(rows, where)
         if any(proxy == "haproxy" for proxy, _, _ in self.upstreams):
             known.notes.append("HAProxy's latencies exclude the time in which the client sent its request (TR or Tq).")
+        if any(proxy == "caddy" for proxy, _, _ in self.upstreams) and (rows["status"] == 499).any():
+            known.notes.append("Caddy's requests with status 0 that took over 5 ms are assumed to be abandoned.")
         if retried := int((rows["tries"] > 1).sum()):
             known.notes.append(
                 f"The proxy tried {retried:,} requests more than once; all their tries count as one call."

@@ -61,6 +61,11 @@ def test_rare_long_requests_are_stalls_unless_the_cpu_counter_explains_them(tmp_
     assert (most_s < 1.1 * least_s) == is_stall and least_s + most_s == pytest.approx(2 * cpu_s, rel=0.05)
 
 
+def test_stalls_keep_their_share_and_length(tmp_path) -> None:
+    files = {"access.log": log(STEADY, np.where(np.arange(600) % 50, 0.025, 2.025)), "cpu.json": counter([0.2] * 6)}
+    assert "{weight: 2%, steps: [{io: 2s}]}" in sim.fit(write(tmp_path, files)).text
+
+
 def test_the_total_time_at_a_proxy_includes_the_cpu_time_of_its_upstream(tmp_path) -> None:
     compose = "services: {nginx: {image: nginx, ports: [80], depends_on: [web]}, web: {image: a}}"
     files = {"access.log": log(STEADY, 0.03), "cpu.json": counter([0.2] * 6), "compose.yaml": compose}

@@ -139,3 +139,20 @@ def test_a_compose_file_for_the_parent_directory(tmp_path) -> None:
     files = {"ops/compose.yaml": f"services: {{{PAIR.replace('build: cart', 'build: b')}}}", "b/Dockerfile": "FROM go"}
     write_files(tmp_path, files | {"b/a.go": 'Get("http://stock")'})
     assert Fitted(tmp_path / "ops/compose.yaml").calls == {"cart": ["stock"]}
+
+
+def test_a_host_in_the_namespace_db_is_not_a_sqlite_file(tmp_path) -> None:
+    services = "cart: {image: a, ports: ['1'], environment: [MYSQL_HOST=main.db]}"
+    assert project(tmp_path, services).calls == {"cart": ["mysql"]}
+
+
+@pytest.mark.parametrize("count", [10, 11])
+def test_stores_beyond_the_limit_are_reported(tmp_path, count) -> None:
+    settings = "".join(f"shard{n}_mysql_host: h{n}.example.com\n" for n in range(count))
+    fitted = project(tmp_path, PAIR, {"cart/config.yaml": settings})
+    assert len(fitted.calls["cart"]) == 10 and ("only the first 10" in fitted.text) == (count > 10)
+
+
+def test_a_driver_for_development_suggests_no_database(tmp_path) -> None:
+    files = {"cart/.env.sample": "MONGO_URI=", "cart/package.json": '{"devDependencies": {"mongodb": "^6"}}'}
+    assert not project(tmp_path, PAIR, files).calls
