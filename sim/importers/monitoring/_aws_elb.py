@@ -11,7 +11,7 @@ import re
 from datetime import datetime
 from functools import lru_cache
 
-from sim.importers.monitoring.lines import AccessLogLine, _new_line
+from sim.importers.monitoring._log_entries import AccessLogLine, _new_line
 
 _TIME = r"[0-9-]{10}T[0-9:.]+Z"
 _LINE = re.compile(

@@ -8,7 +8,7 @@ import re
 from typing import Any
 
 from sim.importers.manifests.calls import parse_manifest_duration
-from sim.importers.monitoring.lines import AccessLogLine, _unix_time_s
+from sim.importers.monitoring._log_entries import AccessLogLine, _unix_time_s
 
 _CONSOLE = re.compile(r"(\d{4}[/-]\d\d[/-]\d\d[ T]\S+|\d[\d.e+]{9,})\s+\S+\s+http\.log\.access[^{]*(\{.*)")
 _MAX_UNHANDLED_S = 0.005

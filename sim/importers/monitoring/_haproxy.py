@@ -7,7 +7,8 @@ import re
 from datetime import UTC, datetime
 from functools import lru_cache
 
-from sim.importers.monitoring.lines import _HAPROXY, _MONTHS, AccessLogLine, _common_log_time_s, _new_line
+from sim.importers.monitoring._log_entries import _MONTHS, AccessLogLine, _common_log_time_s, _new_line
+from sim.importers.monitoring.lines import _HAPROXY
 
 _HAPROXY_EPOCH = re.compile(r" (\[[^ \]]{24}\] )?([0-9]{10})(\.[0-9]{3})? (?=[^ ]+ [^ /]+/)")
 

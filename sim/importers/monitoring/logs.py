@@ -25,9 +25,11 @@ from sim.importers.known import (
     SystemFacts,
     SystemPart,
 )
+from sim.importers.monitoring._json_layouts import _UNKNOWN_PROXY
+from sim.importers.monitoring._log_entries import AccessLogLine
 from sim.importers.monitoring._queries import QueryShapes
 from sim.importers.monitoring.latency import QUICK_S, TICK_S, FixedRandom, downsample, latency_from_log_times
-from sim.importers.monitoring.lines import _UNKNOWN_PROXY, AccessLogLine, _LineParser
+from sim.importers.monitoring.lines import _LineParser
 from sim.importers.monitoring.loads import OTHER, kept_routes
 from sim.importers.telemetry.documents import TextLines, paused_garbage_collection
 from sim.importers.telemetry.labels import METHODS, path_template

@@ -1,0 +1,187 @@
+"""Read the fields of structured access logs: the JSON of Envoy and Traefik, and layouts whose keys the user chose.
+
+The sources are listed in `lines`.
+"""
+
+from __future__ import annotations
+
+import math
+import re
+from functools import lru_cache
+from typing import Any
+
+from sim.importers.monitoring._durations import stated_duration_s
+from sim.importers.monitoring._log_entries import (
+    AccessLogLine,
+    _envoy_line,
+    _new_line,
+    _nginx_line,
+    _traefik_upstream,
+    _unix_time_s,
+)
+
+_KEYS = {
+    "start": ("start_time",),
+    "end": ("msec", "time_iso8601", "time_local", "time", "timestamp", "@timestamp", "ts"),
+    "method": ("method", "request_method", "http_method", "requestMethod"),
+    "path": ("path", "request_uri", "uri", "x-envoy-origin-path", "url", "requestUrl", "route"),
+    "status": ("response_code", "status", "status_code", "statusCode", "http_status"),
+    "length": ("request_time", "rt", "req_time", "reqtime", "requesttime", "responsetime", "duration"),
+    "waited": ("upstream_response_time", "urt", "upstream_time", "ups_resp_time", "upstreamtime", "apptime"),
+    "server": ("upstream_addr", "upstream_host", "upstreamhost", "upstream", "ua"),
+}
+_ADDRESS = re.compile(r"unix:|[\w.:\[\]-]+:\d+(?:$|[, ])|[\d.]+$")
+"""The key `ua` holds the upstream's address in some layouts, and the user agent in others."""
+_NESTED = ("@fields", "http", "httpRequest", "req", "res")
+"""JSON keys under which loggers group the fields of a request."""
+_UNKNOWN_PROXY = "proxy"
+"""The writer of a custom layout that states the unit of its times."""
+_ENVOY_KEYS = frozenset(("start_time", "method", "path", "response_code", "duration", "upstream_host"))
+_ENVOY_DETAILS = ("authority", "upstream_cluster", "requested_server_name", "response_flags")
+_NOT_PLAIN_NGINX = (
+    "start_time",
+    "response_code",
+    "proxy_upstream_name",
+    "upstream_name",
+    "ua",
+    "response_flags",
+    *_NESTED,
+)
+_AS_NGINX = re.compile(r"\d+\.\d{1,3}")
+
+
+def _is_traefik_json(fields: dict[str, Any]) -> bool:
+    return "DownstreamStatus" in fields
+
+
+def _parse_traefik_json(fields: dict[str, Any]) -> AccessLogLine:
+    """Parse a JSON line of Traefik, whose durations are in nanoseconds. Raises: ValueError."""
+    get = fields.get
+    at_s, duration_ns = _unix_time_s(get("StartUTC") or get("StartLocal") or fields["time"]), get("Duration")
+    upstream, server = _traefik_upstream(
+        get("KubernetesServiceName") or get("ServiceName") or get("RouterName") or "",
+        str(get("ServiceAddr") or get("ServiceURL") or ""),
+    )
+    return _new_line(
+        (
+            "traefik",
+            at_s,
+            0.001 if at_s % 1.0 else 1.0,
+            f"{get('RequestMethod') or '?'} {get('RequestPath') or ''}",
+            int(fields["DownstreamStatus"]),
+            math.nan if duration_ns is None else float(duration_ns) / 1e9,
+            upstream,
+            server,
+            float(get("OriginDuration") or math.nan) / 1e9 if upstream else math.nan,
+            1 + min(abs(int(retries)), 999) if (retries := get("RetryAttempts")) else 1,
+            False,
+            False,
+        )
+    )
+
+
+def _is_envoy_json(fields: dict[str, Any]) -> bool:
+    """Return whether a line has Istio's default keys. Other spellings take the slower `_parse_custom_fields`."""
+    return "response_flags" in fields and fields.keys() >= _ENVOY_KEYS
+
+
+def _parse_envoy_json(fields: dict[str, Any]) -> AccessLogLine:
+    get = fields.get
+    return _envoy_line(
+        _unix_time_s(str(fields["start_time"])),
+        f"{fields['method'] or '-'} {fields['path'] or '-'}",
+        fields["response_code"],
+        "" if fields["duration"] is None else str(fields["duration"]),
+        get("authority") or "",
+        fields["upstream_host"] or "",
+        get("upstream_cluster") or "",
+        get("requested_server_name") or "",
+        fields["response_flags"] or "-",
+    )
+
+
+def _parse_custom_fields(fields: dict[str, Any]) -> AccessLogLine | None:
+    """Parse a structured line whose keys the user chose."""
+    _flatten(fields)
+    start, end, method, path, status, length, waited, server = _known_values(fields)
+    if not (status := status.removesuffix(".0")) or not (start or end):
+        return None
+    get, at_s = fields.get, _unix_time_s(start or end)
+    request = (
+        f"{method} {path}" if method and path else str(get("request") or ("? - - -" if path.strip("-") else "- - -"))
+    )
+    is_unitless = length == str(get("duration"))  # any program's, in any unit
+    is_nginx = not is_unitless and _AS_NGINX.fullmatch(length) and "response_flags" not in fields
+    is_nginx = is_nginx and not (start and "response_code" in fields)
+    stated_s = None if is_nginx else stated_duration_s(fields)
+    resembles_envoy = stated_s is None and (start or "response_code" in fields)
+    if not is_nginx and (
+        resembles_envoy or "response_flags" in fields or ("upstream_cluster" in fields and "." not in length)
+    ):
+        host, cluster, sni, flags = (str(get(key) or "") for key in _ENVOY_DETAILS)
+        length = length if stated_s is None else str(1e3 * stated_s)
+        return _envoy_line(at_s, request, status, length, host, server, cluster, sni, flags)
+    name = str(get("proxy_upstream_name") or get("upstream_name") or "").strip("-")
+    proxy = "ingress-nginx" if name else "nginx" if stated_s is None else _UNKNOWN_PROXY
+    if stated_s is not None:
+        length = str(stated_s)
+    elif is_unitless and not _AS_NGINX.fullmatch(length):
+        length = ""
+    line = _nginx_line(proxy, at_s, request, status, length, name, server, waited)
+    if stated_s is not None and line.waited_s > 1.5 * stated_s + 0.002:  # in another unit; the total stands for it
+        line = line._replace(waited_s=math.nan)
+    return line._replace(at_s=at_s) if start else line
+
+
+def _flatten(fields: dict[str, Any]) -> None:
+    """Move grouped fields to the top level."""
+    for key in _NESTED:
+        if key in fields and isinstance(group := fields[key], dict):
+            fields |= group if key == "@fields" else group | fields
+    if "res" in fields and "responseTime" in fields:  # pino-http
+        fields["response_time_ms"] = fields["responseTime"]
+
+
+def _known_values(fields: dict[str, Any]) -> list[str]:
+    """Return the value for each entry of `_KEYS`, or ""."""
+    values = [""] * len(_KEYS)
+    for position, key in _present_keys(tuple(fields)):
+        if (value := fields[key]) is not None and value != "" and (key != "ua" or _ADDRESS.match(str(value))):
+            values[position] = str(value)
+    return values
+
+
+def _plain_nginx_keys(entries: list[dict[str, Any]]) -> list[str]:
+    """Return the spellings of `_KEYS` if all entries have one flat nginx layout; otherwise an empty list."""
+    names = entries[0].keys()
+    is_plain = (
+        "request_time" in names
+        and stated_duration_s(entries[0]) is None
+        and names.isdisjoint(_NOT_PLAIN_NGINX)
+        and all(entry.keys() == names for entry in entries)
+    )
+    return [next((key for key in spellings if key in names), "") for spellings in _KEYS.values()] if is_plain else []
+
+
+def _parse_nginx_json(fields: dict[str, Any], keys: list[str]) -> AccessLogLine | None:
+    """Parse a line that has all its values. `keys` are its spellings of `_KEYS`."""
+    _, end, method, path, status, length, waited, server = map(fields.get, keys)
+    request = f"{method} {path}" if method and path else fields.get("request")
+    if not (end and status and length and isinstance(request, str) and request) or "." in str(status):
+        return None
+    return _nginx_line(
+        "nginx",
+        _unix_time_s(str(end)),
+        request,
+        status,
+        length,
+        "",
+        str(server or ""),
+        "" if waited is None else str(waited),
+    )
+
+
+@lru_cache(maxsize=256)
+def _present_keys(names: tuple[str, ...]) -> list[tuple[int, str]]:
+    """Return the known keys among these with their positions in `_KEYS`, the preferred spelling last."""
+    return [(position, key) for position, keys in enumerate(_KEYS.values()) for key in reversed(keys) if key in names]

@@ -1,0 +1,150 @@
+"""Build the record of one request from the fields of an access log, whether its layout is text or JSON."""
+
+from __future__ import annotations
+
+import calendar
+import math
+import re
+from collections.abc import Callable
+from datetime import UTC, datetime
+from functools import lru_cache, partial
+from typing import Any, NamedTuple, cast
+
+_MONTHS = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"]
+_FAILURE_FLAG = re.compile(r"\b(UT|UC|UR|UF|UH|UO|URX|LR|LH|FI|RL|DT|SI|UPE|UMSDR)\b")
+"""Envoy's response flags for failures. The status stays 200 if the headers had been sent, and in gRPC."""
+
+
+class AccessLogLine(NamedTuple):
+    """One request in an access log. It arrived between `at_s` and `at_s + vague_s`. Times that the line lacks are
+    NaN."""
+
+    proxy: str
+    at_s: float
+    vague_s: float
+    request: str
+    """The request line, such as `GET /cart/7?…`."""
+    status: int
+    length_s: float = math.nan
+    upstream: str = ""
+    """The service that the request was forwarded to."""
+    server: str = ""
+    waited_s: float = math.nan
+    """Time spent waiting for the upstream, over all tries."""
+    tries: int = 1
+    inbound: bool = False
+    """Whether a sidecar forwarded the request to its own service."""
+    is_timeout: bool = False
+    """Whether the proxy gave up waiting for the upstream."""
+
+
+_new_line = cast("Callable[[tuple[Any, ...]], AccessLogLine]", partial(tuple.__new__, AccessLogLine))
+"""Build a line from all its fields, without the cost of a named tuple's constructor."""
+
+
+def _traefik_line(at_s: float, request: str, status: str, length_s: float, name: str, server: str) -> AccessLogLine:
+    """Build a line from Traefik's fields. It logs the time at which a request started, and truncates milliseconds.
+
+    `name` is that of a router or a service, such as `orders@docker`. Traefik's own services are not upstreams.
+    """
+    upstream, server = _traefik_upstream(name, server)
+    return AccessLogLine(
+        "traefik", at_s, 0.001 if at_s % 1.0 else 1.0, request, int(status), length_s, upstream, server
+    )
+
+
+@lru_cache(maxsize=4096)
+def _traefik_upstream(name: str, server: str) -> tuple[str, str]:
+    server = "" if name.endswith("@internal") else server.rpartition("@")[2].strip("-")
+    return (name.partition("@")[0].strip("-") or "upstream") if server else "", server
+
+
+@lru_cache(maxsize=4096)
+def _tries_s(times: str) -> list[float]:
+    return [float(time) for time in times.replace(":", ",").split(",") if time.strip() not in ("", "-")]
+
+
+@lru_cache(maxsize=1 << 14)
+def _nginx_upstream(name: str, servers: str, times: str) -> tuple[str, str, float, int]:
+    """Return the upstream's name, its last server, the time of all tries, and their number."""
+    tries_s, server = _tries_s(times), servers.rpartition(" ")[2].strip("-")
+    return (
+        (name or "upstream") if tries_s or server else "",
+        server,
+        sum(tries_s) if tries_s else math.nan,
+        len(tries_s),
+    )
+
+
+def _nginx_line(
+    proxy: str, end_s: float, request: str, status: str, length: str, name: str, server: str, up: str
+) -> AccessLogLine:
+    """Build a line from nginx's fields. nginx logs the time at which a request ended."""
+    length_s = math.nan if length in ("", "-") else float(length)
+    upstream, server, waited_s, tries = _nginx_upstream(name, server, up)
+    at_s = end_s - length_s if length_s > 0.0 else end_s
+    vague_s = 0.001 if end_s % 1.0 else 1.0
+    return _new_line(
+        (proxy, at_s, vague_s, request, int(status), length_s, upstream, server, waited_s, tries, False, False)
+    )
+
+
+def _envoy_line(
+    at_s: float, request: str, status: str, length: str, host: str, server: str, cluster: str, sni: str, flags: str
+) -> AccessLogLine:
+    """Build a line from Envoy's fields. The total time is used for the upstream, whose own field ends at the first
+    byte."""
+    length_s, server = (float(length) + 0.5) / 1000.0 if length.strip("-") else math.nan, server.strip("-")
+    is_inbound = cluster.startswith("inbound|")
+    name = cluster_name(cluster, host, sni) if server or is_inbound or "|" in cluster else ""
+    return _new_line(
+        (
+            "envoy",
+            at_s,
+            0.001 if at_s % 1.0 else 1.0 * (not length),
+            request,
+            503 if flags != "-" and 0 < int(status) < 500 and _FAILURE_FLAG.search(flags) else int(status),
+            length_s,
+            name,
+            server,
+            length_s,
+            1,
+            is_inbound,
+            "UT" in flags,
+        )
+    )
+
+
+@lru_cache(maxsize=4096)
+def cluster_name(cluster: str, authority: str, sni: str) -> str:
+    """Return an Envoy cluster's service, such as `reviews` for `outbound|9080|v2|reviews.default.svc.cluster.local`.
+
+    The authority is only a fallback, because clients choose it.
+    """
+    if cluster.strip("-") and "|" not in cluster and cluster != "PassthroughCluster":
+        return cluster.split("/")[2] if cluster.count("/") > 2 else cluster
+    host = cluster.rpartition("|")[2].rstrip(";") or (sni.rpartition("_.")[2] if "_." in sni else "")
+    host = host or (authority.partition(":")[0] if cluster.strip("-") or "." not in authority else "")
+    if not re.match(r"[a-zA-Z]", host) or host == "localhost":
+        return "" if cluster.startswith("inbound") else "upstream"
+    return host.partition(".")[0] if ".svc" in host or cluster.startswith("inbound") else host
+
+
+@lru_cache(maxsize=4096)
+def _common_log_time_s(date: str) -> float:
+    clock = int(date[12:14]), int(date[15:17]), int(date[18:20])
+    zone_s = int(f"{date[21]}1") * (3600 * int(date[22:24]) + 60 * int(date[24:26])) if date[21:] else 0
+    return calendar.timegm((int(date[7:11]), _MONTHS.index(date[3:6].lower()) + 1, int(date[:2]), *clock)) - zone_s
+
+
+def _unix_time_s(date: str) -> float:
+    """Return a date as a Unix time. A date without a zone is taken as UTC. Raises: ValueError."""
+    if date[4:5] == "-":
+        found = datetime.fromisoformat(date)
+        return (found if found.tzinfo else found.replace(tzinfo=UTC)).timestamp()
+    if date[2:3] == "/":
+        return _common_log_time_s(date)
+    time = float(date)
+    while 1e11 < time < 1e19:  # milliseconds, microseconds or nanoseconds
+        time /= 1e3
+    return time
