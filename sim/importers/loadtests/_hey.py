@@ -2,24 +2,28 @@
 
 Source: `requester/report.go` and `print.go` at commit 8985827. `Requests/sec` includes requests without a response,
 while latencies, status codes and the CSV omit them. Only the first million responses are kept, but `Average` divides
-the time of all responses by the number kept.
+the time of all responses by the number kept. Each worker waits for its response (`runWorker` in `requester.go`), and
+with `-q` also for the next tick of its timer.
 """
 
 from __future__ import annotations
 
 import re
 from collections.abc import Sequence
+from dataclasses import replace
 from functools import partial
 
 import numpy as np
 
 from sim.core.errors import DsimError
 from sim.importers.loadtests._rows import DroppedRows, Text, read_runs, with_notes
-from sim.importers.loadtests.requests import LoadTestRequests, cut_into_stages
+from sim.importers.loadtests.requests import MIN_REQUESTS, LoadTestRequests, cut_into_stages
 from sim.importers.loadtests.stage import QUANTILES, Stage, drop_latencies_if_many_failed, think_time_s
 from sim.importers.loadtests.table import _read_batches, find_header
 
 MAX_KEPT = 1_000_000
+_ROUNDING_S = 0.00015
+"""The largest error of a difference between a start and an end, since the CSV has four decimals."""
 _START = re.compile(r"Summary:\s+Total:\s+([\d.]+) secs")
 _WORKERS_OPTION = re.compile(r"\bhey\b.*\s-c[ =]+(\d+)")
 
@@ -45,9 +49,39 @@ def read_csv(text: Text, source: str) -> list[Stage]:
             for table in _read_batches(text, _is_header, dropped)
         ]
     )
-    stages = cut_into_stages(LoadTestRequests(start_s, latency_s, (code >= 200) & (code < 400)), source)
+    requests = LoadTestRequests(start_s, latency_s, (code >= 200) & (code < 400))
+    runs = _split_runs(start_s + latency_s)
+    stages = [
+        stage
+        for number, rows in enumerate(runs, 1)
+        for stage in _run_stages(requests.select_rows(rows), f"{source}, run {number}" if len(runs) > 1 else source)
+    ]
     note = f"hey omits timeouts and connection errors from {source}; only its summary counts them."
     return dropped.report(with_notes(stages, note), source)
+
+
+def _split_runs(end_s: np.ndarray) -> list[np.ndarray]:
+    """Return the rows of each run in a file. Rows are in order of completion, and each run's clock starts at 0."""
+    rows = np.arange(len(end_s))
+    runs = np.split(rows, np.flatnonzero(end_s[1:] < 0.5 * end_s[:-1] - 0.05) + 1)
+    is_complete = all(len(run) >= MIN_REQUESTS and end_s[run[0]] < end_s[run[-1]] for run in runs)
+    return runs if is_complete else [rows]
+
+
+def _run_stages(requests: LoadTestRequests, source: str) -> list[Stage]:
+    """Return the stages of one run. It is closed-loop, unless a rate limit spaced all its requests evenly."""
+    start_s = np.sort(requests.start_s)
+    gaps_s = np.diff(start_s)
+    if not len(gaps_s) or gaps_s.std() < 0.05 * gaps_s.mean():
+        return cut_into_stages(requests, source)
+    ended = np.searchsorted(np.sort(requests.start_s + requests.latency_s), start_s + _ROUNDING_S)
+    workers = max(int((np.arange(1, len(start_s) + 1) - ended).max()), 1)
+    stages = cut_into_stages(replace(requests, users=np.full(len(start_s), workers)), source)
+    note = (
+        f"The workers of {source} are estimated from its peak concurrency: {workers:,}. Their time without a recorded "
+        "request counts as think time; it may be a rate limit (-q), omitted failures, or workers that finished early."
+    )
+    return with_notes(stages, note) if any(stage.think_s for stage in stages) else stages
 
 
 def read_summary(text: str, source: str) -> list[Stage]:

@@ -9,21 +9,25 @@ from __future__ import annotations
 
 import re
 from array import array
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from itertools import chain
+from typing import NamedTuple
 from xml.parsers import expat
 
 import numpy as np
 
 from sim.core.errors import DsimError
+from sim.importers.loadtests._jmeter_transactions import find_transactions
 from sim.importers.loadtests._rows import DroppedRows, Text, text_chunks, with_notes
 from sim.importers.loadtests.requests import LoadTestRequests, cut_into_stages
 from sim.importers.loadtests.stage import Stage
 from sim.importers.loadtests.table import CsvTable, _read_batches, find_header
 
 _SUMS = "transactions that sum up other rows"
+_ONLY_TRANSACTIONS = "{} has only transactions, so each counts as one request, with any pauses that its time includes."
 _DEBUG_ROWS = "debug samplers, which send no request"
 _DEBUG_LABEL = re.compile(r"\bDebug ?(Sampler|PostProcessor)\b", re.IGNORECASE)
+_THREAD_NAME = re.compile(r' \d+-\d+"?,$')
 _SUB_RESULT = re.compile(r"(.*)-\d+")
 _TRANSACTION = "Number of samples in transaction"
 _DEFAULT_HEADER = (
@@ -44,8 +48,11 @@ def _missing_header(head: str) -> str:
         return _DEFAULT_HEADER
     if not (row := _SHORT_ROW.match(head)):
         return ""
-    before, after = len(re.findall(_CELL, row[1])), len(re.findall(_CELL, f"{row[2]},")) - 1
-    return ",".join([*_DEFAULT_HEADER.split(",")[: 2 + before], "success", *(f"other{n}" for n in range(after))]) + "\n"
+    cells, after = re.findall(_CELL, row[1]), len(re.findall(_CELL, f"{row[2]},")) - 1
+    names = _DEFAULT_HEADER.split(",")[: 2 + len(cells)]
+    if 1 < len(cells) < 5 and (found := [n for n in (-2, -1) if -n < len(cells) and _THREAD_NAME.search(cells[n])]):
+        names[found[0] :] = ["threadName", "dataType"][: -found[0]]
+    return ",".join([*names, "success", *(f"other{n}" for n in range(after))]) + "\n"
 
 
 def is_csv(head: str) -> bool:
@@ -62,56 +69,102 @@ def _is_header(keys: Sequence[str]) -> bool:
     return bool({"time_stamp", "timestamp"} & set(keys)) and {"elapsed", "label", "success"} <= set(keys)
 
 
+class _CsvRows(NamedTuple):
+    """The columns of a CSV file. Labels and thread names are numbered."""
+
+    start_s: np.ndarray
+    latency_s: np.ndarray
+    idle_s: np.ndarray
+    is_ok: np.ndarray
+    users: np.ndarray
+    label: np.ndarray
+    thread: np.ndarray
+    is_transaction: np.ndarray
+    may_be_transaction: np.ndarray
+    """Whether a row has no message, no URL and no data type."""
+    lacks_url: np.ndarray
+
+
 def read_csv(text: Text, source: str) -> list[Stage]:
     """Return the stages (periods of steady load) of a JMeter result file (JTL) in CSV."""
-    dropped, labels = DroppedRows(), dict[str, int]()
+    dropped, labels, threads = DroppedRows(), dict[str, int](), {"": 0}
     chunks = text_chunks(text)
     first = next(chunks, "")
     text = chain([_missing_header(first) + first], chunks)
-    batches = [_csv_columns(table, labels) for table in _read_batches(text, _is_header, dropped)]
-    start_s, latency_s, is_ok, users, label, is_transaction, lacks_url = map(np.concatenate, zip(*batches, strict=True))
-    del batches
-    is_transaction &= not is_transaction.all()
+    batches = (_csv_columns(table, labels, threads) for table in _read_batches(text, _is_header, dropped))
+    rows = _CsvRows(*map(np.concatenate, zip(*batches, strict=True)))
+    is_request = _select_requests(rows, labels, dropped)
+    notes = list(_ambiguity_notes(rows, is_request, source))
+    requests = LoadTestRequests(rows.start_s, rows.latency_s, rows.is_ok, rows.users if rows.users.any() else None)
+    del rows
+    requests = requests.select_rows(is_request)
+    return with_notes(dropped.report(cut_into_stages(requests, source), source), *notes)
+
+
+def _select_requests(rows: _CsvRows, labels: dict[str, int], dropped: DroppedRows) -> np.ndarray:
+    """Return which rows are requests, and count the others in `dropped`."""
     parents = {name for name in labels if f"{name}-0" in labels}
-    is_child = np.array([bool((found := _SUB_RESULT.fullmatch(name)) and found[1] in parents) for name in labels])[
-        label
-    ]
-    dropped.update(
-        {_SUMS: int(is_transaction.sum()), "sub-results of other rows": int((is_child & ~is_transaction).sum())}
-    )
-    is_request = ~is_transaction & ~is_child
-    is_debug = is_request & (np.array([bool(_DEBUG_LABEL.search(name)) for name in labels])[label])
-    dropped[_DEBUG_ROWS] += int(is_debug.sum())
-    requests = LoadTestRequests(start_s, latency_s, is_ok, users if users.any() else None)
-    is_request &= ~is_debug
-    stages = dropped.report(cut_into_stages(requests.select_rows(is_request), source), source)
-    if 0 < (count := int((is_request & lacks_url).sum())) < is_request.sum():
-        return with_notes(
-            stages, f"Rows of {source} without a URL count as requests: {count:,}. Remove those of scripts."
+    children = [bool((found := _SUB_RESULT.fullmatch(name)) and found[1] in parents) for name in labels]
+    is_request = np.ones(len(rows.label), bool)
+    for reason, is_dropped in (
+        (_SUMS, rows.is_transaction & ~rows.is_transaction.all()),
+        ("sub-results of other rows", np.array(children)[rows.label]),
+        (_DEBUG_ROWS, np.array([bool(_DEBUG_LABEL.search(name)) for name in labels])[rows.label]),
+    ):
+        dropped[reason] += int((is_request & is_dropped).sum())
+        is_request &= ~is_dropped
+    if (is_candidate := is_request & rows.may_be_transaction).any() and rows.thread.any():
+        elapsed_s = np.where(is_request, rows.latency_s, 0.0)
+        is_transaction = find_transactions(rows.start_s, elapsed_s, rows.idle_s, rows.thread, rows.label, is_candidate)
+        dropped["transactions, since they enclose other rows of their thread"] += int(is_transaction.sum())
+        is_request &= ~is_transaction
+    return is_request
+
+
+def _ambiguity_notes(rows: _CsvRows, is_request: np.ndarray, source: str) -> Iterator[str]:
+    """Report rows that count as requests but may be something else."""
+    if rows.is_transaction.all():
+        yield _ONLY_TRANSACTIONS.format(source)
+    elif 0 < (count := int((is_request & rows.lacks_url).sum())) < is_request.sum():
+        yield f"Rows of {source} without a URL count as requests: {count:,}. Remove those of scripts."
+    elif (count := int((is_request & rows.may_be_transaction).sum())) and np.ptp(rows.label[is_request]):
+        yield (
+            f"Rows of {source} without a response message or URL count as requests, but may be transactions: "
+            f"{count:,}. If the test plan has transaction controllers, save response messages."
         )
-    return stages
 
 
-def _csv_columns(table: CsvTable, labels: dict[str, int]) -> tuple[np.ndarray, ...]:
-    """Return each row's start, latency, success, threads, number in `labels`, whether it is a transaction, and whether
-    it lacks a URL."""
+def _csv_columns(table: CsvTable, labels: dict[str, int], threads: dict[str, int]) -> _CsvRows:
+    """Return the columns of a batch of rows. New names are added to `labels` and `threads`."""
     success = [cell.lower() for cell in table.column_text("success")]
     if (wrong := next((row for row, cell in enumerate(success) if cell not in ("true", "false")), None)) is not None:
         raise table.cell_error("success", wrong, "must be true or false")
-    threads = next((key for key in ("all_threads", "allthreads") if key in table), None)
-    message_key = next((key for key in ("response_message", "responsemessage") if key in table), None)
-    messages = table.column_text(message_key) if message_key else [""] * len(success)
+    messages, urls, data_types, thread_names = (
+        table.column_text(key) if (key := _find_column(table, name)) else [""] * len(success)
+        for name in ("response_message", "url", "data_type", "thread_name")
+    )
     is_transaction = [message.startswith(_TRANSACTION) for message in messages]
     names = ("" if is_sum else name for name, is_sum in zip(table.column_text("label"), is_transaction, strict=True))
-    return (
-        table.time_column_s("time_stamp" if "time_stamp" in table else "timestamp", 1e-3),
-        table.numeric_column("elapsed", 1e-3, is_required=True),
-        np.array(success) == "true",
-        table.numeric_column(threads, is_required=True) if threads else np.zeros(len(success)),
-        np.array([labels.setdefault(name, len(labels)) for name in names], np.int32),
-        np.array(is_transaction),
-        np.array([url == "null" for url in table.column_text("url")] if "url" in table else [False] * len(success)),
+    details = zip(messages, data_types, urls, strict=True)
+    is_bare = np.array([not (message or data_type) and url in ("", "null") for message, data_type, url in details])
+    users, idle, zeros = _find_column(table, "all_threads"), _find_column(table, "idle_time"), np.zeros(len(success))
+    return _CsvRows(
+        start_s=table.time_column_s(_find_column(table, "time_stamp"), 1e-3),
+        latency_s=table.numeric_column("elapsed", 1e-3, is_required=True),
+        idle_s=np.nan_to_num(table.numeric_column(idle, 1e-3)) if idle and is_bare.any() else zeros,
+        is_ok=np.array(success) == "true",
+        users=table.numeric_column(users, is_required=True) if users else zeros,
+        label=np.array([labels.setdefault(name, len(labels)) for name in names], np.int32),
+        thread=np.array([threads.setdefault(name, len(threads)) for name in thread_names], np.int32),
+        is_transaction=np.array(is_transaction),
+        may_be_transaction=is_bare,
+        lacks_url=np.array([url == "null" for url in urls]),
     )
+
+
+def _find_column(table: CsvTable, name: str) -> str:
+    """Return the key of a column, which has no underscore if the header is all in one case; "" if it is absent."""
+    return next((key for key in (name, name.replace("_", "")) if key in table), "")
 
 
 class _XmlSamples:
@@ -178,6 +231,8 @@ def read_xml(text: Text, source: str) -> list[Stage]:
     start_s, latency_s, is_ok, users = np.frombuffer(samples.requests or samples.transactions).reshape(-1, 4).T
     requests = LoadTestRequests(start_s, latency_s, is_ok > 0.0, users if users.any() else None)
     stages = dropped.report(cut_into_stages(requests, source), source)
+    if not samples.requests:
+        return with_notes(stages, _ONLY_TRANSACTIONS.format(source))
     if 0 < samples.ambiguous_count < len(start_s):
         return with_notes(
             stages,

@@ -1,0 +1,90 @@
+"""Result files that omit something: JMeter's response messages, and hey's failed requests."""
+
+from collections.abc import Iterator
+
+import numpy as np
+import pytest
+
+from sim.importers.loadtests import _hey, jmeter
+
+JMETER_HEADER = "timeStamp,elapsed,label,responseCode,threadName,success,IdleTime\n"
+HEY_HEADER = "response-time,DNS+dialup,status-code,offset\n"
+PAGES = [(0, 100, "home", 0), (100, 50, "cart", 0)]
+Sample = tuple[int, int, str, int]
+"""The start, elapsed time, label and idle time of a sample, in milliseconds."""
+
+
+def jmeter_rows(samples: list[Sample]) -> str:
+    """Return 30 iterations of each of 2 threads."""
+    return "".join(
+        f"{1_790_000_000_000 + 1000 * iteration + 7 * thread + start},{elapsed},{label},200,T 1-{thread},true,{idle}\n"
+        for iteration in range(30)
+        for thread in (1, 2)
+        for start, elapsed, label, idle in samples
+    )
+
+
+@pytest.mark.parametrize(
+    "header, samples",
+    [
+        (JMETER_HEADER, [*PAGES, (0, 150, "visit", 0)]),
+        ("", [*PAGES, (0, 150, "visit", 0)]),
+        (JMETER_HEADER, [(-300, 150, "visit", 300), *PAGES]),
+        (JMETER_HEADER, [*PAGES, (0, 100, "open", 0), (0, 150, "visit", 0)]),
+    ],
+    ids=["plain", "no header", "timer", "nested"],
+)
+def test_jmeter_transactions_are_recognized_by_their_timing(header: str, samples: list[Sample]) -> None:
+    (stage,) = jmeter.read_csv(header + jmeter_rows(samples), "a.jtl")
+    assert (stage.count, stage.mean_s) == (120, pytest.approx(0.075))
+    assert "enclose other rows" in str(stage.notes)
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        JMETER_HEADER.replace("threadName", "other") + jmeter_rows([PAGES[0], (0, 100, "visit", 0)]),
+        JMETER_HEADER + jmeter_rows([(300, 300, "home", 0), (350, 50, "cart", 0)]),
+        JMETER_HEADER + jmeter_rows([(0, 300, "home", 0), (2, 50, "cart", 0)]).replace("1-2", "1-1"),
+    ],
+    ids=["no thread names", "stamped at the end", "shared thread names"],
+)
+def test_jmeter_rows_that_may_be_transactions_are_kept_and_reported(text: str) -> None:
+    (stage,) = jmeter.read_csv(text, "a.jtl")
+    assert stage.count == 120
+    assert "may be transactions: 120" in str(stage.notes)
+
+
+def test_a_jmeter_file_with_only_transactions_says_so() -> None:
+    message = "Number of samples in transaction : 2"
+    as_csv = JMETER_HEADER.replace("Code", "Message") + jmeter_rows(PAGES).replace(",200,", f",{message},")
+    as_xml = "<testResults>" + "".join(f'<sample ts="{n}00" t="20" rm="{message}"/>' for n in range(30))
+    for (stage,) in jmeter.read_csv(as_csv, "a.jtl"), jmeter.read_xml(as_xml, "a.jtl"):
+        assert "only transactions" in str(stage.notes)
+
+
+def hey_csv(workers: int, failure_status: int | None) -> str:
+    """Return a run of 20 s in which 5 % of the requests fail after 0.2 s. Without a status, they are omitted."""
+    random = np.random.default_rng(1)
+
+    def requests() -> Iterator[tuple[float, str]]:
+        now_s = 0.0
+        while now_s < 20.0:
+            status, latency_s = (failure_status, 0.2) if random.random() < 0.05 else (200, random.uniform(0.01, 0.05))
+            if status:
+                yield now_s + latency_s, f"{latency_s:.4f},0.0000,{status},{now_s:.4f}\n"
+            now_s += latency_s
+
+    return HEY_HEADER + "".join(line for _, line in sorted(row for _ in range(workers) for row in requests()))
+
+
+@pytest.mark.parametrize("workers", [1, 8])
+@pytest.mark.parametrize("failure_status", [None, 504])
+def test_a_hey_run_with_errors_is_closed_loop(workers: int, failure_status: int | None) -> None:
+    (stage,) = _hey.read_csv(hey_csv(workers, failure_status), "hey.csv")
+    assert stage.users == workers
+    assert bool(stage.think_s) == ("omitted failures" in str(stage.notes)) == (failure_status is None)
+
+
+def test_appended_hey_runs_are_not_concurrent() -> None:
+    assert [stage.users for stage in _hey.read_csv(hey_csv(2, 200) + hey_csv(8, 200), "hey.csv")] == [2, 8]
