@@ -14,6 +14,7 @@ from pathlib import Path
 from sim.core._confinement import check_readable
 from sim.core.errors import DsimError
 from sim.importers.command_lines import Variable
+from sim.importers.manifests._address_origins import AddressOrigin
 from sim.importers.manifests.containers import Container
 from sim.importers.manifests.documents import ManifestMap, file_label, parse_documents, read_manifest_text
 from sim.importers.manifests.variables import read_variables
@@ -101,12 +102,15 @@ def read_env_files(container: Container, folders: Iterable[Path]) -> None:
     """Add the `.env` that a program loads from its own folder, or else its template, to its `file_settings`."""
     for folder in folders:
         files = (folder / f".env{suffix}" for suffix in ("", ".docker", ".example", ".sample", ".template", ".dist"))
-        found = read_variables(next(filter(os.path.isfile, files), folder / ".env"), {})
-        container.file_settings |= {
+        file = next(filter(os.path.isfile, files), folder / ".env")
+        settings = {
             name: Variable(value, f"{folder.name}/{where}")
-            for name, (value, where) in found.items()
+            for name, (value, where) in read_variables(file, {}).items()
             if name not in container.variables
         }
+        origin = AddressOrigin.TEMPLATE if file.suffix else AddressOrigin.DOTENV
+        container.file_settings |= settings
+        container.origins |= {where: origin for _, where in settings.values()}
 
 
 def _variable_name(name: str) -> str:

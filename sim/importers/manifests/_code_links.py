@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import re
-from collections import Counter, defaultdict
-from collections.abc import Iterable, Mapping, Set
+from collections import defaultdict
+from collections.abc import Iterable
 
 from sim.importers.known import ServiceLink, SystemPart
 from sim.importers.manifests._application_files import resolve_placeholders
@@ -18,23 +18,33 @@ from sim.importers.manifests.calls import (
     parts_named_in,
 )
 from sim.importers.manifests.containers import Container, Variable
-from sim.importers.manifests.store_addresses import StoreAddress, address_product, store_addresses
-from sim.importers.products import PRODUCTS, name_suggests, name_words, product_pattern
+from sim.importers.manifests.store_addresses import store_addresses
+from sim.importers.products import name_suggests, name_words
 
 _READ_BY_FRAMEWORKS = re.compile(r"^(SPRING|QUARKUS|MICRONAUT|CELERY|PGHOST)|__|[.a-z]")
 
 
+def is_read_by_name(variable: str) -> bool:
+    """Return whether a variable holds an address that code must name to use it, because no framework reads it."""
+    return bool(address_stem(variable)) and not _READ_BY_FRAMEWORKS.search(variable)
+
+
 def drop_unread_variables(containers: Iterable[Container]) -> None:
-    """Remove a shared address from the services whose code does not name it, if the code of another one does."""
-    sharing, containers = defaultdict[tuple[str, str], list[Container]](list), list(containers)
-    _drop_unused_brokers(containers)
+    """Remove a shared address from the services whose code does not name it, if the code of another one does.
+
+    The addresses of stores are left to `_store_usage`.
+    """
+    sharing, stores = defaultdict[tuple[str, str], list[Container]](list), set[tuple[str, str]]()
     for container in containers:
+        stores |= {(address.variable, address.where) for address in store_addresses(container)}
         for name, (_, where) in container.variables.items() if container.code.is_complete else ():
-            if address_stem(name) and not _READ_BY_FRAMEWORKS.search(name):
+            if is_read_by_name(name):
                 sharing[name, where].append(container)
     read = {key for key, group in sharing.items() if len(group) > 1 and any(key[0] in one.code.words for one in group)}
     files = {where.rpartition(":")[0] for _, where in read}
     for (name, where), group in sharing.items():
+        if (name, where) in stores:
+            continue
         # Where code reads a shared file by name, a service's URL in it that no code names is unused.
         is_unused = (
             len(group) > 1
@@ -44,27 +54,6 @@ def drop_unread_variables(containers: Iterable[Container]) -> None:
         for container in group if (name, where) in read or is_unused else ():
             if name not in container.code.words or name in container.code.unused_settings:
                 del container.variables[name]
-
-
-def _drop_unused_brokers(containers: list[Container]) -> None:
-    """Remove a broker's shared address from the services without client code, if another one has such code."""
-    sharing = defaultdict[StoreAddress, list[Container]](list)
-    for container in containers:
-        for address in store_addresses(container) if container.code.is_complete else ():
-            if product_pattern("code", "brokers").match(address.product):
-                sharing[address].append(container)
-    for address, group in sharing.items():
-        if any(container.code.consumes or container.code.publishes for container in group):
-            for container in group:
-                if not _has_client_code(container, address.product):
-                    del container.variables[address.variable]
-
-
-def _has_client_code(container: Container, product: str) -> bool:
-    """Return whether an identifier in a service's code suggests that it uses a kind of store."""
-    known = PRODUCTS["addresses"][product]
-    clients = PRODUCTS["code"]["database_clients" if known.get("is_database") else "queue_clients"]
-    return any(map(re.compile("|".join([known["words"], *clients]), re.IGNORECASE).match, container.code.words))
 
 
 def add_required_stores(container: Container) -> None:
@@ -142,25 +131,3 @@ def _stub_callees(name: str, part: SystemPart, hosts: HostResolver) -> list[str]
     stem = "_".join(name_words(name)).upper()
     named = hosts.by_variable(stem) or hosts.by_variable(part.name.partition("-")[0] + name)
     return [named] if named and hosts.parts[named].role == "service" else []
-
-
-def doubt_shared_stores(
-    parts: Mapping[str, SystemPart],
-    containers: Mapping[str, Container],
-    links: list[ServiceLink],
-    awaited: Set[tuple[str, str]],
-) -> None:
-    """Doubt a store's address in a shared file for a program that neither waits for the store nor has code for it.
-
-    `awaited` has the start order, as (service, dependency).
-    """
-    sharing = Counter((link.why, link.callee) for link in links)
-    needed = {(parts[name].program, store) for name, store in awaited if name in parts}
-    stores = {store for _, store in needed}
-    for link in links:
-        product = address_product(parts[link.callee])
-        if not product or sharing[link.why, link.callee] < 2 or link.is_in_code or link.caller not in containers:
-            continue
-        code = containers[link.caller].code
-        if link.callee in stores and (parts[link.caller].program, link.callee) not in needed and code.is_complete:
-            link.is_doubtful |= not _has_client_code(containers[link.caller], product)

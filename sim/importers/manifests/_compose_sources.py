@@ -8,11 +8,12 @@ from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from pathlib import Path
 
+from sim.importers.manifests._address_origins import AddressOrigin
 from sim.importers.manifests._dependencies import (
     add_database_engine,
     add_expected_addresses,
     database_drivers,
-    drop_unusable_addresses,
+    is_application_folder,
     store_drivers,
 )
 from sim.importers.manifests._source_code import search_source_code
@@ -53,31 +54,14 @@ def _are_replicas(group: list[Container]) -> bool:
     return all(names) and len(set(names)) == 1
 
 
-def add_driver_evidence(name: str, container: Container, folder: Path, *, lacks_variables: bool) -> None:
-    """Correct a service's store addresses by the drivers in its package files."""
+def add_driver_evidence(container: Container, folder: Path, *, lacks_variables: bool) -> None:
+    """Complete a service's store addresses by the drivers in its package files."""
     drivers = store_drivers(folder)
-    in_env_files = [key for key, (_, where) in container.variables.items() if ".env" in where]
-    drop_unusable_addresses(name, container, folder, in_env_files)
-    has_template = any("/.env." in where for _, where in container.file_settings.values())
+    container.drivers = drivers if is_application_folder(folder) else None
+    has_template = AddressOrigin.TEMPLATE in container.origins.values()
     if lacks_variables or (has_template and not any(store_addresses(container))):
         add_expected_addresses(container, database_drivers(drivers))
     add_database_engine(container, drivers)
-
-
-def drop_unset_addresses(containers: list[Container]) -> None:
-    """Remove the addresses from templates, and from code without a default, that Compose gives only to others."""
-    given = {address.variable for container in containers for address in store_addresses(container)}
-    for container in containers:
-        unset = given - container.variables.keys() if any(store_addresses(container)) else set()
-        addresses = [
-            one
-            for one in container.code.addresses
-            if one.variable not in unset or (one.value and "localhost" not in one.value)
-        ]
-        container.code = replace(container.code, addresses=addresses)
-        for name in unset & container.file_settings.keys():
-            if "/.env." in container.file_settings[name].where:
-                del container.file_settings[name]
 
 
 def template_variables(missing: Path) -> dict[str, Variable]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from pathlib import Path
 
 from sim.core._confinement import is_readable
@@ -19,14 +19,14 @@ from sim.importers.manifests.store_addresses import (
     guess_store_product,
     store_addresses,
 )
-from sim.importers.products import PRODUCTS, name_words
+from sim.importers.products import PRODUCTS
 
 PACKAGE_FILES = (
     *("requirements.txt", "requirements/base.txt", "requirements/prod*.txt", "pyproject.toml", "Pipfile"),
     *("package.json", "Gemfile", "go.mod", "composer.json", "pom.xml", "build.gradle*", "*.csproj", "mix.exs"),
 )
 DRIVERS: dict[str, str] = PRODUCTS["drivers"]
-_SQL_ENGINES: frozenset[str] = frozenset(PRODUCTS["assumed"]["sql_engines"])
+SQL_ENGINES: frozenset[str] = frozenset(PRODUCTS["assumed"]["sql_engines"])
 _ENGINE_FILES = ("config/database.yml", "prisma/schema.prisma")
 _ENGINE_SETTING = re.compile(r'\s*(?:adapter: *|provider *= *")(\w+)')
 _NOT_A_DEPENDENCY = re.compile(r'\s*(#|//|<!--|"?(description|name|keywords)\b)|.*(// indirect|@types/)')
@@ -51,7 +51,7 @@ def store_drivers(folder: Path) -> dict[str, str]:
     for line, where in _lines(folder, _ENGINE_FILES):
         if (setting := _ENGINE_SETTING.match(line)) and (product := guess_store_product(setting[1], [])):
             configured = {product: where}  # The section for production usually comes last.
-    engines = [product for product in drivers if product in _SQL_ENGINES]
+    engines = [product for product in drivers if product in SQL_ENGINES]
     if configured or len(engines) > 1:
         others = {product: where for product, where in drivers.items() if product not in engines}
         return (configured or {ANY_DATABASE: drivers[engines[0]]}) | others
@@ -61,7 +61,7 @@ def store_drivers(folder: Path) -> dict[str, str]:
 def add_database_engine(container: Container, drivers: Mapping[str, str]) -> None:
     """Give an address such as `DB_HOST` the engine of the application's only database driver."""
     addresses = list(store_addresses(container))
-    has_address = {address.product for address in addresses} - _SQL_ENGINES
+    has_address = {address.product for address in addresses} - SQL_ENGINES
     engines = [product for product in drivers if _is_database(product) and product not in has_address]
     for address in addresses if len(engines) == 1 and ANY_DATABASE not in drivers else ():
         if address.product == ANY_DATABASE:
@@ -81,10 +81,10 @@ def add_driver_addresses(container: Container, drivers: Mapping[str, str]) -> No
 
 def add_expected_addresses(container: Container, drivers: Mapping[str, str]) -> None:
     """Add the variables that the code or its settings name for a store whose driver has no address yet."""
-    settings = {name: value for name, value in container.file_settings.items() if "/.env" not in value.where}
+    settings = container.explicit_settings()
     given = {address.product for address in store_addresses(container)}
     given |= {address.product for address in _addresses_in(settings) if address.host not in ("", *_LOOPBACK)}
-    given |= _SQL_ENGINES if ANY_DATABASE in given else set()
+    given |= SQL_ENGINES if ANY_DATABASE in given else set()
     missing = {product: where for product, where in drivers.items() if product not in given}
     names = sorted(filter(address_stem, {*container.code.words, *container.file_settings} - container.variables.keys()))
     expected = _addresses_in(dict.fromkeys(names, Variable(None, "")))
@@ -94,27 +94,6 @@ def add_expected_addresses(container: Container, drivers: Mapping[str, str]) -> 
     if any(address.product == ANY_DATABASE for address in expected):
         for product, where in database_drivers(missing).items():
             container.variables[f"{product} address"] = Variable(None, where)
-
-
-def unusable_addresses(container: Container, drivers: Mapping[str, str]) -> set[str]:
-    """Return the variables with the address of a store for which a program has no driver, and that it never names."""
-    usable = {*drivers, ANY_DATABASE, *_SQL_ENGINES} if database_drivers(drivers) else set(drivers)
-    return {
-        address.variable
-        for address in store_addresses(container)
-        if address.product in (ANY_DATABASE, *DRIVERS) and address.product not in usable
-        if address.variable.upper() not in container.code.words
-    }
-
-
-def drop_unusable_addresses(name: str, container: Container, folder: Path, shared: Iterable[str]) -> None:
-    """Remove the `shared` store addresses of a gateway or front end that has no driver for them.
-
-    Other services often get their drivers from a common library, so that their package files prove nothing.
-    """
-    if {"gateway", "apigateway", "frontend", "dashboard"} & {*name_words(name)} and is_application_folder(folder):
-        for variable in unusable_addresses(container, store_drivers(folder)).intersection(shared):
-            del container.variables[variable]
 
 
 def _addresses_in(variables: dict[str, Variable]) -> list[StoreAddress]:

@@ -14,6 +14,7 @@ from sim.core.errors import DsimError
 from sim.core.words import listed
 from sim.importers.command_lines import Variable, one_line_command
 from sim.importers.known import Fact, SystemFacts, SystemPart
+from sim.importers.manifests._dependencies import add_expected_addresses
 from sim.importers.manifests._ecs_scaling import add_autoscaler
 from sim.importers.manifests._project_folders import ProjectFolders
 from sim.importers.manifests._workloads import Workloads, positive_integer
@@ -137,7 +138,7 @@ def _add_container(workloads: Workloads, name: str, entry: ManifestMap, instance
     if not is_store_image(container) and not is_tool(container, name):
         workloads.project.complete(name, container)
         if entry.list("environmentFiles"):
-            workloads.project.assume_missing_variables(name, container)
+            add_expected_addresses(container, container.drivers or {})
     part = workloads.add_container(name, container, instances)
     part.ports = [port.text("containerPort") for port in entry.maps("portMappings")]
     part.listens |= bool(entry.list("portMappings"))

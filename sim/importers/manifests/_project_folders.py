@@ -14,8 +14,6 @@ from sim.core.words import listed, service_name_stem, truncate_names
 from sim.importers.manifests._application_files import read_application_files, read_env_files
 from sim.importers.manifests._dependencies import (
     add_database_engine,
-    add_expected_addresses,
-    drop_unusable_addresses,
     is_application_folder,
     store_drivers,
 )
@@ -73,7 +71,6 @@ class ProjectFolders:
 
     def __init__(self, manifests: Iterable[Path]) -> None:
         self.used, self.unreadable = list[str](), list[str]()
-        self._own_folders = dict[str, list[Path]]()
         parents = dict.fromkeys(Path(os.path.abspath(file)).parent for file in manifests if os.path.isfile(file))
         roots = dict.fromkeys(root for folder in parents for root in _project_roots(folder))
         self._roots = list(roots)
@@ -146,7 +143,7 @@ class ProjectFolders:
 
     def complete(self, name: str, container: Container) -> None:
         """Add the addresses and routes in a service's sources to a container whose manifest has no build."""
-        folders = self._own_folders[name] = self._image_sources(name, container)
+        folders = self._image_sources(name, container)
         try:
             read_application_files(container, folders, {}, self.served_files(name))
             read_env_files(container, folders)
@@ -155,10 +152,11 @@ class ProjectFolders:
             for folder in folders:
                 add_nginx_build(container, folder / "Dockerfile", self._roots)
                 container.code = search_source_code(folder)
+                container.drivers = store_drivers(folder) if is_application_folder(folder) else None
                 is_used = container.file_settings or container.base_image or container.code.words
                 self.used += [file_label(folder)] if is_used else []
             add_usual_nginx_file(container, self._roots)
-            add_database_engine(container, self._drivers(name) or self._root_drivers)
+            add_database_engine(container, container.drivers or self._root_drivers)
         except DsimError:  # The user did not name these files, so they must not stop the fit.
             self.unreadable.append(name)
 
@@ -167,18 +165,6 @@ class ProjectFolders:
         names = [file for stem in stems for file in (f"Dockerfile.{stem}", f"{stem}.Dockerfile")]
         files = (root / folder / file for root in self._roots for folder in (".", "docker") for file in names)
         return list(filter(os.path.isfile, files))
-
-    def _drivers(self, name: str) -> dict[str, str]:
-        return next(map(store_drivers, self._own_folders.get(name, ())), {})
-
-    def assume_missing_variables(self, name: str, container: Container) -> None:
-        """Give a completed service the store addresses that a missing file of variables probably has."""
-        add_expected_addresses(container, self._drivers(name))
-
-    def drop_unusable_addresses(self, name: str, container: Container, shared: Iterable[str]) -> None:
-        """Remove the `shared` store addresses that a completed service cannot use."""
-        for folder in self._own_folders.get(name, ()):
-            drop_unusable_addresses(name, container, folder, shared)
 
     def notes(self) -> list[str]:
         """Return the notes on the folders that were used or could not be read."""

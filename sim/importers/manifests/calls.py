@@ -9,6 +9,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from sim.core.units import UnitError, format_duration, parse_duration
 from sim.core.words import service_name_stem
 from sim.importers.known import Basis, Fact, Keys, ServiceLink, SystemPart
+from sim.importers.manifests._address_origins import AddressOrigin
 from sim.importers.manifests._limits import database_transport
 from sim.importers.manifests.containers import _WORKLOAD_SUFFIX, OWN_STORE, Container, runs_nginx
 from sim.importers.manifests.store_settings import LOCKING_STORE_IMAGES
@@ -235,7 +236,7 @@ def _variable_links(part: SystemPart, container: Container, hosts: HostResolver)
             ServiceLink(part.name, callee, why, is_doubtful=is_for_browsers, holds_jobs=is_queue_variable(name))
             for callee in callees
         ]
-    _doubt_databases_of_others(part, links, hosts)
+    _doubt_databases_of_others(part, container, links, hosts)
     services = {link.callee for link in links if hosts.parts[link.callee].role == "service"}
     is_front = part.is_gateway or name_suggests(part.name, "gateways") or "front" in part.name
     # nginx uses only the variables that its configuration names.
@@ -269,7 +270,9 @@ def _is_unused_store(link: ServiceLink, container: Container, store: SystemPart)
     return not any(word in names or not names.isdisjoint(word.split("_")) for word in container.code.words)
 
 
-def _doubt_databases_of_others(part: SystemPart, links: list[ServiceLink], hosts: HostResolver) -> None:
+def _doubt_databases_of_others(
+    part: SystemPart, container: Container, links: list[ServiceLink], hosts: HostResolver
+) -> None:
     """Take variables such as `CART_DB_HOST` for three or more services as a directory, in which each uses its own."""
     owners = [
         (link, owner)
@@ -278,8 +281,11 @@ def _doubt_databases_of_others(part: SystemPart, links: list[ServiceLink], hosts
         if (owner := hosts.by_variable(found[1])) and hosts.parts[owner].role == "service"
     ]
     names = {owner for _, owner in owners}
+    imported = tuple(f"{where} " for where, origin in container.origins.items() if origin is AddressOrigin.IMPORTED)
     for link, owner in owners:
-        link.is_doubtful |= owner != part.name and (len(names) > 2 or (part.name in names and ".env" in link.why))
+        link.is_doubtful |= owner != part.name and (
+            len(names) > 2 or (part.name in names and link.why.startswith(imported))
+        )
 
 
 def unresolved_addresses(container: Container, hosts: HostResolver) -> Iterator[str]:

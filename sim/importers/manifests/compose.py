@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 import re
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
@@ -12,17 +12,16 @@ from sim.core.errors import DsimError
 from sim.core.words import listed, truncate_names
 from sim.importers.command_lines import expand_shell_variables, one_line_command
 from sim.importers.known import ServiceLink, SystemFacts, SystemPart
+from sim.importers.manifests._address_origins import AddressOrigin
 from sim.importers.manifests._application_files import read_application_files, read_env_files
 from sim.importers.manifests._code_links import (
     add_required_stores,
     code_links,
-    doubt_shared_stores,
     drop_unread_variables,
 )
 from sim.importers.manifests._compose_sources import (
     add_driver_evidence,
     add_source_code,
-    drop_unset_addresses,
     own_folder,
     template_stores,
 )
@@ -31,6 +30,7 @@ from sim.importers.manifests._discovery import discovery_links, registered_names
 from sim.importers.manifests._image_builds import add_nginx_build
 from sim.importers.manifests._limit_files import add_limit_files
 from sim.importers.manifests._project_folders import ProjectFolders
+from sim.importers.manifests._store_usage import StoreUsage
 from sim.importers.manifests.calls import (
     _NOT_A_CALL,
     HostResolver,
@@ -134,7 +134,9 @@ class _ComposeReader:
         )
         command = one_line_command(" ".join(words))
         where = service.where(next((key for key in ("command", "entrypoint") if key in service), "image"))
-        container = Container(self.files.text(service, "image"), command, where, dict(self._variables(name)))
+        imported = dict(self._imported_variables(name))
+        container = Container(self.files.text(service, "image"), command, where, imported | dict(self._variables(name)))
+        container.origins = {variable.where: AddressOrigin.IMPORTED for variable in imported.values()}
         if build:
             apply_build(container, service, build)
         expand_shell_variables(container)
@@ -180,12 +182,22 @@ class _ComposeReader:
         for name in self.missing_env_files:
             add_required_stores(self.containers[name])
         for name, folder in (contexts | {name: folder for name, folder in folders.items() if folder}).items():
-            add_driver_evidence(name, self.containers[name], folder, lacks_variables=name in self.missing_env_files)
-        drop_unset_addresses([self.containers[name] for name in folders if name not in self.missing_env_files])
+            add_driver_evidence(self.containers[name], folder, lacks_variables=name in self.missing_env_files)
         drop_unread_variables(self.containers.values())
+        self.usage = StoreUsage(self.containers, self._awaited_hosts(), folders.keys() - self.missing_env_files)
+        self.usage.drop_unused_addresses()
 
-    def _variables(self, service_name: str) -> Iterator[tuple[str, Variable]]:
-        """Yield the variables of `env_file`, then those of `environment`. A value that is not known is None."""
+    def _awaited_hosts(self) -> set[tuple[str, str]]:
+        """Return each service with the host names that it, or another service of the same build, waits for."""
+        programs = {name: build.identity if build else name for name, build in self.builds.items()}
+        hosts = defaultdict[str, set[str]](set)
+        for name, service in self.services.items():
+            for other in self.services.keys() & service.map("depends_on"):
+                hosts[programs[name]] |= {other, *self._host_names(self.services[other])}
+        return {(name, host.lower()) for name, program in programs.items() for host in hosts[program]}
+
+    def _imported_variables(self, service_name: str) -> Iterator[tuple[str, Variable]]:
+        """Yield the variables of `env_file`. A value that is not known is None."""
         service = self.services[service_name]
         for item in service.list("env_file"):
             written = item.text("path") if isinstance(item, ManifestMap) else item if isinstance(item, str) else ""
@@ -198,7 +210,10 @@ class _ComposeReader:
                     yield from template_stores(file)
                 elif self.builds[service_name] and self._has_no_database():
                     yield from template_stores(file, only_databases=True)
-        given = service.map("environment")
+
+    def _variables(self, service_name: str) -> Iterator[tuple[str, Variable]]:
+        """Yield the variables of `environment`. A value that is not known is None."""
+        given = self.services[service_name].map("environment")
         for name, value in given.items():
             missing: list[str] = []
             text = self.files.interpolated(value if isinstance(value, str) else f"${{{name}}}", given, name, missing)
@@ -347,11 +362,8 @@ class _ComposeReader:
                 for link in guessed:
                     link.is_doubtful = parts[link.callee].role in ("database", "broker") and not part.is_pooler
             self.known.links += {link.callee: link for link in (*guessed, *proxied)}.values()
+            self.known.links += self.usage.doubtful_links(part.name, hosts, guessed)
         _doubt_shared_addresses(parts, self.known.links)
-        awaited = {
-            (name, names.get(other, other)) for name in self.services for other in self.services[name].map("depends_on")
-        }
-        doubt_shared_stores(parts, self.containers, self.known.links, awaited)
         self.known.links += replica_links(programs, self.known.links)
         self.known.links += links_to_own_stores(parts, self.known.links)
 

@@ -15,6 +15,7 @@ from sim.importers.command_lines import (
 )
 from sim.importers.command_lines import Variable as Variable
 from sim.importers.known import Basis, Fact, SystemPart
+from sim.importers.manifests._address_origins import AddressOrigin
 from sim.importers.manifests._limits import ConfigFile, read_limits
 from sim.importers.manifests._messaging import read_messaging, with_code_evidence
 from sim.importers.manifests._source_code import SourceCode
@@ -41,6 +42,18 @@ class Container(CommandLine):
     file_settings: dict[str, Variable] = field(default_factory=dict)
     """The values in its structured configuration files, named like variables. Only addresses and topics are read."""
     code: SourceCode = field(default_factory=SourceCode, kw_only=True)
+    drivers: dict[str, str] | None = field(default=None, kw_only=True)
+    """The location of each store's client library in its package files, or None if it has no such file."""
+    origins: dict[str, AddressOrigin] = field(default_factory=dict, kw_only=True)
+    """The origin of each variable or setting that is not explicit, by its location."""
+
+    def origin_of(self, where: str) -> AddressOrigin:
+        """Return the origin of the variable or setting at a location."""
+        return self.origins.get(where, AddressOrigin.EXPLICIT)
+
+    def explicit_settings(self) -> dict[str, Variable]:
+        """Return `file_settings` without those of the project's env file or its template."""
+        return {name: setting for name, setting in self.file_settings.items() if setting.where not in self.origins}
 
 
 TOOLS = re.compile(f"{product_pattern('images', 'tools').pattern}|{names_of('tools')}")

@@ -90,7 +90,7 @@ class StoreFinder:
 
     def _remote_in_files(self, container: Container, hosts: HostResolver) -> list[StoreAddress]:
         """Return the addresses in configuration files of products that neither the manifests nor variables have."""
-        settings = {name: one for name, one in container.file_settings.items() if "/.env" not in one.where}
+        settings = container.explicit_settings()
         taken = _overridden_products(container) | self._declared | {ANY_BROKER}
         return [
             address

@@ -11,7 +11,8 @@ from sim.core.units import format_duration
 from sim.importers.command_lines import GUNICORN_FILE, expand_shell_variables, one_line_command
 from sim.importers.input_limits import check_service_count
 from sim.importers.known import Basis, Fact, Role, SystemPart
-from sim.importers.manifests._dependencies import add_database_engine, add_driver_addresses
+from sim.importers.manifests._address_origins import AddressOrigin
+from sim.importers.manifests._dependencies import add_database_engine, add_driver_addresses, add_expected_addresses
 from sim.importers.manifests._project_folders import ProjectFolders
 from sim.importers.manifests.containers import (
     Container,
@@ -217,11 +218,10 @@ def _complete_from_project(workload: KubernetesWorkload, objects: ObjectIndex, p
     name, container, missing = workload.manifest.name, workload.containers[0], list[str]()
     shared = dict(_env_from_config_maps(workload.main, workload.manifest, objects, missing))
     project.complete(name, container)
-    project.drop_unusable_addresses(
-        name, container, shared.keys() - {item.text("name") for item in workload.main.maps("env")}
-    )
+    imported = shared.keys() - {item.text("name") for item in workload.main.maps("env")}
+    container.origins |= {shared[variable].where: AddressOrigin.IMPORTED for variable in imported}
     if missing:
-        project.assume_missing_variables(name, container)
+        add_expected_addresses(container, container.drivers or {})
         products = filter(None, (guess_store_product(source, []) for source in missing if name not in source))
         add_driver_addresses(container, dict.fromkeys(products, workload.main.where("envFrom")))
 

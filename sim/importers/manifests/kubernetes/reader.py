@@ -13,6 +13,7 @@ from sim.importers.known import Basis, Fact, QueueConsumer, ServiceLink, SystemF
 from sim.importers.manifests._code_links import code_links, drop_unread_variables
 from sim.importers.manifests._discovery import discovery_links, registered_names
 from sim.importers.manifests._project_folders import ProjectFolders
+from sim.importers.manifests._store_usage import StoreUsage
 from sim.importers.manifests.calls import (
     HostResolver,
     _doubt_shared_addresses,
@@ -116,6 +117,8 @@ def _add_links(found: Sequence[KubernetesWorkload], services: ServiceResolver, k
         near[namespace][name] = target
     programs = [(workload.part, workload.containers[0]) for workload in found]
     drop_unread_variables(container for _, container in programs)
+    usage = StoreUsage({part.name: container for part, container in programs})
+    usage.drop_unused_addresses()
     registered = registered_names(programs)
     hosts = {namespace: HostResolver(known.parts, registered | names | anywhere) for namespace, names in near.items()}
     lost = list[str]()
@@ -132,6 +135,7 @@ def _add_links(found: Sequence[KubernetesWorkload], services: ServiceResolver, k
             links |= {link.callee: link for link in proxied}
         own = [link for link in links.values() if workload.part.name not in known.parts[link.callee].weights]
         known.links += sorted(own, key=lambda link: _line_number(link.why))
+        known.links += usage.doubtful_links(workload.part.name, hosts[here], own)
         known.warnings += _double_retry_warnings(own, known)
         lost += [
             f"{name} of {workload.part.name}"

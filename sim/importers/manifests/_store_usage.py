@@ -1,0 +1,166 @@
+"""Decide whether a service uses a store whose address it has.
+
+Deployments often give all services the same variables. `decide_usage` weighs the evidence for one address of one
+service; the rest of this module collects that evidence and applies the decision.
+"""
+
+from __future__ import annotations
+
+import re
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Mapping, Set
+from dataclasses import dataclass, replace
+from enum import Enum, auto
+
+from sim.importers.known import ServiceLink
+from sim.importers.manifests._address_origins import AddressOrigin
+from sim.importers.manifests._code_links import is_read_by_name
+from sim.importers.manifests._dependencies import DRIVERS, SQL_ENGINES, database_drivers
+from sim.importers.manifests.calls import HostResolver
+from sim.importers.manifests.containers import Container
+from sim.importers.manifests.store_addresses import ANY_DATABASE, StoreAddress, store_addresses
+from sim.importers.products import PRODUCTS, name_suggests, product_pattern
+
+
+class Usage(Enum):
+    """The decision on an address. A doubtful one makes no call, and the user is asked about it."""
+
+    USED = auto()
+    DOUBTFUL = auto()
+    UNUSED = auto()
+
+
+@dataclass(frozen=True)
+class UsageEvidence:
+    """What is known about one store address of one service. None means that the files do not tell.
+
+    The service's peers are those that get the address from the same line. An address of its own has no peers.
+    """
+
+    origin: AddressOrigin
+    is_read: bool | None = None
+    """Whether the service's code names the variable."""
+    has_driver: bool | None = None
+    is_client: bool | None = None
+    """Whether the service has code for this kind of store, or waits for the store to start."""
+    is_read_by_peer: bool = False
+    has_client_peer: bool = False
+    is_withheld: bool = False
+    """Whether the deployment sets the variable only for others, although it lists this service's stores."""
+
+
+def decide_usage(evidence: UsageEvidence) -> Usage:
+    """Return whether a service uses an address. A lack of code counts only where a peer shows how a client looks."""
+    if evidence.origin in (AddressOrigin.TEMPLATE, AddressOrigin.CODE):
+        return Usage.UNUSED if evidence.is_withheld else Usage.USED
+    if evidence.is_read:
+        return Usage.USED
+    if evidence.origin is AddressOrigin.IMPORTED and evidence.has_driver is False:
+        return Usage.UNUSED
+    if evidence.is_read is False and evidence.is_read_by_peer:
+        return Usage.UNUSED
+    return Usage.DOUBTFUL if evidence.is_client is False and evidence.has_client_peer else Usage.USED
+
+
+class StoreUsage:
+    """Removes from containers the store addresses that they do not use.
+
+    Args:
+        containers: the main container of each service.
+        awaited: the start order, as (service, host name of a dependency).
+        complete: the services whose variables are all in the files.
+    """
+
+    def __init__(
+        self,
+        containers: Mapping[str, Container],
+        awaited: Set[tuple[str, str]] = frozenset(),
+        complete: Iterable[str] = (),
+    ) -> None:
+        self._containers, self._awaited, self._complete = containers, awaited, list(complete)
+        self._doubtful = defaultdict[str, list[StoreAddress]](list)
+
+    def drop_unused_addresses(self) -> None:
+        """Decide on every address, and keep only those that are used."""
+        for name, address, evidence in list(self._given_addresses()):
+            if (usage := decide_usage(evidence)) is not Usage.USED:
+                del self._containers[name].variables[address.variable]
+            if usage is Usage.DOUBTFUL:
+                self._doubtful[name].append(address)
+        given = {name: {one.variable for one in store_addresses(self._containers[name])} for name in self._complete}
+        anywhere = set[str]().union(*given.values())
+        for name in filter(given.get, given):
+            _drop_defaults(self._containers[name], anywhere)
+
+    def doubtful_links(self, name: str, hosts: HostResolver, links: Iterable[ServiceLink]) -> list[ServiceLink]:
+        """Return a doubtful link for each store that a service may use, except the callees of its `links`."""
+        called = {link.callee for link in links}
+        stores = {hosts.by_host(address.host or address.product): address for address in self._doubtful[name]}
+        return [
+            ServiceLink(name, store, f"{address.where} {address.variable}", is_doubtful=True)
+            for store, address in stores.items()
+            if store and store not in called
+        ]
+
+    def _given_addresses(self) -> Iterator[tuple[str, StoreAddress, UsageEvidence]]:
+        """Yield each store address in the variables of a service, with the service's name and the evidence."""
+        groups = defaultdict[tuple[str, str], dict[str, StoreAddress]](dict)
+        for name, container in self._containers.items():
+            for address in store_addresses(container):
+                groups[address.variable, address.where][name] = address
+        for (variable, _), group in groups.items():
+            own = {name: self._own_evidence(name, address) for name, address in group.items()}
+            is_read = is_read_by_name(variable) and any(evidence.is_read for evidence in own.values())
+            has_client = any(evidence.is_client for evidence in own.values())
+            for name, evidence in own.items():
+                yield name, group[name], replace(evidence, is_read_by_peer=is_read, has_client_peer=has_client)
+
+    def _own_evidence(self, name: str, address: StoreAddress) -> UsageEvidence:
+        container = self._containers[name]
+        absent = False if container.code.is_complete else None
+        is_awaited = (name, address.host or address.product) in self._awaited
+        return UsageEvidence(
+            container.origin_of(address.where),
+            is_read=address.variable.upper() in container.code.words or absent,
+            has_driver=_has_driver(name, container, address.product),
+            is_client=is_awaited or _has_client_code(container, address.product) or absent,
+        )
+
+
+def _drop_defaults(container: Container, deployed: Set[str]) -> None:
+    """Remove the unused addresses from a service's settings and code. `deployed` has the variables of all services."""
+
+    def is_used(variable: str, origin: AddressOrigin) -> bool:
+        is_withheld = variable in deployed and variable not in container.variables
+        return decide_usage(UsageEvidence(origin, is_withheld=is_withheld)) is Usage.USED
+
+    container.file_settings = {
+        name: setting
+        for name, setting in container.file_settings.items()
+        if is_used(name, container.origin_of(setting.where))
+    }
+    addresses = [
+        address
+        for address in container.code.addresses
+        if (address.value and "localhost" not in address.value) or is_used(address.variable, AddressOrigin.CODE)
+    ]
+    container.code = replace(container.code, addresses=addresses)
+
+
+def _has_driver(name: str, container: Container, product: str) -> bool | None:
+    """Return whether a service has a driver for a store. Back ends often get theirs from a common library, so only the
+    package files of a gateway or a front end prove that there is none."""
+    if container.drivers is None or product not in (ANY_DATABASE, *DRIVERS):
+        return None
+    if product in container.drivers or (
+        product in (ANY_DATABASE, *SQL_ENGINES) and database_drivers(container.drivers)
+    ):
+        return True
+    return False if name_suggests(name, "front_tiers") else None
+
+
+def _has_client_code(container: Container, product: str) -> bool:
+    """Return whether an identifier in a service's code suggests that it uses a kind of store."""
+    clients = product_pattern("code", "database_clients" if database_drivers({product: ""}) else "queue_clients")
+    words = PRODUCTS["addresses"].get(product, {}).get("words", product)
+    return any(map(re.compile(f"{words}|{clients.pattern}", re.IGNORECASE).match, container.code.words))
