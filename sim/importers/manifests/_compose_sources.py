@@ -8,7 +8,6 @@ from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from pathlib import Path
 
-from sim.importers.manifests._address_origins import AddressOrigin
 from sim.importers.manifests._dependencies import (
     add_database_engine,
     add_expected_addresses,
@@ -58,8 +57,7 @@ def add_driver_evidence(container: Container, folder: Path, *, lacks_variables: 
     """Complete a service's store addresses by the drivers in its package files."""
     drivers = store_drivers(folder)
     container.drivers = drivers if is_application_folder(folder) else None
-    has_template = AddressOrigin.TEMPLATE in container.origins.values()
-    if lacks_variables or (has_template and not any(store_addresses(container))):
+    if lacks_variables:
         add_expected_addresses(container, database_drivers(drivers))
     add_database_engine(container, drivers)
 

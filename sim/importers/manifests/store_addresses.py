@@ -87,6 +87,32 @@ class StoreFinder:
             for address in remote[:_MAX_REMOTE_STORES]:
                 if not self._candidates(address):
                     self._add_store(address)
+        for part, containers, hosts in applications:
+            for address in self._implied_databases(containers[0], hosts) if part.role == "service" else ():
+                if not self._candidates(address):
+                    self._add_store(address)
+
+    def _implied_databases(self, container: Container, hosts: HostResolver) -> list[StoreAddress]:
+        """Return the databases for which a project has both a driver and an address, if nothing else names one.
+
+        Either alone is often left over from a template. The host is left open, because it is often for development.
+        """
+        if not container.drivers or ANY_DATABASE in _overridden_products(container):
+            return []
+        databases = {ANY_DATABASE, *filter(_is_database, PRODUCTS["addresses"])}
+        addresses = [address for address in _project_addresses(container) if address.product in databases]
+        if any(hosts.by_host(address.host) for address in addresses):
+            return []
+        named = {
+            address.product
+            for address in addresses
+            if address.product not in self._declared or address.host in _LOOPBACK or self._candidates(address)
+        }
+        return [
+            StoreAddress(product, "", "a driver", where)
+            for product, where in container.drivers.items()
+            if product in databases and named & {product, ANY_DATABASE}
+        ]
 
     def _remote_in_files(self, container: Container, hosts: HostResolver) -> list[StoreAddress]:
         """Return the addresses in configuration files of products that neither the manifests nor variables have."""
@@ -120,16 +146,17 @@ class StoreFinder:
             if store := stores[0] if len(stores) == 1 else own if not address.host else None:
                 why = f"{address.where} {address.variable}" + ("" if address.host else ", by its name")
                 links.append(ServiceLink(part.name, store.name, why, holds_jobs=is_queue_variable(address.variable)))
-        return links + (self._file_links(part, containers[0], hosts) if part.role == "service" else [])
+        if part.role != "service":
+            return links
+        implied = [
+            ServiceLink(part.name, stores[0].name, f"{address.where} its driver")
+            for address in self._implied_databases(containers[0], hosts)
+            if len(stores := self._candidates(address)) == 1
+        ]
+        return links + self._file_links(part, containers[0], hosts) + implied
 
     def _file_links(self, part: SystemPart, container: Container, hosts: HostResolver) -> list[ServiceLink]:
         """Link a service to the only store of a product for which its configuration and code have no usable host."""
-        in_files = Container(
-            "", "", "", {name: Variable(value or None, at) for name, (value, at) in container.file_settings.items()}
-        )
-        for found in container.code.addresses:
-            if (name := setting_name(found) or "URL") not in container.variables:
-                in_files.variables.setdefault(name, Variable(found.value or None, found.where))
         overridden = _overridden_products(container)
         remote = [
             ServiceLink(part.name, store.name, f"{address.where} a configuration file")
@@ -138,7 +165,7 @@ class StoreFinder:
         ]
         return remote + [
             ServiceLink(part.name, stores[0].name, f"{address.where} by the store's product")
-            for address in store_addresses(in_files)
+            for address in _project_addresses(container)
             if address.host in _LOOPBACK or not ("." in address.host or hosts.by_host(address.host))
             if address.product not in overridden
             if len(stores := self._by_product[address.product]) == 1
@@ -202,6 +229,17 @@ class StoreFinder:
         _mark_managed(part, address.servers)
         self.parts[name] = self._external[address.product, address.host] = part
         self._index_store(part)
+
+
+def _project_addresses(container: Container) -> Iterator[StoreAddress]:
+    """Yield the store addresses in a service's configuration files and code."""
+    settings = {name: Variable(value or None, where) for name, (value, where) in container.file_settings.items()}
+    for found in container.code.addresses:
+        if (name := setting_name(found) or "URL") not in container.variables:
+            settings.setdefault(name, Variable(found.value or None, found.where))
+    return store_addresses(Container("", "", "", settings))
+
+
 
 
 def _overridden_products(container: Container) -> set[str]:
