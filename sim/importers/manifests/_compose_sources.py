@@ -62,6 +62,13 @@ def add_driver_evidence(container: Container, folder: Path, *, lacks_variables: 
     add_database_engine(container, drivers)
 
 
+def with_folder(variables: Mapping[str, Variable], folder: Path, root: Path) -> dict[str, Variable]:
+    """Add an env file's folder to the locations of its variables, because equal locations count as one shared line."""
+    folder, root = Path(os.path.abspath(folder)), Path(os.path.abspath(root))
+    label = folder.relative_to(root) if folder.is_relative_to(root) else Path(folder.name)
+    return {name: Variable(value, (label / where).as_posix()) for name, (value, where) in variables.items()}
+
+
 def template_variables(missing: Path) -> dict[str, Variable]:
     """Return the variables in the template of a missing file, such as `.env.example` for `.env`."""
     files = (missing.parent / name.format(missing.name) for name in _TEMPLATE_NAMES)

@@ -34,7 +34,8 @@ class Usage(Enum):
 class UsageEvidence:
     """What is known about one store address of one service. None means that the files do not tell.
 
-    The service's peers are those that get the address from the same line. An address of its own has no peers.
+    The service's peers get the address from the same line, or import the same value, as from copies of one env file.
+    An address of its own has no peers.
     """
 
     origin: AddressOrigin
@@ -104,10 +105,12 @@ class StoreUsage:
 
     def _given_addresses(self) -> Iterator[tuple[str, StoreAddress, UsageEvidence]]:
         """Yield each store address in the variables of a service, with the service's name and the evidence."""
-        groups = defaultdict[tuple[str, str], dict[str, StoreAddress]](dict)
+        groups = defaultdict[tuple[str, str | None], dict[str, StoreAddress]](dict)
         for name, container in self._containers.items():
             for address in store_addresses(container):
-                groups[address.variable, address.where][name] = address
+                value, where = container.variables[address.variable]
+                is_imported = container.origin_of(where) is AddressOrigin.IMPORTED
+                groups[address.variable, value if is_imported else where][name] = address
         for (variable, _), group in groups.items():
             own = {name: self._own_evidence(name, address) for name, address in group.items()}
             is_read = is_read_by_name(variable) and any(evidence.is_read for evidence in own.values())

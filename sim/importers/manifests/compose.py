@@ -24,6 +24,7 @@ from sim.importers.manifests._compose_sources import (
     add_source_code,
     own_folder,
     template_stores,
+    with_folder,
 )
 from sim.importers.manifests._dependencies import is_application_folder
 from sim.importers.manifests._discovery import discovery_links, registered_names, replica_links
@@ -202,14 +203,15 @@ class _ComposeReader:
         for item in service.list("env_file"):
             written = item.text("path") if isinstance(item, ManifestMap) else item if isinstance(item, str) else ""
             file = self.files.folder_of(service, "env_file") / self.files.interpolated(written, service, "env_file")
-            yield from read_variables(file, self.files.values_at(service, "env_file")).items()
+            variables = read_variables(file, self.files.values_at(service, "env_file"))
             if not os.path.isfile(file):
                 self.known.notes.append(f"The env_file {file.name} is not there, so calls and settings may be missing.")
                 self.missing_env_files.add(service_name)
                 if file.parent != self.folder:  # A service's own template tells which stores it needs.
-                    yield from template_stores(file)
+                    variables = dict(template_stores(file))
                 elif self.builds[service_name] and self._has_no_database():
-                    yield from template_stores(file, only_databases=True)
+                    variables = dict(template_stores(file, only_databases=True))
+            yield from with_folder(variables, file.parent, self.folder).items()
 
     def _variables(self, service_name: str) -> Iterator[tuple[str, Variable]]:
         """Yield the variables of `environment`. A value that is not known is None."""

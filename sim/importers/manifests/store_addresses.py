@@ -240,8 +240,6 @@ def _project_addresses(container: Container) -> Iterator[StoreAddress]:
     return store_addresses(Container("", "", "", settings))
 
 
-
-
 def _overridden_products(container: Container) -> set[str]:
     """Return the products whose addresses in files give way to variables. Any database overrides all others."""
     products = {address.product for address in store_addresses(container)}
