@@ -17,13 +17,13 @@ PER_S, WEB_S, DB_S, CAPACITY_PER_S = 5.9, 0.0506, 0.0155, 21.1
 GITEA = "image: gitea/gitea"
 
 
-def fitted(folder: Path, web: str) -> tuple[str, bool]:
+def fitted(folder: Path, web: str, web_s: float = WEB_S, db_s: float = DB_S) -> tuple[str, bool]:
     """Return the scenario, and whether the fit asks about the pool."""
     compose = f"services:\n  web: {{ports: [80], depends_on: [db], {web}}}\n  db: {{image: postgres}}\n"
     (folder / "compose.yaml").write_text(compose)
     metrics = SystemFacts(
         parts={"web": SystemPart("web", "log", routes={"": MeasuredLoad("log", 354, PER_S)})},
-        busy_cores={"web": Fact(PER_S * WEB_S, "cpu"), "db": Fact(PER_S * DB_S, "cpu")},
+        busy_cores={"web": Fact(PER_S * web_s, "cpu"), "db": Fact(PER_S * db_s, "cpu")},
         machine_cores=Fact(2, "cpu"),
     )
     description = describe_metrics([*read_sources([folder]).known, metrics], FitOptions("s"))
@@ -79,3 +79,13 @@ def test_a_request_is_split_into_queries_and_recovers_from_a_freeze(tmp_path) ->
     runs = [run(text, 13.77, *changes, f"run.seed={seed}").scope("source", "users") for seed in range(1, 9)]
     errors = sum(users.unsuccessful_count for users in runs) / len(runs)
     assert "on_timeout: cancel" in text and "repeat:" in text and 73 / 2 < errors < 73 * 2
+
+
+@pytest.mark.parametrize("web_s", [0.002, 0.015])
+def test_reconnecting_to_a_dominant_database_adds_no_tail_at_the_recorded_load(tmp_path, web_s: float) -> None:
+    def p99_s(idle: int) -> float:
+        pool = f"GITEA__database__MAX_OPEN_CONNS=50, GITEA__database__MAX_IDLE_CONNS={idle}"
+        text, _ = fitted(tmp_path, f"{GITEA}, environment: [{pool}]", web_s, 0.05)
+        return run(text, PER_S).scope("source", "users").latency.quantile_s(0.99)
+
+    assert p99_s(1) < 1.6 * p99_s(50)

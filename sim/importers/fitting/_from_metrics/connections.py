@@ -40,7 +40,8 @@ ACCEPT_CPU_RANGE = 1.3, 0.3
 """The pessimistic and the optimistic factor on `accept_cpu_s`."""
 QUERY_CPU_S, MAX_QUERIES = 0.0012, 30
 """Without traces, one call stands for all queries of a request, and each of them can reconnect. Their number is
-estimated from the database's CPU time. Where the call is not split into them, that number multiplies the cost."""
+estimated from the smaller of the database's and its callers' CPU time, since each query costs both ends. Where the call
+is not split into them, that number multiplies the cost."""
 MAX_RECORDED_SHARE = 0.5
 """The largest share of a measured CPU time that is attributed to reconnecting."""
 NEGLIGIBLE_SHARE, ITERATIONS = 0.005, 8
@@ -110,9 +111,10 @@ def add_database_connections(system: SystemFacts, known: SystemFacts) -> Iterato
         _add_connection_limit(database, configured, server, pools)
         if churning:
             client, cores = pools[0].client, _busy_cores(known, name)
-            queries, is_mostly_client = _queries_per_call(database, cores), _busy_cores(known, client.name) > cores
-            is_split = len(pools) == 1 and is_mostly_client and split_into_queries(client, database, queries)
-            _add_costs(database, known, server, churning, calls=queries if is_split else 1)
+            clients_cores = [_busy_cores(known, pool.client.name) for pool in pools]
+            queries = _queries_per_call(database, min(cores, sum(clients_cores)) if all(clients_cores) else cores)
+            is_split = len(pools) == 1 and all(clients_cores) and split_into_queries(client, database, queries)
+            _add_costs(database, known, server, churning, queries, calls=queries if is_split else 1)
             if is_split:
                 _assume_cancellation(system, client.name)
         elif not database.observed and _busy_cores(known, name):
@@ -191,10 +193,11 @@ def _assume_cancellation(system: SystemFacts, client: str) -> None:
         system.unknowns["traffic", name, "on_timeout"] = UncertainRange("abandon", None, about, "an overload test")
 
 
-def _add_costs(database: SystemPart, known: SystemFacts, server: SqlServer, pools: list[_Pool], calls: int) -> None:
+def _add_costs(
+    database: SystemPart, known: SystemFacts, server: SqlServer, pools: list[_Pool], queries: int, calls: int
+) -> None:
     """Add the cost of connecting. The queries of a request are divided among this many `calls`."""
     cores = _busy_cores(known, database.name)
-    queries = _queries_per_call(database, cores)
     factor = 1.0
     if calls > 1 and pools[0].settings["max_idle"]:
         # While one of two overlapping requests connects, the queries of the other find the pool free.
@@ -206,7 +209,8 @@ def _add_costs(database: SystemPart, known: SystemFacts, server: SqlServer, pool
     why += f", and {queries} queries in a call" if queries > calls else ""
     database.keys["accept_cpu"] = Fact(format_duration(cost_s / calls), why, Basis.ASSUMED)
     if any(pool.settings["max_idle"] for pool in pools):  # else the sum of both parts is measured
-        database.unknowns["accept_cpu"] = _cost_range(database.name, cost_s / calls, queries // calls)
+        most_s = _bounded_cost_s(_queries_per_call(database, cores) * server.accept_cpu_s, sum(rates), cores)
+        database.unknowns["accept_cpu"] = _cost_range(database.name, most_s / calls, cost_s / queries)
     for pool, per_s in zip(pools, rates, strict=True):
         assert pool.transport
         cost_s = _take_from_handlers(
@@ -227,10 +231,10 @@ def _take_from_handlers(part: SystemPart, cost_s: float, connects_per_s: float, 
     return cost_s
 
 
-def _cost_range(name: str, cost_s: float, queries: int = 1) -> UncertainRange:
-    """Return the range of a call's cost. Instead of the estimated `queries`, it may consist of one large query."""
+def _cost_range(name: str, cost_s: float, single_s: float | None = None) -> UncertainRange:
+    """Return the range of a call's cost, from that of many small queries to that of a single large one."""
     most, least = ACCEPT_CPU_RANGE
-    high, low = format_duration(most * cost_s), format_duration(least * cost_s / queries)
+    high, low = format_duration(most * cost_s), format_duration(least * (single_s or cost_s))
     return UncertainRange(
         high, low, f"the CPU time of a new connection to {name}", "a load test that reaches saturation"
     )

@@ -28,7 +28,7 @@ _PERCENTILES = (0, 15, 40, 65, 85, 95, 99, 100)
 def split_into_queries(client: SystemPart, database: SystemPart, queries: int) -> bool:
     """Rewrite both services, if each handler calls the database once and then computes. Return whether they were.
 
-    The number of queries varies as the client's CPU time did, which must be most of the request's time.
+    The number of queries varies as the larger of their CPU times did.
     """
     handlers = list(client.handlers.values())
     places = [place for handler in handlers if (place := _find_call(handler.steps, database.name))]
@@ -38,17 +38,19 @@ def split_into_queries(client: SystemPart, database: SystemPart, queries: int) -
     means = defaultdict[str, list[float]](list)
     for handler, (endpoint, call_at, cpu_at) in zip(handlers, places, strict=True):
         cpu = handler.steps.pop(cpu_at)
-        handler.steps[call_at], mean = _query_loop(handler.steps[call_at], cpu, queries)
+        steps = map(without_own_comment, (cpu, *database.handlers[endpoint].steps))
+        larger_s = max((sample_distribution(step["cpu"]) for step in steps if "cpu" in step), key=np.ndarray.mean)
+        handler.steps[call_at], mean = _query_loop(handler.steps[call_at], cpu, queries, larger_s)
         means[endpoint].append(mean)
     for endpoint, called in database.handlers.items():
         called.steps = scale_steps(called.steps, round(1.0 / fmean(means[endpoint] or [queries]), 4), ("cpu", "io"))
     return True
 
 
-def _query_loop(call: Any, cpu: CommentedValue, queries: int) -> tuple[dict[str, Any], float]:
-    """Return a loop with the mean CPU time of a step, and its mean number of iterations."""
+def _query_loop(call: Any, cpu: CommentedValue, queries: int, shape: np.ndarray) -> tuple[dict[str, Any], float]:
+    """Return a loop with the mean CPU time of a step, and its mean number of iterations. They vary like `shape`."""
     cpu_s = sample_distribution(cpu.value["cpu"])
-    deviations = cpu_s / cpu_s.mean() - 1.0
+    deviations = shape / shape.mean() - 1.0
     deviations *= np.sqrt(1.0 - 1.0 / max(queries * deviations.var(), 1.0))  # The exponential times vary too.
     percents = _count_percentages(queries * (1.0 + deviations))
     mean = sum(count * percent for count, percent in percents.items()) / 100.0
