@@ -95,6 +95,8 @@ def _envoy_line(
     """Build a line from Envoy's fields. The total time is used for the upstream, whose own field ends at the first
     byte."""
     length_s, server = (float(length) + 0.5) / 1000.0 if length.strip("-") else math.nan, server.strip("-")
+    if "PassthroughCluster" in cluster:
+        cluster = _passthrough_cluster(cluster, host, server)
     is_inbound = cluster.startswith("inbound|")
     name = cluster_name(cluster, host, sni) if server or is_inbound or "|" in cluster else ""
     return _new_line(
@@ -113,6 +115,21 @@ def _envoy_line(
             "UT" in flags,
         )
     )
+
+
+@lru_cache(maxsize=4096)
+def _passthrough_cluster(cluster: str, authority: str, server: str) -> str:
+    """Return a cluster name for a destination that Istio does not know.
+
+    Some services forward the Host header that they received, so the authority counts only if it has the server's port.
+    """
+    if cluster.startswith("Inbound"):
+        return "inbound|||"
+    if not server:
+        return cluster
+    (host, _, stated_port), port = authority.partition(":"), server.rpartition(":")[2]
+    is_named = host[:1].isalpha() and port in ([stated_port] if stated_port else ["80", "443"])
+    return f"outbound|{port}||{host if is_named else f'port-{port}'}"
 
 
 @lru_cache(maxsize=4096)

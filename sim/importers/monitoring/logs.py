@@ -247,7 +247,9 @@ class _LogAnalysis:
         served, routes = self._rows_by_route(rows[is_inbound] if is_inbound.any() else rows)
         part.routes = {route: self._load(route_rows, "length") for route, route_rows in routes.items()}
         if is_inbound.any():
-            for callee, group in self._by_upstream(rows[~is_inbound]):
+            for upstream, group in self._by_upstream(rows[~is_inbound]):
+                # With a forwarded Host header, every request would seem to call its own service again, without end.
+                callee = f"{name}-upstream" if upstream == name and len(group) >= 0.9 * len(served) else upstream
                 load = self._add_upstream_link(part, callee, group).load
                 assert load
                 self.known.links[-1].each = len(group) / sum(map(len, routes.values()))
