@@ -36,7 +36,7 @@ def find_transactions(
     end_s = start_s + duration_s
     found[order[:-1]] = _overlaps(start_s, end_s, thread) & (end_s[1:] < end_s[:-1] + _ROUNDING_S)
     is_transaction_label = np.bincount(label, found) > _MIN_ENCLOSING_SHARE * np.bincount(label, is_candidate)
-    found = is_candidate & is_transaction_label[label]
+    found[:] = is_candidate & is_transaction_label[label]
     is_kept = ~found[order]
     if _overlaps(start_s[is_kept], end_s[is_kept], thread[is_kept]).sum() >= _MAX_OVERLAP_SHARE * is_kept.sum():
         found[:] = False

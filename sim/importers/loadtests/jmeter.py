@@ -94,7 +94,7 @@ def read_csv(text: Text, source: str) -> list[Stage]:
     batches = (_csv_columns(table, labels, threads) for table in _read_batches(text, _is_header, dropped))
     rows = _CsvRows(*map(np.concatenate, zip(*batches, strict=True)))
     is_request = _select_requests(rows, labels, dropped)
-    notes = list(_ambiguity_notes(rows, is_request, source))
+    notes = list(_ambiguity_notes(rows, is_request, any(labels), source))
     requests = LoadTestRequests(rows.start_s, rows.latency_s, rows.is_ok, rows.users if rows.users.any() else None)
     del rows
     requests = requests.select_rows(is_request)
@@ -121,13 +121,14 @@ def _select_requests(rows: _CsvRows, labels: dict[str, int], dropped: DroppedRow
     return is_request
 
 
-def _ambiguity_notes(rows: _CsvRows, is_request: np.ndarray, source: str) -> Iterator[str]:
+def _ambiguity_notes(rows: _CsvRows, is_request: np.ndarray, has_labels: bool, source: str) -> Iterator[str]:
     """Report rows that count as requests but may be something else."""
+    is_one_sampler = has_labels and len(np.unique(rows.label[is_request])) == 1
     if rows.is_transaction.all():
         yield _ONLY_TRANSACTIONS.format(source)
     elif 0 < (count := int((is_request & rows.lacks_url).sum())) < is_request.sum():
         yield f"Rows of {source} without a URL count as requests: {count:,}. Remove those of scripts."
-    elif (count := int((is_request & rows.may_be_transaction).sum())) and np.ptp(rows.label[is_request]):
+    elif (count := int((is_request & rows.may_be_transaction).sum())) and not is_one_sampler:
         yield (
             f"Rows of {source} without a response message or URL count as requests, but may be transactions: "
             f"{count:,}. If the test plan has transaction controllers, save response messages."

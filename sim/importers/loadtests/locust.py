@@ -3,23 +3,25 @@
 Users wait for each response, so its stages are closed, and the think time follows from Little's law. The percentiles
 in the history cover the whole test so far. A stage therefore takes its throughput and mean latency from the
 differences of the totals, and has percentiles only if it is nearly all of the test so far. With
-`--csv-full-history` they cover only the last seconds (`use_current` in `locust/stats.py`), and are not used.
+`--csv-full-history` they cover only the last seconds (`use_current` in `locust/stats.py`), so only the total median
+is used.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 import numpy as np
 
 from sim.core.errors import DsimError
-from sim.importers.loadtests._rows import DroppedRows, Text
+from sim.importers.loadtests._rows import DroppedRows, Text, with_notes
 from sim.importers.loadtests.requests import _FEWEST_REQUESTS, MIN_REQUESTS
 from sim.importers.loadtests.segments import MIN_BINS, steady_user_count_periods
 from sim.importers.loadtests.stage import QUANTILES, Stage, drop_latencies_if_many_failed, think_time_s
 from sim.importers.loadtests.table import CsvTable, _read_batches, find_header, read_table
+from sim.importers.telemetry.labels import METHODS
 
 TOTALS_ONLY = "does not say how many users ran, so it is taken as one steady rate; give the _stats_history.csv too."
 
@@ -70,10 +72,30 @@ def _percentiles_s(table: CsvTable, row: int) -> dict[float, float]:
     return {q: float(value) for q, value in values.items() if value > 0.0}
 
 
+def _total_median_s(table: CsvTable, row: int) -> dict[float, float]:
+    key = "total_median_response_time"
+    median_s = float(table.numeric_column(key, 1e-3)[row]) if key in table else 0.0
+    return {0.5: median_s} if median_s > 0.0 else {}
+
+
+def _request_types(table: CsvTable) -> set[str]:
+    return {cell.upper() for key in ("type", "method") if key in table for cell in table.column_text(key) if cell}
+
+
+def _custom_event_notes(types: set[str], source: str) -> Iterator[str]:
+    """Report events beside HTTP requests. They may be timers, or calls in other protocols."""
+    if not types.isdisjoint(METHODS) and (others := sorted(types.difference(METHODS, ["NONE"]))):
+        yield (
+            f"The totals of {source} include events that are not HTTP requests ({', '.join(others[:3])}). If they "
+            "only time other requests, the rate and the latency are wrong; test without them."
+        )
+
+
 def read_statistics(text: str, source: str) -> list[Stage]:
     """Read Locust's `_stats.csv`, and return the whole test as one open-loop stage (a steady load with its
     measurements)."""
-    table = _aggregated_rows(read_table(_with_current_names(text), _is_statistics_header))
+    all_rows = read_table(_with_current_names(text), _is_statistics_header)
+    table = _aggregated_rows(all_rows)
     count, failures, per_s, mean_ms = (
         float(table.numeric_column(key, is_required=True)[-1])
         for key in ("request_count", "failure_count", "requests_per_s", "average_response_time")
@@ -91,7 +113,7 @@ def read_statistics(text: str, source: str) -> list[Stage]:
         mean_s=mean_ms / 1000.0,
         quantiles_s=_percentiles_s(table, -1),
         error_share=failures / count,
-        notes=(f"{source} {TOTALS_ONLY}",),
+        notes=(f"{source} {TOTALS_ONLY}", *_custom_event_notes(_request_types(all_rows), source)),
     )
     return [drop_latencies_if_many_failed(stage)]
 
@@ -100,7 +122,7 @@ def read_history(text: Text, source: str) -> list[Stage]:
     """Read Locust's `_stats_history.csv`, and return one closed-loop stage for each period with a steady number of
     users."""
     dropped = DroppedRows()
-    table, is_full_history = _history_totals(text, dropped)
+    table, is_full_history, types = _history_totals(text, dropped)
     unused = len(table.rows)
     time_s = table.time_column_s("timestamp")
     order = np.argsort(time_s, kind="stable")
@@ -137,23 +159,25 @@ def read_history(text: Text, source: str) -> list[Stage]:
             notes=(f"{source} is too short to show a steady load, so its average is used.",) if is_ramp else (),
         )
         unused -= end - first
-        if requests >= 0.9 * count[last] and not is_full_history:
-            stage = replace(stage, quantiles_s=_percentiles_s(table, int(order[last])))
+        if requests >= 0.9 * count[last]:
+            read_quantiles_s = _total_median_s if is_full_history else _percentiles_s
+            stage = replace(stage, quantiles_s=read_quantiles_s(table, int(order[last])))
         stages.append(drop_latencies_if_many_failed(stage))
     if not stages:
         raise DsimError(f"has no period of steady load with at least {MIN_REQUESTS} requests; test for longer")
     dropped["outside steady load"] += unused
-    return dropped.report(stages, source)
+    return with_notes(dropped.report(stages, source), *_custom_event_notes(types, source))
 
 
-def _history_totals(text: Text, dropped: DroppedRows) -> tuple[CsvTable, bool]:
-    """Return the rows named Aggregated, and whether the history also has rows for single endpoints."""
-    rows, lines, has_endpoints = list[list[str]](), list[int](), False
+def _history_totals(text: Text, dropped: DroppedRows) -> tuple[CsvTable, bool, set[str]]:
+    """Return the rows named Aggregated, whether there are also rows for single endpoints, and their request types."""
+    rows, lines, has_endpoints, types = list[list[str]](), list[int](), False, set[str]()
     for table in _read_batches(text, _is_history_header, dropped):
         names = table.column_text("name")
         totals = table.filter_rows([name.lower() == "aggregated" for name in names])
         dropped["unreadable"] += names.count("")
         has_endpoints |= len(totals.rows) + names.count("") < len(names)
+        types |= _request_types(table)
         rows += totals.rows
         lines += totals.lines
-    return _aggregated_rows(replace(table, rows=rows, lines=lines)), has_endpoints
+    return _aggregated_rows(replace(table, rows=rows, lines=lines)), has_endpoints, types

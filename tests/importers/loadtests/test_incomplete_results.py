@@ -1,11 +1,15 @@
-"""Result files that omit something: JMeter's response messages, and hey's failed requests."""
+"""Result files that omit requests, or that have rows other than requests."""
 
 from collections.abc import Iterator
+from pathlib import Path
 
 import numpy as np
 import pytest
 
-from sim.importers.loadtests import _hey, jmeter
+import sim
+from sim.core.errors import DsimError
+from sim.importers.loadtests import _hey, jmeter, locust
+from sim.importers.loadtests.reading import read_load_tests
 
 JMETER_HEADER = "timeStamp,elapsed,label,responseCode,threadName,success,IdleTime\n"
 HEY_HEADER = "response-time,DNS+dialup,status-code,offset\n"
@@ -46,8 +50,9 @@ def test_jmeter_transactions_are_recognized_by_their_timing(header: str, samples
         JMETER_HEADER.replace("threadName", "other") + jmeter_rows([PAGES[0], (0, 100, "visit", 0)]),
         JMETER_HEADER + jmeter_rows([(300, 300, "home", 0), (350, 50, "cart", 0)]),
         JMETER_HEADER + jmeter_rows([(0, 300, "home", 0), (2, 50, "cart", 0)]).replace("1-2", "1-1"),
+        JMETER_HEADER + jmeter_rows([(0, 100, "", 0), (0, 100, "", 0)]),
     ],
-    ids=["no thread names", "stamped at the end", "shared thread names"],
+    ids=["no thread names", "stamped at the end", "shared thread names", "no labels"],
 )
 def test_jmeter_rows_that_may_be_transactions_are_kept_and_reported(text: str) -> None:
     (stage,) = jmeter.read_csv(text, "a.jtl")
@@ -88,3 +93,35 @@ def test_a_hey_run_with_errors_is_closed_loop(workers: int, failure_status: int 
 
 def test_appended_hey_runs_are_not_concurrent() -> None:
     assert [stage.users for stage in _hey.read_csv(hey_csv(2, 200) + hey_csv(8, 200), "hey.csv")] == [2, 8]
+
+
+def test_load_tests_need_a_successful_request(tmp_path: Path) -> None:
+    summary = "Summary:\nTotal: 2.0 secs\nAverage: 0.0400 secs\nRequests/sec: 100\n[{}] 200 responses".format
+    (failed := tmp_path / "failed.txt").write_text(summary(404))
+    (passed := tmp_path / "passed.txt").write_text(summary(200))
+    assert len(read_load_tests([failed, passed])) == 2
+    with pytest.raises(DsimError, match=r"failed\.txt: every request failed"):
+        sim.fit([failed])
+
+
+def locust_history(other_type: str) -> str:
+    totals = "Total Request Count,Total Failure Count,Total Median Response Time,Total Average Response Time"
+    return f"Timestamp,User Count,Type,Name,50%,{totals}\n" + "".join(
+        f"{1_790_000_000 + second},4,{name},90,{per_s * second},0,20,25\n"
+        for second in range(30)
+        for name, per_s in (("GET,/", 5), (f"{other_type},visit", 5), (",Aggregated", 10))
+    )
+
+
+def test_a_full_locust_history_has_the_median_of_the_whole_test() -> None:
+    assert locust.read_history(locust_history("POST"), "a.csv")[0].quantiles_s == {0.5: 0.02}
+
+
+@pytest.mark.parametrize("other_type", ["TIMER", "POST"])
+def test_custom_locust_events_are_reported(other_type: str) -> None:
+    statistics = (
+        "Type,Name,Request Count,Failure Count,Average Response Time,Requests/s\n"
+        f"GET,/,50,0,20,5\n{other_type},visit,50,0,40,5\n,Aggregated,100,0,30,10\n"
+    )
+    for (stage,) in locust.read_statistics(statistics, "a"), locust.read_history(locust_history(other_type), "a"):
+        assert (f"not HTTP requests ({other_type})" in str(stage.notes)) == (other_type == "TIMER")
