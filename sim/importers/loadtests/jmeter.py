@@ -70,7 +70,7 @@ def _is_header(keys: Sequence[str]) -> bool:
 
 
 class _CsvRows(NamedTuple):
-    """The columns of a CSV file. Labels and thread names are numbered."""
+    """The columns of a CSV file. Labels and thread names are numbered; thread 0 is unknown."""
 
     start_s: np.ndarray
     latency_s: np.ndarray
@@ -114,7 +114,7 @@ def _select_requests(rows: _CsvRows, labels: dict[str, int], dropped: DroppedRow
         dropped[reason] += int((is_request & is_dropped).sum())
         is_request &= ~is_dropped
     if (is_candidate := is_request & rows.may_be_transaction).any() and rows.thread.any():
-        elapsed_s = np.where(is_request, rows.latency_s, 0.0)
+        elapsed_s = np.where(is_request & (rows.thread > 0), rows.latency_s, 0.0)
         is_transaction = find_transactions(rows.start_s, elapsed_s, rows.idle_s, rows.thread, rows.label, is_candidate)
         dropped["transactions, since they enclose other rows of their thread"] += int(is_transaction.sum())
         is_request &= ~is_transaction
@@ -140,14 +140,14 @@ def _csv_columns(table: CsvTable, labels: dict[str, int], threads: dict[str, int
     success = [cell.lower() for cell in table.column_text("success")]
     if (wrong := next((row for row, cell in enumerate(success) if cell not in ("true", "false")), None)) is not None:
         raise table.cell_error("success", wrong, "must be true or false")
-    messages, urls, data_types, thread_names = (
-        table.column_text(key) if (key := _find_column(table, name)) else [""] * len(success)
-        for name in ("response_message", "url", "data_type", "thread_name")
-    )
+    messages, urls = _optional_text(table, "response_message"), _optional_text(table, "url")
     is_transaction = [message.startswith(_TRANSACTION) for message in messages]
     names = ("" if is_sum else name for name, is_sum in zip(table.column_text("label"), is_transaction, strict=True))
-    details = zip(messages, data_types, urls, strict=True)
-    is_bare = np.array([not (message or data_type) and url in ("", "null") for message, data_type, url in details])
+    is_bare, thread = np.zeros(len(success), bool), np.zeros(len(success), np.int32)
+    if not all(messages):  # most files have messages, and are read faster without these columns
+        details = zip(messages, _optional_text(table, "data_type"), urls, strict=True)
+        is_bare[:] = [not (message or data_type) and url in ("", "null") for message, data_type, url in details]
+        thread[:] = [threads.setdefault(name, len(threads)) for name in _optional_text(table, "thread_name")]
     users, idle, zeros = _find_column(table, "all_threads"), _find_column(table, "idle_time"), np.zeros(len(success))
     return _CsvRows(
         start_s=table.time_column_s(_find_column(table, "time_stamp"), 1e-3),
@@ -156,11 +156,15 @@ def _csv_columns(table: CsvTable, labels: dict[str, int], threads: dict[str, int
         is_ok=np.array(success) == "true",
         users=table.numeric_column(users, is_required=True) if users else zeros,
         label=np.array([labels.setdefault(name, len(labels)) for name in names], np.int32),
-        thread=np.array([threads.setdefault(name, len(threads)) for name in thread_names], np.int32),
+        thread=thread,
         is_transaction=np.array(is_transaction),
         may_be_transaction=is_bare,
         lacks_url=np.array([url == "null" for url in urls]),
     )
+
+
+def _optional_text(table: CsvTable, name: str) -> Sequence[str]:
+    return table.column_text(key) if (key := _find_column(table, name)) else [""] * len(table.rows)
 
 
 def _find_column(table: CsvTable, name: str) -> str:
