@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import re
-from collections import defaultdict
-from collections.abc import Iterable
+from collections import Counter, defaultdict
+from collections.abc import Collection, Iterable
 
 from sim.importers.known import ServiceLink, SystemPart
 from sim.importers.manifests._application_files import resolve_placeholders
@@ -27,6 +27,15 @@ _READ_BY_FRAMEWORKS = re.compile(r"^(SPRING|QUARKUS|MICRONAUT|CELERY|PGHOST)|__|
 def is_read_by_name(variable: str) -> bool:
     """Return whether a variable holds an address that code must name to use it, because no framework reads it."""
     return bool(address_stem(variable)) and not _READ_BY_FRAMEWORKS.search(variable)
+
+
+def mark_unique_variables(containers: Collection[Container]) -> None:
+    """Set the `unique_variables` of each container."""
+    counts = Counter((name, value) for container in containers for name, (value, _) in container.variables.items())
+    for container in containers:
+        container.unique_variables = {
+            name for name, (value, _) in container.variables.items() if counts[name, value] == 1
+        }
 
 
 def drop_unread_variables(containers: Iterable[Container]) -> None:

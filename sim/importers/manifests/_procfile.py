@@ -15,6 +15,7 @@ from pathlib import Path
 from sim.core.errors import DsimError
 from sim.importers.command_lines import Variable
 from sim.importers.known import SystemFacts, SystemPart
+from sim.importers.manifests._compose_sources import template_variables
 from sim.importers.manifests._dependencies import (
     add_database_engine,
     add_driver_addresses,
@@ -82,10 +83,11 @@ def _add_application(file: Path, workloads: Workloads) -> None:
     stores = [workloads.add_store(product, product, f"{app.where('addons')} addons") for product in products if product]
     if not stores:
         variables = {name: value for name, value in _stores_in_code(file.parent).items() if name not in env} | variables
-    processes = []
+    processes, template = [], template_variables(file.with_name(".env"))
     for name, (command, where) in _processes(file, workloads.known.notes).items():
         inline = {key: Variable(value, where) for key, value in re.findall(r"(?<!\S)([A-Z_]+)=([^\s$]+)", command)}
         container, formation = Container("", command, where, variables | inline), app.map("formation", name)
+        container.template_variables = template
         add_settings_files(container, None, {"/app": file.parent})
         part = workloads.add_container(name, container, positive_integer(formation, "quantity", formation.where()))
         part.program = str(file)

@@ -13,6 +13,7 @@ from sim.importers.input_limits import check_service_count
 from sim.importers.known import Basis, Fact, ServiceLink, SystemFacts, SystemPart
 from sim.importers.manifests._code_links import code_links
 from sim.importers.manifests._project_folders import ProjectFolders
+from sim.importers.manifests._unused_addresses import unused_address_notes
 from sim.importers.manifests.calls import HostResolver, infer_links
 from sim.importers.manifests.containers import Container, describe_container, describe_store
 from sim.importers.manifests.nginx import nginx_links
@@ -80,6 +81,8 @@ class Workloads:
             links = infer_links(parts[name], container, hosts, also)
             links += nginx_links(parts[name], container, hosts, self.known.notes, resolves_replicas=False)
             self.known.links += {link.callee: link for link in links}.values()
+        clients = [(parts[name], container, hosts) for name, container in self.containers.items()]
+        self.known.notes += unused_address_notes(self.known, clients)
         self.known.read.append(description)
         self.known.notes += self.project.notes()
         return self.known

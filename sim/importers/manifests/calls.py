@@ -124,7 +124,7 @@ def infer_links(
     for link in links.values() if part.is_gateway and container.code.is_complete else ():
         link.is_doubtful |= not link.is_in_code and _is_unused_store(link, container, hosts.parts[link.callee])
     databases = [name for name in links if hosts.parts[name].role == "database"]
-    for target, keys in _call_settings(container):
+    for variable, target, keys in _call_settings(container):
         named = hosts.by_variable(target) if target else None
         is_of_some_database = (
             not named and service_name_stem(target) in _DATABASE
@@ -135,8 +135,10 @@ def infer_links(
         elif target and not named:  # as REDIS_TIMEOUT beside REDIS_URL
             named = next((name for name in databases if f" {target}_" in links[name].why), None)
         if named and named != part.name:
-            link = links.setdefault(named, ServiceLink(part.name, named, next(iter(keys.values())).why))
-            link.keys, link.is_doubtful = link.keys | keys, False
+            why = next(iter(keys.values())).why
+            link = links.setdefault(named, ServiceLink(part.name, named, why, is_doubtful=True))
+            link.keys = link.keys | keys
+            link.is_doubtful &= _is_shared_setting(container, variable)
         elif not target and "transport" not in keys:
             part.calling |= {key: Fact(fact.value, fact.why, Basis.GUESSED) for key, fact in keys.items()}
     pooled = [name for name in links if hosts.parts[name].is_pooler]
@@ -146,6 +148,12 @@ def infer_links(
         if not sized or (len(sized) == 1 and transport.basis > Basis.ASSUMED):
             links[(sized or pooled)[0]].keys["transport"] = transport
     return list(links.values())
+
+
+def _is_shared_setting(container: Container, variable: str) -> bool:
+    """Return whether a service has a variable only because it imports the same file as others, which proves no call."""
+    is_imported = container.origin_of(container.variables[variable].where) is AddressOrigin.IMPORTED
+    return is_imported and variable not in container.unique_variables and variable not in container.code.words
 
 
 def is_cache_part(part: SystemPart) -> bool:
@@ -219,9 +227,9 @@ def _variable_links(part: SystemPart, container: Container, hosts: HostResolver)
     """Return a link for each address in a variable.
 
     Variables that have a service's own address among those of several others are a directory that all services share.
-    They do not tell who calls whom.
+    They do not tell who calls whom. A variable such as `SELF_URL` that no other service gets makes no directory.
     """
-    links = []
+    links, is_listed = [], False
     for name, (value, where) in container.variables.items():
         upper, stem = _normalized_name(name), address_stem(name)
         if _NOT_A_CALL.search(upper):
@@ -231,6 +239,8 @@ def _variable_links(part: SystemPart, container: Container, hosts: HostResolver)
         else:
             callee = hosts.by_variable(stem) if stem and value is None else None
             callees, why = [callee] if callee else [], f"{where} {name}, by its name"
+        if part.name in callees:
+            is_listed |= name not in container.unique_variables or hosts.by_variable(stem or "") == part.name
         is_for_browsers = part.role == "service" and bool(_LINK_FOR_BROWSERS.fullmatch(upper))
         links += [
             ServiceLink(part.name, callee, why, is_doubtful=is_for_browsers, holds_jobs=is_queue_variable(name))
@@ -241,10 +251,10 @@ def _variable_links(part: SystemPart, container: Container, hosts: HostResolver)
     is_front = part.is_gateway or name_suggests(part.name, "gateways") or "front" in part.name
     # nginx uses only the variables that its configuration names.
     is_configured = runs_nginx(part) and bool(container.files)
-    if is_configured or (part.name in services and len(services) > 2 and not is_front):
+    if is_configured or (is_listed and len(services) > 2 and not is_front):
         for link in links:
             link.is_doubtful |= link.callee in services
-    if part.name in services and len(services) > 2 and container.code.is_complete:
+    if is_listed and len(services) > 2 and container.code.is_complete:
         for link in links:
             link.is_doubtful |= _is_unused_store(link, container, hosts.parts[link.callee])
     if (part.role == "proxy" and not part.is_pooler) or ("front" in part.name and services - {part.name}):
@@ -320,8 +330,8 @@ def _normalized_name(name: str) -> str:
     return re.sub(r"[\W_]+", "_", name).upper()
 
 
-def _call_settings(container: Container) -> Iterator[tuple[str, Keys]]:
-    """Yield each call setting in the environment, with the callee that its name refers to ("" for all callees)."""
+def _call_settings(container: Container) -> Iterator[tuple[str, str, Keys]]:
+    """Yield the variable of each call setting, the callee that its name refers to ("" for all), and its keys."""
     for name, (value, where) in container.variables.items():
         found, text = _SETTING.fullmatch(_normalized_name(name)), (value or "").strip()
         if not found or _SECRET.search(_normalized_name(name)):
@@ -330,16 +340,16 @@ def _call_settings(container: Container) -> Iterator[tuple[str, Keys]]:
         target = "" if re.fullmatch(r"HTTP|GRPC|RPC|CLIENT|UPSTREAM|DEFAULT", target) else target
         if found["timeout"]:
             if timeout := _timeout_fact(text, found["unit"], why):
-                yield target, {"timeout": timeout}
+                yield name, target, {"timeout": timeout}
         elif not re.fullmatch(r"[0-9]{1,5}", text):
             continue
         elif not found["pool"]:
             attempts = int(text) + bool(found["retries"])
             why += ", and the first attempt" if found["retries"] and attempts > 1 else ""
-            yield target, {"retry": Fact({"attempts": min(attempts, 1000)} if attempts > 1 else "none", why)}
+            yield name, target, {"retry": Fact({"attempts": min(attempts, 1000)} if attempts > 1 else "none", why)}
         elif size := int(text):
             full = {"min_connections": size} if "HIKARI" in name.upper() else {}
-            yield target, {"transport": Fact({"tcp": {"max_connections": size, "max_idle": size} | full}, why)}
+            yield name, target, {"transport": Fact({"tcp": {"max_connections": size, "max_idle": size} | full}, why)}
 
 
 def _timeout_fact(text: str, unit: str | None, why: str) -> Fact | None:

@@ -18,6 +18,7 @@ from sim.importers.manifests._code_links import (
     add_required_stores,
     code_links,
     drop_unread_variables,
+    mark_unique_variables,
 )
 from sim.importers.manifests._compose_sources import (
     add_driver_evidence,
@@ -32,6 +33,7 @@ from sim.importers.manifests._image_builds import add_nginx_build
 from sim.importers.manifests._limit_files import add_limit_files
 from sim.importers.manifests._project_folders import ProjectFolders
 from sim.importers.manifests._store_usage import StoreUsage
+from sim.importers.manifests._unused_addresses import unused_address_notes
 from sim.importers.manifests.calls import (
     _NOT_A_CALL,
     HostResolver,
@@ -138,6 +140,7 @@ class _ComposeReader:
         imported = dict(self._imported_variables(name))
         container = Container(self.files.text(service, "image"), command, where, imported | dict(self._variables(name)))
         container.origins = {variable.where: AddressOrigin.IMPORTED for variable in imported.values()}
+        container.is_on_host_network = self.files.text(service, "network_mode") == "host"
         if build:
             apply_build(container, service, build)
         expand_shell_variables(container)
@@ -184,6 +187,7 @@ class _ComposeReader:
             add_required_stores(self.containers[name])
         for name, folder in (contexts | {name: folder for name, folder in folders.items() if folder}).items():
             add_driver_evidence(self.containers[name], folder, lacks_variables=name in self.missing_env_files)
+        mark_unique_variables(self.containers.values())
         drop_unread_variables(self.containers.values())
         self.usage = StoreUsage(self.containers, self._awaited_hosts(), folders.keys() - self.missing_env_files)
         self.usage.drop_unused_addresses()
@@ -368,6 +372,7 @@ class _ComposeReader:
         _doubt_shared_addresses(parts, self.known.links)
         self.known.links += replica_links(programs, self.known.links)
         self.known.links += links_to_own_stores(parts, self.known.links)
+        self.known.notes += unused_address_notes(self.known, [(*program, hosts) for program in programs])
 
     def _links_through_host(self, part: SystemPart) -> Iterator[ServiceLink]:
         """Yield the links to services that are addressed by their published port on Docker's host."""

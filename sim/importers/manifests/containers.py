@@ -44,6 +44,11 @@ class Container(CommandLine):
     code: SourceCode = field(default_factory=SourceCode, kw_only=True)
     drivers: dict[str, str] | None = field(default=None, kw_only=True)
     """The location of each store's client library in its package files, or None if it has no such file."""
+    unique_variables: set[str] = field(default_factory=set)
+    """The names of the variables that no other service of the deployment has with the same value."""
+    template_variables: dict[str, Variable] = field(default_factory=dict)
+    """The variables in a template such as `.env.example` beside its Procfile."""
+    is_on_host_network: bool = False
     origins: dict[str, AddressOrigin] = field(default_factory=dict, kw_only=True)
     """The origin of each variable or setting that is not explicit, by its location."""
 
@@ -75,7 +80,9 @@ PROXIES: dict[str, dict[str, str]] = PRODUCTS["proxies"]
 
 _GATEWAY_NAME = re.compile(r"gateway|(?:^|[-_.]|api)gw(?:$|[-_.])|zuul|ocelot|^edge(?:-serv\w+)?$", re.IGNORECASE)
 _WORKLOAD_SUFFIX = re.compile(r"-(dep(l(oy(ment)?)?)?|replicaset|stateful-?set|sts|pod)$")
-_OTHER_GATEWAY = re.compile(r"pay|sms|mail|push|mqtt|llm|egress|outbound", re.IGNORECASE)
+_OTHER_GATEWAY = re.compile(
+    r"pay|sms|mail|push|mqtt|llm|(?<![a-z])(open)?ai[-_.]?(gateway|gw)|egress|outbound", re.IGNORECASE
+)
 _ROUTE_SETTING = re.compile(
     r"(?:CLOUD_GATEWAY|ZUUL)_\w*(?:ROUTES|LOCATOR)|ROUTES_\w*DOWNSTREAM|REVERSEPROXY_+CLUSTERS", re.IGNORECASE
 )

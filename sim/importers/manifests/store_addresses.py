@@ -173,7 +173,7 @@ class StoreFinder:
 
     def _unresolved(self, containers: list[Container], hosts: HostResolver) -> Iterator[StoreAddress]:
         """Yield the addresses that match no service. `localhost` is a default in an env file that is either overridden
-        or unused, unless a sidecar forwards it."""
+        or unused, unless a sidecar forwards it or the container is on the host's network."""
         has_pooler = any(
             product_pattern("images", "poolers").fullmatch(other.image_short_name) for other in containers[1:]
         )
@@ -189,7 +189,7 @@ class StoreFinder:
                 continue  # A URL in another kind of variable, such as that of a migration tool, proves little.
             if address.host not in _LOOPBACK:
                 yield address
-            elif has_pooler or self._by_product[address.product]:
+            elif has_pooler or containers[0].is_on_host_network or self._by_product[address.product]:
                 yield address._replace(host="")
 
     def _candidates(self, address: StoreAddress) -> list[SystemPart]:

@@ -140,12 +140,24 @@ def _measured_origins(
     return [EntryPoint(name, "it has no known caller", name not in measured) for name in roots]
 
 
+def _called_back_gateways(known: SystemFacts, active: Mapping[str, SystemPart]) -> list[str]:
+    """Return the gateways that only the services behind them call."""
+    edges = [(link.caller, link.callee) for link in known.links if link.caller in active and not link.is_doubtful]
+    reverse = [(callee, caller) for caller, callee in edges]
+    return [
+        name
+        for name, part in active.items()
+        if part.is_gateway and {name} < reachable_parts([name], reverse) <= reachable_parts([name], edges)
+    ]
+
+
 def _likely_entries(known: SystemFacts, active: Mapping[str, SystemPart], called: set[str]) -> list[str]:
     """Return the likeliest entry points among the services that nobody calls or waits for: gateways and user
     interfaces, else applications, else servers, else all of them."""
     awaited = {link.callee for link in known.links if link.caller in active}
     uncalled = [name for name in active if name not in called]
     names = [name for name in uncalled if name not in awaited] or uncalled or list(active)[:1]
+    names += [name for name in _called_back_gateways(known, active) if name not in names]
     callers = {link.caller for link in known.links}
     gateways = {
         name for name in names if name in callers and (active[name].role == "proxy" or name_suggests(name, "gateways"))

@@ -10,10 +10,11 @@ from pathlib import Path
 from sim.core.errors import DsimError
 from sim.core.words import listed, truncate_names
 from sim.importers.known import Basis, Fact, QueueConsumer, ServiceLink, SystemFacts, SystemPart
-from sim.importers.manifests._code_links import code_links, drop_unread_variables
+from sim.importers.manifests._code_links import code_links, drop_unread_variables, mark_unique_variables
 from sim.importers.manifests._discovery import discovery_links, registered_names
 from sim.importers.manifests._project_folders import ProjectFolders
 from sim.importers.manifests._store_usage import StoreUsage
+from sim.importers.manifests._unused_addresses import unused_address_notes
 from sim.importers.manifests.calls import (
     HostResolver,
     _doubt_shared_addresses,
@@ -116,6 +117,7 @@ def _add_links(found: Sequence[KubernetesWorkload], services: ServiceResolver, k
     for (namespace, name), target in services.names.items():
         near[namespace][name] = target
     programs = [(workload.part, workload.containers[0]) for workload in found]
+    mark_unique_variables([container for _, container in programs])
     drop_unread_variables(container for _, container in programs)
     usage = StoreUsage({part.name: container for part, container in programs})
     usage.drop_unused_addresses()
@@ -143,6 +145,8 @@ def _add_links(found: Sequence[KubernetesWorkload], services: ServiceResolver, k
             if workload.serves and name not in {address.variable for address in store_addresses(workload.containers[0])}
         ]
     _doubt_shared_addresses(known.parts, known.links)
+    clients = [(one.part, one.containers[0], hosts[one.manifest.namespace]) for one in found if one.serves]
+    known.notes += unused_address_notes(known, clients, set(lost))
     return lost
 
 

@@ -1,0 +1,74 @@
+"""Which variables prove a call, and how the addresses that make none are reported."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from tests.importers.manifests.clusters import deployment
+from tests.importers.manifests.test_cluster_evidence import cluster
+from tests.importers.manifests.test_platforms import Fitted, project, write_files
+
+
+@pytest.mark.parametrize("setting", ["TAX_TIMEOUT", "TAX_RETRIES", "TAX_POOL_SIZE"])
+def test_a_shared_call_policy_proves_no_call(tmp_path: Path, setting: str) -> None:
+    services = "cart: {build: cart, env_file: all}, auth: {build: auth, env_file: all}, tax: {image: tax}"
+    files = {"all": f"TAX_URL=http://tax\n{setting}=3", "cart/a.js": "env.TAX_URL", "auth/a.js": "start()"}
+    fitted = project(tmp_path, services, files)
+    assert fitted.calls == {"cart": ["tax"]} and setting in fitted.text
+
+
+def test_an_own_call_policy_suggests_a_call(tmp_path: Path) -> None:
+    fitted = project(tmp_path, "cart: {image: a, env_file: own}, tax: {image: b}", {"own": "TAX_TIMEOUT=3"})
+    assert fitted.calls == {"cart": ["tax"]}
+
+
+def test_an_own_address_does_not_hide_the_others(tmp_path: Path) -> None:
+    cart = "cart: {image: a, environment: [SELF_HOST=cart, TAX_HOST=tax, AUTH_HOST=auth]}"
+    assert project(tmp_path, cart + ", tax: {image: b}, auth: {image: c}").calls == {"cart": ["auth", "tax"]}
+
+
+@pytest.mark.parametrize(
+    "name, value, count",
+    [
+        ("PG_HOST", "localhost", 1),
+        ("TAX_URL", "http://hunter2:80", 1),
+        ("TAX_URL", "https://me:hunter2@tax.example.com", 1),
+        ("PG_HOST", "db.example.com", 0),
+        ("DATABASE_URL", "Data Source=shop.db", 0),
+        ("SHOP_HOST", "0.0.0.0", 0),
+        ("FRONTEND_URL", "https://example.com", 0),
+    ],
+)
+def test_an_address_without_a_call_is_reported_once(tmp_path: Path, name: str, value: str, count: int) -> None:
+    for fitted in (
+        project(tmp_path / "a", f"cart: {{image: a, environment: ['{name}={value}']}}"),
+        cluster(tmp_path / "b", {}, deployment("cart", env={name: value})),
+    ):
+        notes = " ".join(fitted.notes)
+        assert notes.count(f"{name} of cart") == count and "hunter2" not in notes
+
+
+def test_the_addresses_in_the_template_of_a_procfile_are_reported(tmp_path: Path) -> None:
+    write_files(tmp_path, {"Procfile": "web: puma", ".env.sample": "SEARCH_HOST="})
+    assert "SEARCH_HOST of web" in " ".join(Fitted(tmp_path / "Procfile").notes)
+
+
+def test_localhost_is_a_real_store_on_the_network_of_the_host(tmp_path: Path) -> None:
+    fitted = project(tmp_path, "cart: {image: a, network_mode: host, environment: [PG_HOST=localhost]}")
+    assert fitted.calls == {"cart": ["postgres"]}
+
+
+def test_users_enter_at_a_gateway_that_is_called_back(tmp_path: Path) -> None:
+    services = "gateway: {image: a, links: [cart]}, cart: {image: b, links: [gateway]}, server: {image: c}"
+    assert project(tmp_path, services).entries == ["gateway"]
+
+
+@pytest.mark.parametrize("name, has_routes", [("ai-gateway", False), ("bonsai-gateway", True)])
+def test_a_gateway_to_models_is_not_in_front(tmp_path: Path, name: str, has_routes: bool) -> None:
+    assert bool(project(tmp_path, f"{name}: {{image: a, ports: [1]}}, cart: {{image: b}}").calls) == has_routes
+
+
+def test_build_servers_get_no_users(tmp_path: Path) -> None:
+    assert project(tmp_path, "a: {image: sonarqube, ports: [1]}, b: {image: b, ports: [2]}").entries == ["b"]
