@@ -168,10 +168,11 @@ def test_a_traefik_line_without_a_router_is_not_taken_for_nginx() -> None:
     assert line and line[0] == "traefik"
 
 
-def test_a_pure_client_is_named_and_a_dns_lookup_is_no_service(tmp_path: Path) -> None:
+@pytest.mark.parametrize("first_parent", [0, 9], ids=["root", "missing parent"])
+def test_a_pure_client_is_named_and_a_dns_lookup_is_no_service(first_parent: int, tmp_path: Path) -> None:
     chain = [("robot", "CLIENT", "get"), ("cart", "SERVER", "get"), ("cart", "CLIENT", "dns.lookup")]
     spans = [
-        {"traceId": "1", "id": str(depth + 1), "parentId": str(depth), "kind": kind, "name": name}
+        {"traceId": "1", "id": str(depth + 1), "parentId": str(depth or first_parent), "kind": kind, "name": name}
         | {"timestamp": 1000 + depth, "duration": 900 - 100 * depth, "localEndpoint": {"serviceName": service}}
         for depth, (service, kind, name) in enumerate(chain)
     ]

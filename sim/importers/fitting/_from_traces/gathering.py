@@ -394,7 +394,7 @@ class _RecordingBuilder:
         """Name the services that call others but serve no request, because the scenario does not have them."""
         callers, servers = (
             {self.spans.labels[number].service for number in np.flatnonzero(np.bincount(self.spans.label[mask]))}
-            for mask in (self.roles.is_call & ~self.roles.is_cut & (self.roles.owner == NONE), self.roles.is_handler)
+            for mask in (self.roles.is_call & (self.roles.owner == NONE), self.roles.is_handler)
         )
         if names := sorted(callers - servers):
             self.notes.append(f"Services that only send requests count as users: {listed(truncate_names(names, 3))}.")
