@@ -54,10 +54,11 @@ def calibrate(
         name: its file name, for messages.
         folder: the folder to which the files that it names are relative.
         progress: called with the name of the current phase and the completed share of the work.
-    Raises: DsimError for an invalid scenario, or if there are no stages.
+    Raises: DsimError for an invalid scenario, or if no stage has a successful request.
     """
     if not stages:
         raise DsimError(f"{name}: there is no stage of a load test to calibrate it against")
+    _require_success(stages)
     scenario = load_text(text, name, folder=folder, tries_play=False)
     saturation_before = saturation_range(scenario)
     evidence = LoadTestEvidence(representative_stages(stages))
@@ -88,6 +89,14 @@ def calibrate(
         ),
         notes=_calibration_notes(evidence, stages),
     )
+
+
+def _require_success(stages: Sequence[Stage]) -> None:
+    if stages and all(stage.error_share == 1.0 for stage in stages):
+        raise DsimError(
+            f"{stages[0].source}: every request failed, so latency and capacity are unknown; check the URL and the "
+            "status codes, or add a test at a lower load"
+        )
 
 
 def _stage_results(evaluator: CalibrationEvaluator, best: Point) -> tuple[StageResult, ...]:

@@ -90,16 +90,7 @@ def read_load_tests(files: Iterable[str | Path]) -> list[Stage]:
 
 
 def distinct_stages(tests: Sequence[Sequence[Stage]]) -> list[Stage]:
-    """Return the stages of all tests. A test that was saved in several formats counts once, in its most detailed.
-
-    Raises: DsimError if no request of any test succeeded.
-    """
-    stages = [stage for test in tests for stage in test]
-    if stages and all(stage.error_share == 1.0 for stage in stages):
-        raise DsimError(
-            f"{stages[0].source}: every request failed, so latency and capacity are unknown; check the URL and the "
-            "status codes, or add a test at a lower load"
-        )
+    """Return the stages of all tests. A test that was saved in several formats counts once, in its most detailed."""
     has_history = any(not stage.is_open for test in tests for stage in test)
     has_requests = any(len(test) > 1 or 0.9 in test[0].quantiles_s for test in tests if test)
     kept: list[Sequence[Stage]] = []
