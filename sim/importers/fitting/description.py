@@ -12,7 +12,7 @@ from sim.core.words import listed, truncate_names
 from sim.importers.fitting._cpu.cpu_range import add_core_contention
 from sim.importers.fitting._cpu.replicas import group_processes
 from sim.importers.fitting._from_metrics.arrivals import peak_rate_note, significant_variation
-from sim.importers.fitting._from_metrics.connections import add_database_connections
+from sim.importers.fitting._from_metrics.connections import MAX_QUERIES, add_database_connections
 from sim.importers.fitting._from_metrics.database_times import add_measured_databases
 from sim.importers.fitting._from_metrics.graph import CallGraph
 from sim.importers.fitting._from_metrics.proxy_caches import add_proxy_caches, note_omitted_caches
@@ -81,10 +81,12 @@ class SystemDescription:
     row here; the others have None."""
     graph: CallGraph | None = None
     """The call graph, if it does not come from traces."""
+    max_queries: int = MAX_QUERIES
+    """The limit on the guessed number of queries in a request."""
 
     def __post_init__(self) -> None:
         settings = SettingsMerger(self.system, self.known).settings
-        self.assumptions[:0] = add_database_connections(self.system, self.known)
+        self.assumptions[:0] = add_database_connections(self.system, self.known, self.max_queries)
         self.writer = ScenarioWriter(self.name, self.system, settings)
 
     @property
@@ -142,7 +144,9 @@ class SystemDescription:
         )
 
 
-def describe_metrics(sources: Sequence[SystemFacts], options: FitOptions) -> SystemDescription:
+def describe_metrics(
+    sources: Sequence[SystemFacts], options: FitOptions, max_queries: int = MAX_QUERIES
+) -> SystemDescription:
     """Describe a system of which no traces exist."""
     if options.stages and not any(source.parts for source in sources):
         sources = [SystemFacts(parts={"": SystemPart("", options.stages[0].source, is_entry=True)}), *sources]
@@ -175,7 +179,14 @@ def describe_metrics(sources: Sequence[SystemFacts], options: FitOptions) -> Sys
         for name in sketch.parts
     }
     return SystemDescription(
-        options.name, sketch.described, known, sketch.assumptions, sketch.arrivals.files, rows=rows, graph=sketch.graph
+        options.name,
+        sketch.described,
+        known,
+        sketch.assumptions,
+        sketch.arrivals.files,
+        rows=rows,
+        graph=sketch.graph,
+        max_queries=max_queries,
     )
 
 

@@ -11,7 +11,7 @@ import os
 import shutil
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
-from functools import cached_property
+from functools import cached_property, partial
 from pathlib import Path
 from tempfile import mkdtemp
 from typing import TYPE_CHECKING
@@ -21,12 +21,13 @@ from sim.core.errors import DsimError
 from sim.core.units import UnitError, parse_duration, parse_rate, parse_share
 from sim.experiment._storage.folder import write_atomically
 from sim.experiment.display import NotebookDisplay
-from sim.importers.calibration.calibrate import calibrate
+from sim.importers.calibration.calibrate import _require_success, calibrate
 from sim.importers.calibration.files import calibrate_without_scenario
 from sim.importers.calibration.result import Calibration
 from sim.importers.fitting._from_metrics.entry_points import EntryPoint
 from sim.importers.fitting._inputs.corrections import parse_corrections
 from sim.importers.fitting._inputs.sources import NEEDED, Sources, read_sources
+from sim.importers.fitting._query_count import guessed_queries, limit_queries
 from sim.importers.fitting._writing.names import to_valid_identifier
 from sim.importers.fitting._writing.writer import ServiceSummaryRow
 from sim.importers.fitting.agreement import RecordedVersusSimulated, compare_with_recording
@@ -143,6 +144,8 @@ def fit_traces(
         for location in ([argument] if isinstance(argument, str | os.PathLike) else argument)
     ]
     sources = read_sources(locations, _parse_since_option(since, locations), same)
+    if not sources.traces:
+        _require_success(sources.stages)
     if not sources.traces and not sources.known:
         alone = calibrate_without_scenario(to_valid_identifier(name), sources.stages, progress)
         notes = (*alone.notes, *sources.notes)
@@ -199,6 +202,9 @@ def _describe_system(
         if wrong := next((name for name in options.same if name not in named), None):
             raise DsimError(f"--same: {unknown('service', wrong, named)}")
         description = describe_metrics(sources.known, options)
+        if guessed_queries(description) > 1:
+            describe = partial(describe_metrics, sources.known, options)
+            description = limit_queries(description, describe, _temporary_folder(description.files))
         return description, backtest_metrics(description.known)
     progress("following requests", READING_SHARE)
     description = describe_traces(spans, sources.known, options, named)

@@ -12,6 +12,7 @@ from sim.importers.fitting.description import FitOptions, describe_metrics
 from sim.importers.known import Fact, MeasuredLoad, SystemFacts, SystemPart
 from sim.scenario import load_text
 from sim.scenario.analysis import saturation_range
+from sim.scenario.analysis.ranges import saturation_point
 
 PER_S, WEB_S, DB_S, CAPACITY_PER_S = 5.9, 0.0506, 0.0155, 21.1
 GITEA = "image: gitea/gitea"
@@ -89,3 +90,10 @@ def test_reconnecting_to_a_dominant_database_adds_no_tail_at_the_recorded_load(t
         return run(text, PER_S).scope("source", "users").latency.quantile_s(0.99)
 
     assert p99_s(1) < 1.6 * p99_s(50)
+
+
+def test_the_optimistic_corner_covers_a_single_large_query(tmp_path) -> None:
+    """Vault has these CPU times and one query, and served more than cores ÷ CPU time."""
+    text, _ = fitted(tmp_path, f"{GITEA}, environment: [GITEA__database__MAX_IDLE_CONNS=2]", 0.024, 0.016)
+    model = load_text(text, "s.yaml").at_corner("baseline", "optimistic").model
+    assert "about 13 queries" in text and saturation_point(model).rate_per_s > 2 / 0.04

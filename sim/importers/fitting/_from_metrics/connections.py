@@ -12,7 +12,7 @@ from typing import Any, NamedTuple
 
 from sim.importers.fitting._cpu.cpu_metrics import entry_for_part
 from sim.importers.fitting._from_metrics.entry_points import reachable_parts
-from sim.importers.fitting._from_metrics.queries import scale_steps, split_into_queries
+from sim.importers.fitting._from_metrics.queries import MIN_QUERIES, scale_steps, split_into_queries
 from sim.importers.fitting._writing.distributions import format_duration
 from sim.importers.fitting._writing.yaml_text import CommentedValue, without_own_comment
 from sim.importers.fitting.assumptions import Assumption
@@ -46,6 +46,21 @@ MAX_RECORDED_SHARE = 0.5
 """The largest share of a measured CPU time that is attributed to reconnecting."""
 NEGLIGIBLE_SHARE, ITERATIONS = 0.005, 8
 DEFAULT_IDLE, AMPLE_IDLE = 2, 100
+
+
+@dataclass(frozen=True)
+class QueryCountAssumption(Assumption):
+    """The guessed number of queries in a request."""
+
+    queries: int = 1
+
+
+class _QueryCount(NamedTuple):
+    """The likely and the highest number of queries in a request, and the number of simulated calls for them."""
+
+    likely: int
+    most: int
+    calls: int
 
 
 @dataclass
@@ -90,7 +105,9 @@ class _Pool:
         self.client.unknowns[f"calls.{self.database}.{key}"] = unknown
 
 
-def add_database_connections(system: SystemFacts, known: SystemFacts) -> Iterator[Assumption]:
+def add_database_connections(
+    system: SystemFacts, known: SystemFacts, max_queries: int = MAX_QUERIES
+) -> Iterator[Assumption]:
     """Complete the databases of a system whose configured settings are merged, and yield the open questions."""
     for name, configured in known.parts.items():
         if configured.role != "database" or not (server := _sql_server(configured)):
@@ -110,15 +127,36 @@ def add_database_connections(system: SystemFacts, known: SystemFacts) -> Iterato
         database = system.parts[name]
         _add_connection_limit(database, configured, server, pools)
         if churning:
-            client, cores = pools[0].client, _busy_cores(known, name)
-            clients_cores = [_busy_cores(known, pool.client.name) for pool in pools]
-            queries = _queries_per_call(database, min(cores, sum(clients_cores)) if all(clients_cores) else cores)
-            is_split = len(pools) == 1 and all(clients_cores) and split_into_queries(client, database, queries)
-            _add_costs(database, known, server, churning, queries, calls=queries if is_split else 1)
-            if is_split:
-                _assume_cancellation(system, client.name)
+            yield from _add_churn(system, known, server, pools, max_queries)
         elif not database.observed and _busy_cores(known, name):
             yield from _add_possible_churn(database, known, server, [one for one in pools if _may_churn(one, known)])
+
+
+def _add_churn(
+    system: SystemFacts, known: SystemFacts, server: SqlServer, pools: list[_Pool], max_queries: int
+) -> Iterator[Assumption]:
+    """Add the queries and the cost of reconnecting, given all pools of one database."""
+    churning = [pool for pool in pools if pool.reconnects]
+    client, database = churning[0].client, system.parts[pools[0].database]
+    cores, clients_cores = _busy_cores(known, database.name), [_busy_cores(known, pool.client.name) for pool in pools]
+    guess = _queries_per_call(database, min(cores, sum(clients_cores)) if all(clients_cores) else cores)
+    queries, most = min(guess, max_queries), min(_queries_per_call(database, cores), 2 * max_queries)
+    is_only_caller = len(pools) == 1 and all(clients_cores)
+    is_split = is_only_caller and split_into_queries(client, database, queries)
+    _add_costs(database, known, server, churning, _QueryCount(queries, most, calls=queries if is_split else 1))
+    if is_split or (is_only_caller and queries < MIN_QUERIES <= most):
+        _assume_cancellation(system, client.name)
+    if most > 1:
+        basis = "the CPU time" if queries == guess else f"the recorded p99, which is too low for {guess}"
+        yield QueryCountAssumption(
+            0.0,
+            f"How many queries does a request of {client.name} send to {database.name}?",
+            f"Each can reconnect, which lowers the capacity. The guess of {queries} comes from {basis}. "
+            "Give traces, or scale accept_cpu by the true number over the guess.",
+            f"accept_cpu: {database.keys['accept_cpu'].value}",
+            ("services", database.name),
+            queries=queries,
+        )
 
 
 def _sql_server(part: SystemPart) -> SqlServer | None:
@@ -194,9 +232,10 @@ def _assume_cancellation(system: SystemFacts, client: str) -> None:
 
 
 def _add_costs(
-    database: SystemPart, known: SystemFacts, server: SqlServer, pools: list[_Pool], queries: int, calls: int
+    database: SystemPart, known: SystemFacts, server: SqlServer, pools: list[_Pool], count: _QueryCount
 ) -> None:
-    """Add the cost of connecting. The queries of a request are divided among this many `calls`."""
+    """Add the cost of connecting. The optimistic corner pays it once for all queries of a request."""
+    queries, calls = count.likely, count.calls
     cores = _busy_cores(known, database.name)
     factor = 1.0
     if calls > 1 and pools[0].settings["max_idle"]:
@@ -209,8 +248,8 @@ def _add_costs(
     why += f", and {queries} queries in a call" if queries > calls else ""
     database.keys["accept_cpu"] = Fact(format_duration(cost_s / calls), why, Basis.ASSUMED)
     if any(pool.settings["max_idle"] for pool in pools):  # else the sum of both parts is measured
-        most_s = _bounded_cost_s(_queries_per_call(database, cores) * server.accept_cpu_s, sum(rates), cores)
-        database.unknowns["accept_cpu"] = _cost_range(database.name, most_s / calls, cost_s / queries)
+        most_s = _bounded_cost_s(count.most * server.accept_cpu_s, sum(rates), cores)
+        database.unknowns["accept_cpu"] = _cost_range(database.name, most_s / calls, cost_s / queries / calls)
     for pool, per_s in zip(pools, rates, strict=True):
         assert pool.transport
         cost_s = _take_from_handlers(
@@ -219,6 +258,10 @@ def _add_costs(
         value = {DATABASE_SQL: pool.settings | {"connect_cpu": format_duration(cost_s / calls)}}
         why = f"{pool.transport.why}; connect_cpu is assumed"
         pool.client.calls[database.name]["transport"] = replace(pool.transport, value=value, why=why)
+        if queries > 1 and pool.settings["max_idle"]:
+            pool.client.unknowns[f"calls.{database.name}.transport.{DATABASE_SQL}.connect_cpu"] = replace(
+                database.unknowns["accept_cpu"], pessimistic=None, optimistic=format_duration(cost_s / queries / calls)
+            )
 
 
 def _take_from_handlers(part: SystemPart, cost_s: float, connects_per_s: float, cores: float) -> float:
