@@ -50,7 +50,8 @@ def read_csv(text: Text, source: str) -> list[Stage]:
         ]
     )
     requests = LoadTestRequests(start_s, latency_s, (code >= 200) & (code < 400))
-    runs = _split_runs(start_s + latency_s)
+    runs = _split_runs(start_s, start_s + latency_s)
+    dropped["in very short runs"] += len(start_s) - sum(map(len, runs))
     stages = [
         stage
         for number, rows in enumerate(runs, 1)
@@ -60,12 +61,13 @@ def read_csv(text: Text, source: str) -> list[Stage]:
     return dropped.report(with_notes(stages, note), source)
 
 
-def _split_runs(end_s: np.ndarray) -> list[np.ndarray]:
+def _split_runs(start_s: np.ndarray, end_s: np.ndarray) -> list[np.ndarray]:
     """Return the rows of each run in a file. Rows are in order of completion, and each run's clock starts at 0."""
     rows = np.arange(len(end_s))
-    runs = np.split(rows, np.flatnonzero(end_s[1:] < 0.5 * end_s[:-1] - 0.05) + 1)
-    is_complete = all(len(run) >= MIN_REQUESTS and end_s[run[0]] < end_s[run[-1]] for run in runs)
-    return runs if is_complete else [rows]
+    restarts = (end_s[1:] < 0.5 * end_s[:-1] - 0.05) & (start_s[1:] < start_s[:-1])
+    runs = np.split(rows, np.flatnonzero(restarts) + 1)
+    runs = [run for run in runs if len(run) >= MIN_REQUESTS and end_s[run[0]] < end_s[run[-1]]]
+    return runs if sum(map(len, runs)) > 0.9 * len(rows) else [rows]  # Else the rows are in some other order.
 
 
 def _run_stages(requests: LoadTestRequests, source: str) -> list[Stage]:

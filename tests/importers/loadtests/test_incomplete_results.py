@@ -128,3 +128,14 @@ def test_custom_locust_events_are_reported(other_type: str) -> None:
     )
     for (stage,) in locust.read_statistics(statistics, "a"), locust.read_history(locust_history(other_type), "a"):
         assert (f"not HTTP requests ({other_type})" in str(stage.notes)) == (other_type == "TIMER")
+
+
+def test_a_smoke_test_does_not_merge_later_hey_runs() -> None:
+    smoke = "".join(hey_csv(1, 200).splitlines(keepends=True)[:11])
+    stages = _hey.read_csv(smoke + hey_csv(2, 200) + hey_csv(8, 200), "hey.csv")
+    assert [stage.users for stage in stages] == [2, 8] and "very short runs" in str(stages)
+
+
+def test_slow_responses_do_not_split_a_sorted_hey_run() -> None:
+    rows = (f"{15.0 if n in (200, 400) else 0.02},0,200,{n / 50}\n" for n in range(2000))
+    assert "run 2" not in str(_hey.read_csv(HEY_HEADER + "".join(rows), "hey.csv"))
