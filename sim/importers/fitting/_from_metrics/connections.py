@@ -146,7 +146,7 @@ def _add_churn(
     _add_costs(database, known, server, churning, _QueryCount(queries, most, calls=queries if is_split else 1))
     if is_split or (is_only_caller and queries < MIN_QUERIES <= most):
         _assume_cancellation(system, client.name)
-    if most > 1:
+    if most > 1 and "accept_cpu" in database.unknowns:
         basis = "the CPU time" if queries == guess else f"the recorded p99, which is too low for {guess}"
         yield QueryCountAssumption(
             0.0,
