@@ -7,7 +7,7 @@ service; the rest of this module collects that evidence and applies the decision
 from __future__ import annotations
 
 import re
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Set
 from dataclasses import dataclass, replace
 from enum import Enum, auto
@@ -45,6 +45,8 @@ class UsageEvidence:
     is_client: bool | None = None
     """Whether the service has code for this kind of store, or waits for the store to start."""
     is_read_by_peer: bool = False
+    is_shared: bool = False
+    """Whether a peer gets the address from the same line."""
     has_client_peer: bool = False
     is_withheld: bool = False
     """Whether the deployment sets the variable only for others, although it lists this service's stores."""
@@ -54,12 +56,12 @@ def decide_usage(evidence: UsageEvidence) -> Usage:
     """Return whether a service uses an address. A lack of code counts only where a peer shows how a client looks."""
     if evidence.origin in (AddressOrigin.TEMPLATE, AddressOrigin.CODE):
         return Usage.UNUSED if evidence.is_withheld else Usage.USED
-    if evidence.is_read:
+    if evidence.is_read or (evidence.has_driver and not evidence.is_shared):
         return Usage.USED
     if evidence.origin is AddressOrigin.IMPORTED and evidence.has_driver is False:
         return Usage.UNUSED
     if evidence.is_read is False and evidence.is_read_by_peer:
-        return Usage.UNUSED
+        return Usage.UNUSED if evidence.is_shared else Usage.DOUBTFUL
     return Usage.DOUBTFUL if evidence.is_client is False and evidence.has_client_peer else Usage.USED
 
 
@@ -115,8 +117,10 @@ class StoreUsage:
             own = {name: self._own_evidence(name, address) for name, address in group.items()}
             is_read = is_read_by_name(variable) and any(evidence.is_read for evidence in own.values())
             has_client = any(evidence.is_client for evidence in own.values())
-            for name, evidence in own.items():
-                yield name, group[name], replace(evidence, is_read_by_peer=is_read, has_client_peer=has_client)
+            lines = Counter(address.where for address in group.values())
+            for name, address in group.items():
+                evidence = replace(own[name], is_read_by_peer=is_read, has_client_peer=has_client)
+                yield name, address, replace(evidence, is_shared=lines[address.where] > 1)
 
     def _own_evidence(self, name: str, address: StoreAddress) -> UsageEvidence:
         container = self._containers[name]

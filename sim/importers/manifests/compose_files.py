@@ -209,7 +209,10 @@ def _in_long_syntax(service: ManifestMap) -> ManifestMap:
         if isinstance(service.get(key), list):
             found[key] = ManifestMap(*service.places[key])
             for name, is_given, value in (text.partition("=") for text in service.texts(key)):
-                found[key][name] = value if is_given else None
+                if key == "environment" and ":" in name and (not is_given or "/" in name or "@" in name):
+                    found[key][name.partition(":")[0]] = None  # A colon in place of `=`; the rest may be secret.
+                else:
+                    found[key][name] = value if is_given else None
     if service.text("build"):
         found["build"] = ManifestMap(*service.places["build"])
         found["build"]["context"] = service["build"]

@@ -22,7 +22,8 @@ OWN_FILES = ", ".join(f"{name}: {{build: {name}, env_file: {name}/.env, ports: [
         (UsageEvidence(AddressOrigin.EXPLICIT, is_read=False, has_driver=False, is_client=False), Usage.USED),
         (UsageEvidence(AddressOrigin.IMPORTED, has_driver=False), Usage.UNUSED),
         (UsageEvidence(AddressOrigin.IMPORTED, has_driver=False, is_read=True), Usage.USED),
-        (UsageEvidence(AddressOrigin.IMPORTED, is_read=False, is_read_by_peer=True), Usage.UNUSED),
+        (UsageEvidence(AddressOrigin.IMPORTED, is_read=False, is_read_by_peer=True, is_shared=True), Usage.UNUSED),
+        (UsageEvidence(AddressOrigin.IMPORTED, is_read=False, is_read_by_peer=True), Usage.DOUBTFUL),
         (UsageEvidence(AddressOrigin.IMPORTED, is_client=False, has_client_peer=True), Usage.DOUBTFUL),
         (UsageEvidence(AddressOrigin.IMPORTED, is_read_by_peer=True, has_client_peer=True), Usage.USED),
         (UsageEvidence(AddressOrigin.TEMPLATE, is_withheld=True), Usage.UNUSED),
@@ -89,3 +90,10 @@ def test_the_environment_file_of_a_task_has_the_addresses_of_its_drivers(tmp_pat
 def test_virtual_customers_generate_load_but_virtual_users_may_be_a_service(tmp_path: Path) -> None:
     fitted = project(tmp_path, "a: {image: virtual-customer, ports: [1]}, b: {image: virtual-users, ports: [2]}")
     assert fitted.entries == ["b"]
+
+
+@pytest.mark.parametrize("variable", ["DATABASE_URL", "SPRING_DATASOURCE_URL"])
+def test_a_library_may_read_the_address_in_a_file_of_its_own(tmp_path: Path, variable: str) -> None:
+    files = dict.fromkeys(("cart/.env", "auth/.env"), f"{variable}=postgres://db.example.org/a")
+    files |= {"cart/a.py": "sqlalchemy(DATABASE_URL)", "auth/a.py": "start()", "auth/requirements.txt": "psycopg2"}
+    assert project(tmp_path, OWN_FILES, files).calls.keys() == {"cart", "auth"}

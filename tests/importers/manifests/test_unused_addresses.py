@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+import sim
 from tests.importers.manifests.clusters import deployment
 from tests.importers.manifests.test_cluster_evidence import cluster
 from tests.importers.manifests.test_platforms import Fitted, project, write_files
@@ -70,5 +71,14 @@ def test_a_gateway_to_models_is_not_in_front(tmp_path: Path, name: str, has_rout
     assert bool(project(tmp_path, f"{name}: {{image: a, ports: [1]}}, cart: {{image: b}}").calls) == has_routes
 
 
-def test_build_servers_get_no_users(tmp_path: Path) -> None:
-    assert project(tmp_path, "a: {image: sonarqube, ports: [1]}, b: {image: b, ports: [2]}").entries == ["b"]
+def test_build_agents_get_no_users_but_build_servers_do(tmp_path: Path) -> None:
+    services = "a: {image: gitlab-runner, ports: [1]}, b: {image: sonarqube, ports: [2]}"
+    assert project(tmp_path, services).entries == ["b"]
+
+
+@pytest.mark.parametrize("item", ["CART_URL:http://u:SECRET@cart-host", "DATABASE_URL:postgres://u:SECRET@db_host"])
+def test_a_value_after_a_mistaken_colon_is_not_printed(tmp_path: Path, item: str) -> None:
+    (tmp_path / "compose.yaml").write_text(f"services: {{web: {{image: a, ports: [1], environment: ['{item}']}}}}")
+    fit = sim.fit(tmp_path)
+    shown = f"{fit.text} {fit.notes} {fit.warnings}"
+    assert item.partition(":")[0] in shown and "SECRET" not in shown
