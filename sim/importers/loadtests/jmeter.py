@@ -116,7 +116,7 @@ def _select_requests(rows: _CsvRows, labels: dict[str, int], dropped: DroppedRow
     if (is_candidate := is_request & rows.may_be_transaction).any() and rows.thread.any():
         elapsed_s = np.where(is_request & (rows.thread > 0), rows.latency_s, 0.0)
         is_transaction = find_transactions(rows.start_s, elapsed_s, rows.idle_s, rows.thread, rows.label, is_candidate)
-        dropped["transactions, since they enclose other rows of their thread"] += int(is_transaction.sum())
+        dropped["probably transactions, since they enclose other rows of their thread"] += int(is_transaction.sum())
         is_request &= ~is_transaction
     return is_request
 

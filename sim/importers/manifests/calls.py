@@ -226,8 +226,8 @@ def _local_port_owner(address: str, hosts: HostResolver) -> list[str]:
 def _variable_links(part: SystemPart, container: Container, hosts: HostResolver) -> list[ServiceLink]:
     """Return a link for each address in a variable.
 
-    Variables that have a service's own address among those of several others are a directory that all services share.
-    They do not tell who calls whom. A variable such as `SELF_URL` that no other service gets makes no directory.
+    If the variables hold the service's own address and those of several others, they are probably a list that all
+    services share, and imply no call. Its own address in a variable unique to it, such as `SELF_URL`, does not count.
     """
     links, is_listed = [], False
     for name, (value, where) in container.variables.items():

@@ -18,8 +18,10 @@ PER_S, WEB_S, DB_S, CAPACITY_PER_S = 5.9, 0.0506, 0.0155, 21.1
 GITEA = "image: gitea/gitea"
 
 
-def fitted(folder: Path, web: str, web_s: float = WEB_S, db_s: float = DB_S) -> tuple[str, bool]:
-    """Return the scenario, and whether the fit asks about the pool."""
+def fitted(
+    folder: Path, web: str, web_s: float = WEB_S, db_s: float = DB_S, topic: str = "keep idle"
+) -> tuple[str, bool]:
+    """Return the scenario, and whether the fit asks about the topic."""
     compose = f"services:\n  web: {{ports: [80], depends_on: [db], {web}}}\n  db: {{image: postgres}}\n"
     (folder / "compose.yaml").write_text(compose)
     metrics = SystemFacts(
@@ -28,7 +30,7 @@ def fitted(folder: Path, web: str, web_s: float = WEB_S, db_s: float = DB_S) -> 
         machine_cores=Fact(2, "cpu"),
     )
     description = describe_metrics([*read_sources([folder]).known, metrics], FitOptions("s"))
-    return description.write("s.yaml").text, any("keep idle" in one.question for one in description.assumptions)
+    return description.write("s.yaml").text, any(topic in one.question for one in description.assumptions)
 
 
 def run(text: str, per_s: float, *changes: str):
@@ -97,3 +99,9 @@ def test_the_optimistic_corner_covers_a_single_large_query(tmp_path) -> None:
     text, _ = fitted(tmp_path, f"{GITEA}, environment: [GITEA__database__MAX_IDLE_CONNS=2]", 0.024, 0.016)
     model = load_text(text, "s.yaml").at_corner("baseline", "optimistic").model
     assert "about 13 queries" in text and saturation_point(model).rate_per_s > 2 / 0.04
+
+
+@pytest.mark.parametrize("idle", [0, 2])
+def test_queries_are_asked_about_unless_all_reconnecting_was_measured(tmp_path, idle: int) -> None:
+    web = f"{GITEA}, environment: [GITEA__database__MAX_IDLE_CONNS={idle}]"
+    assert fitted(tmp_path, web, topic="How many queries")[1] == (idle > 0)

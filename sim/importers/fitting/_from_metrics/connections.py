@@ -152,7 +152,7 @@ def _add_churn(
             0.0,
             f"How many queries does a request of {client.name} send to {database.name}?",
             f"Each can reconnect, which lowers the capacity. The guess of {queries} comes from {basis}. "
-            "Give traces, or scale accept_cpu by the true number over the guess.",
+            "Give traces, or multiply accept_cpu by (actual queries ÷ guessed queries).",
             f"accept_cpu: {database.keys['accept_cpu'].value}",
             ("services", database.name),
             queries=queries,
