@@ -144,8 +144,7 @@ def fit_traces(
         for location in ([argument] if isinstance(argument, str | os.PathLike) else argument)
     ]
     sources = read_sources(locations, _parse_since_option(since, locations), same)
-    if not sources.traces:
-        _require_success(sources.stages)
+    _drop_failed_load_tests(sources)
     if not sources.traces and not sources.known:
         alone = calibrate_without_scenario(to_valid_identifier(name), sources.stages, progress)
         notes = (*alone.notes, *sources.notes)
@@ -191,6 +190,19 @@ def fit_traces(
         calibration,
         tuple(description.graph.entry_points) if description.graph else (),
     )
+
+
+def _drop_failed_load_tests(sources: Sources) -> None:
+    """Leave out load tests without a success, or refuse them if they are the only input. Traces supply successes."""
+    if sources.traces:
+        return
+    try:
+        _require_success(sources.stages)
+    except DsimError as error:
+        if not sources.known:
+            raise
+        sources.notes.append(f"Left out: {error}.")
+        sources.stages.clear()
 
 
 def _describe_system(

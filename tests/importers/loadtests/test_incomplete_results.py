@@ -102,6 +102,8 @@ def test_load_tests_need_a_successful_request(tmp_path: Path) -> None:
     assert len(read_load_tests([failed, passed])) == 2
     with pytest.raises(DsimError, match=r"failed\.txt: every request failed"):
         sim.fit([failed])
+    (compose := tmp_path / "compose.yaml").write_text("services: {web: {image: web, ports: [80]}}")
+    assert "Left out: failed.txt: every request failed" in str(sim.fit([failed, compose]).notes)
     (stage,) = read_load_tests([failed])  # `dsim verify` can still compare it with a forecast.
     with pytest.raises(DsimError, match="every request failed"):
         sim.calibrate(Path(__file__).parents[3] / "scenarios/quickstart.yaml", stage)
