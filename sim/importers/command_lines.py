@@ -19,6 +19,7 @@ from sim.importers.gunicorn_file import parse_gunicorn_file
 from sim.importers.known import Basis, Fact, ServerRuntime
 from sim.importers.products import PRODUCTS
 
+_BARE_IMAGE = re.compile(rf"(^|/)({PRODUCTS['languages']['bare_images']})([:@]|$)")
 _PROGRAMS, _IMAGES, _VARIABLES = (PRODUCTS["languages"][key] for key in ("commands", "images", "variables"))
 _SERVER_STEP = re.compile(r"(?<![^\s/\"'])(?:gunicorn|uwsgi|puma|uvicorn|hypercorn)(?:\s[^&;|]*|$)")
 _WORKER_CLASS = re.compile(r"(?<!\S)(?:-k|--worker-class)[ =]*\S+")
@@ -59,6 +60,8 @@ class CommandLine:
     """The text and location of the server's own configuration files, by their usual names: `gunicorn.conf.py`."""
     limits: dict[str, Fact] = field(default_factory=dict, kw_only=True)
     """The limits on workers and connections in its configuration, by `sets` of the table in `products.toml`."""
+    builder_images: tuple[str, ...] = field(default=(), kw_only=True)
+    """The base images of the stages from which a Dockerfile copies files."""
 
     @property
     def image_short_name(self) -> str:
@@ -262,4 +265,12 @@ def _infer_language(line: CommandLine) -> str:
         return str(by_image)
     by_script = "nodejs" if _PACKAGE_SCRIPT.search(line.command) else ""
     by_variable = next((language for name, language in _VARIABLES.items() if name in line.variables), "")
-    return str(by_command or by_image or by_script or by_variable or ("php" if "processes" in line.limits else ""))
+    by_limit = "php" if "processes" in line.limits else ""
+    return str(by_command or by_image or by_script or by_variable or by_limit or ("go" if _is_go_build(line) else ""))
+
+
+def _is_go_build(line: CommandLine) -> bool:
+    """Return whether a Dockerfile copies a Go build into an image that has no server of its own. Stages on Node.js are
+    taken to build static assets."""
+    builders = {short_image_name(image) for image in line.builder_images if not _BARE_IMAGE.search(image)}
+    return builders - {"node"} == {"golang"} and bool(_BARE_IMAGE.search(line.base_image))

@@ -48,8 +48,10 @@ class RecordedVersusSimulated:
 
 
 def recorded_speed_overrides(system: SystemFacts) -> dict[str, str]:
-    """Return the overrides that undo the scenario's assumptions about CPU time above the recorded load."""
-    return {f"services.{name}.cpu_scale": "100%" for name, part in system.parts.items() if "cpu_scale" in part.keys}
+    """Return the overrides that undo the scenario's assumptions about CPU time above the recorded load, unless
+    `cpu_wait` already makes up for them."""
+    scaled = (name for name, part in system.parts.items() if "cpu_scale" in part.keys and "cpu_wait" not in part.keys)
+    return {f"services.{name}.cpu_scale": "100%" for name in scaled}
 
 
 def compare_with_recording(system: SystemFacts, scenario: Scenario) -> list[RecordedVersusSimulated]:

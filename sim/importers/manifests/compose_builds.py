@@ -66,6 +66,7 @@ def apply_build(container: Container, service: ManifestMap, build: ImageBuild) -
     """Add the image's command and variables to a container. Compose's `entrypoint` also discards the image's `CMD`."""
     stage = build.stage
     container.base_image, container.variables = stage.base_image, stage.variables | container.variables
+    container.builder_images = stage.builder_images
     if service.get("entrypoint") is None:
         arguments = (
             "" if stage.ignores_command else container.command if service.get("command") is not None else stage.command

@@ -35,6 +35,8 @@ class BuildStage:
     arguments: dict[str, str] = field(default_factory=dict)
     """The values of `ARG` and `ENV`, which the stages that build on this one inherit."""
     working_folder: str = ""
+    builder_images: tuple[str, ...] = ()
+    """The base images of the stages from which files are copied."""
 
 
 def parse_dockerfile(text: str, file: str, target: str, arguments: Mapping[str, str]) -> BuildStage:
@@ -73,6 +75,10 @@ def parse_dockerfile(text: str, file: str, target: str, arguments: Mapping[str, 
             stage.working_folder = posixpath.join(stage.working_folder, interpolate(rest, values, []))
         elif instruction == "EXPOSE":
             stage.has_ports = True
+        elif instruction == "COPY" and (origin := re.search(r"--from=(\S+)", rest)):
+            numbered = {str(index): one for index, one in enumerate(stages.values())}
+            if builder := (stages | numbered).get(origin[1].strip("\"'").lower()):
+                stage.builder_images += (builder.base_image,)
         elif instruction in ("COPY", "ADD") and "--from" not in rest:
             paths = interpolate(_command_text(" ".join(words)), values, []).split()
             paths[-1:] = [

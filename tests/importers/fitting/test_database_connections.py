@@ -57,7 +57,7 @@ def test_other_clients_get_no_unknown_and_no_cost(tmp_path, web: str) -> None:
 @pytest.mark.parametrize("idle", [0, 1, 2])
 def test_the_recorded_cpu_time_is_not_counted_twice(tmp_path, idle: int) -> None:
     text, asks = fitted(tmp_path, f"{GITEA}, environment: [GITEA__database__MAX_IDLE_CONNS={idle}]")
-    gauges = run(text, PER_S, "run.duration=1h").gauge_of
+    gauges = run(text, PER_S, "run.duration=1h", "services.web.cpu_scale=100%").gauge_of
     cores = [gauges["instance", name].busy_cores_mean for name in ("web-1", "db-1")]
     assert not asks and cores == pytest.approx([PER_S * WEB_S, PER_S * DB_S], rel=0.08)
 
@@ -105,3 +105,15 @@ def test_the_optimistic_corner_covers_a_single_large_query(tmp_path) -> None:
 def test_queries_are_asked_about_unless_all_reconnecting_was_measured(tmp_path, idle: int) -> None:
     web = f"{GITEA}, environment: [GITEA__database__MAX_IDLE_CONNS={idle}]"
     assert fitted(tmp_path, web, topic="How many queries")[1] == (idle > 0)
+
+
+@pytest.mark.parametrize(
+    "web, db_s, cancels",
+    [
+        (GITEA, 0.001, True),
+        (f"{GITEA}, environment: [GITEA__database__MAX_OPEN_CONNS=2]", DB_S, True),
+        ("image: openjdk, environment: [SPRING_DATASOURCE_HIKARI_MAXIMUM_POOL_SIZE=2]", DB_S, False),
+    ],
+)
+def test_go_cancels_requests_with_few_queries_or_a_small_pool(tmp_path, web: str, db_s: float, cancels: bool) -> None:
+    assert ("on_timeout: cancel" in fitted(tmp_path, web, db_s=db_s)[0]) == cancels

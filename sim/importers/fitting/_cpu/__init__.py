@@ -4,6 +4,7 @@
   plausible.
 - `cpu_plan`: The input and the result of the CPU model, for one service.
 - `cpu_range`: Compute the plausible range of a service's CPU demand from its evidence.
+- `load_dependence`: Assume how a runtime's CPU time per request falls between the recorded load and saturation.
 - `cpu_metrics`: Derive the CPU demand of requests from CPU counters: all measured CPU time, less what an idle
   service uses.
 - `contention`: Measure CPU demand in complete traces, by how much requests slow each other, and remove that slowdown

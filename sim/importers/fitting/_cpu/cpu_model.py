@@ -15,6 +15,7 @@ from sim.core.numbers import format_quantity
 from sim.importers.fitting._cpu.contention import CpuContentionEstimate
 from sim.importers.fitting._cpu.cpu_plan import CoreCount, CpuPlan, ServiceWorkload
 from sim.importers.fitting._cpu.cpu_range import add_core_contention, add_cpu_range, format_percentage
+from sim.importers.fitting._cpu.load_dependence import saturated_cpu_scale
 from sim.importers.fitting._cpu.machine_speed import estimate_speed_variation
 from sim.importers.fitting._cpu.slowdown import SlowdownEstimator
 from sim.importers.fitting._writing.names import to_valid_identifier, unique_name
@@ -45,6 +46,7 @@ def plan_service_cpu(
         if host is not None:
             _add_machine(result, host, cores, group)
         for workload, plan in group:
+            plan.saturated_scale = saturated_cpu_scale(workload, plan)
             _add_cpu_wait(workload, plan)
             if host is None:
                 _add_cores_setting(known, workload, plan)
@@ -231,22 +233,33 @@ def _subtract_queueing(workload: ServiceWorkload, plan: CpuPlan, factor: float, 
 
 
 def _add_cpu_wait(workload: ServiceWorkload, plan: CpuPlan) -> None:
-    """Attribute unexplained self time to uneven use of the cores, up to what a separate queue for each would cause.
+    """Keep the recorded latency by adding the time that is neither I/O nor CPU time that a saturated service needs.
 
     Unlike I/O, that wait ends when workers or cores are removed.
     """
-    if not (workload.measured and workload.is_aggregate and plan.cores.basis == Basis.CONFIGURED) or workload.is_store:
+    if not workload.measured or plan.cores.basis != Basis.CONFIGURED or workload.is_store:
         return
     cores = min(plan.cores.count, workload.max_usable_cores or math.inf)
     share = 0.0 if workload.server.is_event_loop else competing_share(cores, _worker_count(workload))
+    why = "assumed: keeps the recorded latency despite cpu_scale"
+    if wait_s := _uneven_cores_wait_s(workload, plan, cores, share):
+        plan.wait_scale = 1.0 - wait_s / (plan.self_scale * workload.self_s)
+        why = "assumed: time that the CPU counter does not explain is spent waiting for a core, not for I/O"
+    wait_s += (1.0 - plan.saturated_scale) * plan.cpu_s
+    if wait_s and share:
+        factor = wait_s / (plan.saturated_scale * plan.cpu_s) / share
+        plan.keys["cpu_wait"] = Fact(format_percentage(factor), why, Basis.ASSUMED)
+
+
+def _uneven_cores_wait_s(workload: ServiceWorkload, plan: CpuPlan, cores: float, share: float) -> float:
+    """Attribute unexplained self time to uneven use of the cores, up to what a separate queue for each would cause."""
+    if not workload.is_aggregate or workload.part.role != "service":
+        return 0.0
     utilization = min(plan.utilization, MOST_UNEVEN_UTILIZATION)
     most_s = share * plan.cpu_s * (queueing_factor(utilization, 1) - queueing_factor(utilization, cores))
     unexplained_s = plan.self_scale * workload.self_s - plan.cpu_s
     wait_s = min(unexplained_s, most_s)
-    if wait_s > NEGLIGIBLE_WAIT * plan.cpu_s and unexplained_s < plan.cpu_s and workload.part.role == "service":
-        plan.wait_scale = 1.0 - wait_s / (plan.self_scale * workload.self_s)
-        why = "assumed: time that the CPU counter does not explain is spent waiting for a core, not for I/O"
-        plan.keys["cpu_wait"] = Fact(format_percentage(wait_s / plan.cpu_s / share), why, Basis.ASSUMED)
+    return wait_s if wait_s > NEGLIGIBLE_WAIT * plan.cpu_s and unexplained_s < plan.cpu_s else 0.0
 
 
 def _int_if_whole(cores: float) -> float:

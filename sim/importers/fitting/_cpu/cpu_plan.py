@@ -81,6 +81,8 @@ class CpuPlan:
     unknowns: dict[str, UncertainRange] = field(default_factory=dict)
     wait_scale: float = 1.0
     """The share of the self time, after `self_scale`, that `cpu_wait` does not account for."""
+    saturated_scale: float = 1.0
+    """The assumed CPU time per request at saturation, as a multiple of `cpu_s`."""
 
     @property
     def is_demand_known(self) -> bool:

@@ -7,15 +7,15 @@ import math
 from sim.importers.fitting._cpu.contention import CpuContentionEstimate
 from sim.importers.fitting._cpu.cpu_metrics import MeasuredCpu
 from sim.importers.fitting._cpu.cpu_plan import CpuPlan, ServiceWorkload
+from sim.importers.fitting._cpu.load_dependence import explain_cpu_scale
 from sim.importers.fitting._cpu.slowdown import SlowdownEstimator
 from sim.importers.known import Basis, Fact, SystemPart, UncertainRange
 
 DRIFT = 1.25, 0.75
 """Upper and lower factor on a request's CPU time at saturation, relative to its measurement at a low load.
 docs/reference/accuracy.md compares them with the errors of blind forecasts."""
-LOADED_EVENT_LOOP = 0.9
-"""An event loop needs less CPU for a request when it is busy than at a low load (docs/reference/accuracy.md)."""
-EVENT_LOOP_DRIFT = 1.125, 0.675
+LOWEST_PARALLEL_RUNTIME_SCALE = 0.7
+"""The lower factor for Go and the JVM. Eight programs measured 0.75 to 1.01."""
 BACKGROUND_CORES, MOST_BACKGROUND = 0.05, 0.8
 """The cores that an idle instance is assumed to use at most, and their largest share of the measured usage."""
 UNCOUNTED_PROCESSES = 3.0
@@ -40,12 +40,11 @@ def format_percentage(share: float) -> str:
 
 def add_cpu_range(workload: ServiceWorkload, plan: CpuPlan, *, is_bottleneck: bool) -> None:
     """Add the plausible range of a service's CPU demand to its CPU plan, and set the plan's worst-case utilization."""
-    contention, scale = workload.contention, 1.0
+    contention, scale = workload.contention, plan.saturated_scale
     utilization = plan.utilization * plan.cores.count / (plan.cores.low or plan.cores.count)
     headroom = max(HIGHEST_UTILIZATION / max(utilization, 1e-9), 1.0)
-    if plan.is_demand_known and workload.server.is_event_loop and not workload.is_store and plan.utilization < 0.6:
-        scale, why = LOADED_EVENT_LOOP, "assumed: a busy event loop needs less CPU for a request than the recorded one"
-        plan.keys["cpu_scale"] = Fact(format_percentage(scale), why, Basis.ASSUMED)
+    if scale != 1.0:
+        plan.keys["cpu_scale"] = Fact(format_percentage(scale), explain_cpu_scale(workload), Basis.ASSUMED)
     if workload.measured:
         plan.worst_utilization = utilization * _add_measured_range(workload, workload.measured, plan, scale, headroom)
     elif contention and contention.is_observed:
@@ -61,7 +60,9 @@ def _add_measured_range(
 ) -> float:
     """Add the range of a CPU demand that a counter measured, and return its pessimistic factor. The range is named
     after the reason that widens it most."""
-    name, (high, low) = workload.part.name, DRIFT if scale == 1.0 else EVENT_LOOP_DRIFT
+    name, high, low = workload.part.name, scale * DRIFT[0], scale * DRIFT[1]
+    if not workload.server.is_event_loop:
+        low = max(low, LOWEST_PARALLEL_RUNTIME_SCALE)
     ends = [
         (end, f"how the CPU time of a request in {name} changes with the load", "one load test") for end in (high, low)
     ]

@@ -120,6 +120,9 @@ def add_database_connections(
                 yield pool.question(
                     f"Its default of {DEFAULT_IDLE} idle ones was assumed, so it reconnects under load."
                 )
+        is_one_query_per_call = not churning or name not in system.parts
+        if is_one_query_per_call and len(pools) == 1 and _is_measured_go_client(pools[0], known):
+            _assume_cancellation(system, pools[0].client.name)
         if name not in system.parts:
             if churning and ("stores", name) in system.sections:
                 _add_store_cost(system, name, server)
@@ -130,6 +133,12 @@ def add_database_connections(
             yield from _add_churn(system, known, server, pools, max_queries)
         elif not database.observed and _busy_cores(known, name):
             yield from _add_possible_churn(database, known, server, [one for one in pools if _may_churn(one, known)])
+
+
+def _is_measured_go_client(pool: _Pool, known: SystemFacts) -> bool:
+    """Return whether a Go program owns the pool, and both the pool's settings and its CPU usage are known."""
+    is_go = pool.settings or known.parts.get(pool.client.name, pool.client).server.language == "go"
+    return bool(is_go and pool.transport and _busy_cores(known, pool.client.name))
 
 
 def _add_churn(
@@ -144,7 +153,8 @@ def _add_churn(
     is_only_caller = len(pools) == 1 and all(clients_cores)
     is_split = is_only_caller and split_into_queries(client, database, queries)
     _add_costs(database, known, server, churning, _QueryCount(queries, most, calls=queries if is_split else 1))
-    if is_split or (is_only_caller and queries < MIN_QUERIES <= most):
+    # Cancelling a call that stands for many queries would charge the connections of all of them.
+    if is_only_caller and (is_split or queries < MIN_QUERIES):
         _assume_cancellation(system, client.name)
     if most > 1 and "accept_cpu" in database.unknowns:
         basis = "the CPU time" if queries == guess else f"the recorded p99, which is too low for {guess}"
