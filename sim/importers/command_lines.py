@@ -264,7 +264,8 @@ def _infer_language(line: CommandLine) -> str:
     if "jruby" in products:
         return str(by_image)
     by_script = "nodejs" if _PACKAGE_SCRIPT.search(line.command) else ""
-    by_variable = next((language for name, language in _VARIABLES.items() if name in line.variables), "")
+    names = "\n".join(line.variables)
+    by_variable = next((language for name, language in _VARIABLES.items() if re.search(f"(?m)^{name}$", names)), "")
     by_limit = "php" if "processes" in line.limits else ""
     return str(by_command or by_image or by_script or by_variable or by_limit or ("go" if _is_go_build(line) else ""))
 

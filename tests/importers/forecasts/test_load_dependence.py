@@ -25,6 +25,7 @@ def fitted(folder, image: str, cores: int = 2, rates_per_s=(10, 10)):
     "image, cores, rates_per_s, scale",
     [
         ("openjdk", 2, (10, 10), 0.85),
+        ("shop, environment: [SHOP_JAVA_OPTS=-Xmx1g]", 2, (10, 10), 0.85),
         ("golang", 2, (10, 10), 0.85),
         ("openjdk", 2, (25, 25), 0.92),
         ("openjdk", 2, (35, 35), 1.0),
