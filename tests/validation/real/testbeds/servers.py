@@ -15,7 +15,8 @@ from pathlib import Path
 LOOPBACK = "127.0.0.1"
 LIFETIME_S = 3600
 """A server stops after this time at the latest, and as soon as the driver ends."""
-STARTUP_S = 90.0
+STARTUP_S = 300.0
+"""PuppetDB compiles its Clojure sources at startup, which can take two minutes."""
 
 
 @dataclass(frozen=True)
