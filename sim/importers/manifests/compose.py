@@ -51,6 +51,7 @@ from sim.importers.manifests.containers import (
     describe_container,
     is_store_image,
     is_tool,
+    promote_proxied_tools,
     runs_nginx,
 )
 from sim.importers.manifests.documents import ManifestMap, file_label, read_manifest_text
@@ -109,6 +110,7 @@ class _ComposeReader:
         self.settings = self._settings_reader()
         self.disabled = self._disabled_services()
         self.known.parts = {name: self._service_part(name, everything.where(name)) for name in self.services}
+        promote_proxied_tools(self.known.parts, self._proxied_containers())
         self._add_proxy_files(nginx)
         running = {name: self.services[name] for name, part in self.known.parts.items() if part.role != "tool"}
         unread = add_label_routes(self.known, running, self.containers, self.files)
@@ -267,8 +269,14 @@ class _ComposeReader:
             part.background = "chore"
         if count == 0 or name in self.once or name in self.disabled:
             part.role = "tool"
+            self.disabled.add(name)
         self.settings.add_settings(part, service)
         return part
+
+    def _proxied_containers(self) -> dict[str, Container]:
+        proxies = (self.services[name] for name, part in self.known.parts.items() if part.role == "proxy")
+        awaited = {name for proxy in proxies for name in proxy.map("depends_on")} - self.disabled
+        return {name: container for name, container in self.containers.items() if name in awaited}
 
     def _host_names(self, service: ManifestMap) -> list[str]:
         networks = service.map("networks")

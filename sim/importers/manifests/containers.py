@@ -4,6 +4,7 @@ manifest."""
 from __future__ import annotations
 
 import re
+from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 
 from sim.importers.command_lines import (
@@ -138,6 +139,16 @@ def describe_container(part: SystemPart, container: Container, *, needs_others: 
         part.max_connections = container.limits.get("max_connections")
     if part.background and part.role in ("database", "broker") and (needs_others or container.command):
         part.role, part.store = "tool", None
+
+
+def promote_proxied_tools(parts: Mapping[str, SystemPart], proxied: Mapping[str, Container]) -> None:
+    """Make tools such as Grafana the application if there is no other. `proxied` has what the proxies depend on."""
+    if any(part.role == "service" for part in parts.values()):
+        return
+    for name, container in proxied.items():
+        if product_pattern("images", "serving_tools").fullmatch(container.image_short_name):
+            parts[name].role = "service"
+            _describe_application(parts[name], container)
 
 
 def is_store_image(container: Container) -> bool:
