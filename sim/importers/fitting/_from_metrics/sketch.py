@@ -24,6 +24,7 @@ from sim.importers.fitting._from_metrics.graph_questions import call_questions, 
 from sim.importers.fitting._from_metrics.measured import MetricsHandlerFitter
 from sim.importers.fitting._from_metrics.stalls import stalling_services
 from sim.importers.fitting._from_metrics.upstream_times import infer_upstream_times
+from sim.importers.fitting._from_metrics.worker_waits import remove_worker_waits
 from sim.importers.fitting._from_traces.suspicions import FEW_REQUESTS
 from sim.importers.fitting._inputs.reconciliation import UNKNOWN_RATE
 from sim.importers.fitting._writing.distributions import format_duration
@@ -79,6 +80,7 @@ class MetricsScenarioBuilder:
         for queue in self.graph.queues:
             self.queues.setdefault(queue.broker, []).append(queue.name)
         infer_upstream_times(self.graph)
+        self.worker_queues = remove_worker_waits(self.graph)
         stalling = stalling_services(self.graph)
         self.described, self.inferred = SystemFacts(), infer_database_times(self.graph, stalling)
         self.stores = {name: store for name, part in self.parts.items() if (store := self._store_entry(part))}
@@ -239,6 +241,8 @@ class MetricsScenarioBuilder:
             )
         elif not workload and part.name not in self.measured.self_time_s:
             self._apply_assumed_cpu_time(part, service)
+        if workload and (queue := self.worker_queues.get(part.name)):
+            service.unknowns |= queue.unknowns(workload, plan)
         if part.name in self.graph.queue_of:
             service.keys["consume"] = self._consume_setting(part.name)
         return service
