@@ -178,6 +178,7 @@ class OldNames:
             _warn(old, new)
         sys.modules[old] = import_module(new)
         # Importing a submodule binds it in its package, which could replace a function of the same name.
-        for name, submodule in list(sys.modules.items()):
-            if name.startswith(f"{new}.") and (alias := old + name.removeprefix(new)) not in MOVED:
+        prefix = f"{new}."
+        for name, submodule in sys.modules.copy().items():
+            if name.startswith(prefix) and (alias := old + name.removeprefix(new)) not in MOVED:
                 sys.modules.setdefault(alias, submodule)

@@ -88,7 +88,9 @@ def _order_statistic_moments(row: tuple[float, ...], need: int, row_count: int) 
     # The substitute sums a series over the grid, whose length grows with the root of the shape.
     special = special_for(row_count * np.sum(200.0 + 50.0 * means[~flat] / np.sqrt(variances[~flat])))
     grid = _integration_grid(means, variances, flat, special)
-    ended = np.array([_gamma_cdf(grid, m, v, f, special) for m, v, f in zip(means, variances, flat, strict=True)])
+    branches = list(zip(means, variances, flat, strict=True))
+    cdfs = {branch: _gamma_cdf(grid, *branch, special) for branch in dict.fromkeys(branches)}
+    ended = np.array([cdfs[branch] for branch in branches])
     late = 1.0 - _probability_of_at_least(need, ended)
     return float(np.trapezoid(late, grid)), float(np.trapezoid(2.0 * grid * late, grid))
 
@@ -112,7 +114,9 @@ def _probability_of_at_least(need: int, probabilities: np.ndarray) -> np.ndarray
     (times,)."""
     counts = np.zeros((len(probabilities) + 1, probabilities.shape[1]))
     counts[0] = 1.0
-    for p in probabilities:
-        counts[1:] += p * (counts[:-1] - counts[1:])
+    for events, p in enumerate(probabilities, 1):
+        # Counts above `events` are still impossible, and those below `lowest` can no longer reach `need`.
+        lowest = max(1, need - (len(probabilities) - events))
+        counts[lowest : events + 1] += p * (counts[lowest - 1 : events] - counts[lowest : events + 1])
         counts[0] *= 1.0 - p
     return np.asarray(counts[need:].sum(axis=0))
