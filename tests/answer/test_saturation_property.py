@@ -7,6 +7,7 @@ import pytest
 from tests.answer.saturating import check, shares
 
 
+@pytest.mark.one_in(3)
 @pytest.mark.parametrize("seed", [1, 2, 3])
 def test_the_printed_load_is_the_simulated_limit(seed: int) -> None:
     result = check(seed)

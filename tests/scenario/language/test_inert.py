@@ -324,7 +324,7 @@ def check_first_two(case: Case, folder: Path) -> None:
     assert differs_from(measurements, model), f"same numbers: {first} and {second}"
 
 
-@pytest.mark.one_in(3)
+@pytest.mark.one_in(12)
 @pytest.mark.parametrize("key", FORM_CASES)
 def test_every_form_key_has_an_effect(key: str, folder: Path) -> None:
     (check_first_two if key in OWN_SYSTEMS else check)(FORM_CASES[key], folder)
@@ -342,7 +342,7 @@ def test_all_values_of_keys_of_registries_and_stores(key: str, folder: Path) -> 
     check(OWN_SYSTEMS[key], folder)
 
 
-@pytest.mark.one_in(3)
+@pytest.mark.one_in(9)
 @pytest.mark.parametrize(
     "where, ways",
     [

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import cache
 from pathlib import Path
 
 import pytest
@@ -20,8 +21,6 @@ EXPECTED = {
     "decoy-fault": (["thread pool"], "api has 2 threads"),
     "disk": (["disk"], "used by journal, needs 9.0 ms per flush"),
     "failed-says-no-instance": (["application errors"], "api answers 30 %"),
-    "fan-out-tail": (["fan-out"], "the slowest of 50 parallel calls to shard"),
-    "mutex": (["mutex contention"], "tree in index"),
     "open-breaker": (["fault", "circuit breaker"], "stays open for 1 min"),
     "partition-limit": (["partition limit"], "admits 8 writes a second"),
     "server-rate-limit": (["rate limit"], "search admits 80 requests a second"),
@@ -29,9 +28,11 @@ EXPECTED = {
     "slow-autoscaler": (["load surge", "autoscaling lag"], "boots for 40 s"),
     "why-blames-burst": (["thread pool"], "requests to php.logs, which wait for logstore"),
     "why-blames-wrong-callee": (["fault", "thread pool"], "requests to api.pay, which wait for payments"),
-    "why-hides-out-of-memory": (["fault", "out of memory"], "memory limit of 1GB"),
 }
 FURTHER = {
+    "fan-out-tail": (["fan-out"], "the slowest of 50 parallel calls to shard"),
+    "why-hides-out-of-memory": (["fault", "out of memory"], "memory limit of 1GB"),
+    "mutex": (["mutex contention"], "tree in index"),
     "redis-oom": (["store memory"], "evict: noeviction"),
     "gc-pauses": (["fault", "no redundancy"], "only one instance"),
     "starvation": (["thread pool"], "requests of batch have priority"),
@@ -169,6 +170,10 @@ def run(name: str) -> sim.Results:
     return sim.run(scenario, variants=[scenario.baseline], workers=1)
 
 
+shared_run = cache(run)
+"""Like `run`, for tests that only read the results."""
+
+
 @pytest.mark.parametrize("name", [*EXPECTED, *(pytest.param(name, marks=pytest.mark.slow) for name in FURTHER)])
 def test_the_cause_is_confirmed_and_nothing_else(name: str) -> None:
     (cause,), (mechanisms, fact) = sim.why(run(name)).values(), (EXPECTED | FURTHER)[name]
@@ -185,7 +190,7 @@ def test_the_cause_is_confirmed_and_nothing_else(name: str) -> None:
     [
         ("failed-says-no-instance", "failed in api"),
         ("two-causes", "failed in tax"),
-        ("lock-timeout", "failed in api because of lock timeouts"),
+        pytest.param("lock-timeout", "failed in api because of lock timeouts", marks=pytest.mark.slow),
         ("payment-in-transaction", "timed out in api waiting for a database connection"),
         ("standby-gets-calls", "rejected by a standby of scheduler"),
         ("server-rate-limit", "rejected by the rate limit of search"),
@@ -194,7 +199,7 @@ def test_the_cause_is_confirmed_and_nothing_else(name: str) -> None:
     ],
 )
 def test_failures_are_named_by_their_mechanism(name: str, phrase: str) -> None:
-    results = run(name)
+    results = shared_run(name)
     assert phrase in answer(results, results.variants[0]).lines["Failed"]
 
 
@@ -293,6 +298,6 @@ def test_a_fault_that_coincides_with_harm_by_chance_is_not_mentioned() -> None:
 
 
 def test_a_pool_is_held_only_until_a_hanging_call_times_out() -> None:
-    pool = stations(run("payment-in-transaction"), "baseline")[0]
+    pool = stations(shared_run("payment-in-transaction"), "baseline")[0]
     # At least 28/s less 3 standard errors. Abandoned transactions count as served, so the offered load is the bound.
     assert 24.5 < pool.full_at_per_s < 35.0

@@ -60,6 +60,7 @@ def test_every_kind_may_be_drawn_and_happens() -> None:
     assert {name.rpartition(" ")[2] for name, _ in model.chaos.entries} == kinds
 
 
+@pytest.mark.slow
 def test_fault_kinds_are_drawn_by_weight() -> None:
     model = drawn("mix: {crash: 3, pause: 1}, every: 1s, lasting: 500ms", duration="2000s")
     kinds = Counter(type(fault).__name__ for fault in model.faults)
@@ -82,6 +83,7 @@ def test_fault_times_do_not_depend_on_the_fault_drawn() -> None:
     assert {fault.target for fault in there.faults} <= {"app-2", "api-2"}
 
 
+@pytest.mark.slow
 def test_gaps_and_durations_follow_their_distributions() -> None:
     found = times(drawn("mix: {slow: 1}, every: exponential(1s), lasting: exponential(200ms)", duration="2000s"))
     gaps = np.diff([when.at_s for when in found])

@@ -32,6 +32,8 @@ CLUSTER = re.compile(r"--cluster|Cluster\(")
 """Stands in examples that need other machines. They are not run either."""
 PAGES = ("play", "report")
 """One serves until Ctrl-C, the other simulates for minutes; tests/ui/page tries both."""
+LONG = ("decisions", "reading-results", "recipes")
+"""Documents whose blocks take seconds even with short runs. Only the slow tests run them."""
 BAD_INPUT, BUG = 2, 70
 REST = """\
 scenario: rest
@@ -55,7 +57,13 @@ def blocks(document: Path) -> list[tuple[str, str]]:
     return BLOCK.findall(document.read_text())
 
 
-with_blocks = pytest.mark.parametrize("document", list(filter(blocks, DOCUMENTS)), ids=lambda path: path.stem)
+with_blocks = pytest.mark.parametrize(
+    "document",
+    [
+        pytest.param(path, id=path.stem, marks=pytest.mark.slow if path.stem in LONG else [])
+        for path in filter(blocks, DOCUMENTS)
+    ],
+)
 
 
 @pytest.fixture(autouse=True)

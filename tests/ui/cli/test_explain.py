@@ -126,7 +126,7 @@ UNCOUNTED = ("registries", "registry-day")
 """Scenarios of the gallery in which all services only wait: no load fills them."""
 
 
-@pytest.mark.one_in(3)
+@pytest.mark.one_in(9)
 @pytest.mark.parametrize(
     "file",
     sorted([*(ROOT / "scenarios").glob("*.yaml"), *(ROOT / "scenarios" / "availability").glob("*.yaml")]),

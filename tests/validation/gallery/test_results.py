@@ -12,7 +12,7 @@ from sim.scenario.gallery import gallery_scenarios
 from tests.validation.gallery.gallery import loaded
 from tools.report_archive import ARCHIVE, read_reports, write_reports
 
-QUICK = ("quickstart", "retry-storm")
+QUICK = ("quickstart",)
 FIGURE = re.compile(r"(?<![\w.,])\d[\d,]*(?:\.\d+)?(?<!,)")
 
 

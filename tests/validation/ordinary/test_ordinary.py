@@ -14,7 +14,7 @@ from tests.validation.ordinary.truths import lost_commits, lost_messages, troubl
 SEEDS = 100
 
 
-@pytest.mark.one_in(3)
+@pytest.mark.one_in(9)
 @pytest.mark.parametrize("seed", range(1, SEEDS + 1, 4))
 def test_an_ordinary_system_gets_a_true_answer_at_a_low_load(seed: int) -> None:
     tree = system(seed)

@@ -43,6 +43,7 @@ def test_forked_workers_are_one_instance_behind_the_proxy() -> None:
     ]
 
 
+@pytest.mark.one_in(2)
 @pytest.mark.parametrize("folder", [WORKERS, SAMPLED], ids=["complete", "sampled"])
 def test_django_with_one_worker(folder) -> None:
     changed = fit(folder, "all files").changed({"services.web.concurrency.threads.workers": "1"})
@@ -98,7 +99,7 @@ def test_a_load_test_narrows_the_range_of_sampled_traces() -> None:
     )
 
 
-@pytest.mark.one_in(2)
+@pytest.mark.one_in(4)
 @pytest.mark.parametrize("name", [name for name in STEADY if "sampled" not in name])
 def test_complete_traces_alone_give_the_capacity(name: str) -> None:
     system = SYSTEMS[name]
@@ -107,6 +108,7 @@ def test_complete_traces_alone_give_the_capacity(name: str) -> None:
     assert saturation.low < system.capacity_per_s < saturation.high
 
 
+@pytest.mark.one_in(2)
 @pytest.mark.parametrize("name", ["database", "shared-host"])
 def test_other_systems_with_all_their_files(name: str) -> None:
     system = SYSTEMS[name]

@@ -45,7 +45,7 @@ def test_the_engine_keeps_the_order_of_equal_times(seed: int) -> None:
     agree(seed, ties=True)
 
 
-@pytest.mark.one_in(2)
+@pytest.mark.one_in(6)
 @pytest.mark.parametrize("seed", HEDGED_SEEDS)
 @pytest.mark.parametrize("ties", [False, True])
 def test_the_engine_agrees_about_hedged_calls(seed: int, ties: bool) -> None:
@@ -58,7 +58,7 @@ def test_the_engine_agrees_about_slowdowns(seed: int) -> None:
     assert differences(model, simulate(model), kernel_rows(model)) == []
 
 
-@pytest.mark.one_in(2)
+@pytest.mark.one_in(6)
 @pytest.mark.parametrize("seed", range(16))
 @pytest.mark.parametrize("ties", [False, True])
 def test_the_engine_agrees_about_event_loops_with_a_limit(seed: int, ties: bool) -> None:

@@ -37,6 +37,7 @@ def test_a_slowdown(effort: Effort) -> None:
     hold(model_of("slowdown"), effort, claims).close()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("effort", EFFORTS)
 def test_pure_delay(effort: Effort) -> None:
     """M/G/∞ through `io`: T is the wait itself, L = λS whatever its law; also on an event loop."""
@@ -52,6 +53,7 @@ def test_pure_delay(effort: Effort) -> None:
     hold(model_of("delay"), effort, claims).close()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("effort", EFFORTS)
 def test_hedging_after_the_p95(effort: Effort) -> None:
     """Dean & Barroso, The tail at scale, CACM 56(2), 2013: 5 % more requests cut the tail. For exponential times with
@@ -76,6 +78,7 @@ RATES = {"web": 6.0, "data": 4.0, "loop": 2.0}
 WORKS_S = {"web": 0.2, "data": 0.25, "loop": 0.3}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("effort", EFFORTS)
 def test_utilization_and_little(effort: Effort) -> None:
     """Three services on one node: busy cores = Σ λS (the utilization law), and L = λT at each (Little, Operations

@@ -63,6 +63,7 @@ def test_several_servers(effort: Effort) -> None:
     hold(model_of("mmc"), effort, claims).close()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("effort, service", efforts(["exponential", "constant"], "constant"))
 def test_loss(effort: Effort, service: str) -> None:
     """Erlang B: the share of shed requests does not depend on the service law."""
@@ -79,6 +80,7 @@ def test_loss(effort: Effort, service: str) -> None:
     hold(model_of("loss", overrides), effort, claims).close()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("effort", EFFORTS)
 def test_finite_queue(effort: Effort) -> None:
     """M/M/c/K: loss, throughput, number in the system, T of the accepted."""
@@ -112,6 +114,7 @@ LOADS = (0.5, 0.7, 0.8, 0.9)
 CONSTANT_SERVICE_PERCENTILES = {0.5: (0.99,), 0.8: (0.5, 0.99), 0.9: (0.5, 0.99)}
 
 
+@pytest.mark.one_in(2)
 @pytest.mark.parametrize("effort, service", efforts(SERVICE_LAWS, "constant", "bimodal"))
 def test_general_service_times(effort: Effort, service: str) -> None:
     """M/G/1: mean W by Pollaczek and Khinchine; of M/D/1 also percentiles (T is W + 1 s there)."""
