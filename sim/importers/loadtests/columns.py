@@ -44,11 +44,12 @@ def find_unique_column(table: CsvTable, pattern: str, meaning: str, *, has_unit:
 def durations_s(table: CsvTable, key: str, *, is_required: bool = False) -> np.ndarray:
     """Return a column of durations, whose unit is in its name or in its cells. Raises: DsimError if in neither."""
     unit_s = split_unit(key)[1]
-    filled = [cell for cell in table.column_text(key) if cell.lower() not in MISSING and cell.strip("0.,")]
-    if unit_s is None and filled and not any(re.search(r"[a-zµμ]$|:", cell) for cell in filled):
+    cells = table.column_text(key)
+    filled = [cell for cell in cells if cell.lower() not in MISSING and cell.strip("0.,")] if unit_s is None else []
+    if filled and not any(re.search(r"[a-zµμ]$|:", cell) for cell in filled):
         name = table.names[key]
         raise DsimError(f"column {name}: has no unit; rename it to {name}_ms or {name}_s, or write cells as 12ms")
-    return table.numeric_column(key, unit_s, is_required=is_required)
+    return table.parse_numeric_cells(key, cells, unit_s, is_required=is_required)
 
 
 def unread_columns_note(table: CsvTable, used: Iterable[str | None], source: str) -> tuple[str, ...]:

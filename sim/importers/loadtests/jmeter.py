@@ -9,7 +9,8 @@ from __future__ import annotations
 
 import re
 from array import array
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
+from functools import cache
 from itertools import chain
 from typing import NamedTuple
 from xml.parsers import expat
@@ -38,7 +39,8 @@ _CELL = r'(?:"(?:[^"]|"")*"|[^",\n]*),'
 _DEFAULT_ROW = re.compile(rf"\s*\d{{13}},\d+,(?:{_CELL}){{5}}(?:true|false),{_CELL}(?:\d+,){{4}}{_CELL}\d+,\d+,\d+\s")
 """A row with the default columns. A file that starts with one needs no header."""
 _SHORT_ROW = re.compile(rf"\s*\d{{13}},\d+,((?:{_CELL}){{1,5}})(?:true|false)((?:,.*)?)[ \t]*$", re.MULTILINE)
-_CONTROL_CHARACTER = re.compile(r"&#(?:x[0-9a-fA-F]+|[0-9]+);|[\x00-\x08\x0b\x0c\x0e-\x1f]")
+_CHARACTER_REFERENCE = re.compile(r"&#(?:x[0-9a-fA-F]+|[0-9]+);")
+_CONTROL_CHARACTERS = [chr(code) for code in range(32) if chr(code) not in "\t\n\r"]
 """JMeter writes response bodies with characters that XML 1.0 forbids."""
 
 
@@ -137,12 +139,14 @@ def _ambiguity_notes(rows: _CsvRows, is_request: np.ndarray, has_labels: bool, s
 
 def _csv_columns(table: CsvTable, labels: dict[str, int], threads: dict[str, int]) -> _CsvRows:
     """Return the columns of a batch of rows. New names are added to `labels` and `threads`."""
-    success = [cell.lower() for cell in table.column_text("success")]
-    if (wrong := next((row for row, cell in enumerate(success) if cell not in ("true", "false")), None)) is not None:
-        raise table.cell_error("success", wrong, "must be true or false")
+    success = table.column_text("success")
+    if wrong := [cell for cell in dict.fromkeys(success) if cell.lower() not in ("true", "false")]:
+        raise table.cell_error("success", success.index(wrong[0]), "must be true or false")
     messages, urls = _optional_text(table, "response_message"), _optional_text(table, "url")
-    is_transaction = [message.startswith(_TRANSACTION) for message in messages]
-    names = ("" if is_sum else name for name, is_sum in zip(table.column_text("label"), is_transaction, strict=True))
+    is_transaction = _map_cells(lambda message: message.startswith(_TRANSACTION), messages)
+    names = table.column_text("label")
+    for row in np.flatnonzero(is_transaction):
+        names[row] = ""
     is_bare, thread = np.zeros(len(success), bool), np.zeros(len(success), np.int32)
     if not all(messages):  # most files have messages, and are read faster without these columns
         details = zip(messages, _optional_text(table, "data_type"), urls, strict=True)
@@ -153,14 +157,19 @@ def _csv_columns(table: CsvTable, labels: dict[str, int], threads: dict[str, int
         start_s=table.time_column_s(_find_column(table, "time_stamp"), 1e-3),
         latency_s=table.numeric_column("elapsed", 1e-3, is_required=True),
         idle_s=np.nan_to_num(table.numeric_column(idle, 1e-3)) if idle and is_bare.any() else zeros,
-        is_ok=np.array(success) == "true",
+        is_ok=_map_cells(lambda cell: cell.lower() == "true", success),
         users=table.numeric_column(users, is_required=True) if users else zeros,
-        label=np.array([labels.setdefault(name, len(labels)) for name in names], np.int32),
+        label=_map_cells(lambda name: labels.setdefault(name, len(labels)), names, np.int32),
         thread=thread,
-        is_transaction=np.array(is_transaction),
+        is_transaction=is_transaction,
         may_be_transaction=is_bare,
         lacks_url=np.array([url == "null" for url in urls]),
     )
+
+
+def _map_cells(convert: Callable[[str], int], cells: Sequence[str], dtype: type = bool) -> np.ndarray:
+    """Return a column as an array. Each distinct cell is converted once, in the order of the rows."""
+    return np.fromiter(map(cache(convert), cells), dtype, len(cells))
 
 
 def _optional_text(table: CsvTable, name: str) -> Sequence[str]:
@@ -197,17 +206,26 @@ class _XmlSamples:
             self._depth_in_request = 0 if is_transaction else 1
             self._may_be_transaction = name == "sample" and not attributes.get("rm")
             self.ambiguous_count += self._may_be_transaction
-            (self.transactions if is_transaction else self.requests).extend(
-                (
+            (self.transactions if is_transaction else self.requests).fromlist(
+                [
                     float(attributes["ts"]) / 1000.0,
                     float(attributes["t"]) / 1000.0,
                     attributes.get("s") != "false",
                     float(attributes.get("na", 0)),
-                )
+                ]
             )
 
     def end(self, name: str) -> None:
-        self._depth_in_request = max(self._depth_in_request - 1, 0)
+        if self._depth_in_request:
+            self._depth_in_request -= 1
+
+
+def _without_control_characters(text: str) -> str:
+    text = _CHARACTER_REFERENCE.sub("", text)
+    for character in _CONTROL_CHARACTERS:  # These searches are faster than one for a character class.
+        if character in text:
+            text = text.replace(character, "")
+    return text
 
 
 def _refuse_doctype(*declaration: object) -> None:
@@ -222,7 +240,7 @@ def read_xml(text: Text, source: str) -> list[Stage]:
     try:
         for chunk in text_chunks(text):
             # The last tag is missing while JMeter runs.
-            parser.Parse(_CONTROL_CHARACTER.sub("", chunk if last else chunk.lstrip()), False)
+            parser.Parse(_without_control_characters(chunk if last else chunk.lstrip()), False)
             last = chunk.rstrip()[-1:] or last
     except expat.ExpatError as error:
         raise DsimError(f"is not valid XML ({error})") from None

@@ -99,7 +99,7 @@ def _csv_rows(table: CsvTable) -> np.ndarray:
     expected, status = (
         table.column_text(key) if key in table else [""] * len(table.rows) for key in ("expected_response", "status")
     )
-    is_ok = [_is_successful_response(*cells) for cells in zip(expected, status, strict=True)]
+    is_ok = list(map(_is_successful_response, expected, status))
     metrics = list(map(_METRICS.index, table.column_text("metric_name")))
     return np.column_stack(
         [table.time_column_s("timestamp"), table.numeric_column("metric_value", is_required=True), is_ok, metrics]

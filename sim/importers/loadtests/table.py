@@ -9,6 +9,7 @@ import warnings
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
+from functools import lru_cache
 from itertools import chain, islice
 
 import numpy as np
@@ -69,6 +70,8 @@ class CsvTable:
     def column_text(self, key: str) -> list[str]:
         """Return the text of a column, which is empty where a row ends early."""
         column = self.columns[key]
+        with suppress(IndexError):
+            return [row[column].strip() for row in self.rows]
         return [row[column].strip() if column < len(row) else "" for row in self.rows]
 
     def filter_rows(self, keep: Sequence[bool]) -> CsvTable:
@@ -124,18 +127,26 @@ class CsvTable:
         cells = self.column_text(key)
         if re.search(r"\d[-/.]\w+[-/.]\d+[T ,]|[A-Za-z]{3}.*\d:\d\d", cells[0]):
             return self._dates_s(key, cells)
-        if rounded := next(
-            (row for row, cell in enumerate(cells, 1) if "E" in cell and re.search(r"^\d[.,]\d{0,7}E\+(09|1)", cell)), 0
+        if "E" in "".join(cells) and (
+            rounded := next(
+                (
+                    row
+                    for row, cell in enumerate(cells, 1)
+                    if "E" in cell and re.search(r"^\d[.,]\d{0,7}E\+(09|1)", cell)
+                ),
+                0,
+            )
         ):
             raise self.cell_error(key, rounded - 1, "a spreadsheet has rounded these times; give the original file")
-        values = self.numeric_column(key, is_required=True)
+        values = self.parse_numeric_cells(key, cells, 1.0, is_required=True)
+        median = np.median(values)
         for unit_s in (1.0, 1e-3, 1e-6, 1e-9):
-            if _EPOCH_S[0] < np.median(values) * unit_s < _EPOCH_S[1]:
+            if _EPOCH_S[0] < median * unit_s < _EPOCH_S[1]:
                 return self._check_times_span_one_test(key, values * unit_s)
         if scale is None and not re.search(r"[a-z:]", cells[-1]):
             name = self.names[key]
             raise DsimError(f"column {name}: has no unit; rename it to {name}_s or {name}_ms")
-        return self.numeric_column(key, scale, is_required=True)
+        return self.parse_numeric_cells(key, cells, scale, is_required=True)
 
     def _dates_s(self, key: str, cells: list[str]) -> np.ndarray:
         import pandas as pd
@@ -173,18 +184,20 @@ def _read_batches(
     separator, skipped = found
     reader = csv.reader(chain(head[skipped:], source), delimiter=separator, skipinitialspace=True)
     header, rows, lines = next(reader), list[list[str]](), list[int]()
+    width, max_rows = len(header), 2 * (size or 0)
     try:
         for row in reader:
-            if not (row and row[0][:1].isdigit() and row != header) and not _is_data_row(row, header, dropped):
+            is_plain = row and (row[0][:1].isdigit() or _is_data_cell(row[0])) and row != header
+            if not is_plain and not _is_data_row(row, header, dropped):
                 continue
-            if len(row) > len(header) and any(cell.strip() for cell in row[len(header) :]):
+            if len(row) > width and any(cell.strip() for cell in row[width:]):
                 raise DsimError(
                     f"line {skipped + reader.line_num}: has {len(row)} cells, and the header has {len(header)}; "
                     f'put quotes around cells that contain "{separator}"'
                 )
             rows.append(row)
             lines.append(skipped + reader.line_num)
-            if size and len(rows) == 2 * size:  # The last table stays large enough to show its number formats.
+            if len(rows) == max_rows:  # The last table stays large enough to show its number formats.
                 yield _build_table(header, rows[:size], lines[:size], separator)
                 del rows[:size], lines[:size]
     except csv.Error as error:
@@ -202,7 +215,14 @@ def _is_data_row(row: list[str], header: list[str], dropped: DroppedRows) -> boo
     if first.rstrip(":").lower() in _TOTALS:
         dropped["totals"] += 1
         return False
-    return bool(first) and not _COMMENT.match(first) and row != header
+    return _is_data_cell(first) and row != header
+
+
+@lru_cache(maxsize=256)
+def _is_data_cell(cell: str) -> bool:
+    """Return whether the first cell of a row is not empty, a comment or the label of totals."""
+    cell = cell.strip()
+    return bool(cell) and not _COMMENT.match(cell) and cell.rstrip(":").lower() not in _TOTALS
 
 
 def _build_table(header: list[str], rows: list[list[str]], lines: list[int], separator: str) -> CsvTable:
