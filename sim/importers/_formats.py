@@ -5,7 +5,7 @@ A row names the functions of its module, which is imported only when files are r
 | kind | detector | reader |
 | --- | --- | --- |
 | load test | start of the file | (content, name) to stages |
-| access log | fields of a JSON line; none for text | line or fields to an `AccessLogLine`, or None |
+| access log | fields of a JSON line; none for text | line or fields to `LineFields`, or None |
 | trace | JSON object | (object, `SpanCollector`) |
 | deployment | start of the file, or else `file_names` | paths to `SystemFacts` |
 

@@ -13,7 +13,7 @@ from sim.importers.fitting._writing.yaml_text import format_yaml
 from sim.importers.fitting.description import FitOptions, describe_traces
 from sim.importers.loadtests import jmeter, wrk
 from sim.importers.monitoring.latency import latency_from_log_times
-from sim.importers.monitoring.lines import _LineParser, parse_log_line
+from sim.importers.monitoring.lines import AccessLogLine, _LineParser, parse_log_line
 from sim.importers.telemetry.reading import read_spans
 from tests.importers.formats_written import EPOCH_MS, LOAD_TESTS, LOGS, requests
 from tests.importers.test_formats import read
@@ -23,7 +23,15 @@ from tests.importers.test_formats import read
 def test_a_batch_is_parsed_like_single_lines(name: str) -> None:
     lines = list(map(LOGS[name], requests(12)))
     for batch in (lines, [*lines, "{damaged"], [*lines, LOGS["caddy"](next(requests(1)))]):
-        assert repr(_LineParser().parse_batch(batch)) == repr(list(map(parse_log_line, batch)))
+        parsed = [fields and AccessLogLine(*fields) for fields in _LineParser().parse_batch(batch)]
+        assert repr(parsed) == repr(list(map(parse_log_line, batch)))
+
+
+@pytest.mark.parametrize("name", ["nginx", "envoy"])
+@pytest.mark.parametrize("agent", [r"a \"b\" 9.999 c", r"a\\", r"\\\"", r"\x22", ""])
+def test_escapes_do_not_end_a_quoted_field(name: str, agent: str) -> None:
+    line = LOGS[name](next(requests(1)))
+    assert repr(parse_log_line(line.replace("curl", agent))) == repr(parse_log_line(line))
 
 
 @pytest.mark.parametrize(

@@ -8,17 +8,16 @@ from __future__ import annotations
 
 import math
 import re
-from datetime import datetime
 from functools import lru_cache
 
-from sim.importers.monitoring._log_entries import AccessLogLine, _new_line
+from sim.importers.monitoring._log_entries import LineFields, _parse_iso_date
 
-_TIME = r"[0-9-]{10}T[0-9:.]+Z"
+_TIME = r"[0-9-]{10}T[0-9:.]++Z"
 _LINE = re.compile(
-    rf"(?:(https?|h2|grpcs|wss?) )?({_TIME}) [^ ]+ [^ ]+ ([^ ]+) "
-    r'([-0-9.]+ [-0-9.]+ [-0-9.]+) ([-0-9]+ [^ ]+) [0-9]+ [0-9]+ "([^"]*)"'
+    rf"(?:(https?|h2|grpcs|wss?) )?({_TIME}) [^ ]++ [^ ]++ ([^ ]++) "
+    r'([-0-9.]++ [-0-9.]++ [-0-9.]++) ([-0-9]++ [^ ]++) [0-9]++ [0-9]++ "([^"]*+)"'
 )
-_TARGET_GROUP, _CREATED = re.compile(r":targetgroup/([^/ ]+)"), re.compile(rf' ({_TIME}) "')
+_TARGET_GROUP, _CREATED = re.compile(r":targetgroup/([^/ ]++)"), re.compile(rf' ({_TIME}) "')
 _STATUSES = {"-": 0, "460": 499}
 """No response was sent, or the client gave up."""
 
@@ -32,11 +31,11 @@ def _durations_s(times: str) -> tuple[float, float]:
     return target_s + before_s + after_s if before_s >= 0.0 <= after_s else target_s, target_s
 
 
-def parse_line(text: str) -> AccessLogLine | None:
+def parse_line(text: str) -> LineFields | None:
     if not (found := _LINE.search(text)):
         return None
     protocol, time, target, times, statuses, request = found.groups()
-    at_s = datetime.fromisoformat(time).timestamp()
+    at_s = _parse_iso_date(time).timestamp()
     length_s, waited_s = _durations_s(times)
     code, is_timeout = _outcome(statuses)
     server, upstream = ("", "") if target == "-" else (target, "upstream")
@@ -44,11 +43,11 @@ def parse_line(text: str) -> AccessLogLine | None:
         if length_s >= 0.0:
             at_s -= length_s
         elif created := _CREATED.search(text, found.end()):
-            length_s = at_s - datetime.fromisoformat(created[1]).timestamp()
+            length_s = at_s - _parse_iso_date(created[1]).timestamp()
             at_s -= max(length_s, 0.0)
         upstream = group[1] if (group := _TARGET_GROUP.search(text, found.end())) else upstream
     proxy = "alb" if protocol else "elb"
-    return _new_line((proxy, at_s, 0.001, request, code, length_s, upstream, server, waited_s, 1, False, is_timeout))
+    return (proxy, at_s, 0.001, request, code, length_s, upstream, server, waited_s, 1, False, is_timeout)
 
 
 @lru_cache(maxsize=256)

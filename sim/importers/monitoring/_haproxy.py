@@ -7,15 +7,16 @@ import re
 from datetime import UTC, datetime
 from functools import lru_cache
 
-from sim.importers.monitoring._log_entries import _MONTHS, AccessLogLine, _common_log_time_s, _new_line
+from sim.importers.monitoring._log_entries import _MONTHS, LineFields, _common_log_time_s
 from sim.importers.monitoring.lines import _HAPROXY
 
+_TIMERS = re.compile(r"/[-0-9]++/[-0-9]++/")
 _HAPROXY_EPOCH = re.compile(r" (\[[^ \]]{24}\] )?([0-9]{10})(\.[0-9]{3})? (?=[^ ]+ [^ /]+/)")
 
 
-def parse_line(text: str) -> AccessLogLine | None:
+def parse_line(text: str) -> LineFields | None:
     """Parse an HAProxy line. The time in which the client sent its request is excluded."""
-    if not (found := _HAPROXY.search(text) or _HAPROXY.search(_HAPROXY_EPOCH.sub(_as_haproxy_date, text, 1))):
+    if not (found := _HAPROXY.search(text) or _search_with_unix_time(text)):
         return None
     date, part, backend, server, timers, whole, status, ending, request = found.groups("")
     reading_s, queued_s = _haproxy_delays_s(timers)
@@ -25,22 +26,13 @@ def parse_line(text: str) -> AccessLogLine | None:
     if ending in ("SD", "sD") and 200 <= code < 500:  # the server broke off its response
         code = 502
     at_s, waited_s = _common_log_time_s(date) + float(part) + reading_s, length_s - queued_s
-    return _new_line(
-        (
-            "haproxy",
-            at_s,
-            0.001 if found.string is text or part != ".000" else 1.0,
-            request,
-            code,
-            length_s,
-            backend,
-            server,
-            waited_s,
-            1,
-            False,
-            ending == "sH",
-        )
-    )
+    vague_s = 0.001 if part != ".000" or found.string is text else 1.0
+    return "haproxy", at_s, vague_s, request, code, length_s, backend, server, waited_s, 1, False, ending == "sH"
+
+
+def _search_with_unix_time(text: str) -> re.Match[str] | None:
+    """Match a custom layout with a Unix time. Lines of other proxies lack the timers, and are rejected early."""
+    return _HAPROXY.search(_HAPROXY_EPOCH.sub(_as_haproxy_date, text, 1)) if _TIMERS.search(text) else None
 
 
 def _as_haproxy_date(found: re.Match[str]) -> str:

@@ -13,8 +13,8 @@ from typing import Any
 from sim.importers.monitoring._durations import stated_duration_s
 from sim.importers.monitoring._log_entries import (
     AccessLogLine,
+    LineFields,
     _envoy_line,
-    _new_line,
     _nginx_line,
     _traefik_upstream,
     _unix_time_s,
@@ -36,7 +36,6 @@ _NESTED = ("@fields", "http", "httpRequest", "req", "res")
 """JSON keys under which loggers group the fields of a request."""
 _UNKNOWN_PROXY = "proxy"
 """The writer of a custom layout that states the unit of its times."""
-_ENVOY_KEYS = frozenset(("start_time", "method", "path", "response_code", "duration", "upstream_host"))
 _ENVOY_DETAILS = ("authority", "upstream_cluster", "requested_server_name", "response_flags")
 _NOT_PLAIN_NGINX = (
     "start_time",
@@ -54,63 +53,70 @@ def _is_traefik_json(fields: dict[str, Any]) -> bool:
     return "DownstreamStatus" in fields
 
 
-def _parse_traefik_json(fields: dict[str, Any]) -> AccessLogLine:
+def _parse_traefik_json(fields: dict[str, Any]) -> LineFields:
     """Parse a JSON line of Traefik, whose durations are in nanoseconds. Raises: ValueError."""
-    get = fields.get
-    at_s, duration_ns = _unix_time_s(get("StartUTC") or get("StartLocal") or fields["time"]), get("Duration")
+    at_s = _unix_time_s(fields.get("StartUTC") or fields.get("StartLocal") or fields["time"])
+    duration_ns = fields.get("Duration")
     upstream, server = _traefik_upstream(
-        get("KubernetesServiceName") or get("ServiceName") or get("RouterName") or "",
-        str(get("ServiceAddr") or get("ServiceURL") or ""),
+        fields.get("KubernetesServiceName") or fields.get("ServiceName") or fields.get("RouterName") or "",
+        str(fields.get("ServiceAddr") or fields.get("ServiceURL") or ""),
     )
-    return _new_line(
-        (
-            "traefik",
-            at_s,
-            0.001 if at_s % 1.0 else 1.0,
-            f"{get('RequestMethod') or '?'} {get('RequestPath') or ''}",
-            int(fields["DownstreamStatus"]),
-            math.nan if duration_ns is None else float(duration_ns) / 1e9,
-            upstream,
-            server,
-            float(get("OriginDuration") or math.nan) / 1e9 if upstream else math.nan,
-            1 + min(abs(int(retries)), 999) if (retries := get("RetryAttempts")) else 1,
-            False,
-            False,
-        )
+    return (
+        "traefik",
+        at_s,
+        1.0 if at_s.is_integer() else 0.001,
+        f"{fields.get('RequestMethod') or '?'} {fields.get('RequestPath') or ''}",
+        int(fields["DownstreamStatus"]),
+        math.nan if duration_ns is None else float(duration_ns) / 1e9,
+        upstream,
+        server,
+        float(fields.get("OriginDuration") or math.nan) / 1e9 if upstream else math.nan,
+        1 + min(abs(int(retries)), 999) if (retries := fields.get("RetryAttempts")) else 1,
+        False,
+        False,
     )
 
 
 def _is_envoy_json(fields: dict[str, Any]) -> bool:
     """Return whether a line has Istio's default keys. Other spellings take the slower `_parse_custom_fields`."""
-    return "response_flags" in fields and fields.keys() >= _ENVOY_KEYS
+    return (
+        "response_flags" in fields
+        and "start_time" in fields
+        and "method" in fields
+        and "path" in fields
+        and "response_code" in fields
+        and "duration" in fields
+        and "upstream_host" in fields
+    )
 
 
-def _parse_envoy_json(fields: dict[str, Any]) -> AccessLogLine:
-    get = fields.get
+def _parse_envoy_json(fields: dict[str, Any]) -> LineFields:
     return _envoy_line(
         _unix_time_s(str(fields["start_time"])),
         f"{fields['method'] or '-'} {fields['path'] or '-'}",
         fields["response_code"],
         "" if fields["duration"] is None else str(fields["duration"]),
-        get("authority") or "",
+        fields.get("authority") or "",
         fields["upstream_host"] or "",
-        get("upstream_cluster") or "",
-        get("requested_server_name") or "",
+        fields.get("upstream_cluster") or "",
+        fields.get("requested_server_name") or "",
         fields["response_flags"] or "-",
     )
 
 
-def _parse_custom_fields(fields: dict[str, Any]) -> AccessLogLine | None:
+def _parse_custom_fields(fields: dict[str, Any]) -> LineFields | None:
     """Parse a structured line whose keys the user chose."""
     _flatten(fields)
     start, end, method, path, status, length, waited, server = _known_values(fields)
     if not (status := status.removesuffix(".0")) or not (start or end):
         return None
-    get, at_s = fields.get, _unix_time_s(start or end)
+    at_s = _unix_time_s(start or end)
     request = (
-        f"{method} {path}" if method and path else str(get("request") or ("? - - -" if path.strip("-") else "- - -"))
+        f"{method} {path}"
+        if method and path
+        else str(fields.get("request") or ("? - - -" if path.strip("-") else "- - -"))
     )
-    is_unitless = length == str(get("duration"))  # any program's, in any unit
+    is_unitless = length == str(fields.get("duration"))  # any program's, in any unit
     is_nginx = not is_unitless and _AS_NGINX.fullmatch(length) and "response_flags" not in fields
     is_nginx = is_nginx and not (start and "response_code" in fields)
     stated_s = None if is_nginx else stated_duration_s(fields)
@@ -118,19 +124,19 @@ def _parse_custom_fields(fields: dict[str, Any]) -> AccessLogLine | None:
     if not is_nginx and (
         resembles_envoy or "response_flags" in fields or ("upstream_cluster" in fields and "." not in length)
     ):
-        host, cluster, sni, flags = (str(get(key) or "") for key in _ENVOY_DETAILS)
+        host, cluster, sni, flags = [str(fields.get(key) or "") for key in _ENVOY_DETAILS]
         length = length if stated_s is None else str(1e3 * stated_s)
         return _envoy_line(at_s, request, status, length, host, server, cluster, sni, flags)
-    name = str(get("proxy_upstream_name") or get("upstream_name") or "").strip("-")
+    name = str(fields.get("proxy_upstream_name") or fields.get("upstream_name") or "").strip("-")
     proxy = "ingress-nginx" if name else "nginx" if stated_s is None else _UNKNOWN_PROXY
     if stated_s is not None:
         length = str(stated_s)
     elif is_unitless and not _AS_NGINX.fullmatch(length):
         length = ""
     line = _nginx_line(proxy, at_s, request, status, length, name, server, waited)
-    if stated_s is not None and line.waited_s > 1.5 * stated_s + 0.002:  # in another unit; the total stands for it
-        line = line._replace(waited_s=math.nan)
-    return line._replace(at_s=at_s) if start else line
+    if stated_s is not None and waited and AccessLogLine(*line).waited_s > 1.5 * stated_s + 0.002:
+        line = AccessLogLine(*line)._replace(waited_s=math.nan)  # in another unit; the total stands for it
+    return (proxy, at_s, *line[2:]) if start else line
 
 
 def _flatten(fields: dict[str, Any]) -> None:
@@ -158,16 +164,21 @@ def _plain_nginx_keys(entries: list[dict[str, Any]]) -> list[str]:
         "request_time" in names
         and stated_duration_s(entries[0]) is None
         and names.isdisjoint(_NOT_PLAIN_NGINX)
-        and all(entry.keys() == names for entry in entries)
+        and min(map(len, entries)) == len(set[str]().union(*entries))  # Every entry has every key.
     )
     return [next((key for key in spellings if key in names), "") for spellings in _KEYS.values()] if is_plain else []
 
 
-def _parse_nginx_json(fields: dict[str, Any], keys: list[str]) -> AccessLogLine | None:
+def _parse_nginx_json(fields: dict[str, Any], keys: list[str]) -> LineFields | None:
     """Parse a line that has all its values. `keys` are its spellings of `_KEYS`."""
-    _, end, method, path, status, length, waited, server = map(fields.get, keys)
+    _, end_key, method_key, path_key, status_key, length_key, waited_key, server_key = keys
+    end, method, path = fields.get(end_key), fields.get(method_key), fields.get(path_key)
+    status, length = fields.get(status_key), fields.get(length_key)
+    waited, server = fields.get(waited_key), fields.get(server_key)
     request = f"{method} {path}" if method and path else fields.get("request")
-    if not (end and status and length and isinstance(request, str) and request) or "." in str(status):
+    if not (end and status and length and isinstance(request, str) and request):
+        return None
+    if not isinstance(status, int) and "." in str(status):
         return None
     return _nginx_line(
         "nginx",

@@ -5,12 +5,13 @@ from __future__ import annotations
 import calendar
 import math
 import re
-from collections.abc import Callable
-from datetime import UTC, datetime
-from functools import lru_cache, partial
-from typing import Any, NamedTuple, cast
+from datetime import datetime
+from functools import lru_cache
+from typing import NamedTuple
 
 _MONTHS = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"]
+_NAIVE_EPOCH = datetime(1970, 1, 1)
+_parse_iso_date = datetime.fromisoformat
 _FAILURE_FLAG = re.compile(r"\b(UT|UC|UR|UF|UH|UO|URX|LR|LH|FI|RL|DT|SI|UPE|UMSDR)\b")
 """Envoy's response flags for failures. The status stays 200 if the headers had been sent, and in gRPC."""
 
@@ -38,19 +39,18 @@ class AccessLogLine(NamedTuple):
     """Whether the proxy gave up waiting for the upstream."""
 
 
-_new_line = cast("Callable[[tuple[Any, ...]], AccessLogLine]", partial(tuple.__new__, AccessLogLine))
-"""Build a line from all its fields, without the cost of a named tuple's constructor."""
+LineFields = tuple[str, float, float, str, int, float, str, str, float, int, bool, bool]
+"""The fields of an `AccessLogLine`, in its order. Parsers return plain tuples, which are much cheaper to build."""
 
 
-def _traefik_line(at_s: float, request: str, status: str, length_s: float, name: str, server: str) -> AccessLogLine:
+def _traefik_line(at_s: float, request: str, status: str, length_s: float, name: str, server: str) -> LineFields:
     """Build a line from Traefik's fields. It logs the time at which a request started, and truncates milliseconds.
 
     `name` is that of a router or a service, such as `orders@docker`. Traefik's own services are not upstreams.
     """
     upstream, server = _traefik_upstream(name, server)
-    return AccessLogLine(
-        "traefik", at_s, 0.001 if at_s % 1.0 else 1.0, request, int(status), length_s, upstream, server
-    )
+    vague_s = 1.0 if at_s.is_integer() else 0.001
+    return "traefik", at_s, vague_s, request, int(status), length_s, upstream, server, math.nan, 1, False, False
 
 
 @lru_cache(maxsize=4096)
@@ -78,46 +78,39 @@ def _nginx_upstream(name: str, servers: str, times: str) -> tuple[str, str, floa
 
 def _nginx_line(
     proxy: str, end_s: float, request: str, status: str, length: str, name: str, server: str, up: str
-) -> AccessLogLine:
+) -> LineFields:
     """Build a line from nginx's fields. nginx logs the time at which a request ended."""
     length_s = math.nan if length in ("", "-") else float(length)
     upstream, server, waited_s, tries = _nginx_upstream(name, server, up)
     at_s = end_s - length_s if length_s > 0.0 else end_s
-    vague_s = 0.001 if end_s % 1.0 else 1.0
-    return _new_line(
-        (proxy, at_s, vague_s, request, int(status), length_s, upstream, server, waited_s, tries, False, False)
-    )
+    vague_s = 1.0 if end_s.is_integer() else 0.001
+    return (proxy, at_s, vague_s, request, int(status), length_s, upstream, server, waited_s, tries, False, False)
 
 
 def _envoy_line(
     at_s: float, request: str, status: str, length: str, host: str, server: str, cluster: str, sni: str, flags: str
-) -> AccessLogLine:
+) -> LineFields:
     """Build a line from Envoy's fields. The total time is used for the upstream, whose own field ends at the first
     byte."""
-    length_s, server = (float(length) + 0.5) / 1000.0 if length.strip("-") else math.nan, server.strip("-")
-    if "PassthroughCluster" in cluster:
-        cluster = _passthrough_cluster(cluster, host, server)
-    is_inbound = cluster.startswith("inbound|")
-    name = cluster_name(cluster, host, sni) if server or is_inbound or "|" in cluster else ""
-    return _new_line(
-        (
-            "envoy",
-            at_s,
-            0.001 if at_s % 1.0 else 1.0 * (not length),
-            request,
-            503 if flags != "-" and 0 < int(status) < 500 and _FAILURE_FLAG.search(flags) else int(status),
-            length_s,
-            name,
-            server,
-            length_s,
-            1,
-            is_inbound,
-            "UT" in flags,
-        )
-    )
+    length_s = (float(length) + 0.5) / 1000.0 if length.strip("-") else math.nan
+    name, server, is_inbound = _envoy_upstream(cluster, host, server, sni)
+    vague_s = (0.0 if length else 1.0) if at_s.is_integer() else 0.001
+    code = int(status)
+    if flags != "-" and 0 < code < 500 and _FAILURE_FLAG.search(flags):
+        code = 503
+    return "envoy", at_s, vague_s, request, code, length_s, name, server, length_s, 1, is_inbound, "UT" in flags
 
 
 @lru_cache(maxsize=4096)
+def _envoy_upstream(cluster: str, authority: str, server: str, sni: str) -> tuple[str, str, bool]:
+    """Return the upstream's name, its server, and whether it is the sidecar's own service."""
+    server = server.strip("-")
+    if "PassthroughCluster" in cluster:
+        cluster = _passthrough_cluster(cluster, authority, server)
+    is_inbound = cluster.startswith("inbound|")
+    return cluster_name(cluster, authority, sni) if server or is_inbound or "|" in cluster else "", server, is_inbound
+
+
 def _passthrough_cluster(cluster: str, authority: str, server: str) -> str:
     """Return a cluster name for a destination that Istio does not know.
 
@@ -151,14 +144,15 @@ def cluster_name(cluster: str, authority: str, sni: str) -> str:
 def _common_log_time_s(date: str) -> float:
     clock = int(date[12:14]), int(date[15:17]), int(date[18:20])
     zone_s = int(f"{date[21]}1") * (3600 * int(date[22:24]) + 60 * int(date[24:26])) if date[21:] else 0
-    return calendar.timegm((int(date[7:11]), _MONTHS.index(date[3:6].lower()) + 1, int(date[:2]), *clock)) - zone_s
+    day = int(date[7:11]), _MONTHS.index(date[3:6].lower()) + 1, int(date[:2])
+    return float(calendar.timegm((*day, *clock)) - zone_s)
 
 
 def _unix_time_s(date: str) -> float:
     """Return a date as a Unix time. A date without a zone is taken as UTC. Raises: ValueError."""
-    if date[4:5] == "-":
-        found = datetime.fromisoformat(date)
-        return (found if found.tzinfo else found.replace(tzinfo=UTC)).timestamp()
+    if len(date) > 4 and date[4] == "-":
+        found = _parse_iso_date(date)
+        return found.timestamp() if found.tzinfo else (found - _NAIVE_EPOCH).total_seconds()
     if date[2:3] == "/":
         return _common_log_time_s(date)
     time = float(date)

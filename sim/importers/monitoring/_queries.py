@@ -46,6 +46,8 @@ class QueryShapes:
 
     def split(self, route: str, shapes: np.ndarray, logs: np.ndarray) -> Iterator[tuple[str, np.ndarray]]:
         """Yield the name and the mask of each separate route. `logs` are the logarithms of the requests' latencies."""
+        if not shapes.any():
+            return iter([(route, np.ones(len(shapes), bool))])
         numbers, index = np.unique(shapes.astype(int), return_inverse=True)
         sums = np.array([np.bincount(index, logs**power) for power in range(3)])
         masks: dict[Feature, np.ndarray] = {}

@@ -17,6 +17,7 @@ from typing import Any, cast
 import msgspec
 
 from sim.importers._formats import LOG, detectors_and_readers, formats_of
+from sim.importers.monitoring._caddy import parse_console_line
 from sim.importers.monitoring._json_layouts import (
     _known_values,
     _parse_custom_fields,
@@ -25,8 +26,10 @@ from sim.importers.monitoring._json_layouts import (
 )
 from sim.importers.monitoring._log_entries import (
     AccessLogLine,
+    LineFields,
     _envoy_line,
     _nginx_line,
+    _parse_iso_date,
     _traefik_line,
     _tries_s,
     _unix_time_s,
@@ -35,73 +38,79 @@ from sim.importers.monitoring._log_entries import (
 
 __all__ = ["AccessLogLine", "cluster_name", "parse_log_line"]
 
-_DATE = r"\d\d/\w{3}/\d{4}:\d\d:\d\d:\d\d"
-_ISO = r"\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d"
-_QUOTED = r'"[^"\\]*+(?:\\.[^"\\]*+)*+"'
+_DATE = r"\d\d/\w\w\w/\d\d\d\d:\d\d:\d\d:\d\d"
+_ISO = r"\d\d\d\d-\d\d-\d\d[T ]\d\d:\d\d:\d\d"
+_IN_QUOTES = r'(?>[^"]*+(?<!\\)|[^"\\]*+(?:\\.[^"\\]*+)*+)'
+"""Matches up to the closing quote. The first alternative, for text without an escaped quote, scans much faster."""
+_QUOTED = f'"{_IN_QUOTES}"'
+# Possessive quantifiers (`++`) and `(?:…|)` for `(?:…)?` spare the regex engine most of its backtracking state.
 _NGINX = re.compile(
-    rf"\[({_DATE}(?: [+-]\d{{4}})?|{_ISO}[-+:\dZ]*)\]\s+(?:\S+ )??({_QUOTED})\s+(\d{{3}})"
-    rf"\s+(?:\d+|-)(?:\s+{_QUOTED}\s+{_QUOTED})?(.*)"
+    rf'\[({_DATE}(?: [+-]\d{{4}}|)|{_ISO}[-+:\dZ]*+)\]\s++(?:|\S++ )"({_IN_QUOTES})"\s++(\d{{3}})'
+    rf"\s++(?:\d++|-)(?:\s++{_QUOTED}\s++{_QUOTED}|)(.*+)"
 )
 _CUSTOM_TIME = re.compile(rf"{_DATE} [+-]\d{{4}}|{_ISO}[+-]\d\d:\d\d")
+# A pattern that starts with a character class is searched faster than one that starts with a word boundary.
 _CUSTOM_REQUEST = re.compile(
-    r'\b([A-Z]{3,8} /\S*) HTTP/[\d.]+["\]]?[ \t|,]+(?:status[=:] ?)?["\[]?([1-5]\d\d)["\]]?[ \t|,]'
+    r'([A-Z](?<!\w.)[A-Z]{2,7}+ /\S*+) HTTP/[\d.]++["\]]?[ \t|,]+(?:status[=:] ?)?["\[]?([1-5]\d\d)["\]]?[ \t|,]'
 )
 _PROXY_MANAGER = re.compile(r' (\d{3}) - ([A-Z]+) https? \S+ "([^"]*)" \[Client ')
-_SEVERAL = r"[^\s,]+(?:(?:, | : )[^\s,]+)*"
-_INGRESS = re.compile(rf" \d+ (\d+\.\d+) \[([^\]]*)\](?: \[([^\]]*)\])? ({_SEVERAL}) {_SEVERAL} ({_SEVERAL})")
-_TRAEFIK = re.compile(r' (?:\d+|-) (?:"([^"]*)"|-) (?:"([^"]*)"|-) (\d+)ms\s*$')
-_NAMED = re.compile(r'(\w+)[=:] ?(?:"([^"]*)"|([^\s,]+(?:, [\d.]+)*))')
-_SECONDS = re.compile(r'(?<![^\s"\[])\d+\.\d{3}(?:(?:, | : )(?:\d+\.\d{3}|-))*(?![^\s"\]])')
+_SEVERAL = r"[^\s,]++(?:(?:, | : )[^\s,]++)*"
+_INGRESS = re.compile(rf" \d++ (\d++\.\d++) \[([^\]]*+)\](?: \[([^\]]*+)\]|) ({_SEVERAL}) {_SEVERAL} ({_SEVERAL})")
+_TRAEFIK = re.compile(r' (?:\d++|-) (?:"([^"]*+)"|-) (?:"([^"]*+)"|-) (\d++)ms\s*+$')
+_NAMED = re.compile(r'(\w++)[=:] ?(?:"([^"]*)"|([^\s,]+(?:, [\d.]+)*))')
+_SECONDS = re.compile(r'\d(?<![^\s"\[].)\d*+\.\d{3}(?:(?:, | : )(?:\d+\.\d{3}|-))*(?![^\s"\]])')
 _LEADING_TIMES = re.compile(r"(?:\d{1,4}\.\d{3} )+")
 _ENVOY = re.compile(
-    rf"\[({_ISO})(\.\d+)?(Z|[+-][\d:]+)\] ({_QUOTED}) (\d+) ([A-Za-z,-]+) "
-    rf'(?:[^\s"]+ ){{0,2}}?(?:{_QUOTED} ){{0,2}}\d+ \d+ (\d+) (\d+|-)'
-    rf'(?: {_QUOTED} {_QUOTED} {_QUOTED} "([^"]*)" "([^"]*)"(?: (\S+)(?: \S+ \S+ \S+ (\S+))?)?)?'
+    rf'\[({_ISO}(?:\.\d++|)(?:Z|[+-][\d:]++))\] "({_IN_QUOTES})" (\d++) ([A-Za-z,-]++) '
+    rf'(?:|[^\s"]++ (?:|[^\s"]++ ))(?:{_QUOTED} (?:{_QUOTED} |)|)\d++ \d++ (\d++) (?:\d++|-)'
+    rf'(?: {_QUOTED} {_QUOTED} {_QUOTED} "([^"]*+)" "([^"]*+)"(?: (\S++)(?: \S++ \S++ \S++ (\S++)|)|)|)'
 )
 _HAPROXY = re.compile(
-    rf"\[({_DATE})(\.[0-9]+)\] [^ ]+ ([^ /]+)/([^ ]+) (-?[0-9]+/-?[0-9]+/-?[0-9]+)/-?[0-9]+/\+?([0-9]+) "
-    rf'(-?[0-9]+) (?:[^ ]+ [^ ]+ [^ ]+ ([A-Za-z-]{{2}}))?[^"{{]*(?:\{{.*\}} )?(?:"([^"]*))?'
+    rf"\[({_DATE})(\.[0-9]++)\] [^ ]++ ([^ /]++)/([^ ]++) "
+    r"(-?+[0-9]++/-?+[0-9]++/-?+[0-9]++)/-?+[0-9]++/\+?+([0-9]++) (-?+[0-9]++) "
+    r'(?:[^ ]++ [^ ]++ [^ ]++ ([A-Za-z-]{2})|)[^"{]*+(?:\{.*\} |)(?:"([^"]*+)|)'
 )
 _WRAPPED = ("log", "message")
 """JSON keys under which log collectors store the original line."""
 _NO_VALUE = re.compile(r'(": ?)-?(?= ?[,}])')
 _decode_json = msgspec.json.Decoder().decode
+_whole_second_s = lru_cache(maxsize=4096)(_unix_time_s)
+"""Convert a date without fractions of a second, which many lines share."""
 _PARSE_ERRORS = ValueError, LookupError, TypeError, AttributeError, OverflowError, RecursionError, msgspec.DecodeError
 
 
-def _parse_nginx(text: str) -> AccessLogLine | None:
+def _parse_nginx(text: str) -> LineFields | None:
     if not (found := _NGINX.search(text)):
         return _parse_custom_nginx(text)
     date, request, status, rest = found.groups()
+    time_s = _whole_second_s(date)
     if "ms" in rest and (traefik := _TRAEFIK.match(rest)):
         router, server, length_ms = traefik.groups("")
-        return _traefik_line(_unix_time_s(date), request[1:-1], status, (int(length_ms) + 0.5) / 1e3, router, server)
+        return _traefik_line(time_s, request, status, (int(length_ms) + 0.5) / 1e3, router, server)
     if "[" in rest and (ingress := _INGRESS.match(rest)):
         length, name, other, server, waited = ingress.groups("")
-        return _nginx_line(
-            "ingress-nginx", _unix_time_s(date), request[1:-1], status, length, other or name, server, waited
-        )
+        return _nginx_line("ingress-nginx", time_s, request, status, length, other or name, server, waited)
     length, waited, server = _appended_fields(rest)
     if not length and "." in text[1:5] and (leading := _LEADING_TIMES.match(text)):
         length, waited, _ = _appended_fields(leading[0])
-    return _nginx_line("nginx", _unix_time_s(date), request[1:-1], status, length, "", server, waited)
+    return _nginx_line("nginx", time_s, request, status, length, "", server, waited)
 
 
-def _parse_custom_nginx(text: str) -> AccessLogLine | None:
+def _parse_custom_nginx(text: str) -> LineFields | None:
     """Parse any `log_format` in which `$status` follows `$request`, LTSV, and that of Nginx Proxy Manager."""
     if "\tstatus:" in text and (line := _parse_ltsv(text)):
         return line
-    if not (date := _CUSTOM_TIME.search(text)) or _ENVOY.search(text) or _HAPROXY.search(text):
+    if not (date := _CUSTOM_TIME.search(text)) or ("] " in text and (_ENVOY.search(text) or _HAPROXY.search(text))):
         return None
-    if found := _PROXY_MANAGER.search(text):
-        return _nginx_line("nginx", _unix_time_s(date[0]), f"{found[2]} {found[3]}", found[1], "", "", "", "")
+    if "[Client " in text and (found := _PROXY_MANAGER.search(text)):
+        return _nginx_line("nginx", _whole_second_s(date[0]), f"{found[2]} {found[3]}", found[1], "", "", "", "")
     if not (found := _CUSTOM_REQUEST.search(text)):
         return None
     length, waited, server = _appended_fields(f"{text[: found.start()]} {text[found.end() :]}".replace("|", " "))
-    return _nginx_line("nginx", _unix_time_s(date[0]), found[1], found[2], length, "", server, waited)
+    return _nginx_line("nginx", _whole_second_s(date[0]), found[1], found[2], length, "", server, waited)
 
 
-def _parse_ltsv(text: str) -> AccessLogLine | None:
+def _parse_ltsv(text: str) -> LineFields | None:
     """Parse labeled tab-separated values."""
     fields = dict(field.partition(":")[::2] for field in text.strip().split("\t"))
     fields["time"] = fields.get("time", "").strip("[]")
@@ -130,48 +139,43 @@ def _guess_unnamed_times(times: list[str]) -> tuple[str, str]:
     return whole, max(times, key=lambda time: sum(_tries_s(time)), default="")
 
 
-def _parse_envoy(text: str) -> AccessLogLine | None:
+def _parse_envoy(text: str) -> LineFields | None:
     if not (found := _ENVOY.search(text)):
         return None
-    date, part, zone, request, status, flags, length, _, authority, server, cluster, asked = found.groups("")
-    return _envoy_line(
-        _unix_time_s(date + part + zone),
-        request[1:-1],
-        status,
-        length,
-        authority,
-        server,
-        cluster,
-        asked,
-        flags,
-    )
+    date, request, status, flags, length, authority, server, cluster, sni = found.groups("")
+    at_s = _parse_iso_date(date).timestamp()
+    return _envoy_line(at_s, request, status, length, authority, server, cluster, sni, flags)
 
 
-def _parse_json(text: str) -> AccessLogLine | None:
+def _parse_json(text: str) -> LineFields | None:
     """Parse a JSON line of Envoy, nginx or Traefik, which may be wrapped by Docker or a log collector."""
     text = text[text.find("{") :]
     try:
         found = _decode_json(text)
     except (ValueError, msgspec.DecodeError):  # for a number that it lacks, nginx writes - or nothing
         found = json.loads(_NO_VALUE.sub(r"\1null", text))
+    return _parse_json_entry(found)
+
+
+def _parse_json_entry(found: dict[str, Any]) -> LineFields | None:
     for key in _WRAPPED:
         if key in found and isinstance(inner := found[key], str) and (line := parse_log_line(inner)):
             return _prefer_timed_wrapper(line, found) if math.isnan(line.length_s) else line
     for matches, parse in detectors_and_readers(LOG):
         if matches(found):
-            return cast("AccessLogLine | None", parse(found))
+            return cast("LineFields | None", parse(found))
     return _parse_custom_fields(found)
 
 
 def _prefer_timed_wrapper(line: AccessLogLine, wrapper: dict[str, Any]) -> AccessLogLine:
     """Return the request in the fields around a line without a duration, if they have one; else that line."""
     with suppress(*_PARSE_ERRORS):
-        if (outer := _parse_custom_fields(wrapper)) and outer.length_s >= 0.0:
+        if (fields := _parse_custom_fields(wrapper)) and (outer := AccessLogLine(*fields)).length_s >= 0.0:
             return outer._replace(request=line.request)
     return line
 
 
-def _parse_json_batch(texts: list[str]) -> list[AccessLogLine | None]:
+def _parse_json_batch(texts: list[str]) -> list[LineFields | None]:
     """Parse JSON lines. If all have one format, its reader is looked up only once."""
     entries = list(map(_decode_json, texts))
     if entries[0].keys().isdisjoint(_WRAPPED):
@@ -179,10 +183,8 @@ def _parse_json_batch(texts: list[str]) -> list[AccessLogLine | None]:
             if all(map(matches, entries)):
                 return list(map(parse, entries))
         if keys := _plain_nginx_keys(entries):
-            return [
-                _parse_nginx_json(entry, keys) or _parse_json(text) for entry, text in zip(entries, texts, strict=True)
-            ]
-    return list(map(_parse_json, texts))
+            return [_parse_nginx_json(entry, keys) or _parse_json_entry(entry) for entry in entries]
+    return list(map(_parse_json_entry, entries))
 
 
 def parse_log_line(text: str) -> AccessLogLine | None:
@@ -192,7 +194,7 @@ def parse_log_line(text: str) -> AccessLogLine | None:
 
 
 @cache
-def _text_parsers() -> tuple[Callable[[str], AccessLogLine | None], ...]:
+def _text_parsers() -> tuple[Callable[[str], LineFields | None], ...]:
     return tuple(row.function(row.reader) for row in formats_of(LOG) if not row.detector)
 
 
@@ -202,13 +204,15 @@ class _LineParser:
     def __init__(self) -> None:
         self._previous = _text_parsers()[0]
 
-    def parse_batch(self, texts: list[str]) -> list[AccessLogLine | None]:
+    def parse_batch(self, texts: list[str]) -> list[LineFields | None]:
         """Parse lines, in one pass if all have the same format. The caller checks the range of the values."""
-        starts = {text[0] for text in texts}
+        joined = "".join(texts)
+        has_braces = "{" in joined
         with suppress(*_PARSE_ERRORS):
-            if starts == {"{"}:
+            if has_braces and {text[0] for text in texts} == {"{"}:
                 return _parse_json_batch(texts)
-            if "{" not in (joined := "".join(texts)) or not re.search(r'\{ ?"', joined):
+            # Caddy's console format is the only text format that contains JSON.
+            if not has_braces or self._previous is parse_console_line or not re.search(r'\{ ?"', joined):
                 return [self._previous(text) or self.parse(text) for text in texts]
         return list(map(self.parse, texts))
 
@@ -218,13 +222,12 @@ class _LineParser:
             found = _parse_json(text) if is_json else self._previous(text)
             if not found and not (is_json and text.startswith("{")):
                 for parse in _text_parsers():
-                    if found := parse(text):
+                    if (is_json or parse is not self._previous) and (found := parse(text)):
                         self._previous = parse
                         break
         except _PARSE_ERRORS:
             return None
-        return (
-            found
-            if found and -1e12 < found.at_s < 1e12 and not math.isinf(found.length_s) and -1 <= found.status < 1000
-            else None
-        )
+        if not found:
+            return None
+        line = AccessLogLine._make(found)
+        return line if -1e12 < line.at_s < 1e12 and not math.isinf(line.length_s) and -1 <= line.status < 1000 else None

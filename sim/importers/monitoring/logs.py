@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import re
+import struct
 import unicodedata
-from collections import Counter
-from collections.abc import Callable, Iterable, Iterator
-from functools import lru_cache, partial
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from functools import cache, lru_cache, partial
 from math import isinf
 from pathlib import Path
 from typing import Any
@@ -26,7 +26,7 @@ from sim.importers.known import (
     SystemPart,
 )
 from sim.importers.monitoring._json_layouts import _UNKNOWN_PROXY
-from sim.importers.monitoring._log_entries import AccessLogLine
+from sim.importers.monitoring._log_entries import AccessLogLine, LineFields
 from sim.importers.monitoring._queries import QueryShapes
 from sim.importers.monitoring.latency import QUICK_S, TICK_S, FixedRandom, downsample, latency_from_log_times
 from sim.importers.monitoring.lines import _LineParser
@@ -47,7 +47,8 @@ OWN_ROUTE = 0.02
 _COLUMNS = {"file": "i", "at": "d", "vague": "f", "path": "i", "status": "h", "length": "d", "upstream": "i"}
 _COLUMNS |= {"server": "i", "waited": "d", "tries": "H", "query": "i", "is_timeout": "?"}
 _ROW = np.dtype(list(_COLUMNS.items()))
-_DIGITS = re.compile(r"/(?=[0-9a-f])(?:[0-9]++|[0-9a-f]{8}-[0-9a-f-]{27})(?![^/\s])")
+_DIGITS = re.compile(r"/[0-9]++(?![^/\s])")
+_UUID = re.compile(r"/[0-9a-f]{8}-[0-9a-f-]{27}(?![^/\s])")
 _QUERY = re.compile(r"\?.*")
 _BATCH_LINES = 400
 
@@ -82,31 +83,32 @@ class AccessLogs:
                     self.unread += len(batch) - len(parsed)
                     self.values += self._rows(parsed, number).tobytes() if parsed else b""
 
-    def _rows(self, lines: list[AccessLogLine], file: int) -> np.ndarray:
+    def _rows(self, lines: list[LineFields], file: int) -> np.ndarray:
         """Convert lines to rows column by column, which is faster than line by line."""
-        rows, fields = (
-            np.zeros(len(lines), _ROW),
-            dict(zip(AccessLogLine._fields, zip(*lines, strict=True), strict=True)),
-        )
-        for name in ("at_s", "vague_s", "status", "length_s", "waited_s", "tries", "is_timeout"):
-            rows[name.removesuffix("_s")] = fields[name]
-        rows["file"], rows["server"] = file, list(map(self.servers.__getitem__, fields["server"]))
-        rows["upstream"] = list(
-            map(self.upstreams.__getitem__, zip(fields["proxy"], fields["upstream"], fields["inbound"], strict=True))
-        )
-        text = "\n".join(fields["request"])
-        if text.count("\n") >= len(lines):  # JSON can have a line break within a request
-            text = "\n".join(request.replace("\n", " ") for request in fields["request"])
-        requests = _DIGITS.sub("/0", _QUERY.sub("", text)).split("\n")
-        paths = {
-            request: self.paths[_route_template(*[*request.split(), "", ""][:2])] for request in dict.fromkeys(requests)
-        }
-        rows["path"] = list(map(paths.__getitem__, requests))
-        if "?" in text:
-            queries = [request.partition("?")[2].partition(" ")[0] for request in fields["request"]]
-            shapes = {query: self.queries.number(query) if query else 0 for query in dict.fromkeys(queries)}
-            rows["query"] = list(map(shapes.__getitem__, queries))
+        fields = dict(zip(AccessLogLine._fields, zip(*lines, strict=True), strict=True))
+        columns: dict[str, Iterable[Any]] = {name.removesuffix("_s"): values for name, values in fields.items()}
+        upstreams = zip(fields["proxy"], fields["upstream"], fields["inbound"], strict=True)
+        columns["upstream"] = map(self.upstreams.__getitem__, upstreams)
+        columns["server"] = map(self.servers.__getitem__, fields["server"])
+        columns |= self._request_columns(fields["request"])
+        rows = np.zeros(len(lines), _ROW)
+        rows["file"] = file
+        for name, code in _COLUMNS.items():
+            if name in columns:  # struct converts Python's numbers twice as fast as NumPy does.
+                rows[name] = np.frombuffer(struct.pack(f"{len(lines)}{code}", *columns[name]), code)
         return rows
+
+    def _request_columns(self, requests: Sequence[str]) -> dict[str, Iterable[int]]:
+        """Return the number of each request's path, and that of its query if any request has one."""
+        text = "\n".join(requests)
+        if len(targets := _without_values(text)) > len(requests):  # JSON can have a line break within a request
+            targets = _without_values("\n".join(request.replace("\n", " ") for request in requests))
+        path_number = cache(lambda target: self.paths[_route_template(*[*target.split(), "", ""][:2])])
+        columns: dict[str, Iterable[int]] = {"path": map(path_number, targets)}
+        if "?" in text:
+            queries = [request.partition("?")[2].partition(" ")[0] for request in requests]
+            columns["query"] = map(cache(self.queries.number), queries)
+        return columns
 
     def known(self, router: Router) -> SystemFacts:
         rows, known = np.frombuffer(self.values, _ROW), SystemFacts()
@@ -171,14 +173,22 @@ def _unit_doubt(times: np.ndarray) -> str:
     return "have more decimals than nginx writes" if (np.abs(times - times.round(3)) > 1e-6).any() else ""
 
 
-def _http_requests(lines: list[AccessLogLine | None]) -> list[AccessLogLine]:
+def _http_requests(lines: list[LineFields | None]) -> list[LineFields]:
     """Return the lines with plausible values, without TCP connections and WebSockets."""
-    return [
-        line
-        for line in lines
-        if line and -1 <= line.status < 1000 and line.status != 101 and line.request[:3] != "- -"
-        if -1e12 < line.at_s < 1e12 and not isinf(line.length_s)
-    ]
+    kept = []
+    for line in filter(None, lines):
+        at_s, request, status, length_s = line[1], line[3], line[4], line[5]
+        if "- -" in request and request.startswith("- -"):  # The first test is the cheaper one.
+            continue
+        if -1 <= status < 1000 and status != 101 and -1e12 < at_s < 1e12 and not isinf(length_s):
+            kept.append(line)
+    return kept
+
+
+def _without_values(text: str) -> list[str]:
+    """Split request lines, remove their queries, and replace their numeric ids and UUIDs by 0."""
+    text = _DIGITS.sub("/0", _QUERY.sub("", text) if "?" in text else text)
+    return (_UUID.sub("/0", text) if "-" in text else text).split("\n")
 
 
 @lru_cache(maxsize=1 << 16)
@@ -206,6 +216,8 @@ def _close_pauses(rows: np.ndarray, known: SystemFacts) -> float:
 
 
 def _group_rows_by_key(keys: np.ndarray) -> Iterator[tuple[int, np.ndarray]]:
+    keys = np.ascontiguousarray(keys)
+    keys = keys.astype(np.min_scalar_type(keys.max(initial=0)))  # NumPy sorts up to 16 bits in linear time.
     order, counts = np.argsort(keys, kind="stable").astype(np.int32), np.bincount(keys)
     values = np.flatnonzero(counts)
     return zip(values.tolist(), np.split(order, np.cumsum(counts[values])), strict=False)
@@ -232,8 +244,8 @@ class _LogAnalysis:
         """Return the lines by their writer: a proxy, or a service through its sidecar."""
         found: dict[str, list[np.ndarray]] = {}
         for _, at in _group_rows_by_key(rows["file"]):
-            kinds = Counter(rows["upstream"][at].tolist())
-            ordered = [kind for kind, _ in kinds.most_common()]
+            kinds = {kind: (-len(own), own[0]) for kind, own in _group_rows_by_key(rows["upstream"][at])}
+            ordered = sorted(kinds, key=kinds.__getitem__)  # by frequency, then by the first line
             own = [self.names[kind] for kind in ordered if self.is_inbound[kind]]
             proxy = self.proxies[ordered[0]] if any(self.names[kind] for kind in kinds) else ""
             found.setdefault(next(filter(None, own), "") if own else proxy, []).append(at)
@@ -347,7 +359,7 @@ class _LogAnalysis:
         }
         order = np.concatenate(list(members.values()))
         for column in _COLUMNS:
-            rows[column][: len(order)] = rows[column][order]
+            rows[column][: len(order)] = rows[column].copy().take(order)  # A compact copy fits the cache.
         return rows[: len(order)], dict(
             zip(members, np.split(rows, np.cumsum(list(map(len, members.values())))), strict=False)
         )
@@ -362,7 +374,8 @@ class _LogAnalysis:
 def _failure_mask(rows: np.ndarray) -> np.ndarray:
     """Return a mask of failed requests: 5xx, 429, nginx's 499 (client gave up), and Envoy's 0 and HAProxy's −1 (no
     response)."""
-    return np.asarray((rows["status"] >= 499) | (rows["status"] == 429) | (rows["status"] <= 0))
+    status = np.ascontiguousarray(rows["status"])
+    return np.asarray((status >= 499) | (status == 429) | (status <= 0))
 
 
 def _short_names(proxies: Iterable[str], names: Iterable[str]) -> list[str]:
