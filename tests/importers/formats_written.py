@@ -39,6 +39,13 @@ def requests(count: int) -> Iterator[Request]:
     return (Request(n, EPOCH_MS + 10 * n, 15 + 37 * n % 61, 200 if n % 10 else 500) for n in range(count))
 
 
+def _combined(request: Request) -> str:
+    """Return a line in nginx's `combined` format."""
+    date = request.time(layout=_CLF)
+    return f'192.0.2.1 - - [{date} +0000] "GET {request.path} HTTP/1.1" {request.status} 5 "-" "{_BROWSER}"'
+
+
+_BROWSER = "Mozilla/5.0 (X11; Linux x86_64) AppleWebKit/537.36 (KHTML, like Gecko) Chrome/140.0.0.0 Safari/537.36"
 _CLF = "%d/%b/%Y:%H:%M:%S"
 LOAD_TESTS: dict[str, tuple[str, Callable[[Request], str]]] = {
     "gatling": (
@@ -144,6 +151,26 @@ LOGS: dict[str, Callable[[Request], str]] = {
             "ServiceName": "web@docker",
             "ServiceAddr": "10.0.0.5:80",
         }
+    ),
+    "traefik-text": lambda r: f'{_combined(r)} {r.number} "web@docker" "http://10.0.0.5:80" {r.latency_ms}ms',
+    "ingress-nginx": lambda r: (
+        f"{_combined(r)} 90 {r.seconds} [default-web-80] [] 10.0.0.5:80 5 {r.seconds} {r.status} {r.number:032x}"
+    ),
+    "istio": lambda r: (
+        f'[{r.time()}] "GET {r.path} HTTP/1.1" {r.status} - via_upstream - "-" 0 900 {r.latency_ms} 3 "-" "{_BROWSER}" '
+        f'"{r.number:032x}" "web" "10.0.0.5:80" outbound|80||web.default.svc.cluster.local 10.0.0.4:1 10.96.0.1:80 '
+        "10.0.0.4:2 - default"
+    ),
+    "caddy-console": lambda r: (
+        f"{r.time(at_end=True, layout='%Y/%m/%d %H:%M:%S.%f')}\tINFO\thttp.log.access\thandled request\t"
+        + json.dumps({"request": {"method": "GET", "uri": r.path}, "duration": r.latency_ms / 1e3, "status": r.status})
+    ),
+    "custom-json": lambda r: json.dumps(
+        {"time": r.time(at_end=True), "method": "GET", "path": r.path, "status": r.status, "duration_ms": r.latency_ms}
+    ),
+    "custom-text": lambda r: f"192.0.2.1|{r.time(layout=_CLF)} +0000|GET {r.path} HTTP/1.1|{r.status}|5|{r.seconds}",
+    "nginx-docker": lambda r: json.dumps(
+        {"log": f"{_combined(r)} {r.seconds}\n", "stream": "stdout", "time": r.time()}
     ),
 }
 BINARY = "gatling-binary"
