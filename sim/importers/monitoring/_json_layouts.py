@@ -8,9 +8,9 @@ from __future__ import annotations
 import math
 import re
 from functools import lru_cache
-from typing import Any
+from typing import Any, NamedTuple
 
-from sim.importers.monitoring._durations import stated_duration_s
+from sim.importers.monitoring._durations import _duration_keys, stated_duration_s
 from sim.importers.monitoring._log_entries import (
     AccessLogLine,
     LineFields,
@@ -157,21 +157,30 @@ def _known_values(fields: dict[str, Any]) -> list[str]:
     return values
 
 
-def _plain_nginx_keys(entries: list[dict[str, Any]]) -> list[str]:
-    """Return the spellings of `_KEYS` if all entries have one flat nginx layout; otherwise an empty list."""
+class _FlatLayout(NamedTuple):
+    """A layout's spellings of `_KEYS`, and the unit of its duration; None for nginx's `request_time`."""
+
+    keys: list[str]
+    unit_s: float | None
+
+
+def _flat_layout(entries: list[dict[str, Any]]) -> _FlatLayout | None:
+    """Return the layout if all entries have the same top-level keys, and these leave no doubt about the duration."""
     names = entries[0].keys()
-    is_plain = (
-        "request_time" in names
-        and stated_duration_s(entries[0]) is None
-        and names.isdisjoint(_NOT_PLAIN_NGINX)
-        and min(map(len, entries)) == len(set[str]().union(*entries))  # Every entry has every key.
-    )
-    return [next((key for key in spellings if key in names), "") for spellings in _KEYS.values()] if is_plain else []
+    if not names.isdisjoint(_NOT_PLAIN_NGINX) or min(map(len, entries)) < len(set[str]().union(*entries)):
+        return None
+    keys = {field: next((key for key in spellings if key in names), "") for field, spellings in _KEYS.items()}
+    if "request_time" in names and stated_duration_s(entries[0]) is None:
+        return _FlatLayout(list(keys.values()), None)
+    key, unit_s = next(iter(_duration_keys(tuple(names))), ("", None))
+    if not unit_s or keys["length"] or keys["waited"] or "upstream_cluster" in names:
+        return None
+    return _FlatLayout(list((keys | {"length": key}).values()), unit_s)
 
 
-def _parse_nginx_json(fields: dict[str, Any], keys: list[str]) -> LineFields | None:
-    """Parse a line that has all its values. `keys` are its spellings of `_KEYS`."""
-    _, end_key, method_key, path_key, status_key, length_key, waited_key, server_key = keys
+def _parse_flat_json(fields: dict[str, Any], layout: _FlatLayout) -> LineFields | None:
+    """Parse a line that has all its values."""
+    (_, end_key, method_key, path_key, status_key, length_key, waited_key, server_key), unit_s = layout
     end, method, path = fields.get(end_key), fields.get(method_key), fields.get(path_key)
     status, length = fields.get(status_key), fields.get(length_key)
     waited, server = fields.get(waited_key), fields.get(server_key)
@@ -180,12 +189,14 @@ def _parse_nginx_json(fields: dict[str, Any], keys: list[str]) -> LineFields | N
         return None
     if not isinstance(status, int) and "." in str(status):
         return None
+    if unit_s and not isinstance(length, (int, float)):
+        return None
     return _nginx_line(
-        "nginx",
+        _UNKNOWN_PROXY if unit_s else "nginx",
         _unix_time_s(str(end)),
         request,
         status,
-        length,
+        length * unit_s if unit_s else length,
         "",
         str(server or ""),
         "" if waited is None else str(waited),

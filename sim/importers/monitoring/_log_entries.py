@@ -77,7 +77,7 @@ def _nginx_upstream(name: str, servers: str, times: str) -> tuple[str, str, floa
 
 
 def _nginx_line(
-    proxy: str, end_s: float, request: str, status: str, length: str, name: str, server: str, up: str
+    proxy: str, end_s: float, request: str, status: str, length: str | float, name: str, server: str, up: str
 ) -> LineFields:
     """Build a line from nginx's fields. nginx logs the time at which a request ended."""
     length_s = math.nan if length in ("", "-") else float(length)

@@ -12,17 +12,17 @@ import re
 from collections.abc import Callable
 from contextlib import suppress
 from functools import cache, lru_cache
-from typing import Any, cast
+from typing import Any, Final, cast
 
 import msgspec
 
 from sim.importers._formats import LOG, detectors_and_readers, formats_of
 from sim.importers.monitoring._caddy import parse_console_line
 from sim.importers.monitoring._json_layouts import (
+    _flat_layout,
     _known_values,
     _parse_custom_fields,
-    _parse_nginx_json,
-    _plain_nginx_keys,
+    _parse_flat_json,
 )
 from sim.importers.monitoring._log_entries import (
     AccessLogLine,
@@ -72,6 +72,8 @@ _HAPROXY = re.compile(
 )
 _WRAPPED = ("log", "message")
 """JSON keys under which log collectors store the original line."""
+_LENGTH: Final = 5
+"""The position of `length_s` in a line's fields."""
 _NO_VALUE = re.compile(r'(": ?)-?(?= ?[,}])')
 _decode_json = msgspec.json.Decoder().decode
 _whole_second_s = lru_cache(maxsize=4096)(_unix_time_s)
@@ -106,7 +108,9 @@ def _parse_custom_nginx(text: str) -> LineFields | None:
         return _nginx_line("nginx", _whole_second_s(date[0]), f"{found[2]} {found[3]}", found[1], "", "", "", "")
     if not (found := _CUSTOM_REQUEST.search(text)):
         return None
-    length, waited, server = _appended_fields(f"{text[: found.start()]} {text[found.end() :]}".replace("|", " "))
+    # The date's colons would look like named fields.
+    rest = f"{text[: found.start()]} {text[found.end() :]}".replace(date[0], "-")
+    length, waited, server = _appended_fields(rest.replace("|", " "))
     return _nginx_line("nginx", _whole_second_s(date[0]), found[1], found[2], length, "", server, waited)
 
 
@@ -182,8 +186,14 @@ def _parse_json_batch(texts: list[str]) -> list[LineFields | None]:
         for matches, parse in detectors_and_readers(LOG):
             if all(map(matches, entries)):
                 return list(map(parse, entries))
-        if keys := _plain_nginx_keys(entries):
-            return [_parse_nginx_json(entry, keys) or _parse_json_entry(entry) for entry in entries]
+        if layout := _flat_layout(entries):
+            return [_parse_flat_json(entry, layout) or _parse_json_entry(entry) for entry in entries]
+    else:
+        key = next(filter(entries[0].__contains__, _WRAPPED))
+        inner = [entry.get(key) for entry in entries]
+        if set(map(type, inner)) == {str} and (first := parse_log_line(inner[0])) and first.length_s >= 0.0:
+            lines = zip(_LineParser().parse_batch(inner), entries, strict=True)
+            return [line if line and line[_LENGTH] >= 0.0 else _parse_json_entry(entry) for line, entry in lines]
     return list(map(_parse_json_entry, entries))
 
 
