@@ -11,11 +11,11 @@ from tests.importers.forecasts.files import counter, log, write
 CPU_S = 0.05
 
 
-def fitted(folder, image: str, cores: int = 2, rates_per_s=(10, 10)):
+def fitted(folder, image: str, cores: int = 2, rates_per_s=(10, 10), latency_s: float = 0.053):
     arrivals_s = np.concatenate([60 * n + np.arange(0, 60, 1 / per_s) for n, per_s in enumerate(rates_per_s)])
     files = {
         "compose.yaml": f"services: {{web: {{image: {image}, ports: ['80:80'], cpus: {cores}}}}}\n",
-        "access.log": log(arrivals_s, 0.053),
+        "access.log": log(arrivals_s, latency_s),
         "cpu.json": counter(CPU_S * np.repeat(rates_per_s, 6)),
     }
     return sim.fit(write(folder, files))
@@ -40,10 +40,12 @@ def test_the_saving_needs_such_a_runtime_with_idle_cores_at_one_load(tmp_path, i
     assert span.low < cores / CPU_S < span.high <= 2 * span.low
 
 
-def test_the_saving_keeps_the_recorded_latency(tmp_path) -> None:
-    fit = fitted(tmp_path, "openjdk")
+@pytest.mark.parametrize("latency_s", [0.053, 0.035], ids=["one thread", "several threads"])
+def test_the_recorded_latency_is_kept(tmp_path, latency_s: float) -> None:
+    fit = fitted(tmp_path, "openjdk", latency_s=latency_s)
+    assert fit.saturation.value == pytest.approx(2 / CPU_S / 0.85, rel=0.02)
     latency = simulate(fit.scenario.resolve("baseline")).scope("source", "users").latency
-    assert latency.mean_s == pytest.approx(0.053, rel=0.06)
+    assert latency.mean_s == pytest.approx(latency_s, rel=0.06)
     assert "cpu_scale: 85%  # assumed: a busy JVM" in fit.text
 
 

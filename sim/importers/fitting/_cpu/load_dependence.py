@@ -6,7 +6,7 @@ The factors are averages of real programs; see "What limits the accuracy" in doc
 from __future__ import annotations
 
 from sim.importers.fitting._cpu.cpu_plan import CpuPlan, ServiceWorkload
-from sim.importers.known import Basis
+from sim.importers.known import Basis, ServerRuntime
 
 LOADED_EVENT_LOOP, BUSY_EVENT_LOOP_UTILIZATION = 0.9, 0.6
 PARALLEL_RUNTIMES = {"go": "Go program", "java": "JVM"}
@@ -14,6 +14,11 @@ PARALLEL_RUNTIME_SAVING, REFERENCE_UTILIZATION = 0.15, 0.3
 """The share of CPU time per request that these runtimes saved at saturation, and the utilization of their recordings.
 The saving grew about linearly between the two loads."""
 NEGLIGIBLE_SAVING = 0.05
+
+
+def runs_in_parallel(server: ServerRuntime, plan: CpuPlan) -> bool:
+    """Return whether one request can keep several cores busy, through its own threads or the garbage collector's."""
+    return server.language in PARALLEL_RUNTIMES and plan.cores.basis == Basis.CONFIGURED and plan.cores.count >= 2
 
 
 def saturated_cpu_scale(workload: ServiceWorkload, plan: CpuPlan) -> float:
@@ -24,8 +29,7 @@ def saturated_cpu_scale(workload: ServiceWorkload, plan: CpuPlan) -> float:
         return LOADED_EVENT_LOOP if plan.utilization < BUSY_EVENT_LOOP_UTILIZATION else 1.0
     # A recording at several loads has already separated the CPU usage that does not grow with the load.
     is_at_one_load = workload.measured and not workload.measured.is_idle_known
-    has_several_cores = plan.cores.basis == Basis.CONFIGURED and plan.cores.count >= 2
-    if not (workload.server.language in PARALLEL_RUNTIMES and is_at_one_load and has_several_cores):
+    if not (is_at_one_load and runs_in_parallel(workload.server, plan)):
         return 1.0
     saving = PARALLEL_RUNTIME_SAVING * min((1.0 - plan.utilization) / (1.0 - REFERENCE_UTILIZATION), 1.0)
     return round(1.0 - saving, 2) if saving >= NEGLIGIBLE_SAVING else 1.0

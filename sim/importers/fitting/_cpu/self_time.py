@@ -71,15 +71,16 @@ class CpuSplit:
     """CPU time for each request that does not delay the response."""
 
     @staticmethod
-    def from_demand(cpu_s: float, self_s: float, why: str) -> CpuSplit:
+    def from_demand(cpu_s: float, self_s: float, why: str, *, is_parallel: bool = False) -> CpuSplit:
         """Distribute a CPU demand over an endpoint's time.
 
         CPU time beyond the self time is spent in client libraries and in the server's own code. Beyond `MAX_OUTSIDE`,
-        it is background work such as garbage collection.
+        it is background work such as garbage collection. In a parallel runtime, all of it is taken to run on other
+        threads.
         """
         if cpu_s <= ALL_CPU * self_s:
             return CpuSplit(cpu_s / self_s, why)
-        foreground_s = min(cpu_s, (1.0 + MAX_OUTSIDE) * self_s)
+        foreground_s = min(cpu_s, self_s if is_parallel else (1.0 + MAX_OUTSIDE) * self_s)
         return CpuSplit(1.0, why, foreground_s / max(self_s, 1e-9), cpu_s - foreground_s)
 
     def self_time_steps(self, self_s: np.ndarray, comment: str, scale_s: float = 0.0) -> list[CommentedValue]:

@@ -13,6 +13,7 @@ import numpy as np
 from sim.core.units import plain_number
 from sim.importers.fitting._cpu.cpu_metrics import measured_cpu
 from sim.importers.fitting._cpu.cpu_plan import CpuPlan
+from sim.importers.fitting._cpu.load_dependence import runs_in_parallel
 from sim.importers.fitting._cpu.self_time import (
     CpuSplit,
     deconvolve,
@@ -120,7 +121,10 @@ class MetricsHandlerFitter:
         if plan.is_demand_known:
             self_s = float(sample_s.mean()) if factor else self.self_time_s[part.name]
             work = CpuSplit.from_demand(
-                plan.cpu_s * (factor or 1.0), plan.self_scale * plan.wait_scale * self_s, plan.why
+                plan.cpu_s * (factor or 1.0),
+                plan.self_scale * plan.wait_scale * self_s,
+                plan.why,
+                is_parallel=runs_in_parallel(part.server, plan),
             )
             work = replace(work, background_s=work.background_s * float(sample_s.mean()) / self_s)
             sample_s = plan.wait_scale * remove_queueing_delay(sample_s, plan.self_scale)
