@@ -108,7 +108,9 @@ def test_bursts_stay_and_whole_seconds_make_none(tmp_path) -> None:
 
 @pytest.mark.slow
 def test_stamps_taken_as_they_are_are_noticed(tmp_path, monkeypatch) -> None:
-    monkeypatch.setattr(logs, "_http_requests", lambda lines: [line._replace(vague_s=0.0) for line in lines])
+    monkeypatch.setattr(
+        logs, "_http_requests", lambda lines: [logs.AccessLogLine(*line)._replace(vague_s=0.0) for line in lines]
+    )
     assert not (bursty(tmp_path) % 1.0).any()
 
 

@@ -28,8 +28,9 @@ def saturated_cpu_scale(workload: ServiceWorkload, plan: CpuPlan) -> float:
     if workload.server.is_event_loop:
         return LOADED_EVENT_LOOP if plan.utilization < BUSY_EVENT_LOOP_UTILIZATION else 1.0
     # A recording at several loads has already separated the CPU usage that does not grow with the load.
-    is_at_one_load = workload.measured and not workload.measured.is_idle_known
-    if not (is_at_one_load and runs_in_parallel(workload.server, plan)):
+    # If counters disagree, much of the CPU time may be that of child processes.
+    measured = workload.measured
+    if not measured or measured.is_idle_known or measured.conflicts or not runs_in_parallel(workload.server, plan):
         return 1.0
     saving = PARALLEL_RUNTIME_SAVING * min((1.0 - plan.utilization) / (1.0 - REFERENCE_UTILIZATION), 1.0)
     return round(1.0 - saving, 2) if saving >= NEGLIGIBLE_SAVING else 1.0
