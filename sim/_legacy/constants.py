@@ -1,4 +1,4 @@
-"""Constants and type aliases of 0.1.0, with their released values."""
+"""Constants and type aliases of earlier releases, with their released values."""
 
 import re
 from collections.abc import Callable, Mapping, Sequence
@@ -21,3 +21,4 @@ Value = TypeVar("Value")
 IS_NOT_CALLED = re.compile("(.*[-_])?(consumer|worker)s?")
 APART = 0.05
 NOTHING = "–"
+EVENT_LOOP_DRIFT = 1.125, 0.675
