@@ -8,6 +8,7 @@ type Entry = [kind: keyof typeof NARROW, distance: number, name: string, reading
 const NARROW_REM = 29; // below this width, as on a phone, names move closer and numbers give way to the title
 const LONG_TITLE_REM = 33; // below this width the title is abbreviated
 const NARROW = { good: 13, late: 8.5, failed: 5, median: 12, slow: 7.8 };
+const TOO_FEW = ": too few"; // explains a missing p99 line, so narrow charts show it too
 
 export function legend(group: SVGElement, frame: ChartLayout, { now: series, objectives }: ChartData, window: number) {
   const { strip, middle, rem } = frame;
@@ -24,7 +25,7 @@ export function legend(group: SVGElement, frame: ChartLayout, { now: series, obj
   row(group, frame, strip - 0.45 * rem, "Requests per second", [...answers, ["failed", 7.1, "failed", rate("failed")]]);
   const delay = (name: "p50_s" | "p99_s") => {
     const value_s = !series || window < 0 ? null : series[name][window];
-    if (value_s === null) return window >= 0 && series?.ended[window] ? ": too few" : "";
+    if (value_s === null) return window >= 0 && series?.ended[window] ? TOO_FEW : "";
     return value_s < 0 ? ": no reply" : ` ${seconds(value_s, 2)}`;
   };
   row(group, frame, middle + 1.6 * rem, "Latency", [
@@ -46,6 +47,6 @@ function row(group: SVGElement, { right, rem }: ChartLayout, y: number, title: s
     const x = right - (isNarrow ? NARROW[kind] : distance) * rem;
     svg("rect", { class: `key ${kind}`, x, y: y - 0.68 * rem, width: 0.75 * rem, height: 0.75 * rem, rx: 2 }, group);
     const text = svg("text", { class: "entry", x: x + 1.05 * rem, y }, group, name);
-    if (!isNarrow) svg("tspan", { class: "reading" }, text, reading);
+    if (!isNarrow || (kind === "slow" && reading === TOO_FEW)) svg("tspan", { class: "reading" }, text, reading);
   }
 }
