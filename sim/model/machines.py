@@ -164,9 +164,14 @@ class CoreContention(Settings):
         "number", "the share of CPU time that each further core adds", 0.05, at_least=0, at_most=1, example="0.1"
     )
     above: float = setting("number", "the cores for which the `cpu` steps are written", 1.0, at_least=1, example="2")
+    single_core: float = setting(
+        "number", "the factor on the `cpu` steps with at most one usable core", 1.0, above=0, at_most=1, example="0.9"
+    )
 
     def factor(self, cores: float) -> float:
         """Return the factor on the CPU time of an instance that can use this many cores."""
+        if cores <= 1.0:
+            return self.single_core
         return max((1.0 + self.each * (cores - 1.0)) / (1.0 + self.each * (self.above - 1.0)), 1.0)
 
 

@@ -94,8 +94,10 @@ class CandidateParameters:
             path = key_path(unknown.key)
             return sum(self.work.get(path[1], ())) if path[0] == "services" and path[1:] else float("inf")
 
-        # A test of the present cores says nothing about more cores.
-        testable = [entry for path, entry in self.unknowns.items() if path[-1] != "core_contention"]
+        # A test of the present cores says nothing about more cores, and its short stages little about slow periods.
+        testable = [
+            entry for path, entry in self.unknowns.items() if path[-1] not in ("core_contention", "speed_variation")
+        ]
         ranked = sorted(testable, key=time_s, reverse=True)
         found = [
             parameters.parameter_from_unknown(entry, self._value_in_file(entry.key), self._default_value(entry))

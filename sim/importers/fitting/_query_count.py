@@ -30,7 +30,7 @@ def limit_queries(
     description, ratio = first, _p99_ratio(first, folder)
     if ratio <= 1.0 + TOLERANCE:
         return first
-    allowed = (1.0 + TOLERANCE) * max(_p99_ratio(describe(1), folder), 1.0)
+    allowed = max(_p99_ratio(describe(1), folder), 1.0) + TOLERANCE
     while ratio > allowed:
         description = describe(guessed_queries(description) // 2)
         ratio = _p99_ratio(description, folder)

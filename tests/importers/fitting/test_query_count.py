@@ -12,6 +12,7 @@ from sim.importers.fitting import _query_count
         pytest.param({14: 3.0, 1: 2.8}, 14, id="the tail has another cause"),
         pytest.param({14: 3.0, 7: 1.1, 3: 0.8, 1: 0.6}, 7, id="the highest count that agrees"),
         pytest.param({14: 6.0, 7: 3.5, 3: 2.4, 1: 1.9}, 1, id="each halving helps"),
+        pytest.param({14: 4.9, 7: 3.2, 3: 2.0, 1: 1.7}, 1, id="another cause does not widen the tolerance"),
     ],
 )
 def test_queries_are_halved_only_while_they_inflate_the_p99(monkeypatch, ratios: dict, expected: int) -> None:

@@ -6,6 +6,7 @@ import pytest
 import sim
 from sim.engine import simulate
 from sim.importers.fitting._inputs.sources import read_sources
+from sim.scenario.analysis.ranges import saturation_point
 from tests.importers.forecasts.files import counter, log, write
 
 CPU_S = 0.05
@@ -47,6 +48,13 @@ def test_the_recorded_latency_is_kept(tmp_path, latency_s: float) -> None:
     latency = simulate(fit.scenario.resolve("baseline")).scope("source", "users").latency
     assert latency.mean_s == pytest.approx(latency_s, rel=0.06)
     assert "cpu_scale: 85%  # assumed: a busy JVM" in fit.text
+
+
+@pytest.mark.parametrize("image, share", [("openjdk", 0.5 / 0.92), ("shop", 0.5)])
+def test_a_parallel_runtime_keeps_more_than_half_on_one_of_two_cores(tmp_path, image: str, share: float) -> None:
+    fit = fitted(tmp_path, image)
+    on_one_core = saturation_point(fit.changed(["services.web.cores=1"]).resolve("baseline"))
+    assert on_one_core.rate_per_s / fit.saturation.value == pytest.approx(share, rel=0.005)
 
 
 @pytest.mark.parametrize(

@@ -28,6 +28,14 @@ def test_contention_follows_amdahls_law(cores, above, per_s) -> None:
     assert users(service, "{closed: {users: 16, think: 1ms}}", "20s").throughput_per_s == pytest.approx(per_s, rel=0.01)
 
 
+@pytest.mark.parametrize(
+    "keys, latency_ms", [("cores: 1", 8), ("cores: 2, concurrency: {threads: {workers: 1}}", 8), ("cores: 2", 10)]
+)
+def test_single_core_applies_if_only_one_core_is_usable(keys, latency_ms) -> None:
+    service = f"{{cpu: 10ms, core_contention: {{above: 2, single_core: 0.8}}, {keys}}}"
+    assert users(service, "constant(2/s)", "20s").latency.mean_s == pytest.approx(latency_ms / 1e3, rel=0.005)
+
+
 def test_an_idle_machine_has_lognormal_service_times() -> None:
     latency = users("{cpu: 10ms, speed_variation: {cv: 0.3, over: 1s}}", "constant(2/s)", "1h").latency
     assert latency.mean_s == pytest.approx(0.01 * (1 + 0.3**2), rel=0.03)

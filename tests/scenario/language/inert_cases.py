@@ -495,6 +495,9 @@ SERVICES = {
     ),
     "CoreContention.each": case(PLAIN, "services.api.core_contention.each", "0.1", "0.3", also="services.api.cores=4"),
     "CoreContention.above": case(PLAIN, "services.api.core_contention.above", "1", "2", also="services.api.cores=4"),
+    "CoreContention.single_core": case(
+        PLAIN, "services.api.core_contention.single_core", "0.9", "0.8", also="services.api.cores=1"
+    ),
     "ServiceForm.cpu_wait": case(PLAIN, "services.api.cpu_wait", "10%", "50%", also="services.api.cores=2"),
     "ServiceForm.cpu_scale": case(PLAIN, "services.api.cpu_scale", "50%", "150%"),
     "ServiceForm.io_scale": case(PLAIN, "services.api.io_scale", "50%", "150%", also="services.api.io=1ms"),

@@ -7,6 +7,7 @@
 - `load_dependence`: Assume how a runtime's CPU time per request falls between the recorded load and saturation.
 - `cpu_metrics`: Derive the CPU demand of requests from CPU counters: all measured CPU time, less what an idle
   service uses.
+- `cpu_history`: Describe how the CPU time per request changed during a recording.
 - `contention`: Measure CPU demand in complete traces, by how much requests slow each other, and remove that slowdown
   from the times.
 - `segments`: Cut traced requests into segments of self time: the periods in which a request waits for none of its

@@ -10,6 +10,7 @@ from typing import TypeVar
 import numpy as np
 
 from sim.core.words import service_name_stem
+from sim.importers.fitting._cpu.cpu_history import CpuHistory, cpu_history
 from sim.importers.known import MeasuredLoad, SystemFacts, SystemPart
 from sim.importers.monitoring.loads import RateSeries, combine_loads
 
@@ -32,6 +33,7 @@ class MeasuredCpu:
     """Whether the load varied enough to tell background CPU usage from that of requests."""
     conflicts: tuple[float, ...] = ()
     """The factors on `cpu_s` that other evidence implies."""
+    history: CpuHistory | None = None
 
     @property
     def is_of_one_process(self) -> bool:
@@ -67,6 +69,9 @@ def measured_cpu(
     total = None if series is None or len(series[1]) < MIN_WINDOWS else _request_rates(known, served, series[0])
     if series is None or total is None or not busy:
         return MeasuredCpu(cpu_s, why, conflicts=conflicts)
+    load_varies = _load_varies(total, series[0])
+    if not load_varies and not (served and served.rate_series):
+        return MeasuredCpu(cpu_s, why, conflicts=conflicts, history=cpu_history(*series, total))
     rates = {
         route: resample_rates(load.rate_series, series[0]) for route, load in part.routes.items() if load.rate_series
     }
@@ -74,7 +79,8 @@ def measured_cpu(
         idle, factors = found
     else:
         idle, factors = _idle_cores(series[1], total), {}
-    return MeasuredCpu(cpu_s * (1.0 - idle / busy.value), why, idle, factors, _load_varies(total, series[0]), conflicts)
+    history = None if factors else cpu_history(series[0], series[1] - idle, total)
+    return MeasuredCpu(cpu_s * (1.0 - idle / busy.value), why, idle, factors, load_varies, conflicts, history)
 
 
 def _request_rates(known: SystemFacts, served: MeasuredLoad | None, edges_s: np.ndarray) -> np.ndarray | None:
@@ -83,8 +89,7 @@ def _request_rates(known: SystemFacts, served: MeasuredLoad | None, edges_s: np.
         return resample_rates(served.rate_series, edges_s)
     if known.logged_at_s is None or known.logged_at_s[0] > edges_s[1] or known.logged_at_s[-1] < edges_s[-2]:
         return None
-    rates = np.asarray(np.diff(np.searchsorted(known.logged_at_s, edges_s)) / np.diff(edges_s))
-    return rates if _load_varies(rates, edges_s) else None
+    return np.asarray(np.diff(np.searchsorted(known.logged_at_s, edges_s)) / np.diff(edges_s))
 
 
 def _load_varies(per_s: np.ndarray, edges_s: np.ndarray) -> bool:

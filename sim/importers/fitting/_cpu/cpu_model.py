@@ -15,8 +15,8 @@ from sim.core.numbers import format_quantity
 from sim.importers.fitting._cpu.contention import CpuContentionEstimate
 from sim.importers.fitting._cpu.cpu_plan import CoreCount, CpuPlan, ServiceWorkload
 from sim.importers.fitting._cpu.cpu_range import add_core_contention, add_cpu_range, format_percentage
-from sim.importers.fitting._cpu.load_dependence import saturated_cpu_scale
-from sim.importers.fitting._cpu.machine_speed import estimate_speed_variation
+from sim.importers.fitting._cpu.load_dependence import runs_in_parallel, saturated_cpu_scale
+from sim.importers.fitting._cpu.machine_speed import add_speed_variation, estimate_speed_variation
 from sim.importers.fitting._cpu.slowdown import SlowdownEstimator
 from sim.importers.fitting._writing.names import to_valid_identifier, unique_name
 from sim.importers.known import Basis, Fact, SharedHost, SystemFacts, UncertainRange
@@ -50,22 +50,49 @@ def plan_service_cpu(
             _add_cpu_wait(workload, plan)
             if host is None:
                 _add_cores_setting(known, workload, plan)
-    highest = max((plan.utilization for plan in plans.values()), default=0.0)
-    busiest = max(plans.values(), key=lambda plan: plan.utilization, default=CpuPlan())
-    amplification = 1.0 + queueing_factor(min(highest, 0.95), busiest.cores.count)
-    variation = estimate_speed_variation(known.requests, amplification) if known.requests else None
-    for workload in workloads:
-        plan = plans[workload.part.name]
-        is_bottleneck = plan.utilization > 0.7 * highest
+    _add_uncertainty(known, [(workload, plans[workload.part.name]) for workload in workloads])
+    return plans
+
+
+def _add_uncertainty(known: SystemFacts, services: list[tuple[ServiceWorkload, CpuPlan]]) -> None:
+    """Add the range of each CPU demand, and the effects that matter only at the bottleneck."""
+    busiest = max((plan for _, plan in services), key=lambda plan: plan.utilization, default=CpuPlan())
+    limiting = []
+    for workload, plan in services:
+        is_bottleneck = plan.utilization > 0.7 * busiest.utilization
         _compare_counter_with_traces(known, workload)
         add_cpu_range(workload, plan, is_bottleneck=is_bottleneck)
         is_notable = plan.cpu_s * workload.per_s > 0.1 * plan.utilization * plan.cores.count
+        if is_notable:
+            _warn_of_trend(known, workload)
         if is_bottleneck and is_notable and plan.cpu_s > MOSTLY_WAITING * workload.self_s:
-            if variation:
-                plan.keys["speed_variation"] = variation
-            if plan.cores.basis == Basis.CONFIGURED and not workload.server.is_event_loop:
-                add_core_contention(plan, workload.part.name, plan.cores.count)
-    return plans
+            limiting.append((workload, plan))
+    amplification = _latency_elasticity(min(busiest.utilization, 0.95), busiest.cores.count)
+    if limiting and known.requests and (variation := estimate_speed_variation(known.requests, amplification)):
+        add_speed_variation(variation, limiting)
+    for workload, plan in limiting:
+        if plan.cores.basis == Basis.CONFIGURED and not workload.server.is_event_loop:
+            limit = workload.part.cpu_limit.value if workload.part.cpu_limit else math.inf
+            usable = min(_worker_count(workload), workload.max_usable_cores or math.inf, limit)
+            is_parallel = runs_in_parallel(workload.server, plan) and usable > 1
+            add_core_contention(plan, workload.part.name, plan.cores.count, is_parallel=is_parallel)
+
+
+def _latency_elasticity(utilization: float, cores: float) -> float:
+    """Return the relative change of the mean latency per relative change of the CPU time."""
+    step = 1.001
+    before, after = (1.0 + queueing_factor(utilization * factor, cores) for factor in (1.0, step))
+    return 1.0 + math.log(after / before, step)
+
+
+def _warn_of_trend(known: SystemFacts, workload: ServiceWorkload) -> None:
+    if (measured := workload.measured) and measured.history and measured.history.trend:
+        first, last = (format_quantity(factor * measured.cpu_s, "time") for factor in measured.history.trend)
+        known.warnings.append(
+            f"The CPU time of a request in {workload.part.name} changed from {first} to {last} during the recording, "
+            "at a similar load. The scenario uses the mean, and its range covers both. After a warm-up or a "
+            "deployment, fit only the later period."
+        )
 
 
 def _compare_counter_with_traces(known: SystemFacts, workload: ServiceWorkload) -> None:

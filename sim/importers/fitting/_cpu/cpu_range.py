@@ -22,6 +22,8 @@ UNCOUNTED_PROCESSES = 3.0
 """Upper factor on the CPU time of a single process's counter, for child processes that it misses."""
 CORE_CONTENTION = 0.35, 0.08
 """The pessimistic and the assumed value of `core_contention.each`."""
+SINGLE_CORE = 0.92, 0.85
+"""The assumed and the optimistic value of `core_contention.single_core` for Go and the JVM."""
 SYSTEMATIC = 0.07
 """Relative error of a demand that is estimated from traces, beyond its statistical error."""
 OUTSIDE_SPANS, OUTSIDE_CALLS = 1.3, 1.15
@@ -63,9 +65,12 @@ def _add_measured_range(
     name, high, low = workload.part.name, scale * DRIFT[0], scale * DRIFT[1]
     if not workload.server.is_event_loop:
         low = max(low, LOWEST_PARALLEL_RUNTIME_SCALE)
-    ends = [
-        (end, f"how the CPU time of a request in {name} changes with the load", "one load test") for end in (high, low)
-    ]
+    about = f"how the CPU time of a request in {name} changes with the load"
+    ends = [(end, about, "one load test") for end in (high, low)]
+    if measured.history and measured.history.trend:
+        first, last = measured.history.trend
+        about = f"why the CPU time of a request in {name} changed during the recording"
+        ends = [(end, about, "a recording of a steady period") for end in (last * high, last * low, first, scale)]
     if not measured.is_idle_known and (busy := measured.cpu_s * workload.per_s / workload.replicas):
         about, narrow = f"how much CPU {name} uses without requests", "its CPU metric at a second load or one load test"
         ends.append((1.0 - min(BACKGROUND_CORES / busy, MOST_BACKGROUND), about, narrow))
@@ -84,11 +89,17 @@ def _add_measured_range(
     return high
 
 
-def add_core_contention(service: SystemPart | CpuPlan, name: str, cores: float) -> None:
-    """Assume that more cores than the recorded ones add less than their share of capacity."""
+def add_core_contention(service: SystemPart | CpuPlan, name: str, cores: float, *, is_parallel: bool = False) -> None:
+    """Assume that more cores than the recorded ones add less than their share of capacity, and that a runtime that ran
+    in parallel needs less CPU time on one core."""
     pessimistic, assumed, optimistic = ({"each": each, "above": max(round(cores), 1)} for each in (*CORE_CONTENTION, 0))
-    service.keys["core_contention"] = Fact(assumed, "assumed; it applies only if you add cores", Basis.ASSUMED)
+    why = "assumed; it applies only if you add cores"
     about, narrow = f"how well {name} scales to more cores", "a measurement with more cores"
+    if is_parallel:
+        assumed["single_core"], optimistic["single_core"] = SINGLE_CORE
+        why = f"{why}, or leave only one"
+        about, narrow = f"how well {name} scales with its cores", "a measurement with another number of cores"
+    service.keys["core_contention"] = Fact(assumed, why, Basis.ASSUMED)
     service.unknowns["core_contention"] = UncertainRange(pessimistic, optimistic, about, narrow)
 
 

@@ -10,7 +10,8 @@ import math
 
 import numpy as np
 
-from sim.importers.known import Basis, Fact, RequestTimes
+from sim.importers.fitting._cpu.cpu_plan import CpuPlan, ServiceWorkload
+from sim.importers.known import Basis, Fact, RequestTimes, UncertainRange
 
 MIN_REQUESTS, MIN_WINDOWS, MAX_REQUESTS = 200, 20, 200_000
 SIGNIFICANCE = 3.0
@@ -19,6 +20,8 @@ CV_RANGE = 0.05, 0.4
 """A smaller variation is ignored. A larger one is more likely an incident, and is capped."""
 CORRELATION_RANGE = 0.5, 0.9
 """Bounds on the correlation of neighbouring windows, which short recordings estimate poorly."""
+MIN_SPEED_SHARE = 0.5
+"""The share of the latencies' variation that is kept whatever the CPU counter shows: it may miss stolen time."""
 
 
 def estimate_speed_variation(requests: RequestTimes, amplification: float = 1.0) -> Fact | None:
@@ -44,8 +47,28 @@ def estimate_speed_variation(requests: RequestTimes, amplification: float = 1.0)
     cv = min(math.sqrt(min(first / correlation, variance)) / amplification, CV_RANGE[1])
     if cv < CV_RANGE[0]:
         return None
-    value = {"cv": round(cv, 2), "over": f"{round(-window_s / math.log(correlation))}s"}
+    value = {"cv": round(float(cv), 2), "over": f"{round(-window_s / math.log(correlation))}s"}
     return Fact(value, "requests that were seconds apart were slow together", Basis.GUESSED)
+
+
+def add_speed_variation(variation: Fact, services: list[tuple[ServiceWorkload, CpuPlan]]) -> None:
+    """Add the variation to the bottleneck's services, limited by that of the busiest one's CPU time per request.
+
+    Slow periods can also be waiting, which costs no capacity. The range covers both explanations.
+    """
+    value, measured = variation.value, max(services, key=lambda pair: pair[0].per_s * pair[1].cpu_s)[0].measured
+    cv = value["cv"]
+    if measured and measured.history:
+        limit = measured.history.max_speed_cv(float(value["over"].removesuffix("s")))
+        cv = min(cv, round(max(limit, MIN_SPEED_SHARE * cv), 2))
+    for workload, plan in services:
+        plan.keys["speed_variation"] = variation
+        if cv < value["cv"]:
+            why = f"{variation.why}; lowered, because their CPU time varied less"
+            plan.keys["speed_variation"] = Fact(value | {"cv": cv}, why, variation.basis)
+            about = f"whether the slow periods of {workload.part.name} cost capacity"
+            least = value | {"cv": min(CV_RANGE[0], cv / 2.0)}
+            plan.unknowns["speed_variation"] = UncertainRange(value, least, about, "a recording at a higher load")
 
 
 def _residuals(start_s: np.ndarray, duration_s: np.ndarray, route: np.ndarray, window_s: float) -> np.ndarray:
