@@ -61,7 +61,7 @@ class CommandLine:
     limits: dict[str, Fact] = field(default_factory=dict, kw_only=True)
     """The limits on workers and connections in its configuration, by `sets` of the table in `products.toml`."""
     builder_images: tuple[str, ...] = field(default=(), kw_only=True)
-    """The base images of the stages from which a Dockerfile copies files."""
+    """The base images of the stages from which a Dockerfile copies files; empty if it runs none of them."""
 
     @property
     def image_short_name(self) -> str:
@@ -264,7 +264,9 @@ def _infer_language(line: CommandLine) -> str:
     if "jruby" in products:
         return str(by_image)
     by_script = "nodejs" if _PACKAGE_SCRIPT.search(line.command) else ""
-    names = "\n".join(line.variables)
+    # A shared env_file may set ES_JAVA_OPTS for another service, so only the image's own prefix is removed.
+    prefix = line.image_short_name.upper().replace("-", "_") + "_"
+    names = "\n".join([*line.variables, *(name.removeprefix(prefix) for name in line.variables)])
     by_variable = next((language for name, language in _VARIABLES.items() if re.search(f"(?m)^{name}$", names)), "")
     by_limit = "php" if "processes" in line.limits else ""
     return str(by_command or by_image or by_script or by_variable or by_limit or ("go" if _is_go_build(line) else ""))

@@ -66,7 +66,6 @@ def apply_build(container: Container, service: ManifestMap, build: ImageBuild) -
     """Add the image's command and variables to a container. Compose's `entrypoint` also discards the image's `CMD`."""
     stage = build.stage
     container.base_image, container.variables = stage.base_image, stage.variables | container.variables
-    container.builder_images = stage.builder_images
     if service.get("entrypoint") is None:
         arguments = (
             "" if stage.ignores_command else container.command if service.get("command") is not None else stage.command
@@ -74,6 +73,7 @@ def apply_build(container: Container, service: ManifestMap, build: ImageBuild) -
         container.command = " ".join(f"{stage.entrypoint} {arguments}".split())
         container.where = container.where if service.get("command") else stage.where or container.where
     _follow_start_script(container, build)
+    container.builder_images = stage.builder_images if stage._runs_built_file(container.command) else ()
 
 
 def _follow_start_script(container: Container, build: ImageBuild) -> None:

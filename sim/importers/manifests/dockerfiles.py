@@ -37,6 +37,17 @@ class BuildStage:
     working_folder: str = ""
     builder_images: tuple[str, ...] = ()
     """The base images of the stages from which files are copied."""
+    built_paths: tuple[str, ...] = ()
+    """The sources and targets of those copies."""
+
+    def _runs_built_file(self, command: str) -> bool:
+        """Return whether a command starts a file from another stage, rather than an installed server."""
+        program = next(iter(command.rpartition(" -- ")[2].split()), "")
+        if program.endswith(".sh"):
+            return False
+        return program.startswith("./") or any(
+            posixpath.basename(path) == posixpath.basename(program) != "" for path in self.built_paths
+        )
 
 
 def parse_dockerfile(text: str, file: str, target: str, arguments: Mapping[str, str]) -> BuildStage:
@@ -79,6 +90,7 @@ def parse_dockerfile(text: str, file: str, target: str, arguments: Mapping[str, 
             numbered = {str(index): one for index, one in enumerate(stages.values())}
             if builder := (stages | numbered).get(origin[1].strip("\"'").lower()):
                 stage.builder_images += (builder.base_image,)
+                stage.built_paths += tuple(interpolate(_command_text(" ".join(words)), values, []).split())
         elif instruction in ("COPY", "ADD") and "--from" not in rest:
             paths = interpolate(_command_text(" ".join(words)), values, []).split()
             paths[-1:] = [

@@ -27,6 +27,7 @@ def fitted(folder, image: str, cores: int = 2, rates_per_s=(10, 10), latency_s: 
     [
         ("openjdk", 2, (10, 10), 0.85),
         ("shop, environment: [SHOP_JAVA_OPTS=-Xmx1g]", 2, (10, 10), 0.85),
+        ("shop, environment: [ES_JAVA_OPTS=-Xmx1g]", 2, (10, 10), 1.0),
         ("golang", 2, (10, 10), 0.85),
         ("openjdk", 2, (25, 25), 0.92),
         ("openjdk", 2, (35, 35), 1.0),
@@ -66,6 +67,7 @@ def test_a_parallel_runtime_keeps_more_than_half_on_one_of_two_cores(tmp_path, i
         ("FROM rust AS app\nFROM debian\nCOPY --from=app /app /app\nCOPY --from=build /probe /probe", ""),
         ("FROM python:3-alpine\nCOPY --from=build /probe /probe", "python"),
         ("FROM shop:alpine\nCOPY --from=build /probe /probe", ""),
+        ("FROM ubuntu\nCOPY --from=build /go/bin/dockerize /usr/local/bin/", ""),
         ("FROM alpine\nCOPY app /app", ""),
     ],
 )
@@ -73,3 +75,13 @@ def test_a_multi_stage_build_identifies_go(tmp_path, last_stages: str, language:
     dockerfile = f'FROM golang:1.25 AS build\n{last_stages}\nCMD ["/app"]\n'
     write(tmp_path, {"compose.yaml": "services: {web: {build: ., ports: [80]}}", "Dockerfile": dockerfile})
     assert read_sources([tmp_path]).known[0].parts["web"].server.language == language
+
+
+def test_go_on_one_thread_gets_no_saving(tmp_path) -> None:
+    assert fitted(tmp_path, "shop, environment: [GOMAXPROCS=1]").saturation.value == pytest.approx(1 / CPU_S, rel=0.02)
+
+
+def test_more_threads_do_not_slow_an_idle_jvm_beyond_its_recorded_latency(tmp_path) -> None:
+    fit = fitted(tmp_path, "shop, environment: [SERVER_TOMCAT_THREADS_MAX=9]", cores=8)
+    model = fit.changed(["services.web.concurrency.threads.workers=200"]).resolve("baseline")
+    assert simulate(model).scope("source", "users").latency.mean_s == pytest.approx(0.053, rel=0.06)

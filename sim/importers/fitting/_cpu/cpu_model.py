@@ -32,6 +32,7 @@ MOST_UNEVEN_UTILIZATION = 0.35
 """Cap on the utilization in the bound on `cpu_wait`. The real programs were recorded at 22 to 32 % of two cores."""
 MOSTLY_WAITING = 0.05
 """CPU share of self time below which the speed and the number of cores hardly matter."""
+FULL_OFFSET_SHARE = 0.75
 
 
 def plan_service_cpu(
@@ -72,9 +73,7 @@ def _add_uncertainty(known: SystemFacts, services: list[tuple[ServiceWorkload, C
         add_speed_variation(variation, limiting)
     for workload, plan in limiting:
         if plan.cores.basis == Basis.CONFIGURED and not workload.server.is_event_loop:
-            limit = workload.part.cpu_limit.value if workload.part.cpu_limit else math.inf
-            usable = min(_worker_count(workload), workload.max_usable_cores or math.inf, limit)
-            is_parallel = runs_in_parallel(workload.server, plan) and usable > 1
+            is_parallel = runs_in_parallel(workload.part, workload.server, plan) and _worker_count(workload) > 1
             add_core_contention(plan, workload.part.name, plan.cores.count, is_parallel=is_parallel)
 
 
@@ -268,11 +267,12 @@ def _add_cpu_wait(workload: ServiceWorkload, plan: CpuPlan) -> None:
         return
     cores = min(plan.cores.count, workload.max_usable_cores or math.inf)
     share = 0.0 if workload.server.is_event_loop else competing_share(cores, _worker_count(workload))
-    why = "assumed: keeps the recorded latency despite cpu_scale"
+    why = "assumed: offsets the effect of cpu_scale on the latency"
     if wait_s := _uneven_cores_wait_s(workload, plan, cores, share):
         plan.wait_scale = 1.0 - wait_s / (plan.self_scale * workload.self_s)
         why = "assumed: time that the CPU counter does not explain is spent waiting for a core, not for I/O"
-    wait_s += (1.0 - plan.saturated_scale) * plan.cpu_s
+    # With few spare workers, a full offset would become a long wait as soon as workers are added.
+    wait_s += (1.0 - plan.saturated_scale) * plan.cpu_s * min(share / FULL_OFFSET_SHARE, 1.0)
     if wait_s and share:
         factor = wait_s / (plan.saturated_scale * plan.cpu_s) / share
         plan.keys["cpu_wait"] = Fact(format_percentage(factor), why, Basis.ASSUMED)

@@ -6,7 +6,7 @@ The factors are averages of real programs; see "What limits the accuracy" in doc
 from __future__ import annotations
 
 from sim.importers.fitting._cpu.cpu_plan import CpuPlan, ServiceWorkload
-from sim.importers.known import Basis, ServerRuntime
+from sim.importers.known import Basis, ServerRuntime, SystemPart
 
 LOADED_EVENT_LOOP, BUSY_EVENT_LOOP_UTILIZATION = 0.9, 0.6
 PARALLEL_RUNTIMES = {"go": "Go program", "java": "JVM"}
@@ -16,9 +16,12 @@ The saving grew about linearly between the two loads."""
 NEGLIGIBLE_SAVING = 0.05
 
 
-def runs_in_parallel(server: ServerRuntime, plan: CpuPlan) -> bool:
+def runs_in_parallel(part: SystemPart, server: ServerRuntime, plan: CpuPlan) -> bool:
     """Return whether one request can keep several cores busy, through its own threads or the garbage collector's."""
-    return server.language in PARALLEL_RUNTIMES and plan.cores.basis == Basis.CONFIGURED and plan.cores.count >= 2
+    if (scheduler := part.keys.get("scheduler")) and scheduler.value == {"go": {"gomaxprocs": 1}}:
+        return False
+    cores = min(plan.cores.count, part.cpu_limit.value) if part.cpu_limit else plan.cores.count
+    return server.language in PARALLEL_RUNTIMES and plan.cores.basis == Basis.CONFIGURED and cores >= 2
 
 
 def saturated_cpu_scale(workload: ServiceWorkload, plan: CpuPlan) -> float:
@@ -30,7 +33,9 @@ def saturated_cpu_scale(workload: ServiceWorkload, plan: CpuPlan) -> float:
     # A recording at several loads has already separated the CPU usage that does not grow with the load.
     # If counters disagree, much of the CPU time may be that of child processes.
     measured = workload.measured
-    if not measured or measured.is_idle_known or measured.conflicts or not runs_in_parallel(workload.server, plan):
+    if not measured or measured.is_idle_known or measured.conflicts:
+        return 1.0
+    if not runs_in_parallel(workload.part, workload.server, plan):
         return 1.0
     saving = PARALLEL_RUNTIME_SAVING * min((1.0 - plan.utilization) / (1.0 - REFERENCE_UTILIZATION), 1.0)
     return round(1.0 - saving, 2) if saving >= NEGLIGIBLE_SAVING else 1.0

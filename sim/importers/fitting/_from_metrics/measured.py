@@ -125,7 +125,7 @@ class MetricsHandlerFitter:
                 plan.self_scale * plan.wait_scale * self_s,
                 plan.why,
                 # With calls, the self time is only an estimate, and no evidence of parallel work.
-                is_parallel=runs_in_parallel(part.server, plan) and not self.graph.calls[part.name],
+                is_parallel=runs_in_parallel(part, part.server, plan) and not self.graph.calls[part.name],
             )
             work = replace(work, background_s=work.background_s * float(sample_s.mean()) / self_s)
             sample_s = plan.wait_scale * remove_queueing_delay(sample_s, plan.self_scale)
