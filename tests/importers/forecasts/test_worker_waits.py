@@ -53,6 +53,7 @@ def test_the_capacity_of_busy_workers_is_recovered(tmp_path, workers, utilizatio
 def test_nothing_is_subtracted_if_requests_hardly_waited(tmp_path, utilization, is_poisson) -> None:
     fit = fitted(tmp_path, 4, utilization, 0.05, is_poisson=is_poisson)
     assert fit.saturation.value == pytest.approx(4 / SERVICE_S, rel=0.02)
+    assert 1.1 * fit.saturation.low < fit.saturation.value < fit.saturation.high / 1.1
     assert not any("waiting for a worker" in note for note in fit.notes)
 
 

@@ -16,11 +16,10 @@ def test_every_range_that_held_at_first_sight_still_holds(name: str) -> None:
     blind, today = scores(name), scores(name, refit=True)
     lost = set(today["phase"][blind["held"] & ~today["held"]])
     assert len(MEASURED) >= 20 and blind["held"].sum() >= 5
-    assert lost <= ({"long freeze"} if name == "vault" else set())  # A known miss: 165 errors, forecast 175 to 347.
+    assert not lost
     capacity = today.set_index("phase").loc["capacity"]
     assert capacity["high"] <= 2.0 * capacity["low"]
-    # Known misses: SeaweedFS did not saturate (see the next test), and the hypervisor took CPU time from Barbican.
-    assert capacity["held"] or name in ("seaweedfs", "barbican")
+    assert capacity["held"] or name == "seaweedfs"  # It did not saturate; see the next test.
 
 
 def test_rare_stalls_keep_a_few_users_from_saturating_the_cores() -> None:

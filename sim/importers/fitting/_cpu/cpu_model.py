@@ -14,7 +14,12 @@ from dataclasses import replace
 from sim.core.numbers import format_quantity
 from sim.importers.fitting._cpu.contention import CpuContentionEstimate
 from sim.importers.fitting._cpu.cpu_plan import CoreCount, CpuPlan, ServiceWorkload
-from sim.importers.fitting._cpu.cpu_range import add_core_contention, add_cpu_range, format_percentage
+from sim.importers.fitting._cpu.cpu_range import (
+    add_core_contention,
+    add_cpu_range,
+    add_worker_bound_range,
+    format_percentage,
+)
 from sim.importers.fitting._cpu.load_dependence import runs_in_parallel, saturated_cpu_scale
 from sim.importers.fitting._cpu.machine_speed import add_speed_variation, estimate_speed_variation
 from sim.importers.fitting._cpu.slowdown import SlowdownEstimator
@@ -63,6 +68,7 @@ def _add_uncertainty(known: SystemFacts, services: list[tuple[ServiceWorkload, C
         is_bottleneck = plan.utilization > 0.7 * busiest.utilization
         _compare_counter_with_traces(known, workload)
         add_cpu_range(workload, plan, is_bottleneck=is_bottleneck)
+        add_worker_bound_range(workload, plan, _worker_count(workload))
         is_notable = plan.cpu_s * workload.per_s > 0.1 * plan.utilization * plan.cores.count
         if is_notable:
             _warn_of_trend(known, workload)

@@ -24,6 +24,8 @@ CORE_CONTENTION = 0.35, 0.08
 """The pessimistic and the assumed value of `core_contention.each`."""
 SINGLE_CORE = 0.92, 0.85
 """The assumed and the optimistic value of `core_contention.single_core` for Go and the JVM."""
+IO_DRIFT = 1.15, 0.85
+"""The assumed factors on measured I/O time at saturation."""
 SYSTEMATIC = 0.07
 """Relative error of a demand that is estimated from traces, beyond its statistical error."""
 OUTSIDE_SPANS, OUTSIDE_CALLS = 1.3, 1.15
@@ -87,6 +89,16 @@ def _add_measured_range(
     _, about, narrow = max(ends, key=lambda end: abs(math.log(end[0])))
     plan.unknowns["cpu_scale"] = UncertainRange(format_percentage(high), format_percentage(low), about, narrow)
     return high
+
+
+def add_worker_bound_range(workload: ServiceWorkload, plan: CpuPlan, workers: float) -> None:
+    """Add a range to the I/O time of a service whose workers run out before its cores. Its CPU time hardly matters."""
+    if not (workload.is_aggregate and workload.is_timed and plan.is_demand_known) or workload.self_s < 2.0 * plan.cpu_s:
+        return
+    if workload.self_s * workload.per_s / workload.replicas / workers > plan.utilization:
+        high, low = map(format_percentage, IO_DRIFT)
+        about = f"how the I/O time of a request in {workload.part.name} changes with the load"
+        plan.unknowns["io_scale"] = UncertainRange(high, low, about, "one load test")
 
 
 def add_core_contention(service: SystemPart | CpuPlan, name: str, cores: float, *, is_parallel: bool = False) -> None:

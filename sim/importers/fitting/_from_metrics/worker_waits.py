@@ -13,7 +13,7 @@ import numpy as np
 
 from sim.importers.fitting._cpu.cpu_model import queueing_factor
 from sim.importers.fitting._cpu.cpu_plan import CpuPlan, ServiceWorkload
-from sim.importers.fitting._cpu.cpu_range import OUTSIDE_SPANS, format_percentage
+from sim.importers.fitting._cpu.cpu_range import IO_DRIFT, OUTSIDE_SPANS, format_percentage
 from sim.importers.fitting._cpu.self_time import ALL_CPU, deconvolve, resample_sorted
 from sim.importers.fitting._from_metrics.graph import CallGraph
 from sim.importers.known import Basis, MeasuredLoad, RequestTimes, SystemPart, UncertainRange
@@ -54,11 +54,11 @@ class WorkerQueue(NamedTuple):
             return {"io_scale": self._io_range(workload.part.name, self_s, plan.self_scale, OUTSIDE_SPANS)}
         if plan.cpu_s > ALL_CPU * self_s:
             return {}
-        return {"io_scale": self._io_range(workload.part.name, self_s - plan.cpu_s)}
+        return {"io_scale": self._io_range(workload.part.name, self_s - plan.cpu_s, 1.0, IO_DRIFT[0])}
 
-    def _io_range(self, name: str, io_s: float, scale: float = 1.0, least_factor: float = 1.0) -> UncertainRange:
+    def _io_range(self, name: str, io_s: float, scale: float, least_factor: float) -> UncertainRange:
         more_s = min(max(self.wait_s, (least_factor - 1.0) * io_s), self.service_s * (1.0 / self.utilization - 1.0))
-        less_s = min(self.wait_s, MAX_OVERESTIMATE * self.service_s)
+        less_s = max(min(self.wait_s, MAX_OVERESTIMATE * self.service_s), (1.0 - IO_DRIFT[1]) * io_s)
         return UncertainRange(
             format_percentage(scale * (1.0 + more_s / io_s)),
             format_percentage(scale * max(1.0 - less_s / io_s, NEGLIGIBLE_SHARE)),
