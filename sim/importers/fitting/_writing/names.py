@@ -7,6 +7,7 @@ import unicodedata
 from collections import Counter, defaultdict
 from collections.abc import Callable, Container, Iterable, Mapping, Sequence
 from ipaddress import ip_address
+from itertools import combinations
 
 import numpy as np
 
@@ -21,6 +22,7 @@ from sim.model.forms.scalar import resolve_scalar
 MAX_NAME_LENGTH = 48
 MANY_VALUES = 12
 """Number of distinct values in one path segment at which it is treated as a parameter regardless of behaviour."""
+RARE_REQUESTS, MAX_PAIRED_SEGMENTS = 30, 8
 MAX_LOG_DIFFERENCE = 0.35
 """Largest difference in mean log duration at which two paths count as the same route."""
 _GROUPING = re.compile(r"api|apis|rest|internal|public|admin|v[0-9]+\w*|")
@@ -118,7 +120,29 @@ def group_paths_into_routes(paths: Iterable[str], behaviour: Callable[[str], Pat
                 alike = _similar_paths({path: behaviour(path) for path in members}, is_many, bool(route[position - 1]))
                 for path in alike if len({parts[path][position] for path in alike}) > 1 else ():
                     parts[path] = list(route)
-    return {path: "/".join(segments) for path, segments in parts.items()}
+    routes = {path: "/".join(segments) for path, segments in parts.items()}
+    ungrouped = [path for path, route in routes.items() if path == route]
+    if len(ungrouped) >= MANY_VALUES:
+        routes |= _group_by_two_parameters([path for path in ungrouped if len(behaviour(path)[0]) < RARE_REQUESTS])
+    return routes
+
+
+def _group_by_two_parameters(paths: list[str]) -> dict[str, str]:
+    """Map paths to routes whose two parameters vary together, as in `/OWNER/PROJECT/issues`."""
+    parts, routes = {path: path.split("/") for path in paths}, dict[str, str]()
+    for first, second in combinations(range(1, MAX_PAIRED_SEGMENTS), 2):
+        siblings: dict[tuple[str, ...], list[str]] = defaultdict(list)
+        for path, segments in parts.items():
+            if second < len(segments) and path not in routes:
+                siblings[(*segments[:first], ID, *segments[first + 1 : second], ID, *segments[second + 1 :])].append(
+                    path
+                )
+        for route, members in siblings.items():
+            if len(members) < MANY_VALUES or all(word == ID or _GROUPING.fullmatch(word) for word in route):
+                continue
+            if all(len({parts[path][at] for path in members}) >= MANY_VALUES for at in (first, second)):
+                routes |= dict.fromkeys(members, "/".join(route))
+    return routes
 
 
 def _similar_paths(members: Mapping[str, PathBehaviour], is_many: bool, is_inner: bool) -> list[str]:
@@ -127,7 +151,7 @@ def _similar_paths(members: Mapping[str, PathBehaviour], is_many: bool, is_inner
     spread = float(np.concatenate([lengths - lengths.mean() for lengths, _ in members.values()]).std())
 
     def is_alike(lengths: np.ndarray, calls: frozenset[str]) -> bool:
-        if is_many and len(lengths) < (30 if is_inner else 5):
+        if is_many and len(lengths) < (RARE_REQUESTS if is_inner else 5):
             return True
         return calls == usual_calls and abs(lengths.mean() - usual) < MAX_LOG_DIFFERENCE + 3.0 * spread / np.sqrt(
             len(lengths)
