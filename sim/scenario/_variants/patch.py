@@ -322,7 +322,8 @@ def _step_into(
         below = here[str(part)]
     elif path and path[0] in NAMED_SECTIONS and len(path) == 1:
         hint = suggestion(str(part), here)
-        problems.append((mark, f"got {show(part)}, which {path[0]} does not have; it has {listed(here)}{hint}"))
+        names = listed(here) or "no entries"
+        problems.append((mark, f"got {show(part)}, which {path[0]} does not have; it has {names}{hint}"))
         return None
     else:
         below = YamlMapping(mark)
