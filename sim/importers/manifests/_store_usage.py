@@ -1,68 +1,21 @@
-"""Decide whether a service uses a store whose address it has.
-
-Deployments often give all services the same variables. `decide_usage` weighs the evidence for one address of one
-service; the rest of this module collects that evidence and applies the decision.
-"""
+"""Collect the evidence on each store address in the variables of a service, and apply `decide_usage` to it."""
 
 from __future__ import annotations
 
 import re
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Set
-from dataclasses import dataclass, replace
-from enum import Enum, auto
+from dataclasses import replace
 
 from sim.importers.known import ServiceLink
 from sim.importers.manifests._address_origins import AddressOrigin
 from sim.importers.manifests._code_links import is_read_by_name
 from sim.importers.manifests._dependencies import DRIVERS, SQL_ENGINES, database_drivers
+from sim.importers.manifests._usage_rules import Usage, UsageEvidence, decide_usage
 from sim.importers.manifests.calls import HostResolver
 from sim.importers.manifests.containers import Container
 from sim.importers.manifests.store_addresses import ANY_DATABASE, StoreAddress, store_addresses
 from sim.importers.products import PRODUCTS, name_suggests, product_pattern
-
-
-class Usage(Enum):
-    """The decision on an address. A doubtful one makes no call, and the user is asked about it."""
-
-    USED = auto()
-    DOUBTFUL = auto()
-    UNUSED = auto()
-
-
-@dataclass(frozen=True)
-class UsageEvidence:
-    """What is known about one store address of one service. None means that the files do not tell.
-
-    The service's peers get the address from the same line, or import the same value, as from copies of one env file.
-    An address of its own has no peers.
-    """
-
-    origin: AddressOrigin
-    is_read: bool | None = None
-    """Whether the service's code names the variable."""
-    has_driver: bool | None = None
-    is_client: bool | None = None
-    """Whether the service has code for this kind of store, or waits for the store to start."""
-    is_read_by_peer: bool = False
-    is_shared: bool = False
-    """Whether a peer gets the address from the same line."""
-    has_client_peer: bool = False
-    is_withheld: bool = False
-    """Whether the deployment sets the variable only for others, although it lists this service's stores."""
-
-
-def decide_usage(evidence: UsageEvidence) -> Usage:
-    """Return whether a service uses an address. A lack of code counts only where a peer shows how a client looks."""
-    if evidence.origin in (AddressOrigin.TEMPLATE, AddressOrigin.CODE):
-        return Usage.UNUSED if evidence.is_withheld else Usage.USED
-    if evidence.is_read or (evidence.has_driver and not evidence.is_shared):
-        return Usage.USED
-    if evidence.origin is AddressOrigin.IMPORTED and evidence.has_driver is False:
-        return Usage.UNUSED
-    if evidence.is_read is False and evidence.is_read_by_peer:
-        return Usage.UNUSED if evidence.is_shared else Usage.DOUBTFUL
-    return Usage.DOUBTFUL if evidence.is_client is False and evidence.has_client_peer else Usage.USED
 
 
 class StoreUsage:

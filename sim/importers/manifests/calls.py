@@ -11,6 +11,7 @@ from sim.core.words import service_name_stem
 from sim.importers.known import Basis, Fact, Keys, ServiceLink, SystemPart
 from sim.importers.manifests._address_origins import AddressOrigin
 from sim.importers.manifests._limits import database_transport
+from sim.importers.manifests._usage_rules import doubt_incidental_store
 from sim.importers.manifests.containers import _WORKLOAD_SUFFIX, OWN_STORE, Container, runs_nginx
 from sim.importers.manifests.store_settings import LOCKING_STORE_IMAGES
 from sim.importers.products import name_suggests, product_pattern
@@ -121,8 +122,8 @@ def infer_links(
             first.is_in_code |= link.is_in_code
             first.is_for_browsers |= link.is_for_browsers
             first.is_doubtful &= not link.is_in_code
-    for link in links.values() if part.is_gateway and container.code.is_complete else ():
-        link.is_doubtful |= not link.is_in_code and _is_unused_store(link, container, hosts.parts[link.callee])
+    for link in links.values() if part.is_gateway else ():
+        doubt_incidental_store(link, container, hosts.parts[link.callee])
     databases = [name for name in links if hosts.parts[name].role == "database"]
     for variable, target, keys in _call_settings(container):
         named = hosts.by_variable(target) if target else None
@@ -254,30 +255,14 @@ def _variable_links(part: SystemPart, container: Container, hosts: HostResolver)
     if is_configured or (is_listed and len(services) > 2 and not is_front):
         for link in links:
             link.is_doubtful |= link.callee in services
-    if is_listed and len(services) > 2 and container.code.is_complete:
+    if is_listed and len(services) > 2:
         for link in links:
-            link.is_doubtful |= _is_unused_store(link, container, hosts.parts[link.callee])
+            doubt_incidental_store(link, container, hosts.parts[link.callee])
     if (part.role == "proxy" and not part.is_pooler) or ("front" in part.name and services - {part.name}):
         # A proxy or a front end has the addresses of stores because it shares the variables of its back end.
         for link in links:
             link.is_doubtful |= hosts.parts[link.callee].role in ("database", "broker")
     return links
-
-
-def _is_unused_store(link: ServiceLink, container: Container, store: SystemPart) -> bool:
-    """Return whether code that has a shared address of a store names neither its variable nor such a store."""
-    if store.role not in ("database", "broker") or container.file_settings:
-        return False
-    if store.role == "broker" and (container.code.consumes or container.code.publishes):
-        return False
-    variable = link.why.removesuffix(", by its name").rpartition(" ")[2].upper()
-    names = {variable, *re.findall(r"[A-Z]{4,}", store.product.upper()), "SPRINGFRAMEWORK"}
-    names |= (
-        {"DATABASE", "DB", "PRISMA", "MONGOOSE", "MONGODB", "PG"}
-        if store.role == "database"
-        else {"BROKER", "AMQP", "RMQ"}
-    )
-    return not any(word in names or not names.isdisjoint(word.split("_")) for word in container.code.words)
 
 
 def _doubt_databases_of_others(

@@ -11,15 +11,15 @@ from pathlib import Path
 from sim.core.errors import DsimError
 from sim.core.words import listed, truncate_names
 from sim.importers.command_lines import expand_shell_variables, one_line_command
-from sim.importers.known import ServiceLink, SystemFacts, SystemPart
+from sim.importers.known import SystemFacts, SystemPart
 from sim.importers.manifests._address_origins import AddressOrigin
 from sim.importers.manifests._application_files import read_application_files, read_env_files
 from sim.importers.manifests._code_links import (
     add_required_stores,
-    code_links,
     drop_unread_variables,
     mark_unique_variables,
 )
+from sim.importers.manifests._compose_links import ComposeLinker
 from sim.importers.manifests._compose_sources import (
     add_driver_evidence,
     add_source_code,
@@ -28,19 +28,10 @@ from sim.importers.manifests._compose_sources import (
     with_folder,
 )
 from sim.importers.manifests._dependencies import is_application_folder
-from sim.importers.manifests._discovery import discovery_links, registered_names, replica_links
 from sim.importers.manifests._image_builds import add_nginx_build
 from sim.importers.manifests._limit_files import add_limit_files
 from sim.importers.manifests._project_folders import ProjectFolders
 from sim.importers.manifests._store_usage import StoreUsage
-from sim.importers.manifests._unused_addresses import unused_address_notes
-from sim.importers.manifests.calls import (
-    _NOT_A_CALL,
-    HostResolver,
-    _doubt_shared_addresses,
-    infer_links,
-    links_to_own_stores,
-)
 from sim.importers.manifests.compose_builds import BuildReader, add_settings_files, apply_build
 from sim.importers.manifests.compose_files import ComposeFiles, unread_override_notes
 from sim.importers.manifests.compose_keys import unread_keys_note
@@ -56,12 +47,9 @@ from sim.importers.manifests.containers import (
 )
 from sim.importers.manifests.documents import ManifestMap, file_label, read_manifest_text
 from sim.importers.manifests.mounts import bind_mounts, configuration_files, copied_files, usual_nginx_file
-from sim.importers.manifests.nginx import nginx_links
 from sim.importers.manifests.proxy_labels import add_label_routes
-from sim.importers.manifests.store_addresses import StoreFinder, _is_database, guess_store_product
-from sim.importers.manifests.store_replicas import merge_store_servers
+from sim.importers.manifests.store_addresses import _is_database, guess_store_product
 from sim.importers.manifests.variables import read_variables
-from sim.importers.products import name_suggests
 
 SWARM_KEYS = ("placement", "update_config", "endpoint_mode", "rollback_config", "mode")
 """Keys of a Compose file's `deploy` section that only Docker Swarm reads."""
@@ -114,7 +102,7 @@ class _ComposeReader:
         self._add_proxy_files(nginx)
         running = {name: self.services[name] for name, part in self.known.parts.items() if part.role != "tool"}
         unread = add_label_routes(self.known, running, self.containers, self.files)
-        self._add_links()
+        ComposeLinker(self.known, self.services, self.containers, self.usage).add_links()
         self.known.notes[:] = dict.fromkeys(self.known.notes)
         self.known.notes += [*unread_override_notes([file for file, _ in files]), *unread_keys_note(running, unread)]
         if self.settings.unknown:
@@ -339,91 +327,3 @@ class _ComposeReader:
             if text := self.files.text(config := self.files.configs.map(used.text("source")), "content"):
                 container.files.append((text, config.where("content")))
                 container.file_targets[config.where("content")] = used.text("target")
-
-    def _add_links(self) -> None:
-        parts = self.known.parts
-        names = {name: name for name in self.services} | merge_store_servers(parts, self.containers)
-        aliases = {host: part.name for part in parts.values() for host in part.also}
-        programs = [(part, self.containers[name]) for name, part in parts.items()]
-        hosts, declared = HostResolver(parts, registered_names(programs) | aliases | names), list(parts.values())
-        stores = StoreFinder(parts, [(part, [self.containers[part.name]], hosts) for part in declared])
-        labelled = {link.caller for link in self.known.links}
-        for part in declared:
-            container = self.containers[part.name]
-            also = [
-                *stores.store_links(part, [container], hosts),
-                *code_links(part, container, hosts),
-                *discovery_links(part, container, programs),
-                *self._links_through_host(part),
-                *self._startup_links(part, names),
-            ]
-            guessed = infer_links(part, container, hosts, also)
-            proxied = nginx_links(part, container, hosts, self.known.notes, resolves_replicas=True)
-            if part.role == "proxy" and (proxied or part.name in labelled):
-                routes = {where for _, where in container.file_settings.values()}
-                guessed = [link for link in guessed if not proxied and link.why.partition(" ")[0] in routes]
-            elif part.is_gateway:
-                for link in guessed:  # A gateway waits for the services to which it routes.
-                    link.is_doubtful &= not link.why.endswith("depends_on") or parts[link.callee].role in (
-                        "database",
-                        "broker",
-                    )
-            elif (
-                part.role == "proxy"
-                and not _serves_only_files(part, container)
-                and _has_unknown_backends(container, guessed)
-            ):
-                for link in guessed:
-                    link.is_doubtful = parts[link.callee].role in ("database", "broker") and not part.is_pooler
-            self.known.links += {link.callee: link for link in (*guessed, *proxied)}.values()
-            self.known.links += self.usage.doubtful_links(part.name, hosts, guessed)
-        _doubt_shared_addresses(parts, self.known.links)
-        self.known.links += replica_links(programs, self.known.links)
-        self.known.links += links_to_own_stores(parts, self.known.links)
-        self.known.notes += unused_address_notes(self.known, [(*program, hosts) for program in programs])
-
-    def _links_through_host(self, part: SystemPart) -> Iterator[ServiceLink]:
-        """Yield the links to services that are addressed by their published port on Docker's host."""
-        container = self.containers[part.name]
-        settings = [
-            value
-            for name, value in (container.file_settings | container.variables).items()
-            if not _NOT_A_CALL.search(name)
-        ]
-        for text, where in (*settings, *container.files):
-            for port in re.findall(r"host\.docker\.internal:([0-9]+)", text or ""):
-                for callee in self.known.parts.values():
-                    if port in callee.ports:
-                        yield ServiceLink(part.name, callee.name, f"{where} a published port")
-
-    def _startup_links(self, part: SystemPart, names: dict[str, str]) -> Iterator[ServiceLink]:
-        """Yield the links that `links` and `depends_on` suggest.
-
-        `depends_on` is the start order. An application that waits for a store uses it, but one that waits for another
-        service may never call it.
-        """
-        service = self.services[part.name]
-        for name in (text.partition(":")[0] for text in service.texts("links")):
-            if name in names and (not (linked := self.known.parts[names[name]]).consumer or linked.listens):
-                yield ServiceLink(part.name, names[name], f"{service.where('links')} links")
-        for callee in (self.known.parts[names[name]] for name in service.map("depends_on") if name in names):
-            is_store = callee.role in ("database", "broker") or callee.is_pooler
-            if not callee.consumer and not (is_store and part.role == "proxy" and not part.is_pooler):
-                why = f"{service.where('depends_on')} depends_on"
-                yield ServiceLink(part.name, callee.name, why, is_doubtful=not is_store and part.role != "load")
-
-
-def _serves_only_files(part: SystemPart, proxy: Container) -> bool:
-    """Return whether a front end is built on nginx without a configuration of its own."""
-    return (
-        runs_nginx(part) and bool(proxy.base_image) and not proxy.files and name_suggests(part.name, "user_interfaces")
-    )
-
-
-def _has_unknown_backends(proxy: Container, links: Sequence[ServiceLink]) -> bool:
-    """Return whether a proxy may forward requests, and only its start order tells where. A configuration that forwards
-    nothing serves static files."""
-    forwards = any(re.search(r"(?m)^[^#\n]*(_pass\b|proxy|backend|cluster)", text) for text, _ in proxy.files)
-    if (not proxy.files and not proxy.file_settings) or "nginx-proxy" in proxy.image + proxy.base_image:
-        return True
-    return (forwards or not proxy.files) and all(link.is_doubtful for link in links)

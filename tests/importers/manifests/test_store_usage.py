@@ -8,7 +8,7 @@ import pytest
 
 from sim.importers.fitting._inputs.sources import read_sources
 from sim.importers.manifests._address_origins import AddressOrigin
-from sim.importers.manifests._store_usage import Usage, UsageEvidence, decide_usage
+from sim.importers.manifests._usage_rules import Usage, UsageEvidence, decide_usage
 from tests.importers.manifests.clusters import deployment, thing
 from tests.importers.manifests.test_cluster_evidence import cluster, inside, server, task
 from tests.importers.manifests.test_platforms import Fitted, project, write_files
@@ -28,6 +28,7 @@ OWN_FILES = ", ".join(f"{name}: {{build: {name}, env_file: {name}/.env, ports: [
         (UsageEvidence(AddressOrigin.IMPORTED, is_read_by_peer=True, has_client_peer=True), Usage.USED),
         (UsageEvidence(AddressOrigin.TEMPLATE, is_withheld=True), Usage.UNUSED),
         (UsageEvidence(AddressOrigin.DOTENV, is_withheld=True), Usage.USED),
+        (UsageEvidence(AddressOrigin.EXPLICIT, is_client=False, is_incidental=True), Usage.DOUBTFUL),
         (UsageEvidence(AddressOrigin.CODE), Usage.USED),
     ],
 )

@@ -1,0 +1,131 @@
+"""Infer the calls between the services of a Compose file."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+
+from sim.importers.known import ServiceLink, SystemFacts, SystemPart
+from sim.importers.manifests._code_links import (
+    code_links,
+)
+from sim.importers.manifests._discovery import discovery_links, registered_names, replica_links
+from sim.importers.manifests._store_usage import StoreUsage
+from sim.importers.manifests._unused_addresses import unused_address_notes
+from sim.importers.manifests.calls import (
+    _NOT_A_CALL,
+    HostResolver,
+    _doubt_shared_addresses,
+    infer_links,
+    links_to_own_stores,
+)
+from sim.importers.manifests.containers import (
+    Container,
+    runs_nginx,
+)
+from sim.importers.manifests.documents import ManifestMap
+from sim.importers.manifests.nginx import nginx_links
+from sim.importers.manifests.store_addresses import StoreFinder
+from sim.importers.manifests.store_replicas import merge_store_servers
+from sim.importers.products import name_suggests
+
+
+@dataclass
+class ComposeLinker:
+    """Adds to `known` the links between its parts, and the stores outside the files that they use."""
+
+    known: SystemFacts
+    services: dict[str, ManifestMap]
+    containers: dict[str, Container]
+    usage: StoreUsage
+
+    def add_links(self) -> None:
+        parts = self.known.parts
+        names = {name: name for name in self.services} | merge_store_servers(parts, self.containers)
+        aliases = {host: part.name for part in parts.values() for host in part.also}
+        programs = [(part, self.containers[name]) for name, part in parts.items()]
+        hosts, declared = HostResolver(parts, registered_names(programs) | aliases | names), list(parts.values())
+        stores = StoreFinder(parts, [(part, [self.containers[part.name]], hosts) for part in declared])
+        labelled = {link.caller for link in self.known.links}
+        for part in declared:
+            container = self.containers[part.name]
+            also = [
+                *stores.store_links(part, [container], hosts),
+                *code_links(part, container, hosts),
+                *discovery_links(part, container, programs),
+                *self._links_through_host(part),
+                *self._startup_links(part, names),
+            ]
+            guessed = infer_links(part, container, hosts, also)
+            proxied = nginx_links(part, container, hosts, self.known.notes, resolves_replicas=True)
+            if part.role == "proxy" and (proxied or part.name in labelled):
+                routes = {where for _, where in container.file_settings.values()}
+                guessed = [link for link in guessed if not proxied and link.why.partition(" ")[0] in routes]
+            else:
+                self._weigh_start_order(part, guessed)
+            self.known.links += {link.callee: link for link in (*guessed, *proxied)}.values()
+            self.known.links += self.usage.doubtful_links(part.name, hosts, guessed)
+        _doubt_shared_addresses(parts, self.known.links)
+        self.known.links += replica_links(programs, self.known.links)
+        self.known.links += links_to_own_stores(parts, self.known.links)
+        self.known.notes += unused_address_notes(self.known, [(*program, hosts) for program in programs])
+
+    def _weigh_start_order(self, part: SystemPart, links: Sequence[ServiceLink]) -> None:
+        """Take the services that a gateway, or a proxy with unknown routes, waits for as its backends."""
+        container = self.containers[part.name]
+        stores = {link.callee for link in links if self.known.parts[link.callee].role in ("database", "broker")}
+        if part.is_gateway:
+            for link in links:
+                link.is_doubtful &= not link.why.endswith("depends_on") or link.callee in stores
+        elif (
+            part.role == "proxy" and not _serves_only_files(part, container) and _has_unknown_backends(container, links)
+        ):
+            for link in links:
+                link.is_doubtful = link.callee in stores and not part.is_pooler
+
+    def _links_through_host(self, part: SystemPart) -> Iterator[ServiceLink]:
+        """Yield the links to services that are addressed by their published port on Docker's host."""
+        container = self.containers[part.name]
+        settings = [
+            value
+            for name, value in (container.file_settings | container.variables).items()
+            if not _NOT_A_CALL.search(name)
+        ]
+        for text, where in (*settings, *container.files):
+            for port in re.findall(r"host\.docker\.internal:([0-9]+)", text or ""):
+                for callee in self.known.parts.values():
+                    if port in callee.ports:
+                        yield ServiceLink(part.name, callee.name, f"{where} a published port")
+
+    def _startup_links(self, part: SystemPart, names: dict[str, str]) -> Iterator[ServiceLink]:
+        """Yield the links that `links` and `depends_on` suggest.
+
+        `depends_on` is the start order. An application that waits for a store uses it, but one that waits for another
+        service may never call it.
+        """
+        service = self.services[part.name]
+        for name in (text.partition(":")[0] for text in service.texts("links")):
+            if name in names and (not (linked := self.known.parts[names[name]]).consumer or linked.listens):
+                yield ServiceLink(part.name, names[name], f"{service.where('links')} links")
+        for callee in (self.known.parts[names[name]] for name in service.map("depends_on") if name in names):
+            is_store = callee.role in ("database", "broker") or callee.is_pooler
+            if not callee.consumer and not (is_store and part.role == "proxy" and not part.is_pooler):
+                why = f"{service.where('depends_on')} depends_on"
+                yield ServiceLink(part.name, callee.name, why, is_doubtful=not is_store and part.role != "load")
+
+
+def _serves_only_files(part: SystemPart, proxy: Container) -> bool:
+    """Return whether a front end is built on nginx without a configuration of its own."""
+    return (
+        runs_nginx(part) and bool(proxy.base_image) and not proxy.files and name_suggests(part.name, "user_interfaces")
+    )
+
+
+def _has_unknown_backends(proxy: Container, links: Sequence[ServiceLink]) -> bool:
+    """Return whether a proxy may forward requests, and only its start order tells where. A configuration that forwards
+    nothing serves static files."""
+    forwards = any(re.search(r"(?m)^[^#\n]*(_pass\b|proxy|backend|cluster)", text) for text, _ in proxy.files)
+    if (not proxy.files and not proxy.file_settings) or "nginx-proxy" in proxy.image + proxy.base_image:
+        return True
+    return (forwards or not proxy.files) and all(link.is_doubtful for link in links)
