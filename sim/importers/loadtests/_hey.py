@@ -3,20 +3,20 @@
 Source: `requester/report.go` and `print.go` at commit 8985827. `Requests/sec` includes requests without a response,
 while latencies, status codes and the CSV omit them. Only the first million responses are kept, but `Average` divides
 the time of all responses by the number kept. Each worker waits for its response (`runWorker` in `requester.go`), and
-with `-q` also for the next tick of its timer.
+with `-q` also for the next tick of its timer. Checked against hey 0.1.4 and the records of a test server.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from functools import partial
 
 import numpy as np
 
 from sim.core.errors import DsimError
-from sim.importers.loadtests._rows import DroppedRows, Text, read_runs, with_notes
+from sim.importers.loadtests._rows import DroppedRows, NoRowsError, Text, read_runs, with_notes
 from sim.importers.loadtests.requests import MIN_REQUESTS, LoadTestRequests, cut_into_stages
 from sim.importers.loadtests.stage import QUANTILES, Stage, drop_latencies_if_many_failed, think_time_s
 from sim.importers.loadtests.table import _read_batches, find_header
@@ -42,13 +42,8 @@ def _is_header(keys: Sequence[str]) -> bool:
 
 def read_csv(text: Text, source: str) -> list[Stage]:
     """Return the periods of steady load in the output of `hey -o csv`."""
-    dropped, keys = DroppedRows(), ("offset", "response_time", "status_code")
-    start_s, latency_s, code = np.hstack(
-        [
-            [table.numeric_column(key, is_required=True) for key in keys]
-            for table in _read_batches(text, _is_header, dropped)
-        ]
-    )
+    dropped = DroppedRows()
+    start_s, latency_s, code = _read_columns(text, dropped)
     requests = LoadTestRequests(start_s, latency_s, (code >= 200) & (code < 400))
     runs = _split_runs(start_s, start_s + latency_s)
     dropped["in very short runs"] += len(start_s) - sum(map(len, runs))
@@ -57,8 +52,22 @@ def read_csv(text: Text, source: str) -> list[Stage]:
         for number, rows in enumerate(runs, 1)
         for stage in _run_stages(requests.select_rows(rows), f"{source}, run {number}" if len(runs) > 1 else source)
     ]
-    note = f"hey omits timeouts and connection errors from {source}; only its summary counts them."
-    return dropped.report(with_notes(stages, note), source)
+    notes = [f"hey omits timeouts and connection errors from {source}; only its summary counts them."]
+    if MAX_KEPT in map(len, runs):
+        notes.append(f"hey keeps only {MAX_KEPT:,} responses, so {source} may lack the end of the test.")
+    return dropped.report(with_notes(stages, *notes), source)
+
+
+def _read_columns(text: Text, dropped: DroppedRows) -> np.ndarray:
+    """Return the start, the latency and the status code of each response, with shape (3, rows)."""
+    keys, tables = ("offset", "response_time", "status_code"), _read_batches(text, _is_header, dropped)
+    try:
+        return np.hstack([[table.numeric_column(key, is_required=True) for key in keys] for table in tables])
+    except NoRowsError:
+        raise DsimError(
+            "has no responses; hey omits timeouts and connection errors from its CSV, so run it without -o csv to "
+            "see them"
+        ) from None
 
 
 def _split_runs(start_s: np.ndarray, end_s: np.ndarray) -> list[np.ndarray]:
@@ -76,14 +85,43 @@ def _run_stages(requests: LoadTestRequests, source: str) -> list[Stage]:
     gaps_s = np.diff(start_s)
     if not len(gaps_s) or gaps_s.std() < 0.05 * gaps_s.mean():
         return cut_into_stages(requests, source)
+    if stages := _rate_limited_stages(requests, start_s, source):
+        return stages
     ended = np.searchsorted(np.sort(requests.start_s + requests.latency_s), start_s + _ROUNDING_S)
     workers = max(int((np.arange(1, len(start_s) + 1) - ended).max()), 1)
     stages = cut_into_stages(replace(requests, users=np.full(len(start_s), workers)), source)
     note = (
         f"The workers of {source} are estimated from its peak concurrency: {workers:,}. Their time without a recorded "
-        "request counts as think time; it may be a rate limit (-q), omitted failures, or workers that finished early."
+        "request counts as think time; it may be a rate limit (-q), omitted failures, or workers that finished early. "
+        "The full error rate is therefore unknown."
     )
+    stages = [replace(stage, error_share=stage.error_share or None) if stage.think_s else stage for stage in stages]
     return with_notes(stages, note) if any(stage.think_s for stage in stages) else stages
+
+
+def _rate_limited_stages(requests: LoadTestRequests, start_s: np.ndarray, source: str) -> list[Stage]:
+    """Return the stages of a run in which every worker has a request at every tick of `-q`, and else none.
+
+    All timers start together, so requests come in equal bursts, the first after one period. `start_s` is sorted.
+    """
+    gaps_s = np.diff(start_s)
+    firsts = np.flatnonzero(np.append(True, gaps_s > 0.5 * gaps_s.max()))
+    if len(firsts) < 3 or np.ptp(np.diff(firsts)):
+        return []
+    workers, period_s = int(firsts[1]), float(np.diff(start_s[firsts]).mean())
+    think_s = think_time_s(workers, workers / period_s, float(requests.latency_s.mean()))
+    if not think_s or start_s[0] < 0.9 * period_s or len(start_s) - firsts[-1] > workers:
+        return []
+    stages = [
+        replace(
+            stage,
+            think_s=think_s,
+            duration_s=(stage.count or 0) / workers * period_s,
+            throughput_per_s=(1.0 - (stage.error_share or 0.0)) * workers / period_s,
+        )
+        for stage in cut_into_stages(replace(requests, users=np.full(len(start_s), workers)), source)
+    ]
+    return with_notes(stages, f"The start times in {source} suggest hey -c {workers} -q {1.0 / period_s:.3g}.")
 
 
 def read_summary(text: str, source: str) -> list[Stage]:
@@ -106,10 +144,6 @@ def _build_stage(before: str, duration_s: float, report: str, source: str) -> St
     mean_s, option = figures["Average"] * kept / (count - errors), _WORKERS_OPTION.findall(before)
     users = max(int(option[-1]) if option else round(mean_s * count / duration_s), 1)
     percentiles = {int(percent) / 100: float(time) for percent, time in re.findall(r"(\d+)%+ in ([\d.]+) secs", report)}
-    note = (
-        f"The number of workers in {source} is estimated from its rate and latency, assuming no rate limit (-q); "
-        "put the hey command above it."
-    )
     stage = Stage(
         source=source,
         duration_s=duration_s,
@@ -120,6 +154,17 @@ def _build_stage(before: str, duration_s: float, report: str, source: str) -> St
         mean_s=mean_s or None,
         quantiles_s={q: percentiles[q] for q in QUANTILES if percentiles.get(q)},
         error_share=1.0 - good / count,
-        notes=() if option else (note,),
     )
+    stage = replace(stage, notes=tuple(_summary_notes(stage, errors, has_command=bool(option))))
     return drop_latencies_if_many_failed(stage) if max(codes) >= 400 else stage
+
+
+def _summary_notes(stage: Stage, unanswered: int, *, has_command: bool) -> Iterator[str]:
+    if not has_command:
+        yield (
+            f"The number of workers in {stage.source} is estimated from its rate and latency, assuming no rate limit "
+            "(-q); put the hey command above it."
+        )
+    if unanswered and (stage.think_s or not has_command):
+        effect = "their time counts as think time" if has_command else "there may have been more workers"
+        yield f"hey does not time requests without a response ({unanswered:,} in {stage.source}), so {effect}."

@@ -19,6 +19,10 @@ MAX_DAMAGED_SHARE = 0.05
 """Share of unreadable rows above which a test is rejected, because the remaining rows would understate its load."""
 
 
+class NoRowsError(DsimError):
+    """A table has only its header."""
+
+
 def text_chunks(text: Text) -> Iterator[str]:
     return iter([text] if isinstance(text, str) else text)
 

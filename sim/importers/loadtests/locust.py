@@ -10,18 +10,18 @@ is used.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from dataclasses import replace
 
 import numpy as np
 
 from sim.core.errors import DsimError
+from sim.importers.loadtests._locust_events import EndpointHistory, EventCounts, StageWithoutTimers, row_types
 from sim.importers.loadtests._rows import DroppedRows, Text, with_notes
 from sim.importers.loadtests.requests import _FEWEST_REQUESTS, MIN_REQUESTS
 from sim.importers.loadtests.segments import MIN_BINS, steady_user_count_periods
 from sim.importers.loadtests.stage import QUANTILES, Stage, drop_latencies_if_many_failed, think_time_s
 from sim.importers.loadtests.table import CsvTable, _read_batches, find_header, read_table
-from sim.importers.telemetry.labels import METHODS
 
 TOTALS_ONLY = "does not say how many users ran, so it is taken as one steady rate; give the _stats_history.csv too."
 
@@ -78,51 +78,50 @@ def _total_median_s(table: CsvTable, row: int) -> dict[float, float]:
     return {0.5: median_s} if median_s > 0.0 else {}
 
 
-def _request_types(table: CsvTable) -> set[str]:
-    return {cell.upper() for key in ("type", "method") if key in table for cell in table.column_text(key) if cell}
-
-
-def _custom_event_notes(types: set[str], source: str) -> Iterator[str]:
-    """Report events beside HTTP requests. They may be timers, or calls in other protocols."""
-    if not types.isdisjoint(METHODS) and (others := sorted(types.difference(METHODS, ["NONE"]))):
-        yield (
-            f"The totals of {source} include events that are not HTTP requests ({', '.join(others[:3])}). If they "
-            "only time other requests, the rate and the latency are wrong; test without them."
-        )
-
-
 def read_statistics(text: str, source: str) -> list[Stage]:
     """Read Locust's `_stats.csv`, and return the whole test as one open-loop stage (a steady load with its
     measurements)."""
-    all_rows = read_table(_with_current_names(text), _is_statistics_header)
-    table = _aggregated_rows(all_rows)
-    count, failures, per_s, mean_ms = (
-        float(table.numeric_column(key, is_required=True)[-1])
+    table = read_table(_with_current_names(text), _is_statistics_header)
+    totals = _aggregated_rows(table)
+    stage = _sum_of_rows(replace(totals, rows=totals.rows[-1:], lines=totals.lines[-1:]), source)
+    if stage.error_share and '"None","Total"' in text:
+        raise DsimError("is from a Locust before version 1, whose request count may omit failures; use a later one")
+    events, types = EventCounts(), row_types(table)
+    events.add(types, table.column_text("name"), table.numeric_column("request_count"))
+    if timers := events.timers():
+        requests = table.filter_rows([bool(kind) and kind not in timers for kind in types])
+        stage = StageWithoutTimers(**vars(_sum_of_rows(requests, source)), aggregated=stage)
+    return with_notes([drop_latencies_if_many_failed(stage)], *events.notes(source))
+
+
+def _sum_of_rows(table: CsvTable, source: str) -> Stage:
+    """Return the stage that rows of `_stats.csv` add up to. The percentiles of several rows cannot be combined."""
+    counts, failures, rates_per_s, means_ms = (
+        table.numeric_column(key, is_required=True)
         for key in ("request_count", "failure_count", "requests_per_s", "average_response_time")
     )
+    count, per_s = float(counts.sum()), float(rates_per_s.sum())
     if not count or not per_s:
         raise DsimError("has no requests; was the test stopped before its first request?")
-    if failures and '"None","Total"' in text:
-        raise DsimError("is from a Locust before version 1, whose request count may omit failures; use a later one")
-    stage = Stage(
+    error_share = float(failures.sum()) / count
+    return Stage(
         source=source,
         duration_s=count / per_s,
         rate_per_s=per_s,
-        throughput_per_s=per_s * (1.0 - failures / count),
+        throughput_per_s=per_s * (1.0 - error_share),
         count=round(count),
-        mean_s=mean_ms / 1000.0,
-        quantiles_s=_percentiles_s(table, -1),
-        error_share=failures / count,
-        notes=(f"{source} {TOTALS_ONLY}", *_custom_event_notes(_request_types(all_rows), source)),
+        mean_s=float(counts / count @ means_ms) / 1000.0,
+        quantiles_s=_percentiles_s(table, 0) if len(counts) == 1 else {},
+        error_share=error_share,
+        notes=(f"{source} {TOTALS_ONLY}",),
     )
-    return [drop_latencies_if_many_failed(stage)]
 
 
 def read_history(text: Text, source: str) -> list[Stage]:
     """Read Locust's `_stats_history.csv`, and return one closed-loop stage for each period with a steady number of
     users."""
     dropped = DroppedRows()
-    table, is_full_history, types = _history_totals(text, dropped)
+    table, is_full_history, endpoints = _history_totals(text, dropped)
     unused = len(table.rows)
     time_s = table.time_column_s("timestamp")
     order = np.argsort(time_s, kind="stable")
@@ -130,6 +129,8 @@ def read_history(text: Text, source: str) -> list[Stage]:
         table.numeric_column(key, is_required=True)[order]
         for key in ("user_count", "total_request_count", "total_failure_count", "total_average_response_time")
     )
+    if timers := endpoints.events.timers():
+        count, failures, mean_ms = endpoints.remove_timers(time_s[order], [count, failures, mean_ms])
     time_s, stages = time_s[order] - time_s.min(), []
     periods = steady_user_count_periods(users)
     is_ramp = not any(end - first > MIN_BINS and np.ptp(count[first:end]) >= MIN_REQUESTS for first, end in periods)
@@ -159,25 +160,25 @@ def read_history(text: Text, source: str) -> list[Stage]:
             notes=(f"{source} is too short to show a steady load, so its average is used.",) if is_ramp else (),
         )
         unused -= end - first
-        if requests >= 0.9 * count[last]:
+        if requests >= 0.9 * count[last] and not timers:
             read_quantiles_s = _total_median_s if is_full_history else _percentiles_s
             stage = replace(stage, quantiles_s=read_quantiles_s(table, int(order[last])))
         stages.append(drop_latencies_if_many_failed(stage))
     if not stages:
         raise DsimError(f"has no period of steady load with at least {MIN_REQUESTS} requests; test for longer")
     dropped["outside steady load"] += unused
-    return with_notes(dropped.report(stages, source), *_custom_event_notes(types, source))
+    return with_notes(dropped.report(stages, source), *endpoints.events.notes(source))
 
 
-def _history_totals(text: Text, dropped: DroppedRows) -> tuple[CsvTable, bool, set[str]]:
-    """Return the rows named Aggregated, whether there are also rows for single endpoints, and their request types."""
-    rows, lines, has_endpoints, types = list[list[str]](), list[int](), False, set[str]()
+def _history_totals(text: Text, dropped: DroppedRows) -> tuple[CsvTable, bool, EndpointHistory]:
+    """Return the rows named Aggregated, whether there are also rows for single endpoints, and those rows."""
+    rows, lines, has_endpoints, endpoints = list[list[str]](), list[int](), False, EndpointHistory()
     for table in _read_batches(text, _is_history_header, dropped):
         names = table.column_text("name")
         totals = table.filter_rows([name.lower() == "aggregated" for name in names])
         dropped["unreadable"] += names.count("")
         has_endpoints |= len(totals.rows) + names.count("") < len(names)
-        types |= _request_types(table)
+        endpoints.add(table)
         rows += totals.rows
         lines += totals.lines
-    return _aggregated_rows(replace(table, rows=rows, lines=lines)), has_endpoints, types
+    return _aggregated_rows(replace(table, rows=rows, lines=lines)), has_endpoints, endpoints

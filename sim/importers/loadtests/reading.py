@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Iterable, Sequence
+from dataclasses import replace
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -12,6 +13,7 @@ from sim.core.errors import DsimError
 from sim.importers._formats import LOAD_TEST, formats_of, tool_names, unsupported_reason
 from sim.importers.input_limits import LOAD_TEST_SIZE
 from sim.importers.loadtests import _gatling, locust
+from sim.importers.loadtests._locust_events import TAKEN_AS_REQUESTS, TAKEN_AS_TIMERS, StageWithoutTimers
 from sim.importers.loadtests._rows import with_notes
 from sim.importers.loadtests.stage import Stage
 from sim.importers.telemetry.documents import (
@@ -91,16 +93,50 @@ def read_load_tests(files: Iterable[str | Path]) -> list[Stage]:
 
 def distinct_stages(tests: Sequence[Sequence[Stage]]) -> list[Stage]:
     """Return the stages of all tests. A test that was saved in several formats counts once, in its most detailed."""
+    tests = _reconcile_custom_events(tests)
     has_history = any(not stage.is_open for test in tests for stage in test)
     has_requests = any(len(test) > 1 or 0.9 in test[0].quantiles_s for test in tests if test)
     kept: list[Sequence[Stage]] = []
-    for test in sorted(filter(None, tests), key=lambda test: (-len(test), -len(test[0].quantiles_s))):
+    for test in sorted(filter(None, tests), key=_detail_rank):
         is_locust_total = any(note.endswith(locust.TOTALS_ONLY) for note in test[0].notes) and has_history
         is_gatling_total = any(note.endswith(_gatling.TOTALS_ONLY) for note in test[0].notes) and has_requests
         tolerance = 0.25 if is_locust_total or is_gatling_total else 0.0
         if not any(_is_same_test(test, other, tolerance) for other in kept):
             kept.append(test)
     return [stage for test in tests if any(test is other for other in kept) for stage in test]
+
+
+def _detail_rank(test: Sequence[Stage]) -> tuple[int, bool, int]:
+    """Return a key that sorts the most detailed file of a test first."""
+    return -len(test), any(note.endswith(locust.TOTALS_ONLY) for note in test[0].notes), -len(test[0].quantiles_s)
+
+
+def _reconcile_custom_events(tests: Sequence[Sequence[Stage]]) -> list[list[Stage]]:
+    """Apply what Locust's statistics show about custom events to the history of the same test, which hides them.
+
+    A history that timers distort by more than a tenth gives way to the statistics. Any other gets a note.
+    """
+    result, endings = [list(test) for test in tests], (TAKEN_AS_TIMERS, TAKEN_AS_REQUESTS)
+    marked = [test for test in result if test and any(note.endswith(endings) for note in test[0].notes)]
+    histories = [test for test in result if test and not test[0].is_open and test not in marked]
+    for totals in [test for test in marked if test[0].is_open]:
+        aggregated = [totals[0].aggregated] if isinstance(totals[0], StageWithoutTimers) else totals
+        history = next((test for test in histories if test and _is_same_test(aggregated, test, 0.25)), None)
+        if history is None:
+            continue
+        label = f"the history of {totals[0].source}"
+        if _is_same_test(aggregated, totals, 0.1):
+            history[:] = with_notes(history, f"Custom events count as requests in {label}. {TAKEN_AS_REQUESTS}")
+            totals.clear()
+        else:
+            notes = [note for note in totals[0].notes if not note.endswith(locust.TOTALS_ONLY)]
+            notes.append(
+                f"Left out: {label}, which includes these events, so the test is taken as one steady rate; run "
+                "Locust with --csv-full-history."
+            )
+            totals[0] = replace(totals[0], notes=tuple(notes))
+            history.clear()
+    return result
 
 
 def _is_same_test(test: Sequence[Stage], other: Sequence[Stage], tolerance: float) -> bool:

@@ -17,7 +17,7 @@ import numpy as np
 from sim.core.distributions.cells import CellError, read_cells
 from sim.core.distributions.layouts import SEPARATORS
 from sim.core.errors import DsimError
-from sim.importers.loadtests._rows import DroppedRows, Text, text_chunks
+from sim.importers.loadtests._rows import DroppedRows, NoRowsError, Text, text_chunks
 
 MAX_TITLE_ROWS = 12
 MISSING = frozenset(("", "-", "–", "—", "n/a", "#n/a", "na", "nan", "null", "none"))
@@ -206,7 +206,7 @@ def _read_batches(
         del rows[-1], lines[-1]
         dropped["cut short at the end of the file"] += 1
     if not rows:
-        raise DsimError("has a header but no rows; was the test stopped before its first request?")
+        raise NoRowsError("has a header but no rows; was the test stopped before its first request?")
     yield _build_table(header, rows, lines, separator)
 
 

@@ -1,6 +1,7 @@
 """Result files that omit requests, or that have rows other than requests."""
 
 from collections.abc import Iterator
+from functools import partial
 from pathlib import Path
 
 import numpy as np
@@ -122,14 +123,80 @@ def test_a_full_locust_history_has_the_median_of_the_whole_test() -> None:
     assert locust.read_history(locust_history("POST"), "a.csv")[0].quantiles_s == {0.5: 0.02}
 
 
-@pytest.mark.parametrize("other_type", ["TIMER", "POST"])
-def test_custom_locust_events_are_reported(other_type: str) -> None:
-    statistics = (
-        "Type,Name,Request Count,Failure Count,Average Response Time,Requests/s\n"
-        f"GET,/,50,0,20,5\n{other_type},visit,50,0,40,5\n,Aggregated,100,0,30,10\n"
-    )
+LOCUST_HEADER = "Type,Name,Request Count,Failure Count,Average Response Time,Requests/s,50%\n"
+
+
+@pytest.mark.parametrize("other_type, per_s", [("TIMER", 5), ("grpc", 10), ("POST", 10)])
+def test_locust_timers_are_left_out_and_other_protocols_count(other_type: str, per_s: int) -> None:
+    statistics = f"{LOCUST_HEADER}GET,/,50,0,20,5,19\n{other_type},visit,50,0,40,5,39\n,Aggregated,100,0,30,10,29\n"
     for (stage,) in locust.read_statistics(statistics, "a"), locust.read_history(locust_history(other_type), "a"):
-        assert (f"not HTTP requests ({other_type})" in str(stage.notes)) == (other_type == "TIMER")
+        assert stage.throughput_per_s == per_s
+        assert (f"({other_type.upper()})" in str(stage.notes)) == (other_type != "POST")
+
+
+def test_a_locust_timer_may_start_in_a_later_batch(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(locust, "_read_batches", partial(locust._read_batches, size=7))
+    text = locust_history("").partition("\n")[0]
+    for second in range(1, 31):
+        timed = max(second - 10, 0)
+        rows = {"GET,/": 5 * second, "TIMER,visit": timed, ",Aggregated": 5 * second + timed}
+        text += "".join(f"\n{1_790_000_000 + second},4,{name},9,{n},0,20,25" for name, n in rows.items() if n)
+    assert locust.read_history(text, "a")[0].throughput_per_s == 5.0
+
+
+def test_locust_timers_affect_neither_latencies_nor_errors() -> None:
+    rows = "GET,/,30,4,10,3,9\nPUT,/,10,0,50,1,49\nFLOW,all,10,4,120,1,99\n,Aggregated,50,8,40,5,11\n"
+    (stage,) = locust.read_statistics(LOCUST_HEADER + rows, "a")
+    assert (stage.count, stage.mean_s, stage.error_share, stage.quantiles_s) == (40, 0.02, 0.1, {})
+
+
+@pytest.mark.parametrize("logins", [0, 5])
+def test_locust_events_that_far_outnumber_http_requests_are_the_load(logins: int) -> None:
+    rows = f"POST,/login,{logins},0,9,1,9\nCHAT,say,{100 - logins},0,9,19,9\n,Aggregated,100,0,9,20,9\n"
+    assert locust.read_statistics(LOCUST_HEADER + rows, "a")[0].count == 100
+
+
+@pytest.mark.parametrize("timers, is_full, count", [(145, True, 145), (145, False, 145), (5, False, 290)])
+def test_locust_statistics_reveal_the_timers_in_a_history(
+    tmp_path: Path, timers: int, is_full: bool, count: int
+) -> None:
+    header, *rows = locust_history("TIMER").splitlines(keepends=True)
+    (tmp_path / "history.csv").write_text(header + "".join(row for row in rows if is_full or "Aggregated" in row))
+    totals = f"GET,/,{290 - timers},0,25,5,20\nTIMER,visit,{timers},0,25,5,20\n,Aggregated,290,0,25,10,20\n"
+    (tmp_path / "stats.csv").write_text(LOCUST_HEADER + totals)
+    for reverse in (False, True):
+        (stage,) = read_load_tests(sorted(tmp_path.iterdir(), reverse=reverse))
+        assert stage.count == count and "custom events" in str(stage.notes).lower()
+        assert stage.is_open == (not is_full and timers > 5)
+
+
+def test_a_real_hey_run_with_a_rate_limit() -> None:
+    """Recorded with hey 0.1.4 and `-z 8s -c 20 -q 1`. The server answered all 160 requests."""
+    (stage,) = read_load_tests([Path(__file__).parent / "data/hey-rate-limit.csv"])
+    assert (stage.users, stage.count, stage.error_share) == (20, 160, 0.0)
+    assert (stage.throughput_per_s, stage.think_s + stage.mean_s) == pytest.approx((20.0, 1.0), rel=0.01)
+
+
+def test_a_real_hey_run_with_timeouts_has_no_known_error_rate() -> None:
+    """Recorded with hey 0.1.4 and `-n 120 -c 3 -t 1`. The server left 3 requests unanswered."""
+    (stage,) = read_load_tests([Path(__file__).parent / "data/hey-timeouts.csv"])
+    assert (stage.users, stage.count, stage.error_share) == (3, 117, None)
+
+
+def test_hey_writes_only_a_header_if_every_request_times_out() -> None:
+    with pytest.raises(DsimError, match="hey omits timeouts"):
+        _hey.read_csv(HEY_HEADER, "hey.csv")
+
+
+def test_a_hey_run_at_the_limit_of_rows_is_reported(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(_hey, "MAX_KEPT", (text := hey_csv(2, 200)).count("\n") - 1)
+    assert "may lack the end" in str(_hey.read_csv(text, "hey.csv"))
+
+
+@pytest.mark.parametrize("command, effect", [("", "more workers"), ("hey -c 8 URL", "think time")])
+def test_the_timeouts_in_a_hey_summary_are_not_timed(command: str, effect: str) -> None:
+    report = "Total: 2.0 secs\nAverage: 0.04 secs\nRequests/sec: 100\n[200] 192 responses\nError distribution:\n[8] Get"
+    assert effect in str(_hey.read_summary(f"{command}\nSummary:\n{report}", "a")[0].notes)
 
 
 def test_a_smoke_test_does_not_merge_later_hey_runs() -> None:
