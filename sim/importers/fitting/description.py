@@ -30,6 +30,7 @@ from sim.importers.fitting._limits.instances import split_slow_instances
 from sim.importers.fitting._limits.waiting import find_limits
 from sim.importers.fitting._spans import clocks
 from sim.importers.fitting._spans.periods import MIN_RATE_RATIO, Period, steady_periods
+from sim.importers.fitting._spans.probes import only_probes_warning
 from sim.importers.fitting._spans.recording import Recording
 from sim.importers.fitting._spans.trace_supplements import (
     apply_route_mix_from_counters,
@@ -45,6 +46,7 @@ from sim.importers.fitting.assumptions import Assumption
 from sim.importers.fitting.merging import SettingsMerger
 from sim.importers.known import Basis, Fact, RequestTimes, SystemFacts, SystemPart
 from sim.importers.loadtests.stage import Stage
+from sim.importers.monitoring.loads import PROBE
 from sim.importers.telemetry.spans import SpanTable
 
 
@@ -153,6 +155,7 @@ def describe_metrics(
     known = join_sources(sources, (), options.same)
     if options.stages and (tested := _tested_service(known)):
         complete_from_load_tests(known, tested, options.stages, options.per_s)
+    _warn_of_probes(known)
     add_measured_databases(known)
     warn_of_unused_counters(known)
     entries = apply_corrections(known, options.corrections)
@@ -188,6 +191,13 @@ def describe_metrics(
         graph=sketch.graph,
         max_queries=max_queries,
     )
+
+
+def _warn_of_probes(known: SystemFacts) -> None:
+    """Warn of the services whose logs or metrics have nothing but probes."""
+    if idle := [part for part in known.parts.values() if part.routes and all(map(PROBE.fullmatch, part.routes))]:
+        names = listed(truncate_names([part.name for part in idle], 3))
+        known.warnings.append(only_probes_warning(f"of {names}", {route for part in idle for route in part.routes}))
 
 
 def _tested_service(known: SystemFacts) -> SystemPart | None:
@@ -275,7 +285,7 @@ def _add_recorded_load(system: SystemFacts, per_s: float, peak_per_s: float) -> 
 
 
 def _recording_warnings(recording: Recording, traffic: TracedTraffic) -> list[str]:
-    found = []
+    found = list(recording.warnings)
     if traffic.tail:
         found.append(
             f"These traces look tail-sampled: {traffic.tail}. Slow requests are then overrepresented, so the scenario "

@@ -20,6 +20,7 @@ import sim
 from sim.core.errors import DsimError
 from sim.importers.fitting.fit import Fit
 from sim.importers.telemetry import documents
+from sim.importers.telemetry.labels import CONSUMER
 from sim.importers.telemetry.reading import read_spans
 from sim.ui.cli import app
 from tests.importers.fitting.recorded import (
@@ -240,6 +241,20 @@ def test_health_checks_are_left_out_and_a_cron_job_comes_at_even_times() -> None
     assert tree(found)["traffic"]["recount"] == {"to": "stock-jobs.recount", "arrivals": "constant(0.2/s)"}
     assert "healthz" not in found.text and "Left out: 40 health checks (/healthz)." in found.notes
     assert tree(found)["services"]["stock"]["concurrency"] == {"threads": {"workers": "2"}}
+
+
+def test_scrapes_are_fitted_with_a_warning_unless_there_is_other_traffic() -> None:
+    probes = [request(n, "stock", "GET /metrics", SERVER, 2 + n / 2, 0.001) for n in range(40)]
+    messages = [request(100 + n, "stock", "orders process", CONSUMER, 2 + n / 2, 0.01) for n in range(40)]
+    assert "metric scrapes (/metrics)" in str(fit(probes).warnings)
+    found = fit([*probes, *messages])
+    assert "Left out: 40 health checks (/metrics)." in found.notes and "scrapes" not in str(found.warnings)
+
+
+def test_a_log_with_only_health_checks_gets_a_warning(tmp_path: Path) -> None:
+    lines = (f'127.0.0.1 - - [01/Mar/2025:12:00:{n:02} +0000] "GET /healthz HTTP/1.1" 200 2\n' for n in range(40))
+    (tmp_path / "access.log").write_text("".join(lines))
+    assert "look like health checks" in str(sim.fit(tmp_path / "access.log").warnings)
 
 
 def test_paths_with_values_are_one_endpoint_and_other_paths_are_not() -> None:

@@ -13,6 +13,7 @@ from sim.core.errors import DsimError
 from sim.core.words import listed, service_name_stem, truncate_names
 from sim.importers.fitting._from_traces.functions import find_functions
 from sim.importers.fitting._spans import clocks
+from sim.importers.fitting._spans.probes import find_probes
 from sim.importers.fitting._spans.recording import Attempts, RecordedEndpoint, Recording, Role, Visits, group_rows
 from sim.importers.fitting._spans.roles import classify_spans
 from sim.importers.fitting._spans.splitting import split_by_shape
@@ -22,7 +23,6 @@ from sim.importers.telemetry.labels import CLIENT, CONSUMER, PRODUCER, SERVER, S
 from sim.importers.telemetry.processes import TracedProcess
 from sim.importers.telemetry.spans import NONE, SpanTable
 
-PROBE = re.compile(r"(^|/|\.)_?(health\w*|ready[z]?|readiness|live[z]?|liveness|ping|metrics|prometheus)(/|$)", re.I)
 FROM_OUTSIDE = 0.2
 """Share of an endpoint's requests with missing parents above which they are attributed to an untraced caller."""
 MAX_ENDPOINTS = 40
@@ -49,7 +49,9 @@ class _RecordingBuilder:
         self.keys: dict[EndpointKey, int] = {}
         self.stores: dict[str, str] = {}
         self.consistency_levels: dict[tuple[str, str], Counter[str]] = defaultdict(Counter)
-        self.wanted = ~self._health_check_mask()
+        probes = find_probes(spans, roles.is_handler & (roles.owner == NONE), roles.kind)
+        self.wanted, self.warnings = ~probes.is_left_out, probes.warnings
+        self.notes += probes.notes
         self.handlers = np.flatnonzero(roles.is_handler & self.wanted)
         if not len(self.handlers):
             raise DsimError(self._no_handlers_message())
@@ -59,21 +61,6 @@ class _RecordingBuilder:
         self.visit[self.handlers] = np.arange(len(self.handlers))
         self.endpoint = self._assign_endpoints()
         """The endpoint index of each handler span."""
-
-    def _health_check_mask(self) -> np.ndarray:
-        """Return a mask of the spans that belong to health checks or metric scrapes."""
-        is_probe = np.array([label.is_probe or bool(PROBE.search(label.operation)) for label in self.labels])[
-            self.spans.label
-        ]
-        first = self.roles.is_handler & (self.roles.owner == NONE) & (self.roles.kind == SERVER)
-        if not (is_probe & first).any() or is_probe[first].all():
-            return np.zeros(len(self.spans), bool)
-        operations = sorted({self.labels[number].operation for number in np.unique(self.spans.label[is_probe & first])})
-        self.notes.append(
-            f"Left out: {count_with_noun((is_probe & first).sum(), 'health check')} "
-            f"({listed(truncate_names(operations, 3))})."
-        )
-        return np.isin(self.spans.trace, self.spans.trace[is_probe & first])
 
     def _no_handlers_message(self) -> str:
         kinds = "only spans of clients" if (self.roles.kind == CLIENT).all() else "no span of a server"
@@ -179,7 +166,7 @@ class _RecordingBuilder:
         )
         recording.stores, recording.nameless = self.stores, self._services_without_instance_ids()
         recording.brokers = {label.store.lower() for label in self.labels if label.store and label.queue}
-        recording.consistency_levels = self.consistency_levels
+        recording.consistency_levels, recording.warnings = self.consistency_levels, self.warnings
         if any(label.is_function for label in self.labels):
             find_functions(recording, spans.column("is_function")[rows], spans.column("is_cold_start")[rows])
         return recording

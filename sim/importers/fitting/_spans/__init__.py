@@ -3,6 +3,7 @@
 - `recording`: Traces in the terms of the simulator: the requests that endpoints served (visits), and the call
   attempts that those made.
 - `roles`: Classify each span as a request handler, a call made by a handler, or neither.
+- `probes`: Tell health checks and metric scrapes from user traffic.
 - `splitting`: Split an endpoint whose requests differ clearly in latency depending on their shape (SQL statement or
   path depth).
 - `clocks`: Handle the clocks of traced hosts: millisecond resolution of start times (as in Node.js), and clock skew.

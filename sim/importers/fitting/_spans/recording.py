@@ -122,6 +122,7 @@ class Recording:
     """The number of queries with each consistency level, by database service and operation."""
     functions: dict[str, RecordedFunction] = field(default_factory=dict)
     """The services that are serverless functions. All requests of a function count as those of one instance."""
+    warnings: list[str] = field(default_factory=list)
 
     def service_names_and_indices(self) -> tuple[list[str], np.ndarray]:
         """Return the service names, and the service index of each endpoint."""
