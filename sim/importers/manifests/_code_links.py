@@ -63,6 +63,7 @@ def drop_unread_variables(containers: Iterable[Container]) -> None:
         for container in group if (name, where) in read or is_unused else ():
             if name not in container.code.words or name in container.code.unused_settings:
                 del container.variables[name]
+                container.dropped_variables.add(name)
 
 
 def add_required_stores(container: Container) -> None:

@@ -65,10 +65,11 @@ class ComposeLinker:
             else:
                 self._weigh_start_order(part, guessed)
             self.known.links += {link.callee: link for link in (*guessed, *proxied)}.values()
-            self.known.links += self.usage.doubtful_links(part.name, hosts, guessed)
+            self.known.links += self.usage.doubtful_links(part.name, hosts, stores, guessed)
         _doubt_shared_addresses(parts, self.known.links)
         self.known.links += replica_links(programs, self.known.links)
         self.known.links += links_to_own_stores(parts, self.known.links)
+        self.known.notes += [*stores._notes(), *self.usage.notes()]
         self.known.notes += unused_address_notes(self.known, [(*program, hosts) for program in programs])
 
     def _weigh_start_order(self, part: SystemPart, links: Sequence[ServiceLink]) -> None:

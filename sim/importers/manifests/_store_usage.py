@@ -7,6 +7,7 @@ from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Set
 from dataclasses import replace
 
+from sim.core.words import listed, truncate_names
 from sim.importers.known import ServiceLink
 from sim.importers.manifests._address_origins import AddressOrigin
 from sim.importers.manifests._code_links import is_read_by_name
@@ -14,7 +15,7 @@ from sim.importers.manifests._dependencies import DRIVERS, SQL_ENGINES, database
 from sim.importers.manifests._usage_rules import Usage, UsageEvidence, decide_usage
 from sim.importers.manifests.calls import HostResolver
 from sim.importers.manifests.containers import Container
-from sim.importers.manifests.store_addresses import ANY_DATABASE, StoreAddress, store_addresses
+from sim.importers.manifests.store_addresses import _LOOPBACK, ANY_DATABASE, StoreAddress, StoreFinder, store_addresses
 from sim.importers.products import PRODUCTS, name_suggests, product_pattern
 
 
@@ -34,29 +35,46 @@ class StoreUsage:
         complete: Iterable[str] = (),
     ) -> None:
         self._containers, self._awaited, self._complete = containers, awaited, list(complete)
-        self._doubtful = defaultdict[str, list[StoreAddress]](list)
+        self._dropped = defaultdict[str, list[tuple[StoreAddress, Usage]]](list)
+        self._unmatched = list[str]()
 
     def drop_unused_addresses(self) -> None:
         """Decide on every address, and keep only those that are used."""
         for name, address, evidence in list(self._given_addresses()):
             if (usage := decide_usage(evidence)) is not Usage.USED:
                 del self._containers[name].variables[address.variable]
-            if usage is Usage.DOUBTFUL:
-                self._doubtful[name].append(address)
+                self._dropped[name].append((address, usage))
+                self._containers[name].dropped_variables.add(address.variable)
         given = {name: {one.variable for one in store_addresses(self._containers[name])} for name in self._complete}
         anywhere = set[str]().union(*given.values())
         for name in filter(given.get, given):
             _drop_defaults(self._containers[name], anywhere)
 
-    def doubtful_links(self, name: str, hosts: HostResolver, links: Iterable[ServiceLink]) -> list[ServiceLink]:
-        """Return a doubtful link for each store that a service may use, except the callees of its `links`."""
-        called = {link.callee for link in links}
-        stores = {hosts.by_host(address.host or address.product): address for address in self._doubtful[name]}
-        return [
-            ServiceLink(name, store, f"{address.where} {address.variable}", is_doubtful=True)
-            for store, address in stores.items()
-            if store and store not in called
-        ]
+    def doubtful_links(
+        self, name: str, hosts: HostResolver, stores: StoreFinder, links: Iterable[ServiceLink]
+    ) -> list[ServiceLink]:
+        """Return a doubtful link for each store that a service may use, except the callees of its `links`.
+
+        A dropped address whose store is not in the system is kept for `notes`.
+        """
+        called, doubtful = {link.callee for link in links}, dict[str, ServiceLink]()
+        for address, usage in self._dropped[name]:
+            named = hosts.by_host(address.host or address.product)
+            located = address._replace(host="") if address.host in _LOOPBACK else address
+            candidates = [named] if named else [store.name for store in stores._candidates(located)]
+            if not candidates:
+                self._unmatched.append(f"{address.variable} of {name}")
+            elif usage is Usage.DOUBTFUL and called.isdisjoint(candidates):
+                why = f"{address.where} {address.variable}"
+                doubtful |= {store: ServiceLink(name, store, why, is_doubtful=True) for store in candidates}
+        return list(doubtful.values())
+
+    def notes(self) -> list[str]:
+        """Return a note on the stores outside the files that were left out. Call it after `doubtful_links`."""
+        if not self._unmatched:
+            return []
+        names = listed(truncate_names(self._unmatched, 4))
+        return [f"These stores outside the files were left out, because no client was found in the code: {names}."]
 
     def _given_addresses(self) -> Iterator[tuple[str, StoreAddress, UsageEvidence]]:
         """Yield each store address in the variables of a service, with the service's name and the evidence."""

@@ -82,6 +82,7 @@ class Workloads:
             links += nginx_links(parts[name], container, hosts, self.known.notes, resolves_replicas=False)
             self.known.links += {link.callee: link for link in links}.values()
         clients = [(parts[name], container, hosts) for name, container in self.containers.items()]
+        self.known.notes += stores._notes()
         self.known.notes += unused_address_notes(self.known, clients)
         self.known.read.append(description)
         self.known.notes += self.project.notes()

@@ -52,6 +52,8 @@ class Container(CommandLine):
     is_on_host_network: bool = False
     origins: dict[str, AddressOrigin] = field(default_factory=dict, kw_only=True)
     """The origin of each variable or setting that is not explicit, by its location."""
+    dropped_variables: set[str] = field(default_factory=set, kw_only=True)
+    """The variables that were removed because the service does not seem to use them."""
 
     def origin_of(self, where: str) -> AddressOrigin:
         """Return the origin of the variable or setting at a location."""

@@ -10,7 +10,7 @@ from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, MutableMapping
 from typing import NamedTuple
 
-from sim.core.words import service_name_stem
+from sim.core.words import listed, service_name_stem, truncate_names
 from sim.importers.known import Basis, Fact, ServiceLink, SystemPart
 from sim.importers.manifests._source_code import setting_name
 from sim.importers.manifests.calls import HostResolver, address_stem, is_queue_variable, parts_named_in
@@ -64,6 +64,7 @@ class StoreFinder:
         self._by_owner: dict[tuple[str, str], SystemPart] = {}
         self._external: dict[tuple[str, str], SystemPart] = {}
         self._last_number = Counter[str]()
+        self._guessed = list[str]()
         applications = [client for client in clients if client[0].role == "service" or client[0].is_pooler]
         for part, containers, hosts in applications:
             self._identify_custom_stores(part, containers[0], hosts)
@@ -91,6 +92,12 @@ class StoreFinder:
             for address in self._implied_databases(containers[0], hosts) if part.role == "service" else ():
                 if not self._candidates(address):
                     self._add_store(address)
+
+    def _notes(self) -> list[str]:
+        """Return a note on the stores that were added although the files do not give their host or their engine."""
+        if not self._guessed:
+            return []
+        return [f"These stores are not in the files, and are guesses: {listed(truncate_names(self._guessed, 4))}."]
 
     def _implied_databases(self, container: Container, hosts: HostResolver) -> list[StoreAddress]:
         """Return the databases for which a project has both a driver and an address, if nothing else names one.
@@ -226,6 +233,9 @@ class StoreFinder:
         describe_store(part, PRODUCTS["assumed"]["database"] if is_assumed else address.product, "", address.where)
         if is_assumed and part.store:
             part.origin += "; its engine was assumed"
+        if is_assumed or not address.host:
+            engine = f"; {PRODUCTS['assumed']['database']} was assumed" if is_assumed else ""
+            self._guessed.append(f"{name} ({address.where} {address.variable}{engine})")
         _mark_managed(part, address.servers)
         self.parts[name] = self._external[address.product, address.host] = part
         self._index_store(part)

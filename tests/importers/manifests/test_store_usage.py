@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+import sim
 from sim.importers.fitting._inputs.sources import read_sources
 from sim.importers.manifests._address_origins import AddressOrigin
 from sim.importers.manifests._usage_rules import Usage, UsageEvidence, decide_usage
@@ -98,3 +99,24 @@ def test_a_library_may_read_the_address_in_a_file_of_its_own(tmp_path: Path, var
     files = dict.fromkeys(("cart/.env", "auth/.env"), f"{variable}=postgres://db.example.org/a")
     files |= {"cart/a.py": "sqlalchemy(DATABASE_URL)", "auth/a.py": "start()", "auth/requirements.txt": "psycopg2"}
     assert project(tmp_path, OWN_FILES, files).calls.keys() == {"cart", "auth"}
+
+
+@pytest.mark.parametrize("keys", ["ports: [2]", "command: celery worker, depends_on: [mq]"])
+def test_a_doubtful_store_outside_the_files_is_a_question(tmp_path: Path, keys: str) -> None:
+    services = f"cart: {{build: cart, env_file: all, ports: [1]}}, auth: {{build: auth, env_file: all, {keys}}}"
+    files = {"all": "PGHOST=db.example.com", "cart/a.js": "knex()", "auth/a.js": "start()"}
+    project(tmp_path, services + ", mq: {image: rabbitmq}", files)
+    assert "Are there calls auth → postgres?" in str(sim.fit(tmp_path / "compose.yaml").assumptions)
+
+
+def test_a_store_outside_the_files_is_not_dropped_silently(tmp_path: Path) -> None:
+    files = {"all": "REDIS_HOST=hunter2.example.com", "gateway/go.mod": ""}
+    notes = str(project(tmp_path, "gateway: {build: gateway, env_file: all}", files).notes)
+    assert "REDIS_HOST of gateway" in notes and "hunter2" not in notes
+
+
+@pytest.mark.parametrize(
+    "item, is_guess", [("PGHOST", True), ("DB_HOST=a.example.com", True), ("PGHOST=a.example.com", False)]
+)
+def test_a_store_without_a_known_host_or_engine_is_a_guess(tmp_path: Path, item: str, is_guess: bool) -> None:
+    assert ("are guesses" in str(project(tmp_path, f"cart: {{image: a, environment: [{item}]}}").notes)) == is_guess

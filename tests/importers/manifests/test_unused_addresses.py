@@ -82,3 +82,39 @@ def test_a_value_after_a_mistaken_colon_is_not_printed(tmp_path: Path, item: str
     fit = sim.fit(tmp_path)
     shown = f"{fit.text} {fit.notes} {fit.warnings}"
     assert item.partition(":")[0] in shown and "SECRET" not in shown
+
+
+@pytest.mark.parametrize(
+    "file, text, count",
+    [
+        ("a.js", "fetch('http://hunter2:80/a')\nfetch('http://hunter2:80/b')", 1),
+        ("a.js", "fetch('https://me:hunter2@api.example.com/pay')", 1),
+        ("a.js", "fetch(process.env.TAX_SERVICE_URL)", 1),
+        ("a.js", "connect('redis://:hunter2@localhost:6379')", 1),
+        ("application.yml", "routes: [{uri: 'lb://hunter2'}]", 1),
+        ("a.js", "fetch('http://auth:80')", 0),
+        ("a.js", "fetch(process.env.LOGIN_URL || 'http://login:80')", 0),
+        ("a.js", "xmlns = 'http://www.w3.org/2000/svg'", 0),
+    ],
+)
+def test_an_unmatched_address_in_a_project_is_located(tmp_path: Path, file: str, text: str, count: int) -> None:
+    services = "cart: {build: cart, environment: [LOGIN_URL=http://auth]}, auth: {image: b}"
+    notes = " ".join(project(tmp_path, services, {f"cart/{file}": text}).notes)
+    assert notes.count(f"cart/{file}:") == count and "hunter2" not in notes
+
+
+def test_a_driver_without_an_address_is_reported(tmp_path: Path) -> None:
+    files = {"cart/requirements.txt": "psycopg2"}
+    assert "cart → postgres" in str(project(tmp_path, "cart: {build: cart}", files).notes)
+    assert not project(tmp_path, "cart: {build: cart, environment: [PGHOST=db.example.com]}", files).notes
+    assert not project(tmp_path, "cart: {build: cart}, db: {image: postgres}", files).notes
+
+
+def test_unknown_routes_are_reported(tmp_path: Path) -> None:
+    assert "No routes of gateway" in str(project(tmp_path, "gateway: {image: a, ports: [1]}, cart: {image: b}").notes)
+
+
+@pytest.mark.parametrize("names, guesses", [(["cart"], []), (["frontend", "cart"], ["cart"])])
+def test_one_of_several_published_ports_is_a_guess(tmp_path: Path, names: list[str], guesses: list[str]) -> None:
+    project(tmp_path, ", ".join(f"{name}: {{image: a, ports: [1]}}" for name in names))
+    assert [entry.name for entry in sim.fit(tmp_path).entry_points if entry.is_guess] == guesses

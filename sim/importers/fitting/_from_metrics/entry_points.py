@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Container, Iterable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from sim.importers.fitting._from_metrics.queues import JobQueue
 from sim.importers.known import Basis, ServiceLink, SystemFacts, SystemPart
@@ -51,6 +51,8 @@ def find_entry_points(
     }
     for name in _behind_gateways(parts, links, found, consumers):
         del found[name]
+    for name in found if len(found) > 1 else ():
+        found[name] = replace(found[name], is_guess=_may_be_debug_port(parts[name]))
     for link in known.links:
         if known.parts[link.caller].role == "load" and link.callee in active and link.callee not in called:
             found.setdefault(link.callee, EntryPoint(link.callee, f"the target of {link.caller}"))
@@ -76,6 +78,12 @@ def find_entry_points(
     brokers = dict.fromkeys(queue.broker for queue in consumers.values())
     jobs = [EntryPoint(name, "its jobs come from outside these files", True) for name in brokers]
     return jobs or [EntryPoint(name, "the files have only stores", True) for name in parts]
+
+
+def _may_be_debug_port(part: SystemPart) -> bool:
+    """Return whether only a published port suggests that a service has users. Among several, that proves little."""
+    is_front = part.role == "proxy" or part.is_gateway or name_suggests(part.name, "user_interfaces")
+    return part.has_only_port and not is_front and not part.routes
 
 
 def _behind_gateways(

@@ -42,7 +42,9 @@ class CallGraph:
         self.callbacks: list[ServiceLink] = []
         """The calls that would close a cycle. They go to an endpoint that only uses its service's stores."""
         plan = QueuePlan(known, self.parts, self._usable_links())
-        plan.links += self._default_routes(plan)
+        if routes := self._default_routes(plan):
+            plan.links += routes
+            known.notes.append(f"No routes of {routes[0].caller} were found, so its calls may be wrong or missing.")
         self.queues, self.queue_of, self.consumers = plan.queues, plan.queue_of, plan.consumers
         self.workers = self.queue_of.keys() - plan.serving
         """The consumers that serve no requests."""

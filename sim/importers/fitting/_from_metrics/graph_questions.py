@@ -8,13 +8,15 @@ from sim.core.words import listed, truncate_names
 from sim.importers.fitting._from_metrics.graph import CallGraph
 from sim.importers.fitting._writing.yaml_text import count_with_noun
 from sim.importers.fitting.assumptions import Assumption
-from sim.importers.known import Basis
+from sim.importers.known import Basis, ServiceLink
 
 
 def entry_and_caller_questions(graph: CallGraph) -> Iterator[Assumption]:
     """Yield the questions about guessed entry points and about services that nothing reaches."""
     first = graph.entries[0]
-    if guessed := [entry.name for entry in graph.entry_points if entry.is_guess]:
+    if guessed := [
+        entry.name for entry in graph.entry_points if entry.is_guess and not graph.parts[entry.name].is_entry
+    ]:
         assumed = (
             f"Nothing says that {listed(truncate_names(guessed, 4))} can be reached from outside; that is a guess."
         )
@@ -27,7 +29,7 @@ def entry_and_caller_questions(graph: CallGraph) -> Iterator[Assumption]:
         callers = (link.caller for link in graph.known.links if link.callee == idle[0] and link.caller in graph.parts)
         caller = next(callers, first)
         question = f"Who calls {listed(truncate_names(idle, 4))}?"
-        assumed = f"No address in the files leads there, so {'it gets' if len(idle) == 1 else 'they get'} no requests."
+        assumed = f"No call was found in the files, so {'it gets' if len(idle) == 1 else 'they get'} no requests."
         step = f"steps: [{{call: {idle[0]}}}]"
         yield Assumption(0.0, question, assumed, step, ("services", caller), flag=f"--call {caller}={idle[0]}")
     for queue in [queue for queue in graph.queues if not queue.publishers and queue.broker not in graph.entries][:3]:
@@ -54,7 +56,8 @@ def call_questions(graph: CallGraph) -> Iterator[Assumption]:
         (link.caller, link.callee)
         for link in graph.known.links
         if link.is_doubtful and link.caller in graph.parts and link.callee in graph.parts
-        if (link.caller, link.callee) not in made and link.caller not in graph.queue_of and link.callee not in idle
+        if (link.caller, link.callee) not in made and link.callee not in idle
+        if link.caller not in graph.queue_of or _is_other_database(graph, link)
     ]
     if possible:
         (caller, callee), names = possible[0], listed(truncate_names([" → ".join(pair) for pair in possible], 4))
@@ -62,6 +65,11 @@ def call_questions(graph: CallGraph) -> Iterator[Assumption]:
         question, flag = f"Are there calls {names}?", f"--call {caller}={callee}"
         yield Assumption(0.0, question, assumed, f"steps: [{{call: {callee}}}]", ("services", caller), flag=flag)
     yield from _worker_questions(graph)
+
+
+def _is_other_database(graph: CallGraph, link: ServiceLink) -> bool:
+    """Return whether a consumer's link leads to a database that does not hold its queue."""
+    return graph.parts[link.callee].role == "database" and link.callee != graph.queue_of[link.caller].store
 
 
 def _worker_questions(graph: CallGraph) -> Iterator[Assumption]:

@@ -137,7 +137,7 @@ def _add_links(found: Sequence[KubernetesWorkload], services: ServiceResolver, k
             links |= {link.callee: link for link in proxied}
         own = [link for link in links.values() if workload.part.name not in known.parts[link.callee].weights]
         known.links += sorted(own, key=lambda link: _line_number(link.why))
-        known.links += usage.doubtful_links(workload.part.name, hosts[here], own)
+        known.links += usage.doubtful_links(workload.part.name, hosts[here], stores, own)
         known.warnings += _double_retry_warnings(own, known)
         lost += [
             f"{name} of {workload.part.name}"
@@ -146,6 +146,7 @@ def _add_links(found: Sequence[KubernetesWorkload], services: ServiceResolver, k
         ]
     _doubt_shared_addresses(known.parts, known.links)
     clients = [(one.part, one.containers[0], hosts[one.manifest.namespace]) for one in found if one.serves]
+    known.notes += [*stores._notes(), *usage.notes()]
     known.notes += unused_address_notes(known, clients, set(lost))
     return lost
 
