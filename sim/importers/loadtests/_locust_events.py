@@ -98,8 +98,13 @@ class EndpointHistory:
         self._parse(table, types)
 
     def _parse(self, table: CsvTable, types: list[str]) -> None:
+        names = table.column_text("name")
+        if "" in names:  # The reader reports these rows as unreadable.
+            if (named := table.filter_rows(list(map(bool, names)))).rows:
+                self._parse(named, row_types(named))
+            return
         count, failures, mean_ms = np.nan_to_num([table.numeric_column(key) for key in self.TOTALS])
-        self.events.add(types, table.column_text("name"), count)
+        self.events.add(types, names, count)
         columns = np.array([table.time_column_s("timestamp"), count, failures, count * mean_ms])
         kinds = np.array(types, dtype=object)
         for kind in set(types) - {""}:

@@ -141,7 +141,7 @@ def test_a_locust_timer_may_start_in_a_later_batch(monkeypatch: pytest.MonkeyPat
         timed = max(second - 10, 0)
         rows = {"GET,/": 5 * second, "TIMER,visit": timed, ",Aggregated": 5 * second + timed}
         text += "".join(f"\n{1_790_000_000 + second},4,{name},9,{n},0,20,25" for name, n in rows.items() if n)
-    assert locust.read_history(text, "a")[0].throughput_per_s == 5.0
+    assert locust.read_history(text + "\ndamaged", "a")[0].throughput_per_s == 5.0
 
 
 def test_locust_timers_affect_neither_latencies_nor_errors() -> None:
