@@ -47,6 +47,7 @@ from sim.importers.manifests.containers import (
 )
 from sim.importers.manifests.documents import ManifestMap, file_label, read_manifest_text
 from sim.importers.manifests.mounts import bind_mounts, configuration_files, copied_files, usual_nginx_file
+from sim.importers.manifests.nginx import _root_hosts
 from sim.importers.manifests.proxy_labels import add_label_routes
 from sim.importers.manifests.store_addresses import _is_database, guess_store_product
 from sim.importers.manifests.variables import read_variables
@@ -98,8 +99,8 @@ class _ComposeReader:
         self.settings = self._settings_reader()
         self.disabled = self._disabled_services()
         self.known.parts = {name: self._service_part(name, everything.where(name)) for name in self.services}
-        promote_proxied_tools(self.known.parts, self._proxied_containers())
         self._add_proxy_files(nginx)
+        self.known.notes += promote_proxied_tools(self.known.parts, self._proxied_containers())
         running = {name: self.services[name] for name, part in self.known.parts.items() if part.role != "tool"}
         unread = add_label_routes(self.known, running, self.containers, self.files)
         ComposeLinker(self.known, self.services, self.containers, self.usage).add_links()
@@ -262,8 +263,13 @@ class _ComposeReader:
         return part
 
     def _proxied_containers(self) -> dict[str, Container]:
-        proxies = (self.services[name] for name, part in self.known.parts.items() if part.role == "proxy")
-        awaited = {name for proxy in proxies for name in proxy.map("depends_on")} - self.disabled
+        """Return what the proxies depend on, unless their main backend is outside the deployment."""
+        parts = self.known.parts
+        hosts = {host for part in parts.values() for host in (part.name, *part.also)}
+        proxies = (
+            name for name in parts if parts[name].role == "proxy" and _root_hosts(self.containers[name]) <= hosts
+        )
+        awaited = {name for proxy in proxies for name in self.services[proxy].map("depends_on")} - self.disabled
         return {name: container for name, container in self.containers.items() if name in awaited}
 
     def _host_names(self, service: ManifestMap) -> list[str]:

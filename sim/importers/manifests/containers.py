@@ -143,14 +143,19 @@ def describe_container(part: SystemPart, container: Container, *, needs_others: 
         part.role, part.store = "tool", None
 
 
-def promote_proxied_tools(parts: Mapping[str, SystemPart], proxied: Mapping[str, Container]) -> None:
-    """Make tools such as Grafana the application if there is no other. `proxied` has what the proxies depend on."""
+def promote_proxied_tools(parts: Mapping[str, SystemPart], proxied: Mapping[str, Container]) -> list[str]:
+    """Make tools such as Grafana the application if there is no other, and return a note for each. `proxied` has what
+    the proxies depend on."""
     if any(part.role == "service" for part in parts.values()):
-        return
-    for name, container in proxied.items():
-        if product_pattern("images", "serving_tools").fullmatch(container.image_short_name):
-            parts[name].role = "service"
-            _describe_application(parts[name], container)
+        return []
+    serving = product_pattern("images", "serving_tools")
+    names = [name for name, container in proxied.items() if serving.fullmatch(container.image_short_name)]
+    for name in names:
+        parts[name].role = "service"
+        _describe_application(parts[name], proxied[name])
+    return [
+        f"{name} was taken as the application, because a proxy depends on it and there is no other." for name in names
+    ]
 
 
 def is_store_image(container: Container) -> bool:

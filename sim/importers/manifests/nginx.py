@@ -70,6 +70,18 @@ def nginx_links(
     return list(links.values())
 
 
+def _root_hosts(container: Container) -> set[str]:
+    """Return the hosts to which `location /` passes requests."""
+    root, hosts = _read_configuration(container, [])[0], set[str]()
+    upstreams = {item.arguments[0]: item.block for item in root.walk() if item.name == "upstream" and item.arguments}
+    for directive, settings in _proxy_directives(root, {}):
+        if _is_root_location(settings):
+            host = _upstream_host(directive.arguments[0], settings)
+            servers = [item for item in upstreams.get(host, ()) if item.name == "server" and item.arguments]
+            hosts |= {_upstream_host(server.arguments[0], {}) for server in servers} or {host}
+    return hosts
+
+
 def _read_configuration(container: Container, notes: list[str]) -> tuple[Directive, list[Directive]]:
     """Return the directives of all mounted files with each `include` expanded, and the includes that match no file.
 

@@ -64,8 +64,9 @@ def read_metrics(rows: Rows, known: SystemFacts, configured: Sequence[SystemPart
             known.warnings += _family_warnings(name or "The service", own, routes)
             _count_instances(part, [row for row in own if not row.metric.family.startswith(_THIRD_PARTY_FAMILIES)])
     idle = [name for name, part in known.parts.items() if part.routes and all(map(PROBE.fullmatch, part.routes))]
-    for name in idle if len(idle) < len(known.parts) and not known.links else ():
-        del known.parts[name]
+    if 0 < len(idle) < len(known.parts) and not known.links:
+        known.notes.append(f"Left out: the metrics of {listed(truncate_names(idle, 5))}, which show only probes.")
+        known.parts = {name: part for name, part in known.parts.items() if name not in idle}
     _add_cpu_usage(kinds["cpu"], known, configured)
     known.warnings += _label_warnings([*served, *calls, *kinds["tempo"]], known)
 
