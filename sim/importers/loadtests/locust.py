@@ -10,6 +10,7 @@ is used.
 from __future__ import annotations
 
 import re
+import sys
 from collections.abc import Sequence
 from dataclasses import replace
 
@@ -23,6 +24,8 @@ from sim.importers.loadtests.segments import MIN_BINS, steady_user_count_periods
 from sim.importers.loadtests.stage import QUANTILES, Stage, drop_latencies_if_many_failed, think_time_s
 from sim.importers.loadtests.table import CsvTable, _read_batches, find_header, read_table
 
+_HISTORY_BATCH_ROWS = 1000
+"""The rows are wide, and larger batches do not fit the processor's cache."""
 TOTALS_ONLY = "does not say how many users ran, so it is taken as one steady rate; give the _stats_history.csv too."
 
 
@@ -173,12 +176,12 @@ def read_history(text: Text, source: str) -> list[Stage]:
 def _history_totals(text: Text, dropped: DroppedRows) -> tuple[CsvTable, bool, EndpointHistory]:
     """Return the rows named Aggregated, whether there are also rows for single endpoints, and those rows."""
     rows, lines, has_endpoints, endpoints = list[list[str]](), list[int](), False, EndpointHistory()
-    for table in _read_batches(text, _is_history_header, dropped):
+    for table in _read_batches(text, _is_history_header, dropped, _HISTORY_BATCH_ROWS):
         names = table.column_text("name")
         totals = table.filter_rows([name.lower() == "aggregated" for name in names])
         dropped["unreadable"] += names.count("")
         has_endpoints |= len(totals.rows) + names.count("") < len(names)
         endpoints.add(table)
-        rows += totals.rows
+        rows += (list(map(sys.intern, row)) for row in totals.rows)  # Most cells repeat.
         lines += totals.lines
     return _aggregated_rows(replace(table, rows=rows, lines=lines)), has_endpoints, endpoints
