@@ -1,7 +1,6 @@
 """Result files that omit requests, or that have rows other than requests."""
 
 from collections.abc import Iterator
-from functools import partial
 from pathlib import Path
 
 import numpy as np
@@ -135,7 +134,7 @@ def test_locust_timers_are_left_out_and_other_protocols_count(other_type: str, p
 
 
 def test_a_locust_timer_may_start_in_a_later_batch(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(locust, "_read_batches", partial(locust._read_batches, size=7))
+    monkeypatch.setattr(locust, "_HISTORY_BATCH_ROWS", 7)
     text = locust_history("").partition("\n")[0]
     for second in range(1, 31):
         timed = max(second - 10, 0)
