@@ -3,6 +3,7 @@
 import numpy as np
 import pytest
 import yaml
+from scipy import signal
 
 import sim
 from sim.importers.fitting._cpu.cpu_history import cpu_history
@@ -59,3 +60,12 @@ def test_slow_periods_count_fully_only_if_the_counter_shows_them(tmp_path, is_cp
 def test_the_elasticity_matches_the_closed_forms(cores: int, expected: float) -> None:
     """The mean latency is S / (1 - ρ) in M/M/1 and S / (1 - ρ²) in M/M/2."""
     assert _latency_elasticity(0.6, cores) == pytest.approx(expected, rel=0.01)
+
+
+def test_long_scrape_intervals_do_not_hide_the_variation() -> None:
+    """The CPU time is an AR(1) process with a correlation time of 5 s, averaged over windows of a minute."""
+    windows, correlation = 2000, np.exp(-1 / 5)
+    noise = np.random.default_rng(1).normal(0, 0.2 * np.sqrt(1 - correlation**2), 60 * windows)
+    busy_cores = 1 + signal.lfilter([1], [1, -correlation], noise).reshape(windows, 60).mean(axis=1)
+    history = cpu_history(60.0 * np.arange(windows + 1), busy_cores, np.full(windows, 5.0))
+    assert history.max_speed_cv(5.0) == pytest.approx(0.2, rel=3 / np.sqrt(2 * windows))

@@ -85,3 +85,9 @@ def test_more_threads_do_not_slow_an_idle_jvm_beyond_its_recorded_latency(tmp_pa
     fit = fitted(tmp_path, "shop, environment: [SERVER_TOMCAT_THREADS_MAX=9]", cores=8)
     model = fit.changed(["services.web.concurrency.threads.workers=200"]).resolve("baseline")
     assert simulate(model).scope("source", "users").latency.mean_s == pytest.approx(0.053, rel=0.06)
+
+
+@pytest.mark.parametrize("threads", [1, 2])
+def test_a_recording_of_one_thread_already_includes_the_single_core_saving(tmp_path, threads: int) -> None:
+    text = fitted(tmp_path, f"shop, environment: [SERVER_TOMCAT_THREADS_MAX={threads}]").text
+    assert ("single_core" in text) == (threads > 1)
