@@ -43,7 +43,7 @@ def nginx_links(
     replica, as in Compose, and not the single address of a Kubernetes Service.
     """
     root, unread = _read_configuration(container, notes)
-    upstreams = {item.arguments[0]: item for item in root.walk() if item.name == "upstream" and item.arguments}
+    upstreams = _upstreams(root)
     links: dict[str, ServiceLink] = {}
     zones = [item for item in root.walk() if item.name.endswith("_cache_path")]
     unread += [item for item in root.walk() if item.name in NOT_READ and item.arguments != ["off"]]
@@ -70,14 +70,19 @@ def nginx_links(
     return list(links.values())
 
 
+def _upstreams(root: Directive) -> dict[str, Directive]:
+    return {item.arguments[0]: item for item in root.walk() if item.name == "upstream" and item.arguments}
+
+
 def _root_hosts(container: Container) -> set[str]:
     """Return the hosts to which `location /` passes requests."""
     root, hosts = _read_configuration(container, [])[0], set[str]()
-    upstreams = {item.arguments[0]: item.block for item in root.walk() if item.name == "upstream" and item.arguments}
+    upstreams = _upstreams(root)
     for directive, settings in _proxy_directives(root, {}):
         if _is_root_location(settings):
             host = _upstream_host(directive.arguments[0], settings)
-            servers = [item for item in upstreams.get(host, ()) if item.name == "server" and item.arguments]
+            block = upstreams[host].block if host in upstreams else []
+            servers = [item for item in block if item.name == "server" and item.arguments]
             hosts |= {_upstream_host(server.arguments[0], {}) for server in servers} or {host}
     return hosts
 

@@ -38,6 +38,7 @@ MOST_UNEVEN_UTILIZATION = 0.35
 MOSTLY_WAITING = 0.05
 """CPU share of self time below which the speed and the number of cores hardly matter."""
 FULL_OFFSET_SHARE = 0.75
+"""The value of 1 − cores ÷ workers from which `cpu_wait` fully offsets `cpu_scale` in the latency."""
 
 
 def plan_service_cpu(

@@ -22,7 +22,10 @@ from sim.model.forms.scalar import resolve_scalar
 MAX_NAME_LENGTH = 48
 MANY_VALUES = 12
 """Number of distinct values in one path segment at which it is treated as a parameter regardless of behaviour."""
-RARE_REQUESTS, MAX_PAIRED_SEGMENTS = 30, 8
+RARE_REQUESTS = 30
+"""A path with fewer requests is grouped without comparing its latency."""
+MAX_PAIRED_SEGMENTS = 8
+"""The leading segments that are searched for two parameters. The cost grows with their square."""
 MAX_LOG_DIFFERENCE = 0.35
 """Largest difference in mean log duration at which two paths count as the same route."""
 _GROUPING = re.compile(r"api|apis|rest|internal|public|admin|v[0-9]+\w*|")
