@@ -9,11 +9,12 @@ from __future__ import annotations
 
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 import numpy as np
 
 from sim.core.words import listed, truncate_names
+from sim.importers.loadtests._rows import with_notes
 from sim.importers.loadtests.stage import Stage
 from sim.importers.loadtests.table import CsvTable
 from sim.importers.products import product_pattern
@@ -65,7 +66,12 @@ class EventCounts:
             and max(counts.values()) <= limit
         ]
 
-    def notes(self, source: str) -> Iterator[str]:
+    def report(self, stages: list[Stage], source: str) -> list[Stage]:
+        """Return the stages of the test, marked and annotated if it has custom events."""
+        notes = list(self._notes(source))
+        return with_notes([replace(stages[0], has_custom_events=bool(notes)), *stages[1:]], *notes)
+
+    def _notes(self, source: str) -> Iterator[str]:
         """Report the timers, and the custom events that count beside requests of another type."""
         if timers := self.timers():
             count, names = sum(self._counts[kind].total() for kind in timers), listed(truncate_names(sorted(timers), 3))
@@ -85,23 +91,22 @@ class EndpointHistory:
 
     def __init__(self) -> None:
         self.events, self._columns = EventCounts(), defaultdict[str, list[np.ndarray]](list)
-        self._previous: CsvTable | None = None
+        self._previous: tuple[CsvTable, list[str], list[str]] | None = None
 
-    def add(self, table: CsvTable) -> None:
-        """Add a batch of rows. To save time, parsing starts one batch before the first custom event."""
+    def add(self, table: CsvTable, names: list[str]) -> None:
+        """Add rows with their names. To save time, parsing starts one batch before the first custom event."""
         types = row_types(table)
         if not self._columns and set(types) <= {HTTP, ""}:
-            self._previous = table
+            self._previous = table, types, names
             return
         if self._previous and not self._columns:
-            self._parse(self._previous, row_types(self._previous))
-        self._parse(table, types)
+            self._parse(*self._previous)
+        self._parse(table, types, names)
 
-    def _parse(self, table: CsvTable, types: list[str]) -> None:
-        names = table.column_text("name")
+    def _parse(self, table: CsvTable, types: list[str], names: list[str]) -> None:
         if "" in names:  # The reader reports these rows as unreadable.
             if (named := table.filter_rows(list(map(bool, names)))).rows:
-                self._parse(named, row_types(named))
+                self._parse(named, row_types(named), named.column_text("name"))
             return
         count, failures, mean_ms = np.nan_to_num([table.numeric_column(key) for key in self.TOTALS])
         self.events.add(types, names, count)

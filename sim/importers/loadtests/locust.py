@@ -18,7 +18,7 @@ import numpy as np
 
 from sim.core.errors import DsimError
 from sim.importers.loadtests._locust_events import EndpointHistory, EventCounts, StageWithoutTimers, row_types
-from sim.importers.loadtests._rows import DroppedRows, Text, with_notes
+from sim.importers.loadtests._rows import DroppedRows, Text
 from sim.importers.loadtests.requests import _FEWEST_REQUESTS, MIN_REQUESTS
 from sim.importers.loadtests.segments import MIN_BINS, steady_user_count_periods
 from sim.importers.loadtests.stage import QUANTILES, Stage, drop_latencies_if_many_failed, think_time_s
@@ -94,7 +94,7 @@ def read_statistics(text: str, source: str) -> list[Stage]:
     if timers := events.timers():
         requests = table.filter_rows([bool(kind) and kind not in timers for kind in types])
         stage = StageWithoutTimers(**vars(_sum_of_rows(requests, source)), aggregated=stage)
-    return with_notes([drop_latencies_if_many_failed(stage)], *events.notes(source))
+    return events.report([drop_latencies_if_many_failed(stage)], source)
 
 
 def _sum_of_rows(table: CsvTable, source: str) -> Stage:
@@ -117,6 +117,7 @@ def _sum_of_rows(table: CsvTable, source: str) -> Stage:
         quantiles_s=_percentiles_s(table, 0) if len(counts) == 1 else {},
         error_share=error_share,
         notes=(f"{source} {TOTALS_ONLY}",),
+        totals_of="locust",
     )
 
 
@@ -170,7 +171,7 @@ def read_history(text: Text, source: str) -> list[Stage]:
     if not stages:
         raise DsimError(f"has no period of steady load with at least {MIN_REQUESTS} requests; test for longer")
     dropped["outside steady load"] += unused
-    return with_notes(dropped.report(stages, source), *endpoints.events.notes(source))
+    return endpoints.events.report(dropped.report(stages, source), source)
 
 
 def _history_totals(text: Text, dropped: DroppedRows) -> tuple[CsvTable, bool, EndpointHistory]:
@@ -181,7 +182,7 @@ def _history_totals(text: Text, dropped: DroppedRows) -> tuple[CsvTable, bool, E
         totals = table.filter_rows([name.lower() == "aggregated" for name in names])
         dropped["unreadable"] += names.count("")
         has_endpoints |= len(totals.rows) + names.count("") < len(names)
-        endpoints.add(table)
+        endpoints.add(table, names)
         rows += (list(map(sys.intern, row)) for row in totals.rows)  # Most cells repeat.
         lines += totals.lines
     return _aggregated_rows(replace(table, rows=rows, lines=lines)), has_endpoints, endpoints

@@ -12,8 +12,8 @@ from sim.core.encodings import encoding_of
 from sim.core.errors import DsimError
 from sim.importers._formats import LOAD_TEST, formats_of, tool_names, unsupported_reason
 from sim.importers.input_limits import LOAD_TEST_SIZE
-from sim.importers.loadtests import _gatling, locust
-from sim.importers.loadtests._locust_events import TAKEN_AS_REQUESTS, TAKEN_AS_TIMERS, StageWithoutTimers
+from sim.importers.loadtests import locust
+from sim.importers.loadtests._locust_events import TAKEN_AS_REQUESTS, StageWithoutTimers
 from sim.importers.loadtests._rows import with_notes
 from sim.importers.loadtests.stage import Stage
 from sim.importers.telemetry.documents import (
@@ -98,8 +98,8 @@ def distinct_stages(tests: Sequence[Sequence[Stage]]) -> list[Stage]:
     has_requests = any(len(test) > 1 or 0.9 in test[0].quantiles_s for test in tests if test)
     kept: list[Sequence[Stage]] = []
     for test in sorted(filter(None, tests), key=_detail_rank):
-        is_locust_total = any(note.endswith(locust.TOTALS_ONLY) for note in test[0].notes) and has_history
-        is_gatling_total = any(note.endswith(_gatling.TOTALS_ONLY) for note in test[0].notes) and has_requests
+        is_locust_total = test[0].totals_of == "locust" and has_history
+        is_gatling_total = test[0].totals_of == "gatling" and has_requests
         tolerance = 0.25 if is_locust_total or is_gatling_total else 0.0
         if not any(_is_same_test(test, other, tolerance) for other in kept):
             kept.append(test)
@@ -108,7 +108,7 @@ def distinct_stages(tests: Sequence[Sequence[Stage]]) -> list[Stage]:
 
 def _detail_rank(test: Sequence[Stage]) -> tuple[int, bool, int]:
     """Return a key that sorts the most detailed file of a test first."""
-    return -len(test), any(note.endswith(locust.TOTALS_ONLY) for note in test[0].notes), -len(test[0].quantiles_s)
+    return -len(test), test[0].totals_of == "locust", -len(test[0].quantiles_s)
 
 
 def _reconcile_custom_events(tests: Sequence[Sequence[Stage]]) -> list[list[Stage]]:
@@ -116,8 +116,8 @@ def _reconcile_custom_events(tests: Sequence[Sequence[Stage]]) -> list[list[Stag
 
     A history that timers distort by more than a tenth gives way to the statistics. Any other gets a note.
     """
-    result, endings = [list(test) for test in tests], (TAKEN_AS_TIMERS, TAKEN_AS_REQUESTS)
-    marked = [test for test in result if test and any(note.endswith(endings) for note in test[0].notes)]
+    result = [list(test) for test in tests]
+    marked = [test for test in result if test and test[0].has_custom_events]
     histories = [test for test in result if test and not test[0].is_open and test not in marked]
     for totals in [test for test in marked if test[0].is_open]:
         aggregated = [totals[0].aggregated] if isinstance(totals[0], StageWithoutTimers) else totals
@@ -134,7 +134,7 @@ def _reconcile_custom_events(tests: Sequence[Sequence[Stage]]) -> list[list[Stag
                 f"Left out: {label}, which includes these events, so the test is taken as one steady rate; run "
                 "Locust with --csv-full-history."
             )
-            totals[0] = replace(totals[0], notes=tuple(notes))
+            totals[0] = replace(totals[0], notes=tuple(notes), totals_of="")
             history.clear()
     return result
 

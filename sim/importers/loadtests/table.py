@@ -6,11 +6,12 @@ import csv
 import io
 import re
 import warnings
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from functools import lru_cache
-from itertools import chain, islice
+from itertools import chain, compress, islice
+from operator import itemgetter
 
 import numpy as np
 
@@ -76,8 +77,7 @@ class CsvTable:
 
     def filter_rows(self, keep: Sequence[bool]) -> CsvTable:
         """Return the table with only the rows that `keep` marks."""
-        rows = [row for row, is_kept in zip(self.rows, keep, strict=True) if is_kept]
-        lines = [line for line, is_kept in zip(self.lines, keep, strict=True) if is_kept]
+        rows, lines = list(compress(self.rows, keep)), list(compress(self.lines, keep))
         return CsvTable(self.names, self.columns, rows, lines, self.separator)
 
     def cell_error(self, key: str, row: int, allowed: str) -> DsimError:
@@ -91,17 +91,26 @@ class CsvTable:
 
         Cells may carry a unit of time, which overrides `scale`; with a `scale` of None, they must.
         """
+        cells = map(itemgetter(self.columns[key]), self.rows)
+        if scale is not None and (plain := self._plain_numbers(cells)) is not None:
+            return plain * scale
         return self.parse_numeric_cells(key, self.column_text(key), scale, is_required=is_required)
+
+    def _plain_numbers(self, cells: Iterable[str]) -> np.ndarray | None:
+        """Return the cells as numbers if all are plain and non-negative, as in most columns."""
+        if self.separator != ";":
+            with suppress(IndexError, ValueError):
+                plain = np.fromiter(map(float, cells), np.float64)
+                if (np.isfinite(plain) & (plain >= 0.0)).all():
+                    return plain
+        return None
 
     def parse_numeric_cells(
         self, key: str, cells: Sequence[str], scale: float | None, *, is_required: bool = False
     ) -> np.ndarray:
         """Like `numeric_column`, for the cells of a column after the caller has removed their suffixes."""
-        if scale is not None and self.separator != ";":
-            with suppress(ValueError):  # Most columns have only plain numbers.
-                plain = np.array(cells, dtype=np.float64)
-                if (np.isfinite(plain) & (plain >= 0.0)).all():
-                    return plain * scale
+        if scale is not None and (plain := self._plain_numbers(cells)) is not None:
+            return plain * scale
         rows = [row for row, cell in enumerate(cells) if cell.lower() not in MISSING]
         filled, values = [cells[row] for row in rows], np.full(len(cells), np.nan)
         try:
@@ -182,32 +191,44 @@ def _read_batches(
     found = find_header("".join(head), is_header)
     assert found is not None, "the format was recognized by its header"
     separator, skipped = found
-    reader = csv.reader(chain(head[skipped:], source), delimiter=separator, skipinitialspace=True)
-    header, rows, lines = next(reader), list[list[str]](), list[int]()
+    reader = _numbered_rows(chain(head[skipped:], source), separator, skipped + 1)
+    header, rows, lines = next(reader)[1], list[list[str]](), list[int]()
     width, max_rows = len(header), 2 * (size or 0)
-    try:
-        for row in reader:
-            is_plain = row and (row[0][:1].isdigit() or _is_data_cell(row[0])) and row != header
-            if not is_plain and not _is_data_row(row, header, dropped):
-                continue
-            if len(row) > width and any(cell.strip() for cell in row[width:]):
-                raise DsimError(
-                    f"line {skipped + reader.line_num}: has {len(row)} cells, and the header has {len(header)}; "
-                    f'put quotes around cells that contain "{separator}"'
-                )
-            rows.append(row)
-            lines.append(skipped + reader.line_num)
-            if len(rows) == max_rows:  # The last table stays large enough to show its number formats.
-                yield _build_table(header, rows[:size], lines[:size], separator)
-                del rows[:size], lines[:size]
-    except csv.Error as error:
-        raise DsimError(f"line {skipped + reader.line_num}: is not valid CSV ({error})") from None
+    for number, row in reader:
+        is_plain = row and (row[0][:1].isdigit() or _is_data_cell(row[0])) and row != header
+        if not is_plain and not _is_data_row(row, header, dropped):
+            continue
+        if len(row) > width and any(cell.strip() for cell in row[width:]):
+            raise DsimError(
+                f"line {number}: has {len(row)} cells, and the header has {len(header)}; "
+                f'put quotes around cells that contain "{separator}"'
+            )
+        rows.append(row)
+        lines.append(number)
+        if len(rows) == max_rows:  # The last table stays large enough to show its number formats.
+            yield _build_table(header, rows[:size], lines[:size], separator)
+            del rows[:size], lines[:size]
     if len(rows) > 100 and len(rows[-1]) < min(map(len, rows[-100:-1])):
         del rows[-1], lines[-1]
         dropped["cut short at the end of the file"] += 1
     if not rows:
         raise NoRowsError("has a header but no rows; was the test stopped before its first request?")
     yield _build_table(header, rows, lines, separator)
+
+
+def _numbered_rows(lines: Iterator[str], separator: str, first: int) -> Iterator[tuple[int, list[str]]]:
+    """Yield each row with the number of its last line. Lines are simply split until one needs the slower CSV parser."""
+    padded = f"{separator} "
+    for number, line in enumerate(lines, first):
+        if '"' not in line and "\r" not in line and not (" " in line and (padded in line or line[0] == " ")):
+            yield number, line.removesuffix("\n").split(separator)
+            continue
+        reader = csv.reader(chain([line], lines), delimiter=separator, skipinitialspace=True)
+        try:
+            for row in reader:
+                yield number - 1 + reader.line_num, row
+        except csv.Error as error:
+            raise DsimError(f"line {number - 1 + reader.line_num}: is not valid CSV ({error})") from None
 
 
 def _is_data_row(row: list[str], header: list[str], dropped: DroppedRows) -> bool:
