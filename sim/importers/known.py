@@ -371,6 +371,8 @@ class SystemFacts:
     notes: list[str] = field(default_factory=list)
     cpu_counters: list[CpuCounter] = field(default_factory=list)
     """All measurements of CPU usage, from which `busy_cores` is chosen."""
+    runtimes: dict[str, Fact] = field(default_factory=dict, kw_only=True)
+    """The language of each workload according to its metrics."""
     cpu_conflicts: dict[str, list[float]] = field(default_factory=dict)
     """The factors on a workload's CPU time per request that other evidence implies."""
     logged_at_s: np.ndarray | None = None

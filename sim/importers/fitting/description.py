@@ -46,7 +46,7 @@ from sim.importers.fitting.assumptions import Assumption
 from sim.importers.fitting.merging import SettingsMerger
 from sim.importers.known import Basis, Fact, RequestTimes, SystemFacts, SystemPart
 from sim.importers.loadtests.stage import Stage
-from sim.importers.monitoring.loads import PROBE
+from sim.importers.monitoring.loads import are_all_probes
 from sim.importers.telemetry.spans import SpanTable
 
 
@@ -195,7 +195,7 @@ def describe_metrics(
 
 def _warn_of_probes(known: SystemFacts) -> None:
     """Warn of the services whose logs or metrics have nothing but probes."""
-    if idle := [part for part in known.parts.values() if part.routes and all(map(PROBE.fullmatch, part.routes))]:
+    if idle := [part for part in known.parts.values() if are_all_probes(part.routes)]:
         names = listed(truncate_names([part.name for part in idle], 3))
         known.warnings.append(only_probes_warning(f"of {names}", {route for part in idle for route in part.routes}))
 

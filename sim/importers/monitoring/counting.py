@@ -16,6 +16,7 @@ from sim.core.errors import DsimError
 from sim.core.words import listed, truncate_names
 from sim.importers.known import SystemFacts
 from sim.importers.monitoring import families
+from sim.importers.monitoring._runtimes import runtime_gauges, runtime_label
 from sim.importers.monitoring.families import CLOCKS, FILE, PROCESS, Metric, classify_metric
 from sim.importers.monitoring.series import MetricSeries
 
@@ -110,8 +111,12 @@ def series_increases(scrapes: Sequence[Scrape], known: SystemFacts, left_out: li
         ours = (
             {FILE: process[0].stem if len(stems) > 1 else "", PROCESS: str(number)} if not process[0].is_query else {}
         )
+        gauges = runtime_gauges(process[-1].series)
         try:
-            found += [increase.with_labels(ours | increase.labels) for increase in _process_increases(process, known)]
+            found += [
+                increase.with_labels(ours | increase.labels | runtime_label(increase.labels, gauges))
+                for increase in _process_increases(process, known)
+            ]
         except DsimError as error:
             left_out.append(str(error))
     return found

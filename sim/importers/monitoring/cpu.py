@@ -28,17 +28,15 @@ _EXPORTER_PORTS = (":9104", ":9113", *(f":{kind.exporter_port}" for kind in fami
 def without_exporters(scrape: Scrape) -> Scrape:
     """Return the scrape without the CPU time of exporters, which would be mistaken for that of the servers they
     monitor."""
-    exporters = {_scrape_target(series.labels) for series in scrape.series if families.EXPORTER.fullmatch(series.name)}
+    exporters = {
+        families.scrape_target(series.labels) for series in scrape.series if families.EXPORTER.fullmatch(series.name)
+    }
     kept = [
         series
         for series in scrape.series
-        if series.name != families.PROCESS_CPU or _scrape_target(series.labels) not in exporters
+        if series.name != families.PROCESS_CPU or families.scrape_target(series.labels) not in exporters
     ]
     return replace(scrape, series=kept or scrape.series)
-
-
-def _scrape_target(labels: Mapping[str, str]) -> tuple[str, str]:
-    return labels.get("job", ""), labels.get("instance", "")
 
 
 def by_service(rows: Sequence[SeriesIncrease], parts: Sequence[SystemPart]) -> dict[str, list[SeriesIncrease]]:

@@ -41,13 +41,24 @@ EXPORTER = re.compile(
     rf"(pg|nginx|mysql|mongodb|haproxy|{'|'.join(kind.kind for kind in EXPORTED)})_up|\w+_exporter_build_info"
 )
 """Metrics that only an exporter of another server's statistics has."""
+THIRD_PARTY = ("nginx_ingress", "traces_", "envoy_", "traefik_", "kong_", "calls", "duration_")
+"""Prefixes of the metric families that a proxy or a collector exports. Their instance labels do not identify instances
+of the service."""
+RUNTIME_GAUGES = {
+    "go_goroutines": "go",
+    "jvm_memory_used_bytes": "java",
+    "jvm_memory_bytes_used": "java",
+    "nodejs_version_info": "nodejs",
+    "python_info": "python",
+}
+"""Gauges that metrics libraries export by default, and the language of each."""
 CPU_MODE = ("cpu_mode", "state")
 POD = ("pod", "kubernetes_pod_name", "pod_name", "k8s_pod_name")
 CONTAINER = ("container", "container_name", "k8s_container_name")
 PROCESS_GROUP = ("groupname", "process_executable_name")
 CLOCKS = ("process_start_time_seconds", "process_uptime_seconds", "go_memstats_last_gc_time_seconds")
-FILE, PROCESS = "__file__", "__process__"
-"""Labels that dsim adds: the service name implied by a file's name, and the index of the scraped process."""
+FILE, PROCESS, RUNTIME = "__file__", "__process__", "__runtime__"
+"""Labels that dsim adds: the service that a file's name implies, and the scraped process's index and runtime gauge."""
 _NAMED = ("service_name", "exported_service", "application", "app", "app_kubernetes_io_name", "service", "exported_job")
 CLUSTER = "envoy_cluster_name"
 SERVICE = (CLUSTER, *_NAMED, "job", "deployment", "workload")
@@ -157,10 +168,20 @@ def application_metrics(metrics: Collection[Metric]) -> set[Metric]:
 
 def is_wanted(name: str) -> bool:
     return (
-        name in (*CLOCKS, *MACHINE_CORES, BOOT_TIME)
+        name in (*CLOCKS, *MACHINE_CORES, BOOT_TIME, *RUNTIME_GAUGES)
         or classify_metric(name) is not None
         or bool(EXPORTER.fullmatch(name))
     )
+
+
+def reports_on_others(name: str) -> bool:
+    """Return whether a metric shows that its source is an exporter, a proxy or a collector."""
+    prefixes = (*THIRD_PARTY, "nginx_", "caddy_", "istio_", *CONTAINER_CPU, GROUP_CPU, *MACHINE_CORES)
+    return name.startswith(prefixes) or bool(EXPORTER.fullmatch(name))
+
+
+def scrape_target(labels: Labels) -> tuple[str, str]:
+    return labels.get("job", ""), labels.get("instance", "")
 
 
 def first_label(labels: Labels, names: tuple[str, ...]) -> str:

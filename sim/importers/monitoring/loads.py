@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 
 import numpy as np
 
@@ -59,3 +59,8 @@ def kept_routes(sizes: dict[str, float]) -> dict[str, str]:
     real = [route for route in sizes if sizes[route] > 0.0 and not PROBE.fullmatch(route)]
     ordered = sorted(real or [route for route in sizes if sizes[route] > 0.0], key=lambda route: (-sizes[route], route))
     return {route: route if rank < MAX_ROUTES else OTHER for rank, route in enumerate(ordered)}
+
+
+def are_all_probes(routes: Collection[str]) -> bool:
+    """Return whether there are routes, and all of them are health checks or scrapes."""
+    return bool(routes) and all(map(PROBE.fullmatch, routes))

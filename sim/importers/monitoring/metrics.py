@@ -23,15 +23,20 @@ from sim.importers.known import (
     SystemPart,
 )
 from sim.importers.monitoring import cpu, families
+from sim.importers.monitoring._runtimes import common_language
 from sim.importers.monitoring.counting import SeriesIncrease
 from sim.importers.monitoring.latency import latency_from_buckets, latency_from_quantiles
-from sim.importers.monitoring.loads import PROBE, combine_loads, kept_routes, rate_or_count, sum_rate_series
+from sim.importers.monitoring.loads import (
+    PROBE,
+    are_all_probes,
+    combine_loads,
+    kept_routes,
+    rate_or_count,
+    sum_rate_series,
+)
 from sim.importers.monitoring.spelling import intended_label
 
 _USERS = re.compile(r"load-?gen|locust|fortio|^k6\b|traffic-?gen", re.IGNORECASE)
-_THIRD_PARTY_FAMILIES = ("nginx_ingress", "traces_", "envoy_", "traefik_", "kong_", "calls", "duration_")
-"""Prefixes of the metric families that a proxy or a collector exports. Their instance labels do not identify instances
-of the service."""
 _PROXIES = re.compile(r"gateway|ingress|proxy|nginx|envoy|traefik|balancer|(^|-)lb$", re.IGNORECASE)
 _HAS_UNIT = re.compile(r"seconds|millis|_ms(_|$)|^traces_|^envoy_|^(http|rpc)_server_duration$")
 _UNDELIVERED = {"UF", "UH", "UO", "NR", "NC", "FI"}
@@ -62,12 +67,13 @@ def read_metrics(rows: Rows, known: SystemFacts, configured: Sequence[SystemPart
             part = known.parts.setdefault(name, SystemPart(name, next(iter(routes.values())).why))
             part.routes = routes
             known.warnings += _family_warnings(name or "The service", own, routes)
-            _count_instances(part, [row for row in own if not row.metric.family.startswith(_THIRD_PARTY_FAMILIES)])
-    idle = [name for name, part in known.parts.items() if part.routes and all(map(PROBE.fullmatch, part.routes))]
+            _count_instances(part, [row for row in own if not row.metric.family.startswith(families.THIRD_PARTY)])
+    idle = [name for name, part in known.parts.items() if are_all_probes(part.routes)]
     if 0 < len(idle) < len(known.parts) and not known.links:
         known.notes.append(f"Left out: the metrics of {listed(truncate_names(idle, 5))}, which show only probes.")
         known.parts = {name: part for name, part in known.parts.items() if name not in idle}
     _add_cpu_usage(kinds["cpu"], known, configured)
+    _add_runtimes([*served, *kinds["cpu"]], known)
     known.warnings += _label_warnings([*served, *calls, *kinds["tempo"]], known)
 
 
@@ -320,3 +326,12 @@ def _add_cpu_usage(rows: Rows, known: SystemFacts, configured: Sequence[SystemPa
                 served = combine_loads([replace(load, latency=None) for load in routes])
                 if (used.per_s is None) == (served.per_s is None):
                     known.parts[name].cpu_s = Fact(_rate_ratio(used, served), used.why, Basis.OBSERVED)
+
+
+def _add_runtimes(rows: Rows, known: SystemFacts) -> None:
+    marked = (
+        row for row in rows if families.RUNTIME in row.labels and not families.reports_on_others(row.metric.family)
+    )
+    for name, own in _group_by(marked, lambda row: families.service_of(row.labels)).items():
+        if language := common_language(row.labels[families.RUNTIME] for row in own):
+            known.runtimes[name] = Fact(language, f"{own[0].where}: {own[0].labels[families.RUNTIME]}", Basis.GUESSED)

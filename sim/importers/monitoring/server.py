@@ -19,6 +19,7 @@ from sim.core.errors import DsimError
 from sim.core.words import listed
 from sim.importers.input_limits import METRICS_SIZE
 from sim.importers.monitoring import families
+from sim.importers.monitoring._runtimes import runtime_gauges, runtime_label
 from sim.importers.monitoring.counting import Scrape, SeriesIncrease
 from sim.importers.monitoring.credentials import TOKEN, read_credentials
 from sim.importers.monitoring.families import Metric
@@ -168,9 +169,19 @@ class PrometheusClient:
         spans_s = {
             family: self._data_range_s(_metric_selector(name), since_s, end_s) for family, name in counters.items()
         }
+        gauges = self._query_runtime_gauges(end_s)
         for name, metric in metrics.items():
             if span_s := spans_s.get(metric.family):
-                yield from self._metric_increases(_metric_selector(name), metric, *span_s)
+                for row in self._metric_increases(_metric_selector(name), metric, *span_s):
+                    yield row.with_labels(row.labels | runtime_label(row.labels, gauges))
+
+    def _query_runtime_gauges(self, at_s: float) -> dict[str, str]:
+        """Return the name of the runtime gauge of each service."""
+        if not (names := [name for name in self.names if name in families.RUNTIME_GAUGES]):
+            return {}
+        names += filter(families.EXPORTER.fullmatch, self.names)
+        by = ", ".join(("__name__", "instance", *families.SERVICE, *families.POD))
+        return runtime_gauges(self._run_query(f'count by ({by}) ({{__name__=~"{"|".join(names)}"}})', time=at_s))
 
     def query_machine_cores(self) -> Scrape:
         """Return the current series that give the cores of machines. Raises: DsimError."""

@@ -7,4 +7,5 @@
 - `joining`: Merge the facts from several inputs (manifests, metrics, logs) into one `SystemFacts`, under the
   services' scenario names.
 - `reconciliation`: Compare the measurements of one quantity from several inputs, and choose one.
+- `runtimes`: Give services the runtime that their metrics show, where neither manifests nor traces name one.
 """

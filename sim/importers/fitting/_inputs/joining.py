@@ -12,6 +12,7 @@ from typing import Any
 from sim.core.numbers import format_quantity
 from sim.core.words import service_name_stem
 from sim.importers.fitting._inputs.reconciliation import main_unmatched_workload, reconcile_cpu_counters
+from sim.importers.fitting._inputs.runtimes import apply_exported_runtimes
 from sim.importers.fitting._writing.names import to_valid_identifier, unique_name
 from sim.importers.known import Fact, Keys, ServerRuntime, ServiceLink, SystemFacts, SystemPart
 from sim.importers.manifests.containers import OWN_STORE
@@ -62,6 +63,7 @@ def join_sources(
             )
         found.sections = source.sections | found.sections
         found.busy_cores |= {names.get(name, same.get(name, name)): fact for name, fact in source.busy_cores.items()}
+        found.runtimes |= {names.get(name, same.get(name, name)): fact for name, fact in source.runtimes.items()}
         found.cpu_series |= {
             names.get(name, same.get(name, name)): series for name, series in source.cpu_series.items()
         }
@@ -80,6 +82,7 @@ def join_sources(
         if name in found.parts and found.parts[name].role == "split":
             _merge_versions(found, found.parts[name], traced)
     _attribute_unnamed_cpu(found, traced)
+    apply_exported_runtimes(found, traced)
     reconcile_cpu_counters(found)
     return found
 
