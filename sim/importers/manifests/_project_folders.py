@@ -20,6 +20,7 @@ from sim.importers.manifests._dependencies import (
 from sim.importers.manifests._image_builds import add_nginx_build, add_usual_nginx_file, build_folders
 from sim.importers.manifests._source_code import search_source_code
 from sim.importers.manifests.containers import _WORKLOAD_SUFFIX, Container
+from sim.importers.manifests.dockerfiles import default_dockerfile
 from sim.importers.manifests.documents import file_label
 from sim.importers.products import name_words, product_pattern
 
@@ -63,7 +64,7 @@ def _subfolders(folder: Path) -> list[Path]:
 
 def _source_rank(folder: Path) -> int:
     """Return how many of a package file and a Dockerfile a folder has."""
-    return is_application_folder(folder) + os.path.isfile(folder / "Dockerfile")
+    return is_application_folder(folder) + os.path.isfile(default_dockerfile(folder))
 
 
 class ProjectFolders:
@@ -82,7 +83,7 @@ class ProjectFolders:
             if not product_pattern("code", "skipped").fullmatch(folder.name) and folder not in parents
             if folder in nested or any(root not in parents or os.path.exists(root / ".git") for root in roots)
             for inner in _subfolders(folder)
-            if os.path.isfile(inner / "Dockerfile")
+            if os.path.isfile(default_dockerfile(inner))
         ]
         ranked = sorted([*nested, *near], key=_source_rank)  # The last of equal names wins.
         self._folders = {
@@ -107,10 +108,11 @@ class ProjectFolders:
         stems = [*map(_stem, names), *(stem for stem in map(_stem, unprefixed) if not _GENERIC_NAME.fullmatch(stem))]
         if found := list(filter(None, map(self._folders.get, stems))):
             return found[:1]
-        longer = [  # as frontend_streamlit
+        longer = [  # as frontend_streamlit or spring-backend
             folder
             for folder in self._folders.values()
-            if name_words(folder.name)[:1] == [stems[0]] and os.path.isfile(folder / "Dockerfile")
+            if [stems[0]] in (name_words(folder.name)[:1], name_words(folder.name)[-1:])
+            if os.path.isfile(default_dockerfile(folder))
         ]
         return longer if len(longer) == 1 and not _GENERIC_NAME.fullmatch(stems[0]) else []
 
@@ -126,7 +128,7 @@ class ProjectFolders:
     def _root_drivers(self) -> dict[str, str]:
         return next(filter(None, map(store_drivers, self._roots)), {})
 
-    def _image_sources(self, name: str, container: Container) -> list[Path]:
+    def image_sources(self, name: str, container: Container) -> list[Path]:
         """Return the folder of an image: by its name, by the project's build files, or by its tier."""
         named = self.sources(name, container)
         stems = [_stem(name), _stem(container.image_short_name)]
@@ -143,14 +145,14 @@ class ProjectFolders:
 
     def complete(self, name: str, container: Container) -> None:
         """Add the addresses and routes in a service's sources to a container whose manifest has no build."""
-        folders = self._image_sources(name, container)
+        folders = self.image_sources(name, container)
         try:
             read_application_files(container, folders, {}, self.served_files(name))
             read_env_files(container, folders)
             for file in self._named_dockerfiles(name):
                 add_nginx_build(container, file, [*self._roots, *folders])
             for folder in folders:
-                add_nginx_build(container, folder / "Dockerfile", self._roots)
+                add_nginx_build(container, default_dockerfile(folder), self._roots)
                 container.code = search_source_code(folder)
                 container.drivers = store_drivers(folder) if is_application_folder(folder) else None
                 is_used = container.file_settings or container.base_image or container.code.words

@@ -31,6 +31,7 @@ _LITERAL = re.compile(
     r"""(?:["'`]|\$\{[\w.-]+:)((?:[\w+:]+:///?|\S*@tcp\()[^"'`\s]+|[A-Za-z][\w.-]*:[0-9]{2,5}\b)"""
     r"""|(?i:host(?:name)?)["']?\)?\s*(?:[:=,]|\|\||\?\?|or)\s*["']([\w.-]+)["']"""
 )
+_LIST_ITEM = re.compile(r"""\s*[fr$]?(["'`])(?:(?!\1).)*\1[\s,;)\]]*""")
 _VARIABLE = re.compile(r"""(?:env\.|["']|\$\{)([A-Z][A-Z0-9]*_[A-Z0-9_]+)\b""")
 _ASSIGNED = re.compile(r"""\b([A-Za-z_][\w-]*)["']?(?:: ?\w+)?\s*(?::?=|:(?![/0-9]))""")
 _FEIGN = re.compile(r'@FeignClient\s*\(\s*(?:[^()]{0,200}?\b(?:name|value)\s*=\s*)?"([\w${}.:-]+)"')
@@ -192,7 +193,7 @@ def _addresses(text: str, label: str) -> Iterator[CodeAddress]:
 def _statement(lines: list[str], number: int) -> str:
     """Return a line; if it has only a string, then with the lines before it that open its list or expression."""
     first = number
-    while first > max(number - 8, 0) and re.fullmatch(r"""\s*["'`][^"'`]*["'`][\s,;)\]]*""", lines[first]):
+    while first > max(number - 8, 0) and _LIST_ITEM.fullmatch(lines[first]):
         first -= 1
     return " ".join(lines[first : number + 1])
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Mapping
 
 from sim.core.units import UnitError, format_duration, parse_duration
@@ -180,7 +180,9 @@ def _mentioned_addresses(part: SystemPart, container: Container, hosts: HostReso
     for text, where in container.files:
         for callee in parts_named_in(re.sub(r"(?<!\S)#.*", "", text), hosts, is_address=False):
             yield ServiceLink(part.name, callee, f"{where} a configuration file")
-    links = [*_variable_links(part, container, hosts), *_file_setting_links(part, container, hosts)]
+    in_files = list(_file_setting_links(part, container, hosts))
+    _doubt_directory_files(part, in_files, hosts)
+    links = [*_variable_links(part, container, hosts), *in_files]
     yield from sorted(links, key=lambda link: link.is_doubtful)
     for step in re.split(r"&&|;| -- ", container.command):
         only_waits = bool(re.search(r"\b(wait-?for|nc -z|dockerize|until)\b", step))
@@ -216,6 +218,22 @@ def _file_setting_links(part: SystemPart, container: Container, hosts: HostResol
                 yield ServiceLink(part.name, callee, f"{where} a configuration file, by the port")
 
 
+def _doubt_directory_files(part: SystemPart, links: list[ServiceLink], hosts: HostResolver) -> None:
+    """Take a file with a back end's own address and those of several others as a list of all, which implies no call."""
+    by_file = defaultdict[str, list[ServiceLink]](list)
+    for link in links:
+        if hosts.parts[link.callee].role == "service":
+            by_file[link.why.rpartition(":")[0]].append(link)
+    for listed in () if _is_front_tier(part) else by_file.values():
+        callees = {link.callee for link in listed}
+        for link in listed:
+            link.is_doubtful |= part.name in callees and len(callees) > 3
+
+
+def _is_front_tier(part: SystemPart) -> bool:
+    return part.is_gateway or name_suggests(part.name, "gateways") or "front" in part.name
+
+
 def _local_port_owner(address: str, hosts: HostResolver) -> list[str]:
     """Return the only back end that has the port of an address on localhost, if there is one."""
     if not (port := re.search(r"//localhost:([0-9]+)", address)):
@@ -249,10 +267,9 @@ def _variable_links(part: SystemPart, container: Container, hosts: HostResolver)
         ]
     _doubt_databases_of_others(part, container, links, hosts)
     services = {link.callee for link in links if hosts.parts[link.callee].role == "service"}
-    is_front = part.is_gateway or name_suggests(part.name, "gateways") or "front" in part.name
     # nginx uses only the variables that its configuration names.
     is_configured = runs_nginx(part) and bool(container.files)
-    if is_configured or (is_listed and len(services) > 2 and not is_front):
+    if is_configured or (is_listed and len(services) > 2 and not _is_front_tier(part)):
         for link in links:
             link.is_doubtful |= link.callee in services
     if is_listed and len(services) > 2:

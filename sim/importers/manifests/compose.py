@@ -45,6 +45,7 @@ from sim.importers.manifests.containers import (
     promote_proxied_tools,
     runs_nginx,
 )
+from sim.importers.manifests.dockerfiles import default_dockerfile
 from sim.importers.manifests.documents import ManifestMap, file_label, read_manifest_text
 from sim.importers.manifests.mounts import bind_mounts, configuration_files, copied_files, usual_nginx_file
 from sim.importers.manifests.nginx import _root_hosts
@@ -144,7 +145,7 @@ class _ComposeReader:
             read_application_files(container, folders, mounts, self.project_folders.served_files(name))
             if not build and not self.mounts[name]:
                 for folder in folders:
-                    add_nginx_build(container, folder / "Dockerfile", [self.folder])
+                    add_nginx_build(container, default_dockerfile(folder), [self.folder])
             read_env_files(
                 container, [folder for folder in folders if not self.folder.resolve().is_relative_to(folder.resolve())]
             )
@@ -158,7 +159,8 @@ class _ComposeReader:
         arguments = self.services[name].map("build", "args")
         words = [text for text in map(arguments.text, arguments) if re.fullmatch(r"\w[\w/-]{0,99}", text)]
         modules = [folder / parent / word for folder in built[:1] for word in words for parent in _MODULE_PARENTS]
-        folders = [*built, *filter(is_application_folder, modules), *self.project_folders.sources(name, container)]
+        find = self.project_folders.sources if build else self.project_folders.image_sources
+        folders = [*built, *filter(is_application_folder, modules), *find(name, container)]
         if any(map(is_application_folder, folders)) or "nginx" in container.image + container.base_image:
             return folders
         mounted = [path for path in self.mounts[name].values() if os.path.isdir(path) and is_application_folder(path)]

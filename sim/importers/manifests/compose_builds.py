@@ -14,7 +14,7 @@ from typing import NamedTuple
 from sim.importers.command_lines import GUNICORN_FILE
 from sim.importers.manifests.compose_files import ComposeFiles
 from sim.importers.manifests.containers import Container
-from sim.importers.manifests.dockerfiles import BuildStage, parse_dockerfile
+from sim.importers.manifests.dockerfiles import BuildStage, default_dockerfile, parse_dockerfile
 from sim.importers.manifests.documents import ManifestMap, file_label, read_manifest_text
 from sim.importers.products import PRODUCTS, product_pattern
 
@@ -53,7 +53,8 @@ class BuildReader:
         if not build or os.path.isabs(context) or "://" in context:
             return None
         folder = Path(os.path.normpath(self.files.folder_of(service, "build") / context))
-        file, target = folder / (self.files.text(build, "dockerfile") or "Dockerfile"), self.files.text(build, "target")
+        named, target = self.files.text(build, "dockerfile"), self.files.text(build, "target")
+        file = folder / named if named else default_dockerfile(folder)
         arguments = {name: self.files.text(build.map("args"), name) for name in build.map("args")}
         identity = f"{os.path.normpath(file)} {target} {arguments} {build.text('dockerfile_inline')}"
         if identity not in self._stages:

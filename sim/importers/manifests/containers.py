@@ -92,11 +92,10 @@ _ROUTE_SETTING = re.compile(
 
 
 def is_tool(container: Container, name: str = "") -> bool:
-    """Return whether a container's image or name is that of a tool."""
+    """Return whether a container's image or name is that of a tool. An application server is none by its name."""
     images = (container.image_short_name, short_image_name(container.base_image))
-    return any(map(TOOLS.fullmatch, images)) or any(
-        map(TOOLS.fullmatch, (name.lower(), _WORKLOAD_SUFFIX.sub("", name.lower().replace("_", "-"))))
-    )
+    names = (name.lower(), _WORKLOAD_SUFFIX.sub("", name.lower().replace("_", "-")))
+    return any(map(TOOLS.fullmatch, images)) or (any(map(TOOLS.fullmatch, names)) and not runs_server(container))
 
 
 def describe_container(part: SystemPart, container: Container, *, needs_others: bool = False) -> None:
@@ -208,6 +207,8 @@ def _describe_application(part: SystemPart, container: Container) -> None:
     part.is_internal = bool(is_backing or has_only_grpc or name_suggests(part.name, "internal"))
     part.consumer = infer_consumer(part.name, container)
     part.background = None if part.consumer else infer_background(part.name, container)
+    if part.background == "scheduler" and container.code.consumes and not infer_background("", container):
+        part.background = None  # Only its name suggested a timer.
     _add_concurrency(part, container)
     if has_unread_worker_count(container):
         part.remarks.append("its gunicorn.conf.py computes the number of workers: set concurrency")

@@ -7,10 +7,12 @@ Source: the Dockerfile reference of BuildKit at commit 73ed6825.
 from __future__ import annotations
 
 import json
+import os
 import posixpath
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
+from pathlib import Path
 
 from sim.importers.command_lines import Variable
 from sim.importers.manifests.variables import interpolate
@@ -128,3 +130,9 @@ def _command_text(text: str) -> str:
     except (ValueError, RecursionError):
         words = None
     return " ".join(map(str, words)) if isinstance(words, list) else text
+
+
+def default_dockerfile(folder: Path) -> Path:
+    """Return the Dockerfile of a folder under any of its usual names. It need not exist."""
+    files = [folder / name for name in ("Dockerfile", "dockerfile", "Containerfile")]
+    return next(filter(os.path.isfile, files), files[0])

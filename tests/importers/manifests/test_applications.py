@@ -189,9 +189,12 @@ def test_a_primary_and_its_replicas_are_one_store_without_their_headless_service
     assert graph.order == ["web", "kv-a"] and graph.parts["kv-a"].store.value == {"redis": {"replicas": 1}}
 
 
-def test_keda_scales_a_worker_by_its_queue_in_a_cache(tmp_path) -> None:
+@pytest.mark.parametrize(
+    "kind, key", [("redis", "listLength"), ("redis-streams", "streamLength"), ("redis-streams", "lagCount")]
+)
+def test_keda_scales_a_worker_by_its_queue_in_a_cache(tmp_path, kind, key) -> None:
     pods = [deployment(name, env={"REDIS_HOST": "a.example.com"}) for name in ("web", "mailer")]
-    trigger = {"type": "redis", "metadata": {"listLength": "7"}}
+    trigger = {"type": kind, "metadata": {key: "7"}}
     scaler = thing("ScaledObject", "x", scaleTargetRef={"name": "mailer"}, triggers=[trigger])
     mailer = tree(tmp_path, yaml.safe_dump_all([*pods, scaler]))["services"]["mailer"]
     assert mailer["autoscale"]["keda"]["queue"] == 7 and list(mailer["consume"]) == ["redis-queue.mailer"]

@@ -156,3 +156,37 @@ def test_stores_beyond_the_limit_are_reported(tmp_path, count) -> None:
 def test_a_driver_for_development_suggests_no_database(tmp_path) -> None:
     files = {"cart/.env.sample": "MONGO_URI=", "cart/package.json": '{"devDependencies": {"mongodb": "^6"}}'}
     assert not project(tmp_path, PAIR, files).calls
+
+
+@pytest.mark.parametrize("folder", ["Cart/shop-code", "apps/spring-cart"])
+@pytest.mark.parametrize("name", ["Dockerfile", "dockerfile", "Containerfile"])
+def test_where_the_sources_of_a_published_image_are(tmp_path, folder, name) -> None:
+    files = {f"{folder}/go.mod": "", f"{folder}/{name}": "FROM golang", f"{folder}/config.yaml": "a: http://stock"}
+    assert project(tmp_path, PAIR.replace("build: cart", "image: y"), files).calls == {"cart": ["stock"]}
+
+
+@pytest.mark.parametrize("setting, callees", [("CORS_ALLOWED_ORIGINS", None), ("BACKENDS", ["stock"])])
+def test_a_list_keeps_its_meaning_after_a_formatted_string(tmp_path, setting, callees) -> None:
+    code = f"""{setting} = [\n    f"https://{{os.getenv('IP')}}",\n    "https://stock",\n]"""
+    assert project(tmp_path, PAIR, {"cart/settings.py": code}).calls.get("cart") == callees
+
+
+@pytest.mark.parametrize("listed, callees", [("cart stock tax pay", None), ("cart stock tax", ["stock", "tax"])])
+def test_a_file_with_the_addresses_of_all_services_implies_no_call(tmp_path, listed, callees) -> None:
+    files = {"cart/config.yaml": "".join(f"{name}: http://{name}\n" for name in listed.split())}
+    assert project(tmp_path, f"{PAIR}, tax: {{image: y}}, pay: {{image: z}}", files).calls.get("cart") == callees
+
+
+@pytest.mark.parametrize("command, callees", [("uvicorn main", ["registry"]), ("java -jar a.jar", None)])
+def test_an_application_may_have_the_name_of_a_tool(tmp_path, command, callees) -> None:
+    services = f"{PAIR}, registry: {{image: y, command: {command}}}"
+    assert project(tmp_path, services, {"cart/config.yaml": "a: http://registry"}).calls.get("cart") == callees
+
+
+@pytest.mark.parametrize("code, callees", [("import pika\nchannel.basic_consume(q)", ["stock"]), ("tick()", None)])
+def test_a_scheduler_that_consumes_is_kept(tmp_path, code, callees) -> None:
+    services = (
+        "web: {image: x, ports: ['80:80'], depends_on: [mq]}, mq: {image: rabbitmq}, stock: {image: y}, "
+        "scheduler: {build: scheduler, depends_on: [mq], environment: {STOCK_URL: 'http://stock'}}"
+    )
+    assert project(tmp_path, services, {"scheduler/main.py": code}).calls.get("scheduler") == callees

@@ -17,7 +17,12 @@ from sim.importers.manifests.kubernetes.objects import (
 )
 from sim.importers.manifests.kubernetes.pods import KubernetesWorkload
 
-QUEUE_TARGETS = ("queueLength", "lagThreshold", "listLength", "messageCount", "pendingEntriesCount", "value")
+QUEUE_TARGETS = (
+    *("queueLength", "lagThreshold", "listLength", "messageCount", "pendingEntriesCount", "lagCount", "streamLength"),
+    *("messageCountTarget", "msgBacklogThreshold", "queueDepth", "targetQueueSize", "unprocessedEventThreshold"),
+    "value",
+)
+"""The names that KEDA's triggers give to the backlog per replica (`pkg/scalers` at commit 8b4f083)."""
 KNATIVE_MAX_SCALE = 10
 """The assumed maximum scale of a Knative service without `max-scale`."""
 

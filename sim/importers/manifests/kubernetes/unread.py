@@ -13,6 +13,7 @@ from typing import Any
 
 from sim.importers.manifests.documents import ManifestMap
 from sim.importers.manifests.kubernetes.objects import KubernetesObject, ObjectIndex
+from sim.importers.manifests.kubernetes.scalers import QUEUE_TARGETS
 
 Outline = Mapping[str, Any]
 """The known keys of a mapping, each with the outline of its value, or None if the whole value is known."""
@@ -172,7 +173,7 @@ _KNOWN_ANNOTATIONS = re.compile(
 )
 """Those of `_TRAFFIC_ANNOTATIONS` that are read, or that do not affect performance."""
 _KNOWN_TRIGGER_KEYS = re.compile(
-    r"(activation)?(queueLength|lagThreshold|listLength|messageCount|pendingEntriesCount|value)|mode|type"
+    rf"(activation)?({'|'.join(QUEUE_TARGETS)})|mode|type"
     r"|.*(name|host|address(es)?|url|servers|port|topic|group|stream|region|fromEnv|tls|sasl|ssl|index|owner)",
     re.IGNORECASE,
 )
