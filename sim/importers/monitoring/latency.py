@@ -91,6 +91,13 @@ def _sample_through_points(shares: np.ndarray, points_s: np.ndarray, mean_s: flo
     return np.asarray(skewed(low) * mean_s / skewed(low).mean())
 
 
+def is_mostly_one_tick(lengths_s: np.ndarray) -> bool:
+    """Return whether most times of a log are at most one tick, and it has no finer clock."""
+    is_quick = lengths_s < QUICK_S
+    half_ticks = lengths_s[is_quick][:1000] * 2.0 / TICK_S
+    return bool(is_quick.mean() > 0.5 and np.mean(np.abs(half_ticks - np.round(half_ticks)) > 1e-3) <= 0.5)
+
+
 def latency_from_log_times(lengths_s: np.ndarray) -> LatencySample | None:
     """Return a latency sample from log times, each spread over its 1 ms tick.
 
@@ -100,8 +107,7 @@ def latency_from_log_times(lengths_s: np.ndarray) -> LatencySample | None:
     if not len(lengths_s := lengths_s[np.isfinite(lengths_s)]):
         return None
     is_quick = lengths_s < QUICK_S
-    half_ticks = lengths_s[is_quick][:1000] * 2.0 / TICK_S
-    if is_quick.mean() > 0.5 and np.mean(np.abs(half_ticks - np.round(half_ticks)) > 1e-3) > 0.5:
+    if is_quick.mean() > 0.5 and not is_mostly_one_tick(lengths_s):
         lengths_s.sort()
         return LatencySample(downsample(np.maximum(lengths_s, SHORTEST_S, out=lengths_s)))
     spread_s = FixedRandom().uniform(len(lengths_s))  # changed in place, to save memory

@@ -28,7 +28,14 @@ from sim.importers.known import (
 from sim.importers.monitoring._json_layouts import _UNKNOWN_PROXY
 from sim.importers.monitoring._log_entries import AccessLogLine, LineFields
 from sim.importers.monitoring._queries import QueryShapes
-from sim.importers.monitoring.latency import QUICK_S, TICK_S, FixedRandom, downsample, latency_from_log_times
+from sim.importers.monitoring.latency import (
+    QUICK_S,
+    TICK_S,
+    FixedRandom,
+    downsample,
+    is_mostly_one_tick,
+    latency_from_log_times,
+)
 from sim.importers.monitoring.lines import _LineParser
 from sim.importers.monitoring.loads import OTHER, kept_routes
 from sim.importers.telemetry.documents import TextLines, paused_garbage_collection
@@ -128,6 +135,8 @@ class AccessLogs:
         if not len(rows):
             return known
         known.warnings += self._unit_warnings(rows, where)
+        if is_mostly_one_tick(rows["length"]):
+            known.notes.append(f"Most times in {where} are 0 or 1 ms, the log's resolution, so latencies are rough.")
         if any(proxy == "haproxy" for proxy, _, _ in self.upstreams):
             known.notes.append("HAProxy's latencies exclude the time in which the client sent its request (TR or Tq).")
         if any(proxy == "caddy" for proxy, _, _ in self.upstreams) and (rows["status"] == 499).any():
