@@ -108,11 +108,10 @@ class ProjectFolders:
         stems = [*map(_stem, names), *(stem for stem in map(_stem, unprefixed) if not _GENERIC_NAME.fullmatch(stem))]
         if found := list(filter(None, map(self._folders.get, stems))):
             return found[:1]
-        longer = [  # as frontend_streamlit or spring-backend
+        longer = [  # as frontend_streamlit
             folder
             for folder in self._folders.values()
-            if [stems[0]] in (name_words(folder.name)[:1], name_words(folder.name)[-1:])
-            if os.path.isfile(default_dockerfile(folder))
+            if name_words(folder.name)[:1] == [stems[0]] and os.path.isfile(default_dockerfile(folder))
         ]
         return longer if len(longer) == 1 and not _GENERIC_NAME.fullmatch(stems[0]) else []
 
@@ -128,24 +127,24 @@ class ProjectFolders:
     def _root_drivers(self) -> dict[str, str]:
         return next(filter(None, map(store_drivers, self._roots)), {})
 
-    def image_sources(self, name: str, container: Container) -> list[Path]:
-        """Return the folder of an image: by its name, by the project's build files, or by its tier."""
+    def image_sources(self, name: str, container: Container, fallbacks: Iterable[Path] = ()) -> list[Path]:
+        """Return the folder of an image: by its name, by the project's build files, or else one of `fallbacks`."""
         named = self.sources(name, container)
         stems = [_stem(name), _stem(container.image_short_name)]
+        inner = [path for folder in named for path in _subfolders(folder) if _source_rank(path) == 2]
+        candidates = [*named, *map(self._built.get, stems), *(inner if len(inner) == 1 else ()), *fallbacks]
+        return [folder for folder in candidates if folder and _source_rank(folder)][:1] or named
+
+    def _tier_folders(self, name: str) -> list[Path]:
+        """Return the usual folders of a front or back end, and then the only one such as `spring-backend`."""
         bare = _WORKLOAD_SUFFIX.sub("", name).removesuffix("-container")
         tier = next((names for pattern, names in _TIER_FOLDERS.items() if re.fullmatch(pattern, bare)), ())
-        inner = [path for folder in named for path in _subfolders(folder) if _source_rank(path) == 2]
-        candidates = [
-            *named,
-            *map(self._built.get, stems),
-            *(inner if len(inner) == 1 else ()),
-            *map(self._folders.get, tier),
-        ]
-        return [folder for folder in candidates if folder and _source_rank(folder)][:1] or named
+        longer = [path for path in self._folders.values() if bare in tier[:1] and name_words(path.name)[-1:] == [bare]]
+        return [*filter(None, map(self._folders.get, tier)), *(longer if len(longer) == 1 else ())]
 
     def complete(self, name: str, container: Container) -> None:
         """Add the addresses and routes in a service's sources to a container whose manifest has no build."""
-        folders = self.image_sources(name, container)
+        folders = self.image_sources(name, container, self._tier_folders(name))
         try:
             read_application_files(container, folders, {}, self.served_files(name))
             read_env_files(container, folders)

@@ -46,6 +46,7 @@ _SETTING = re.compile(
 )
 _DATABASE = ("db", "database", "springdatasource", "datasource", "sql", "sqlalchemy", "pg")
 _SQL_OR_UNKNOWN = re.compile(f"|.*(sql|mariadb|percona|cockroach).*|{LOCKING_STORE_IMAGES}")
+_IN_FILE = "a configuration file"
 MAX_BARE_SECONDS = 200
 """A timeout without a unit is taken as seconds below this number, and else as milliseconds."""
 
@@ -97,8 +98,21 @@ def links_to_own_stores(parts: Mapping[str, SystemPart], links: Iterable[Service
     ]
 
 
+def _mark_service_lists_doubtful(parts: Mapping[str, SystemPart], links: list[ServiceLink]) -> None:
+    """Mark the calls of back ends as doubtful if one file would make three or more services call each other."""
+    by_file = defaultdict[str, list[ServiceLink]](list)
+    for link in links:
+        if link.why.endswith(_IN_FILE) and parts[link.callee].role == "service":
+            by_file[link.why.rpartition(":")[0]].append(link)
+    for group in by_file.values():
+        if len({link.caller for link in group} & {link.callee for link in group}) > 2:
+            for link in group:
+                link.is_doubtful |= not link.is_in_code and not _is_front_tier(parts[link.caller])
+
+
 def _doubt_shared_addresses(parts: Mapping[str, SystemPart], links: list[ServiceLink]) -> None:
     """Doubt an address that is a shared directory for other services, also for a backend that the directory omits."""
+    _mark_service_lists_doubtful(parts, links)
     doubts = Counter((link.why, link.callee) for link in links if link.is_doubtful)
     backends = {link.callee for link in links if parts[link.caller].is_gateway and "front" not in link.callee}
     for link in links:
@@ -179,10 +193,8 @@ def is_queue_variable(variable: str) -> bool:
 def _mentioned_addresses(part: SystemPart, container: Container, hosts: HostResolver) -> Iterator[ServiceLink]:
     for text, where in container.files:
         for callee in parts_named_in(re.sub(r"(?<!\S)#.*", "", text), hosts, is_address=False):
-            yield ServiceLink(part.name, callee, f"{where} a configuration file")
-    in_files = list(_file_setting_links(part, container, hosts))
-    _doubt_directory_files(part, in_files, hosts)
-    links = [*_variable_links(part, container, hosts), *in_files]
+            yield ServiceLink(part.name, callee, f"{where} {_IN_FILE}")
+    links = [*_variable_links(part, container, hosts), *_file_setting_links(part, container, hosts)]
     yield from sorted(links, key=lambda link: link.is_doubtful)
     for step in re.split(r"&&|;| -- ", container.command):
         only_waits = bool(re.search(r"\b(wait-?for|nc -z|dockerize|until)\b", step))
@@ -208,26 +220,14 @@ def _file_setting_links(part: SystemPart, container: Container, hosts: HostResol
             ("SERVICEID", "SERVICE_ID", "SERVICENAME", "_TARGET")
         )
         for callee in parts_named_in(value or "", hosts, is_address=is_address):
-            yield ServiceLink(part.name, callee, f"{where} a configuration file")
+            yield ServiceLink(part.name, callee, f"{where} {_IN_FILE}")
         stem = address_stem(name) or ""
         is_default = not value or re.search(r"\b(localhost|127\.0\.0\.1)\b", value)
         if is_default and ("SERVICE" in stem or part.is_gateway) and (named := hosts.by_variable(stem)):
-            yield ServiceLink(part.name, named, f"{where} a configuration file, by a setting's name")
+            yield ServiceLink(part.name, named, f"{where} {_IN_FILE}, by a setting's name")
         elif part.is_gateway:
             for callee in _local_port_owner(value or "", hosts):
-                yield ServiceLink(part.name, callee, f"{where} a configuration file, by the port")
-
-
-def _doubt_directory_files(part: SystemPart, links: list[ServiceLink], hosts: HostResolver) -> None:
-    """Take a file with a back end's own address and those of several others as a list of all, which implies no call."""
-    by_file = defaultdict[str, list[ServiceLink]](list)
-    for link in links:
-        if hosts.parts[link.callee].role == "service":
-            by_file[link.why.rpartition(":")[0]].append(link)
-    for listed in () if _is_front_tier(part) else by_file.values():
-        callees = {link.callee for link in listed}
-        for link in listed:
-            link.is_doubtful |= part.name in callees and len(callees) > 3
+                yield ServiceLink(part.name, callee, f"{where} {_IN_FILE}, by the port")
 
 
 def _is_front_tier(part: SystemPart) -> bool:

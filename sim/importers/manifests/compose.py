@@ -105,7 +105,7 @@ class _ComposeReader:
         running = {name: self.services[name] for name, part in self.known.parts.items() if part.role != "tool"}
         unread = add_label_routes(self.known, running, self.containers, self.files)
         ComposeLinker(self.known, self.services, self.containers, self.usage).add_links()
-        self.known.notes[:] = dict.fromkeys(self.known.notes)
+        self.known.notes[:] = dict.fromkeys([*self.known.notes, *self.project_folders.notes()])
         self.known.notes += [*unread_override_notes([file for file, _ in files]), *unread_keys_note(running, unread)]
         if self.settings.unknown:
             self.known.warnings.append(
@@ -176,6 +176,8 @@ class _ComposeReader:
         sharing = Counter(contexts.values())
         folders |= {name: folder for name, folder in contexts.items() if not folders[name] and sharing[folder] == 1}
         add_source_code(self.containers, {name: folder for name, folder in folders.items() if folder})
+        named = (folder for name, folder in folders.items() if folder and not (self.builds[name] or self.mounts[name]))
+        self.project_folders.used += [file_label(folder) for folder in named if is_application_folder(folder)]
         for name in self.missing_env_files:
             add_required_stores(self.containers[name])
         for name, folder in (contexts | {name: folder for name, folder in folders.items() if folder}).items():

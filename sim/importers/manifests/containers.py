@@ -92,10 +92,12 @@ _ROUTE_SETTING = re.compile(
 
 
 def is_tool(container: Container, name: str = "") -> bool:
-    """Return whether a container's image or name is that of a tool. An application server is none by its name."""
+    """Return whether a container's image or name is that of a tool. A name such as `registry` is ignored if the
+    container runs an application server."""
     images = (container.image_short_name, short_image_name(container.base_image))
     names = (name.lower(), _WORKLOAD_SUFFIX.sub("", name.lower().replace("_", "-")))
-    return any(map(TOOLS.fullmatch, images)) or (any(map(TOOLS.fullmatch, names)) and not runs_server(container))
+    is_application = name_suggests(name, "tools_or_applications") and runs_server(container)
+    return any(map(TOOLS.fullmatch, images if is_application else (*images, *names)))
 
 
 def describe_container(part: SystemPart, container: Container, *, needs_others: bool = False) -> None:

@@ -158,7 +158,7 @@ def test_a_driver_for_development_suggests_no_database(tmp_path) -> None:
     assert not project(tmp_path, PAIR, files).calls
 
 
-@pytest.mark.parametrize("folder", ["Cart/shop-code", "apps/spring-cart"])
+@pytest.mark.parametrize("folder", ["Cart/shop-code", "apps/cart-go"])
 @pytest.mark.parametrize("name", ["Dockerfile", "dockerfile", "Containerfile"])
 def test_where_the_sources_of_a_published_image_are(tmp_path, folder, name) -> None:
     files = {f"{folder}/go.mod": "", f"{folder}/{name}": "FROM golang", f"{folder}/config.yaml": "a: http://stock"}
@@ -171,10 +171,21 @@ def test_a_list_keeps_its_meaning_after_a_formatted_string(tmp_path, setting, ca
     assert project(tmp_path, PAIR, {"cart/settings.py": code}).calls.get("cart") == callees
 
 
-@pytest.mark.parametrize("listed, callees", [("cart stock tax pay", None), ("cart stock tax", ["stock", "tax"])])
-def test_a_file_with_the_addresses_of_all_services_implies_no_call(tmp_path, listed, callees) -> None:
-    files = {"cart/config.yaml": "".join(f"{name}: http://{name}\n" for name in listed.split())}
-    assert project(tmp_path, f"{PAIR}, tax: {{image: y}}, pay: {{image: z}}", files).calls.get("cart") == callees
+@pytest.mark.parametrize("others, calls", [("build: all", {}), ("image: y", {"cart": ["stock", "tax", "pay"]})])
+def test_a_shared_file_with_the_addresses_of_all_services_implies_no_call(tmp_path, others, calls) -> None:
+    names = "cart", "stock", "tax", "pay"
+    services = ", ".join(["cart: {build: all, ports: ['80:80']}", *(f"{name}: {{{others}}}" for name in names[1:])])
+    found = project(
+        tmp_path, services, {"all/config.yaml": "".join(f"{name}: http://{name}\n" for name in names)}
+    ).calls
+    assert {name: sorted(own) for name, own in found.items()} == {name: sorted(own) for name, own in calls.items()}
+
+
+@pytest.mark.parametrize("name, folder", [("api", "backend"), ("ollama", "chat-ollama")])
+def test_a_published_image_does_not_take_the_sources_of_another_service(tmp_path, name, folder) -> None:
+    files = {f"{folder}/go.mod": "", f"{folder}/Dockerfile": "FROM golang", f"{folder}/config.yaml": "a: http://stock"}
+    services = f"{PAIR.replace('build: cart', f'build: {folder}')}, {name}: {{image: y, ports: ['81:81']}}"
+    assert project(tmp_path, services, files).calls == {"cart": ["stock"]}
 
 
 @pytest.mark.parametrize("command, callees", [("uvicorn main", ["registry"]), ("java -jar a.jar", None)])
