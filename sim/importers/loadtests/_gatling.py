@@ -190,5 +190,5 @@ def _total_stage(
         quantiles_s={q: time_ms / 1e3 for q, time_ms in times_ms.items() if time_ms},
         error_share=1.0 - good / count,
         notes=(f"{source} {TOTALS_ONLY}",),
-        totals_of="gatling",
+        summary_tool="gatling",
     )

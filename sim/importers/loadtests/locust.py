@@ -117,7 +117,7 @@ def _sum_of_rows(table: CsvTable, source: str) -> Stage:
         quantiles_s=_percentiles_s(table, 0) if len(counts) == 1 else {},
         error_share=error_share,
         notes=(f"{source} {TOTALS_ONLY}",),
-        totals_of="locust",
+        summary_tool="locust",
     )
 
 

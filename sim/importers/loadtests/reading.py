@@ -98,8 +98,8 @@ def distinct_stages(tests: Sequence[Sequence[Stage]]) -> list[Stage]:
     has_requests = any(len(test) > 1 or 0.9 in test[0].quantiles_s for test in tests if test)
     kept: list[Sequence[Stage]] = []
     for test in sorted(filter(None, tests), key=_detail_rank):
-        is_locust_total = test[0].totals_of == "locust" and has_history
-        is_gatling_total = test[0].totals_of == "gatling" and has_requests
+        is_locust_total = test[0].summary_tool == "locust" and has_history
+        is_gatling_total = test[0].summary_tool == "gatling" and has_requests
         tolerance = 0.25 if is_locust_total or is_gatling_total else 0.0
         if not any(_is_same_test(test, other, tolerance) for other in kept):
             kept.append(test)
@@ -108,7 +108,7 @@ def distinct_stages(tests: Sequence[Sequence[Stage]]) -> list[Stage]:
 
 def _detail_rank(test: Sequence[Stage]) -> tuple[int, bool, int]:
     """Return a key that sorts the most detailed file of a test first."""
-    return -len(test), test[0].totals_of == "locust", -len(test[0].quantiles_s)
+    return -len(test), test[0].summary_tool == "locust", -len(test[0].quantiles_s)
 
 
 def _reconcile_custom_events(tests: Sequence[Sequence[Stage]]) -> list[list[Stage]]:
@@ -134,7 +134,7 @@ def _reconcile_custom_events(tests: Sequence[Sequence[Stage]]) -> list[list[Stag
                 f"Left out: {label}, which includes these events, so the test is taken as one steady rate; run "
                 "Locust with --csv-full-history."
             )
-            totals[0] = replace(totals[0], notes=tuple(notes), totals_of="")
+            totals[0] = replace(totals[0], notes=tuple(notes), summary_tool="")
             history.clear()
     return result
 

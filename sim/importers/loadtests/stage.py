@@ -49,10 +49,10 @@ class Stage:
     reached that limit."""
     notes: tuple[str, ...] = ()
     """The assumptions that were made when this stage was read from the load test's file, as full sentences."""
-    totals_of: Literal["", "gatling", "locust"] = field(default="", compare=False)
+    summary_tool: Literal["", "gatling", "locust"] = field(default="", compare=False)
     """The tool, if this is its summary of a whole test that another of its files describes in more detail."""
     has_custom_events: bool = field(default=False, compare=False)
-    """Whether the file shows events other than requests. Only the first stage of a test says so."""
+    """Whether the file shows events other than requests. Set only on the first stage."""
 
     def __post_init__(self) -> None:
         if (self.rate_per_s is None) == (self.users is None):

@@ -93,7 +93,7 @@ class CsvTable:
         """
         cells = map(itemgetter(self.columns[key]), self.rows)
         if scale is not None and (plain := self._plain_numbers(cells)) is not None:
-            return plain * scale
+            return np.asarray(plain * scale)
         return self.parse_numeric_cells(key, self.column_text(key), scale, is_required=is_required)
 
     def _plain_numbers(self, cells: Iterable[str]) -> np.ndarray | None:
@@ -110,7 +110,7 @@ class CsvTable:
     ) -> np.ndarray:
         """Like `numeric_column`, for the cells of a column after the caller has removed their suffixes."""
         if scale is not None and (plain := self._plain_numbers(cells)) is not None:
-            return plain * scale
+            return np.asarray(plain * scale)
         rows = [row for row, cell in enumerate(cells) if cell.lower() not in MISSING]
         filled, values = [cells[row] for row in rows], np.full(len(cells), np.nan)
         try:

@@ -106,12 +106,13 @@ def series_increases(scrapes: Sequence[Scrape], known: SystemFacts, left_out: li
         else:
             processes.append([scrape])
     stems = {process[0].stem for process in processes if not process[0].is_query}
+    queried = runtime_gauges([entry for scrape in scrapes if scrape.is_query for entry in scrape.series])
     found: list[SeriesIncrease] = []
     for number, process in enumerate(processes):
         ours = (
             {FILE: process[0].stem if len(stems) > 1 else "", PROCESS: str(number)} if not process[0].is_query else {}
         )
-        gauges = runtime_gauges(process[-1].series)
+        gauges = queried if process[0].is_query else runtime_gauges(process[-1].series)
         try:
             found += [
                 increase.with_labels(ours | increase.labels | runtime_label(increase.labels, gauges))

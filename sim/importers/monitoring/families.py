@@ -38,7 +38,8 @@ _CPU_FAMILIES = {name: name for name in CPU} | {
 MACHINE_CORES, BOOT_TIME = ("machine_cpu_cores", "node_cpu_seconds_total"), "node_boot_time_seconds"
 MACHINE = ("machine_id", "node", "instance")
 EXPORTER = re.compile(
-    rf"(pg|nginx|mysql|mongodb|haproxy|{'|'.join(kind.kind for kind in EXPORTED)})_up|\w+_exporter_build_info"
+    rf"(pg|nginx|mysql|mongodb|haproxy|{'|'.join(kind.kind for kind in EXPORTED)})_up|"
+    r"(\w+_exporter|pushgateway)_build_info"
 )
 """Metrics that only an exporter of another server's statistics has."""
 THIRD_PARTY = ("nginx_ingress", "traces_", "envoy_", "traefik_", "kong_", "calls", "duration_")

@@ -136,7 +136,7 @@ class AccessLogs:
             return known
         known.warnings += self._unit_warnings(rows, where)
         if is_mostly_one_tick(rows["length"]):
-            known.notes.append(f"Most times in {where} are 0 or 1 ms, the log's resolution, so latencies are rough.")
+            known.notes.append(f"Most times in {where} are 0 or 1 ms, and accurate only to the log's resolution.")
         if any(proxy == "haproxy" for proxy, _, _ in self.upstreams):
             known.notes.append("HAProxy's latencies exclude the time in which the client sent its request (TR or Tq).")
         if any(proxy == "caddy" for proxy, _, _ in self.upstreams) and (rows["status"] == 499).any():

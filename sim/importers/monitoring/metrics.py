@@ -73,7 +73,8 @@ def read_metrics(rows: Rows, known: SystemFacts, configured: Sequence[SystemPart
         known.notes.append(f"Left out: the metrics of {listed(truncate_names(idle, 5))}, which show only probes.")
         known.parts = {name: part for name, part in known.parts.items() if name not in idle}
     _add_cpu_usage(kinds["cpu"], known, configured)
-    _add_runtimes([*served, *kinds["cpu"]], known)
+    # The process that counts a service's requests decides, since a sidecar has CPU counters too.
+    _add_runtimes([*served, *(row for row in kinds["cpu"] if families.service_of(row.labels) not in by_service)], known)
     known.warnings += _label_warnings([*served, *calls, *kinds["tempo"]], known)
 
 

@@ -19,7 +19,7 @@ from sim.core.errors import DsimError
 from sim.core.words import listed
 from sim.importers.input_limits import METRICS_SIZE
 from sim.importers.monitoring import families
-from sim.importers.monitoring._runtimes import runtime_gauges, runtime_label
+from sim.importers.monitoring._runtimes import Gauges, runtime_gauges, runtime_label
 from sim.importers.monitoring.counting import Scrape, SeriesIncrease
 from sim.importers.monitoring.credentials import TOKEN, read_credentials
 from sim.importers.monitoring.families import Metric
@@ -175,8 +175,7 @@ class PrometheusClient:
                 for row in self._metric_increases(_metric_selector(name), metric, *span_s):
                     yield row.with_labels(row.labels | runtime_label(row.labels, gauges))
 
-    def _query_runtime_gauges(self, at_s: float) -> dict[str, str]:
-        """Return the name of the runtime gauge of each service."""
+    def _query_runtime_gauges(self, at_s: float) -> Gauges:
         if not (names := [name for name in self.names if name in families.RUNTIME_GAUGES]):
             return {}
         names += filter(families.EXPORTER.fullmatch, self.names)

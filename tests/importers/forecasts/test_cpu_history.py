@@ -69,3 +69,9 @@ def test_long_scrape_intervals_do_not_hide_the_variation() -> None:
     busy_cores = 1 + signal.lfilter([1], [1, -correlation], noise).reshape(windows, 60).mean(axis=1)
     history = cpu_history(60.0 * np.arange(windows + 1), busy_cores, np.full(windows, 5.0))
     assert history.max_speed_cv(5.0) == pytest.approx(0.2, rel=3 / np.sqrt(2 * windows))
+
+
+def test_a_late_spike_is_no_trend() -> None:
+    busy_cores = np.random.default_rng(1).normal(0.2, 0.005, WINDOWS)
+    busy_cores[-2] *= WINDOWS / 3
+    assert cpu_history(EDGES_S, busy_cores, np.full(WINDOWS, 5.0)).trend is None

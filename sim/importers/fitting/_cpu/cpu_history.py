@@ -8,7 +8,7 @@ from typing import NamedTuple
 import numpy as np
 
 MIN_WINDOWS, MIN_REQUESTS = 9, 10
-"""The windows that are needed, and the requests in each."""
+"""The minimum number of windows, and of requests per window."""
 MIN_CHANGE, SIGNIFICANCE = 1.25, 4.0
 """A trend needs this ratio between the first and the last third, and this many standard errors."""
 SAME_LOAD = 1.2
@@ -44,8 +44,9 @@ def _trend(relative: np.ndarray, per_s: np.ndarray) -> tuple[float, float] | Non
     first, last = relative[:count], relative[-count:]
     if _ratio(per_s[:count], per_s[-count:]) > SAME_LOAD or _ratio(first, last) < MIN_CHANGE:
         return None
-    # The median ignores the variance that a warm-up adds to the first third.
-    noise = np.median([third.var(ddof=1) for third in (first, relative[count:-count], last)])
+    # The median ignores the variance that a warm-up adds to the first third. A spike in the last one is noise.
+    variances = [third.var(ddof=1) for third in (first, relative[count:-count], last)]
+    noise = max(np.median(variances), variances[-1] / 2.0)
     is_significant = abs(first.mean() - last.mean()) > SIGNIFICANCE * math.sqrt(2.0 * noise / count)
     return (float(first.mean()), float(last.mean())) if is_significant else None
 

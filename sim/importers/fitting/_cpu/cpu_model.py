@@ -15,8 +15,10 @@ from sim.core.numbers import format_quantity
 from sim.importers.fitting._cpu.contention import CpuContentionEstimate
 from sim.importers.fitting._cpu.cpu_plan import CoreCount, CpuPlan, ServiceWorkload
 from sim.importers.fitting._cpu.cpu_range import (
+    HIGHEST_UTILIZATION,
     add_core_contention,
     add_cpu_range,
+    add_process_count_range,
     add_worker_bound_range,
     format_percentage,
 )
@@ -31,6 +33,8 @@ UNDECIDED = 0.92
 """CPU share at or above which complete traces count as not having ruled out that all self time is CPU time."""
 ROUND_TRIP_S = 5e-4
 """Assumed time per database call for the network and the client library."""
+ASSUMED_LOOP_UTILIZATION = 0.4
+"""The peak utilization of an event loop whose self time cannot all be CPU time, if nothing measures it."""
 MANY_CORES = 8
 NEGLIGIBLE_WAIT = 0.05
 MOST_UNEVEN_UTILIZATION = 0.35
@@ -70,6 +74,7 @@ def _add_uncertainty(known: SystemFacts, services: list[tuple[ServiceWorkload, C
         _compare_counter_with_traces(known, workload)
         add_cpu_range(workload, plan, is_bottleneck=is_bottleneck)
         add_worker_bound_range(workload, plan, _worker_count(workload))
+        add_process_count_range(workload, plan)
         is_notable = plan.cpu_s * workload.per_s > 0.1 * plan.utilization * plan.cores.count
         if is_notable:
             _warn_of_trend(known, workload)
@@ -123,6 +128,10 @@ def _cpu_demand(workload: ServiceWorkload) -> CpuPlan:
     share = min(max(1.0 - ROUND_TRIP_S / workload.self_s, 0.2), 0.95) if workload.is_store else 1.0
     if contention and contention.evidence:
         share = min(share, _cpu_share_without_slowdown(workload, contention.evidence))
+    if workload.server.is_event_loop and (loops := workload.max_usable_cores):
+        in_progress = workload.self_s * workload.per_s * workload.peak / workload.replicas / loops
+        if share * in_progress > HIGHEST_UTILIZATION:  # The loops carried this load, so much of the time was I/O.
+            share = ASSUMED_LOOP_UTILIZATION / in_progress
     if workload.is_external or not share:
         return CpuPlan()
     return CpuPlan(share * workload.self_s, share=share)

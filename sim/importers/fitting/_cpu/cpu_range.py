@@ -101,6 +101,18 @@ def add_worker_bound_range(workload: ServiceWorkload, plan: CpuPlan, workers: fl
         plan.unknowns["io_scale"] = UncertainRange(high, low, about, "one load test")
 
 
+def add_process_count_range(workload: ServiceWorkload, plan: CpuPlan) -> None:
+    """Let the range cover the fewest Node.js processes that can carry the recorded load, if their number is unknown."""
+    server = workload.server
+    if server.language != "nodejs" or server.is_event_loop or server.processes or not plan.cpu_s:
+        return
+    highest_s = plan.cpu_s * max(plan.worst_utilization / max(plan.utilization, 1e-9), 1.0)
+    fewest = max(math.ceil(highest_s * workload.per_s * workload.peak / workload.replicas / HIGHEST_UTILIZATION), 1)
+    if fewest < (plan.cores.low or plan.cores.count):
+        about = f"how many Node.js processes an instance of {workload.part.name} runs"
+        plan.unknowns["scheduler"] = UncertainRange({"at_once": fewest}, None, about, "its command or one load test")
+
+
 def add_core_contention(service: SystemPart | CpuPlan, name: str, cores: float, *, is_parallel: bool = False) -> None:
     """Assume that more cores than the recorded ones add less than their share of capacity, and that a runtime that ran
     in parallel needs less CPU time on one core."""
@@ -137,11 +149,15 @@ def _add_assumed_range(workload: ServiceWorkload, plan: CpuPlan, headroom: float
     """Add an assumed CPU share with its range, and return the pessimistic factor on the demand."""
     name, evidence = workload.part.name, workload.contention and workload.contention.evidence
     worst = evidence.fit(1).cpu_share_bound(2.5) if evidence and not workload.is_store and plan.share < 1.0 else 1.0
+    optimistic = MIN_CPU_SHARE
+    if workload.server.is_event_loop:
+        worst = min(worst, plan.share * max(headroom / workload.peak, 1.0))
+        optimistic *= plan.share
     why = "assumed: the data does not show how much of the time is CPU time"
     plan.keys["cpu_share"] = Fact(format_percentage(plan.share), why, Basis.ASSUMED)
     pessimistic = format_percentage(worst) if plan.share < worst else None
     plan.unknowns["cpu_share"] = UncertainRange(
-        pessimistic, format_percentage(MIN_CPU_SHARE), f"whether {name} is CPU-bound", BY_METRIC
+        pessimistic, format_percentage(optimistic), f"whether {name} is CPU-bound", BY_METRIC
     )
     if plan.self_scale < 0.97:
         why = "assumed: the rest of the recorded time was waiting for the CPU"

@@ -74,7 +74,7 @@ def reconcile_cpu_counters(known: SystemFacts) -> None:
         part = known.parts.get(name)
         for other in others:
             _compare_counters(known, name, best, other)
-            if part and part.cpu_s and part.cpu_s.why == other.busy.why:
+            if part and part.cpu_s and part.cpu_s.why == other.busy.why != best.busy.why:
                 part.cpu_s = replace(best.busy, value=part.cpu_s.value * best.busy.value / other.busy.value)
         if not (part and part.cpu_s):
             _restrict_to_logged_period(known, name, best)

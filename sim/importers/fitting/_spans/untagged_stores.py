@@ -16,7 +16,7 @@ _STORE_WORD = re.compile("|".join(entry["words"] for entry in PRODUCTS["addresse
 
 
 def untagged_store_notes(spans: SpanTable, roles: SpanRoles) -> Iterator[str]:
-    """Yield a note if the time of such spans counts as self time. A span within or around a call is not lost."""
+    """Yield a note on the leaf spans that have a store's name, and are neither a call nor the child of one."""
     is_self_time = ~roles.is_handler & ~roles.is_call & (roles.owner >= 0) & ~roles.is_call[np.maximum(spans.parent, 0)]
     is_self_time[spans.parent[spans.parent >= 0]] = False
     labels = (spans.labels[number] for number in np.unique(spans.label[is_self_time]))
