@@ -88,3 +88,11 @@ def parse_lines(text: Text, parse: Callable[[str], Sequence[float]], width: int,
         )
     dropped[f"unreadable, first line {first_damaged:,}"] += damaged
     return np.frombuffer(values).reshape(-1, width)
+
+
+def unsent_notes(count: int, source: str) -> list[str]:
+    """Return a note on the requests that the tester dropped, which its own error rate omits."""
+    note = (
+        f"Requests of {source} that the tester dropped count as errors, although they were never sent: about {count:,}."
+    )
+    return [note] if count else []

@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from sim.core.errors import DsimError
-from sim.importers.loadtests._rows import DroppedRows
+from sim.importers.loadtests._rows import DroppedRows, unsent_notes
 from sim.importers.loadtests.durations import parse_seconds
 from sim.importers.loadtests.json_values import parse_json_values
 from sim.importers.loadtests.k6 import NO_REQUESTS
@@ -97,6 +97,7 @@ def _build_stage(metrics: Metrics, source: str) -> Stage:
         paced=sent < 1.05 * iterations,
     )
     stage = _with_inferred_load(stage, metrics, iterations / duration_s, sent_per_s)
+    stage = replace(stage, notes=(*stage.notes, *unsent_notes(round(offered - sent), source)))
     if not failed:
         note = f"{source} has no http_req_failed, so every request that was sent is assumed to have succeeded."
         stage = replace(stage, notes=(*stage.notes, note))

@@ -10,7 +10,7 @@ from itertools import groupby, pairwise
 import numpy as np
 
 from sim.core.errors import DsimError
-from sim.importers.loadtests._rows import with_notes
+from sim.importers.loadtests._rows import unsent_notes, with_notes
 from sim.importers.loadtests.segments import MIN_BINS, Period, steady_rate_periods, steady_user_count_periods
 from sim.importers.loadtests.stage import QUANTILES, Stage, think_time_s
 
@@ -76,6 +76,7 @@ def cut_into_stages(requests: LoadTestRequests, source: str) -> list[Stage]:
         stages += _ContinuousRun(requests.select_rows(rows), source, requests.start_s[0]).average_stage()
     if not stages:
         raise DsimError(f"has no period of steady load with at least {MIN_REQUESTS} requests; test for longer")
+    stages = with_notes(stages, *unsent_notes(len(requests.dropped_s), source))
     total = len(requests.start_s) + len(requests.dropped_s)
     if (unused := total - sum(stage.count or 0 for stage in stages)) > 0:
         note = f"Left out: {unused:,} of {total:,} requests of {source} (outside steady load)."
@@ -105,15 +106,21 @@ def _drop_recovery_stages(stages: list[Stage]) -> list[Stage]:
     for stage in stages:
         before = kept[-1] if kept else None
         if before and before.rate_per_s and stage.rate_per_s and stage.rate_per_s < before.rate_per_s:
-            fastest = min(kept, key=lambda other: other.mean_s or math.inf)
+            fastest = min(kept, key=lambda other: _usual_latency_s(other) or math.inf)
             was_overloaded = (before.throughput_per_s or 0.0) < 0.85 * before.rate_per_s
             fails_more = (stage.error_share or 0.0) > (fastest.error_share or 0.0) + 0.02
-            if was_overloaded and (fails_more or (stage.mean_s or math.inf) > 3.0 * (fastest.mean_s or 0.0)):
+            is_slow = (_usual_latency_s(stage) or math.inf) > 3.0 * _usual_latency_s(fastest)
+            if was_overloaded and (fails_more or is_slow):
                 note = f"Left out {stage.source}: it began with the backlog of an overload."
                 kept[-1] = replace(before, notes=(*before.notes, note))
                 continue
         kept.append(stage)
     return kept
+
+
+def _usual_latency_s(stage: Stage) -> float:
+    """Return the mean latency, or else the median; 0 if neither is known."""
+    return stage.mean_s or stage.quantiles_s.get(0.5, 0.0)
 
 
 class _ContinuousRun:

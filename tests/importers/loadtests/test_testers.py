@@ -187,3 +187,13 @@ def test_jmeters_default_columns_need_no_header(tmp_path: Path) -> None:
     (file := tmp_path / "a.jtl").write_text("".join(f"{1720956765207 + 100 * row},{rest}" for row in range(200)))
     (stage,) = read_load_test(file)
     assert (stage.count, stage.users, stage.mean_s) == pytest.approx((200, 3, 0.05))
+
+
+@pytest.mark.parametrize("name", ["k6-open.json.zst", "k6-open.csv.zst", "k6-handle.json"])
+def test_a_note_says_that_dropped_iterations_count_as_errors(name: str) -> None:
+    assert ("never sent" in " ".join(read_load_test(DATA / name)[0].notes)) == ("open" in name)
+
+
+def test_a_summary_also_reports_its_dropped_iterations(tmp_path: Path) -> None:
+    (stage,) = read(tmp_path, "http_req_duration...: avg=9ms\nhttp_reqs...: 900 9/s\ndropped_iterations...: 100 1/s\n")
+    assert stage.error_share == pytest.approx(0.1) and "never sent: about 100." in " ".join(stage.notes)

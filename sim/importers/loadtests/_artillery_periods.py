@@ -1,0 +1,172 @@
+"""Combine the periods of ten seconds that Artillery reports into stages of steady load.
+
+Its `errors` also count failed checks of responses, so a request counts as failed if it got no response below 400.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
+from typing import Any, NamedTuple
+
+import numpy as np
+
+from sim.core.errors import DsimError
+from sim.importers.loadtests._rows import with_notes
+from sim.importers.loadtests.requests import MIN_REQUESTS, _drop_recovery_stages, _usual_latency_s
+from sim.importers.loadtests.segments import SAME_LOAD
+from sim.importers.loadtests.stage import Stage, drop_latencies_if_many_failed, think_time_s
+
+MAX_SKIPPED_SHARE = 0.1
+"""The share of arrivals that `maxVusers` may skip before it, and not the arrival rate, is taken to set the load."""
+_QUANTILE_NAMES = {0.5: "median", 0.9: "p90", 0.95: "p95", 0.99: "p99"}
+
+
+class Period(NamedTuple):
+    duration_s: float
+    sent: float
+    responses: float
+    good: float
+    errors: float
+    latency_ms: Mapping[str, Any]
+    mixes_failures: bool
+    """Whether the latencies include responses with an error status."""
+    sent_per_s: float = 0.0
+    """The rate of sent requests. Only set for the terminal output of Artillery 1, which lacks their number."""
+    started_users: float = 0.0
+    ended_users: float = 0.0
+    skipped_users: float = 0.0
+    closed_users: float = 0.0
+    """The number of active users if the load is closed-loop, and else 0."""
+
+
+def build_period(duration_s: float, counters: Mapping[str, float], summaries: Mapping[str, Any]) -> Period:
+    def total(*prefixes: str) -> float:
+        return sum(count for name, count in counters.items() if name.startswith(prefixes))
+
+    responses, good = total("http.codes."), total("http.codes.2", "http.codes.3")
+    successful = summaries.get("http.response_time.2xx") if good < responses else None
+    latency_ms = successful or summaries.get("http.response_time", {})
+    return Period(
+        duration_s,
+        counters.get("http.requests", 0),
+        responses,
+        good,
+        total("errors."),
+        latency_ms,
+        good < responses and not successful,
+        started_users=counters.get("vusers.created", 0),
+        ended_users=counters.get("vusers.completed", 0) + counters.get("vusers.failed", total("errors.")),
+        skipped_users=counters.get("vusers.skipped", 0),
+    )
+
+
+def combine_periods(periods: Sequence[Period]) -> Period:
+    """Add up periods. Their percentiles are averaged, which approximates those of a steady load."""
+    latency_ms = {}
+    for name in ("mean", *_QUANTILE_NAMES.values()):
+        if timed := [period for period in periods if period.good and period.latency_ms.get(name) is not None]:
+            latency_ms[name] = float(
+                np.average([period.latency_ms[name] for period in timed], weights=[period.good for period in timed])
+            )
+    duration_s, sent, responses, good, errors = map(sum, zip(*(period[:5] for period in periods), strict=True))
+    return Period(
+        duration_s,
+        sent,
+        responses,
+        good,
+        errors,
+        latency_ms,
+        any(period.mixes_failures for period in periods),
+        skipped_users=sum(period.skipped_users for period in periods),
+        closed_users=float(np.mean([period.closed_users for period in periods])),
+    )
+
+
+def _with_closed_loads(periods: Sequence[Period]) -> Iterator[Period]:
+    """Mark the periods in which a fixed number of users sends: all of them loop, or `maxVusers` limits them."""
+    active = 0.0
+    for period in periods:
+        before, active = active, max(active + period.started_users - period.ended_users, 0.0)
+        is_limited = period.skipped_users > MAX_SKIPPED_SHARE * (period.started_users + period.skipped_users)
+        is_looping = not period.started_users and not period.ended_users
+        yield period._replace(closed_users=max(before, active) if is_limited or is_looping else 0.0)
+
+
+def _has_same_load(one: Period, other: Period) -> bool:
+    if one.closed_users or other.closed_users:
+        fewer, more = sorted((one.closed_users, other.closed_users))
+        return fewer > 0 and more - fewer <= max(SAME_LOAD * more, 1 if one.skipped_users else 0)
+    return abs(one.sent - other.sent) <= max(SAME_LOAD * one.sent, 2)
+
+
+def _steady_groups(periods: Sequence[Period]) -> list[Period]:
+    """Combine neighbours with nearly the same load. The first and the last period are incomplete, and left out."""
+    groups: list[list[Period]] = []
+    for period in [period for period in _with_closed_loads(periods) if period.sent][1:-1]:
+        if not groups or not _has_same_load(period, groups[-1][0]):
+            groups.append([])
+        # A period's width only spans its first and last event.
+        groups[-1].append(period._replace(duration_s=10.0 if period.duration_s < 11.0 else period.duration_s))
+    triples = zip([[], *groups], groups, [*groups[1:], []], strict=False)
+    steady = (group for before, group, after in triples if not _spans_two_phases(before, group, after))
+    return [group for group in map(combine_periods, steady) if group.sent >= MIN_REQUESTS]
+
+
+def _spans_two_phases(before: list[Period], group: list[Period], after: list[Period]) -> bool:
+    """Return whether a single period lies between two steady loads. Artillery 2 aligns periods with the clock."""
+    if len(group) > 1 or min(len(before), len(after)) < 2:
+        return False
+    low, high = sorted((before[-1].sent, after[0].sent))
+    return low < group[0].sent < high
+
+
+def stages_of_periods(periods: Sequence[Period], total: Period, source: str) -> list[Stage]:
+    if not total.sent or total.duration_s <= 0.0:
+        raise DsimError("has no http.requests; must be the report of a test that sends HTTP requests")
+    stages, notes = _steady_stages(periods, total, source), list[str]()
+    if total.skipped_users:
+        notes.append(f"maxVusers skipped {total.skipped_users:,.0f} arrivals in {source}; they do not count as errors.")
+    if not all(stage.is_open for stage in stages):
+        notes.append(f"Where the number of users in {source} stays fixed, the load is taken as closed-loop.")
+    return with_notes(stages, *notes)
+
+
+def _steady_stages(periods: Sequence[Period], total: Period, source: str) -> list[Stage]:
+    unanswered = min(max(total.sent - total.responses, 0.0) / total.errors, 1.0) if total.errors else 0.0
+    groups = _steady_groups(periods)
+    if not groups:
+        return with_notes([_build_stage(total, unanswered, source)], f"{source} is taken as one steady rate.")
+    if len(groups) == 1 and groups[0].sent > 0.5 * total.sent:  # The totals have the exact percentiles.
+        duration_s = groups[0].duration_s * total.sent / groups[0].sent
+        total = total._replace(duration_s=duration_s, closed_users=groups[0].closed_users)
+        return [_build_stage(total, unanswered, source)]
+    stages = _drop_recovery_stages(
+        [_build_stage(group, unanswered, f"{source}, stage {number}") for number, group in enumerate(groups, 1)]
+    )
+    unused = total.sent - sum(stage.count or 0 for stage in stages)
+    return with_notes(
+        stages,
+        f"Left out: {unused:,.0f} of {total.sent:,.0f} requests of {source} (outside steady load).",
+        f"The percentiles of {source} are averages over periods of 10 s.",
+    )
+
+
+def _build_stage(period: Period, unanswered: float, source: str) -> Stage:
+    """Return the stage of a period. `unanswered` is the share of errors that stand for a request without a response."""
+    ended, latency_ms = period.responses + unanswered * period.errors, period.latency_ms
+    stage = Stage(
+        source=source,
+        duration_s=period.duration_s,
+        rate_per_s=period.sent / period.duration_s,
+        throughput_per_s=period.good / period.duration_s,
+        count=round(period.sent),
+        mean_s=(latency_ms.get("mean") or 0.0) / 1e3 or None,
+        quantiles_s={q: latency_ms[name] / 1e3 for q, name in _QUANTILE_NAMES.items() if latency_ms.get(name)},
+        error_share=1.0 - period.good / ended if ended else 1.0,
+    )
+    if period.closed_users:
+        users, latency_s = round(period.closed_users), _usual_latency_s(stage)
+        think_s = think_time_s(users, period.sent / period.duration_s, latency_s)
+        stage = replace(stage, rate_per_s=None, users=users, think_s=think_s)
+    return drop_latencies_if_many_failed(stage) if period.mixes_failures else stage

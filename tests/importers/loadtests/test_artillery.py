@@ -1,0 +1,33 @@
+"""Real runs of Artillery give the load that was configured. `data/README.md` describes them."""
+
+from pathlib import Path
+
+import pytest
+
+from sim.importers.loadtests.reading import read_load_test
+
+
+def read(name: str):
+    return read_load_test(Path(__file__).parent / "data" / f"artillery-{name}.gz")
+
+
+@pytest.mark.parametrize("name", ["v1-cap.json", "v2-cap.json", "v2-cap.txt"])
+def test_a_limit_on_users_makes_a_closed_loop(name: str) -> None:
+    (stage,) = read(name)
+    assert (stage.users, stage.think_s, stage.error_share) == (6, 0, 0)
+    assert stage.mean_s == pytest.approx(0.1, rel=0.05)
+    assert "maxVusers skipped" in " ".join(stage.notes)
+
+
+@pytest.mark.parametrize("name, think_s", [("v1-loop.txt", 0.1), ("v2-loop.json", 0)])
+def test_looping_users_make_a_closed_loop(name: str, think_s: float) -> None:
+    (stage,) = read(name)
+    assert (stage.users, stage.think_s) == (5, pytest.approx(think_s, rel=0.05))
+
+
+@pytest.mark.parametrize("name", ["v1-drain.json", "v1-drain.txt", "v2-drain.json"])
+def test_changes_of_phase_and_backlogs_are_not_stages(name: str) -> None:
+    stages = read(name)
+    assert [stage.rate_per_s for stage in stages] == pytest.approx([10, 30], rel=0.02)
+    assert [stage.throughput_per_s for stage in stages] == pytest.approx([10, 20], rel=0.02)
+    assert "backlog" in " ".join(stages[1].notes)
