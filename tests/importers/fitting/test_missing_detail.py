@@ -89,3 +89,10 @@ def test_a_service_with_several_internal_spans_per_call_is_reported(tmp_path) ->
     step = UNMARKED | {"parentId": "2"}
     _, notes = fit_spans(tmp_path, {"name": "get", "kind": "CLIENT"}, step, step, UNMARKED | TAGGED | {"parentId": "3"})
     assert "The work of stock counts as that of its callers" in notes
+
+
+@pytest.mark.parametrize("span, store, origin", [(FIND, "cart-mongo", "inferred"), (TAGGED, "mongodb", "measured")])
+def test_the_origin_of_a_store_says_whether_it_is_a_guess(tmp_path, span, store, origin) -> None:
+    fit_spans(tmp_path, span)
+    origins = yaml.safe_load(sim.fit(tmp_path).text)["origins"]
+    assert origins[f"services.{store}"] == origin

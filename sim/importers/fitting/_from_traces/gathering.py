@@ -167,6 +167,7 @@ class _RecordingBuilder:
             self._named_endpoints(), *found, headless, self.notes, processes, addresses, spans.epoch_s, upper
         )
         recording.stores, recording.nameless = self.stores, self._services_without_instance_ids()
+        recording.guessed_stores = {names.peer_name(one, self.bare) for one in self.labels if one.has_inferred_kind}
         recording.brokers = {label.store.lower() for label in self.labels if label.store and label.queue}
         recording.consistency_levels, recording.warnings = self.consistency_levels, self.warnings
         if any(label.is_function for label in self.labels):

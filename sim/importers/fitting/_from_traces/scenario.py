@@ -216,6 +216,8 @@ class TraceScenarioBuilder:
             part.remarks.append(
                 "a pool: the work that its caller does while holding a connection" + (f" to {shown}" if shown else "")
             )
+        elif service in self.recording.guessed_stores:
+            part.remarks.append("a guess from the internal spans of its callers")
         elif role == "untraced":
             part.remarks.append("writes no spans")
         return part
@@ -275,6 +277,8 @@ class TraceScenarioBuilder:
             len(steps) > 1,
             endpoint.shown,
         )
+        if endpoint.service in self.recording.guessed_stores:
+            handler.basis = min(handler.basis, Basis.GUESSED)
         handler.callees, handler.unseen_s = callees, self.cpu.unseen_s.get(number)
         if number in self.handlers.visits_of and endpoint.role != "untraced":
             visits, rows = self.recording.visits, self.handlers.visits_of[number]

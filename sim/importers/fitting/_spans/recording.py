@@ -123,6 +123,8 @@ class Recording:
     functions: dict[str, RecordedFunction] = field(default_factory=dict)
     """The services that are serverless functions. All requests of a function count as those of one instance."""
     warnings: list[str] = field(default_factory=list)
+    guessed_stores: set[str] = field(default_factory=set)
+    """The stores that only internal spans suggest."""
 
     def service_names_and_indices(self) -> tuple[list[str], np.ndarray]:
         """Return the service names, and the service index of each endpoint."""
