@@ -195,3 +195,20 @@ def test_other_files_are_refused_by_name_or_skipped(name: str, text: str, reason
     assert name in read_sources([file, DATA / "hey.txt"]).notes[0]
     (scenario := tmp_path / "mine.yaml").write_text("scenario: mine")
     assert name in read_calibration_input([scenario, file, DATA / "hey.txt"]).notes[0]
+
+
+UNRELATED = {
+    "lint.json": b"> eslint\n\n[" + b'{"a": 1},' * 9000 + b"{}]",
+    "Some.Json.dll": b"MZ\x90\0\3\0\0\0" * 20,
+    "data.json.php": b"<?php\nreturn ['spans' => 1];",
+    "settings.json": b'{\n// logging\n"template": "{TraceId}"\n}',
+}
+
+
+@pytest.mark.parametrize("name", UNRELATED)
+def test_a_file_that_is_only_named_like_a_trace_is_skipped(name: str, tmp_path: Path) -> None:
+    (tmp_path / name).write_bytes(UNRELATED[name])
+    (tmp_path / "Procfile").write_text("web: puma")
+    for inputs in ([tmp_path], sorted(tmp_path.iterdir())):
+        sources = read_sources(inputs)
+        assert not sources.traces and name in sources.notes[0]

@@ -36,6 +36,7 @@ from sim.importers.monitoring.reading import MonitoringReader
 from sim.importers.monitoring.server import ADDRESS, check_single_token_recipient
 from sim.importers.telemetry.documents import STANDARD_INPUT, TRACE_FILE_NAME, first_bytes
 from sim.importers.telemetry.protobuf import is_protobuf
+from sim.importers.telemetry.reading import NoSpansError, read_spans
 
 NEEDED = f"must be {all_inputs()}"
 HEAD_BYTES = 1 << 16
@@ -47,7 +48,7 @@ _JSON = re.compile(
     r'\s*\{(?:\s*"(?:apiVersion|kind|metadata|spec|items|services|networks)"\s*:|\s*"name"\s*:\s*"[^"]*",\s*"(?:services|networks)")'
 )
 _JSON_LINE = re.compile(r'\A[\s\[]*\{\s*"|^\{"', re.MULTILINE)
-_SPAN_KEY = re.compile(r"trace_?id|spans|\0", re.IGNORECASE)
+_SPAN_KEY = re.compile(r'"(trace_?id|resource_?spans|spans)\\?"\s*:', re.IGNORECASE)
 _NGINX_BLOCK = re.compile(r"^[ \t]*(server|http|upstream \S+)\s*\{", re.MULTILINE)
 _DOCUMENTS_AND_CODE = (".tf", ".rst", ".html", ".py", ".js", ".ts", ".go", ".java", ".rb", ".sh", ".toml", ".lock")
 _TABLE = re.compile(r"\.(csv|tsv|jtl)(\.|$)", re.IGNORECASE)
@@ -243,13 +244,8 @@ class _SourceClassifier:
         if _JSON.match(head) if is_json else _YAML.search(head) or file.suffix.lower() in (".yaml", ".yml"):
             self._add_manifests(file, is_named=is_named)
         elif TRACE_FILE_NAME.search(file.name) or (is_named and (not head.strip() or _JSON_LINE.search(head))):
-            if (
-                self.has_several_files
-                and not _SPAN_KEY.search(head)
-                and file.is_file()
-                and file.stat().st_size < HEAD_BYTES > len(head)
-            ):
-                raise UnrecognizedFileError(f"{file}: has no spans; {NEEDED}")
+            if self.has_several_files and file.is_file():
+                _require_spans(file, head)
             self.traces.append(file)
         else:
             raise _unrecognized(file, head)
@@ -338,6 +334,21 @@ class _SourceClassifier:
         notes = [f"Left out: {'; '.join(skipped)}."] if skipped else []
         corrections = [one for file in self.correction_files for one in parse_corrections(file[SECTION], file.where())]
         return Sources(list(dict.fromkeys(self.traces)), known, notes, self.monitoring.merged, stages, corrections)
+
+
+def _require_spans(file: Path, head: str) -> None:
+    """Read a file on trial unless it starts like a trace, so that an unrelated file cannot stop the fit.
+
+    Raises: UnrecognizedFileError.
+    """
+    if _SPAN_KEY.search(head) or ("\0" in head and TRACE_FILE_NAME.match(file.suffix)):
+        return
+    try:
+        read_spans([file])
+    except NoSpansError:
+        raise UnrecognizedFileError(f"{file}: has no spans; {NEEDED}") from None
+    except DsimError as error:
+        raise UnrecognizedFileError(str(error).partition("; ")[0]) from None
 
 
 def _unrecognized(file: Path, head: str) -> UnrecognizedFileError:
