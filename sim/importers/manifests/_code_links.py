@@ -108,7 +108,8 @@ def _callees(address: CodeAddress, part: SystemPart, container: Container, hosts
     if address.value.startswith(STUB):
         return _stub_callees(address.value.removeprefix(STUB), part, hosts)
     name = setting_name(address)
-    if _NOT_A_CALL.search(name) or (_NOT_A_ROUTE.search(name) and not part.is_gateway):
+    is_proxy_target = address.identifier == "target" and name.startswith(("VITE_", "VUE_APP_", "REACT_APP_"))
+    if (_NOT_A_CALL.search(name) and not is_proxy_target) or (_NOT_A_ROUTE.search(name) and not part.is_gateway):
         return []
     given = container.variables.get(name) or container.file_settings.get(name)
     value, stem = (given and given.value) or address.value, address_stem(name)

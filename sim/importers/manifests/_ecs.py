@@ -65,7 +65,10 @@ def read_ecs(files: Sequence[Path]) -> SystemFacts:
     workloads, families, tasks = Workloads(), set[str](), dict[str, list[SystemPart]]()
     workloads.project = ProjectFolders(files)
     entries = [entry for document in documents for entry in document.maps("taskDefinitions") or [document]]
-    for task in (entry.map("taskDefinition") or entry for entry in entries):
+    definitions = [entry.map("taskDefinition") or entry for entry in entries]
+    containers = [entry for task in definitions for entry in task.maps("containerDefinitions")]
+    workloads.project.set_workloads((entry.text("name"), entry.text("image")) for entry in containers)
+    for task in definitions:
         if (family := task.text("family") or task.file) in families:
             workloads.known.notes.append(f"Left out: {task.file}, a second definition of its task family.")
         elif task.maps("containerDefinitions"):

@@ -131,7 +131,7 @@ def _stores_in_code(folder: Path) -> dict[str, Variable]:
         address.variable: Variable(None, address.where)
         for address in search_source_code(folder).addresses
         if address.variable in PRODUCTS["code"]["add_on_variables"]
-        if "/config/database.php:" not in address.where or address.variable == "DB_HOST"  # Laravel lists every store.
+        if "config/database.php:" not in address.where or address.variable == "DB_HOST"  # Laravel lists every store.
     }
 
 

@@ -19,7 +19,7 @@ from sim.importers.manifests._dependencies import (
 )
 from sim.importers.manifests._image_builds import add_nginx_build, add_usual_nginx_file, build_folders
 from sim.importers.manifests._source_code import search_source_code
-from sim.importers.manifests.containers import _WORKLOAD_SUFFIX, Container
+from sim.importers.manifests.containers import _WORKLOAD_SUFFIX, Container, _is_application
 from sim.importers.manifests.dockerfiles import default_dockerfile
 from sim.importers.manifests.documents import file_label
 from sim.importers.products import name_words, product_pattern
@@ -74,7 +74,7 @@ class ProjectFolders:
         self.used, self.unreadable = list[str](), list[str]()
         parents = dict.fromkeys(Path(os.path.abspath(file)).parent for file in manifests if os.path.isfile(file))
         roots = dict.fromkeys(root for folder in parents for root in _project_roots(folder))
-        self._roots = list(roots)
+        self.roots, self._parents, self._sole_application = list(roots), parents, ""
         near = [folder for root in roots for folder in _subfolders(root)]
         nested = [inner for folder in near if _SOURCE_PARENTS.fullmatch(folder.name) for inner in _subfolders(folder)]
         nested[:0] = [
@@ -101,6 +101,21 @@ class ProjectFolders:
             if folder not in parents
         }
 
+    def set_workloads(self, images: Iterable[tuple[str, str]]) -> None:
+        """Take note of each workload's name and image. A sole application needs no matching name for its folder."""
+        names = [name for name, image in images if _is_application(name, image)]
+        self._sole_application = names[0] if len(names) == 1 else ""
+
+    def _sole_project(self) -> list[Path]:
+        """Return the only folder with a package file and a Dockerfile, if it belongs with the manifests."""
+        is_project = any(root not in self._parents or os.path.exists(root / ".git") for root in self.roots)
+        folders = dict.fromkeys([*self.roots, *(self._folders.values() if is_project else ())])
+        built = [folder for folder in folders if os.path.isfile(default_dockerfile(folder))]
+        if len(built) != 1:
+            return []
+        found = built if is_application_folder(built[0]) else list(filter(is_application_folder, _subfolders(built[0])))
+        return found if len(found) == 1 else []
+
     def sources(self, name: str, container: Container) -> list[Path]:
         """Return the folder that has the name of a service, or else of its image."""
         names = (name, container.image_short_name)
@@ -126,11 +141,11 @@ class ProjectFolders:
 
     @cached_property
     def _built(self) -> dict[str, Path]:
-        return {_stem(name): folder for root in self._roots for name, folder in build_folders(root)}
+        return {_stem(name): folder for root in self.roots for name, folder in build_folders(root)}
 
     @cached_property
     def _root_drivers(self) -> dict[str, str]:
-        return next(filter(None, map(store_drivers, self._roots)), {})
+        return next(filter(None, map(store_drivers, self.roots)), {})
 
     def image_sources(self, name: str, container: Container, fallbacks: Iterable[Path] = ()) -> list[Path]:
         """Return the folder of an image: by its name, by the project's build files, or else one of `fallbacks`."""
@@ -138,6 +153,7 @@ class ProjectFolders:
         stems = [_stem(name), _stem(container.image_short_name)]
         inner = [path for folder in named for path in _subfolders(folder) if _source_rank(path) == 2]
         candidates = [*named, *map(self._built.get, stems), *(inner if len(inner) == 1 else ()), *fallbacks]
+        candidates += self._sole_project() if name == self._sole_application else []
         return [folder for folder in candidates if folder and _source_rank(folder)][:1] or named
 
     def _tier_folders(self, name: str) -> list[Path]:
@@ -154,14 +170,14 @@ class ProjectFolders:
             read_application_files(container, folders, {}, self.served_files(name))
             read_env_files(container, folders)
             for file in self._named_dockerfiles(name):
-                add_nginx_build(container, file, [*self._roots, *folders])
+                add_nginx_build(container, file, [*self.roots, *folders])
             for folder in folders:
-                add_nginx_build(container, default_dockerfile(folder), self._roots)
+                add_nginx_build(container, default_dockerfile(folder), self.roots)
                 container.code = search_source_code(folder)
                 container.drivers = store_drivers(folder) if is_application_folder(folder) else None
                 is_used = container.file_settings or container.base_image or container.code.words
                 self.used += [file_label(folder)] if is_used else []
-            add_usual_nginx_file(container, self._roots)
+            add_usual_nginx_file(container, self.roots)
             add_database_engine(container, container.drivers or self._root_drivers)
         except DsimError:  # The user did not name these files, so they must not stop the fit.
             self.unreadable.append(name)
@@ -169,7 +185,7 @@ class ProjectFolders:
     def _named_dockerfiles(self, name: str) -> list[Path]:
         stems = dict.fromkeys([_stem(name), _stem(re.sub(_AFFIXES[0], "", name))])
         names = [file for stem in stems for file in (f"Dockerfile.{stem}", f"{stem}.Dockerfile")]
-        files = (root / folder / file for root in self._roots for folder in (".", "docker") for file in names)
+        files = (root / folder / file for root in self.roots for folder in (".", "docker") for file in names)
         return list(filter(os.path.isfile, files))
 
     def notes(self) -> list[str]:

@@ -68,6 +68,8 @@ class SourceCode:
     """The addresses of services that a settings module declares and no code uses."""
     takes_jobs: str = ""
     """Where the code waits for a list or a stream of Redis."""
+    serves_only_rpc: bool = False
+    """Whether it starts a gRPC server, and has no HTTP routes."""
     has_libraries: bool = False
     """Whether the project uses others of its repository, whose code was not searched."""
 
@@ -95,7 +97,7 @@ def search_source_code(folder: Path, others: Container[Path] = ()) -> SourceCode
         long_lines = (line for line in lines if len(line) > MAX_LINE_LENGTH)
         code.words.update(set(re.findall(r"\w+", " ".join([text, *long_lines]).upper())))
         if product_pattern("code", "programs").fullmatch(file.name):
-            texts[f"{folder.name}/{path}"] = text
+            texts[Path(folder.name, path).as_posix()] = text
     used = {label: text for label, text in texts.items() if has_gaps or not _is_unimported(label, texts)}
     code.addresses = [address for label, text in used.items() for address in _addresses(text, label)]
     roles = (role for role in ("gateway", "tool") if any(map(product_pattern("code", role).search, texts.values())))
@@ -113,6 +115,9 @@ def search_source_code(folder: Path, others: Container[Path] = ()) -> SourceCode
         _first_use(texts, key, uses) for key in ("consumes", "publishes", "serves", "takes_jobs")
     )
     code.is_complete = bool(texts) and not has_gaps and not is_front_end
+    rpc_server = _first_use(texts, "serves_rpc", uses)
+    code.serves_only_rpc = bool(code.is_complete and rpc_server and not code.serves)
+    code.serves = code.serves or rpc_server
     code.has_libraries = _has_local_libraries(folder)
     code.unused_settings = _unused_settings(code, texts) if code.is_complete else frozenset()
     return code
@@ -136,7 +141,7 @@ def _unused_settings(code: SourceCode, texts: dict[str, str]) -> frozenset[str]:
     declared = [
         address
         for address in code.addresses
-        if re.search(r"/(config|settings)\.\w+:", address.where) and address.value.startswith("http")
+        if re.search(r"(^|/)(config|settings)\.\w+:", address.where) and address.value.startswith("http")
         if re.fullmatch(r"(?i)(?!base)\w+url", address.identifier)
     ]
     if len(declared) > MAX_SETTINGS or not any(code.words[address.identifier.upper()] > 1 for address in declared):

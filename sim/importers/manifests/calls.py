@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Mapping
+from functools import cached_property
 
 from sim.core.units import UnitError, format_duration, parse_duration
 from sim.core.words import service_name_stem
@@ -12,7 +13,7 @@ from sim.importers.known import Basis, Fact, Keys, ServiceLink, SystemPart
 from sim.importers.manifests._address_origins import AddressOrigin
 from sim.importers.manifests._limits import database_transport
 from sim.importers.manifests._usage_rules import doubt_incidental_store
-from sim.importers.manifests.containers import _WORKLOAD_SUFFIX, OWN_STORE, Container, runs_nginx
+from sim.importers.manifests.containers import _STORE_WORD, _WORKLOAD_SUFFIX, Container, runs_nginx
 from sim.importers.manifests.store_settings import LOCKING_STORE_IMAGES
 from sim.importers.products import name_suggests, product_pattern
 from sim.systems.stores.store import is_cache
@@ -29,9 +30,9 @@ _HOST = re.compile(
 _OPTION = re.compile(r"(?i)(database|db|catalog|schema|user|id|name|password|pwd|authSource|replicaSet)=$")
 """The keys of a connection string whose values are not hosts."""
 _NOT_A_CALL = re.compile(
-    r"^(OTEL|JAEGER|ZIPKIN|DD|SENTRY|STATSD)_|^NO_PROXY$|CORS|ORIGIN|ALLOWED|REDIRECT|PUBLIC_|ADVERTISED"
+    r"^(OTEL|JAEGER|ZIPKIN|DD|SENTRY|STATSD)_|^NO_PROXY$|CORS|(?<!API_)(?<!BACKEND_)ORIGIN|ORIGINS|ALLOWED|REDIRECT|PUBLIC_|ADVERTISED"
     r"|^(VITE|REACT_APP|VUE_APP)_(?!\w*PROXY)|TRUSTED|CALLBACK|^VIRTUAL_HOST$|^LETSENCRYPT_|METRICS_EXPORT"
-    r"|ISSUER|AUDIENCE|JWK_SET"
+    r"|ISSUER|AUDIENCE|JWK_SET|(_HEALTH|HEALTH_?CHECK)_(URL|ENDPOINT)$"
 )
 _NOT_A_ROUTE = re.compile(r"^EUREKA|SWAGGER|SPRINGDOC|FRONTEND|GLOBALCONFIGURATION")
 _LINK_FOR_BROWSERS = re.compile(r"(FRONT_?END|FRONT|CLIENT|SITE|APP|WEB)_(BASE_)?URL|FRONTEND(_HOST|_DOMAIN)?")
@@ -46,6 +47,11 @@ _SETTING = re.compile(
 )
 _DATABASE = ("db", "database", "springdatasource", "datasource", "sql", "sqlalchemy", "pg")
 _SQL_OR_UNKNOWN = re.compile(f"|.*(sql|mariadb|percona|cockroach).*|{LOCKING_STORE_IMAGES}")
+_STORE_AFFIXES = re.compile(rf"^(?:{_STORE_WORD}[-_]){{1,2}}|(?:[-_]?{_STORE_WORD}){{1,2}}(?:[-_]?[0-9])?$")
+_HOST_MACHINE = re.compile(
+    r"\w+://(?:(?:10\.|172\.(?:1[6-9]|2[0-9]|3[01])\.|192\.168\.)[0-9.]+|[\w.-]+\.elb\.[\w.-]+):([0-9]{4,5})\b"
+)
+"""A private IP address or an AWS load balancer, behind which only the port tells the service."""
 _IN_FILE = "a configuration file"
 MAX_BARE_SECONDS = 200
 """A timeout without a unit is taken as seconds below this number, and else as milliseconds."""
@@ -58,6 +64,19 @@ class HostResolver:
         """Create a resolver. `names` maps each host name to the name of its part."""
         self.parts, self._exact = parts, {host.lower(): part for host, part in names.items()}
         self._bare = {service_name_stem(host): part for host, part in reversed(list(names.items()))}
+
+    @cached_property
+    def _port_owners(self) -> dict[str, list[str]]:
+        owners = defaultdict[str, list[str]](list)
+        for part in self.parts.values():
+            for port in set(part.ports) if part.role == "service" else ():
+                owners[port].append(part.name)
+        return owners
+
+    def _by_port(self, port: str) -> list[str]:
+        """Return the only back end that has a port, if there is one."""
+        owners = self._port_owners.get(port, [])
+        return [*owners] if len(owners) == 1 and not name_suggests(owners[0], "user_interfaces") else []
 
     def by_host(self, host: str) -> str | None:
         """Return the part for a host such as `cart`, `cart.shop.svc.cluster.local` or `cart-0.cart`, but not
@@ -87,14 +106,14 @@ def links_to_own_stores(parts: Mapping[str, SystemPart], links: Iterable[Service
     parts = {_WORKLOAD_SUFFIX.sub("", name): part for name, part in parts.items()}
     owners = {service_name_stem(name): part for name, part in parts.items() if part.role == "service"}
     stems = (
-        (OWN_STORE.fullmatch(name), part)
+        (_STORE_AFFIXES.sub("", name.lower()), part)
         for name, part in parts.items()
         if part.role == "database" and part.name not in called
     )
     return [
         ServiceLink(owner.name, part.name, f"{part.origin.rpartition(', ')[2]} by its name")
         for stem, part in stems
-        if stem and stem[1] and (owner := owners.get(service_name_stem(stem[1])))
+        if stem and (owner := owners.get(service_name_stem(stem)))
     ]
 
 
@@ -236,10 +255,8 @@ def _is_front_tier(part: SystemPart) -> bool:
 
 def _local_port_owner(address: str, hosts: HostResolver) -> list[str]:
     """Return the only back end that has the port of an address on localhost, if there is one."""
-    if not (port := re.search(r"//localhost:([0-9]+)", address)):
-        return []
-    owners = [other.name for other in hosts.parts.values() if other.role == "service" and port[1] in other.ports]
-    return owners if len(owners) == 1 and not name_suggests(owners[0], "user_interfaces") else []
+    port = re.search(r"//localhost:([0-9]+)", address)
+    return hosts._by_port(port[1]) if port else []
 
 
 def _variable_links(part: SystemPart, container: Container, hosts: HostResolver) -> list[ServiceLink]:
@@ -255,6 +272,8 @@ def _variable_links(part: SystemPart, container: Container, hosts: HostResolver)
             continue
         if value:
             callees, why = list(parts_named_in(value, hosts, is_address=stem is not None)), f"{where} {name}"
+            if stem and not callees and (machine := _HOST_MACHINE.match(value)):
+                callees, why = hosts._by_port(machine[1]), f"{why}, by the port"
         else:
             callee = hosts.by_variable(stem) if stem and value is None else None
             callees, why = [callee] if callee else [], f"{where} {name}, by its name"

@@ -75,7 +75,8 @@ _DATA_STORE_IMAGES = [
     for kind in STORES.values()
     if issubclass(kind, Store) and kind.images and not issubclass(kind, BrokerStore)
 ]
-OWN_STORE = re.compile(rf"(?:(.+)[-_])?(?:db|database|mongo(?:db)?|mysql|mariadb|{'|'.join(_DATA_STORE_IMAGES)})")
+_STORE_WORD = f"(?:db|database|mongo(?:db)?|mysql|mariadb|{'|'.join(_DATA_STORE_IMAGES)})"
+OWN_STORE = re.compile(rf"(?:(.+)[-_])?{_STORE_WORD}")
 """Matches the name of a data store, optionally prefixed with the name of the service that owns it."""
 PROXIES: dict[str, dict[str, str]] = PRODUCTS["proxies"]
 """Known proxies with their default call policies."""
@@ -164,6 +165,12 @@ def is_store_image(container: Container) -> bool:
     return _store_kind(container.image_short_name) is not None
 
 
+def _is_application(name: str, image: str) -> bool:
+    """Return whether neither a name nor an image is that of a known store, proxy or tool."""
+    container = Container(image, "", "")
+    return not (is_tool(container, name) or _is_known_product(container.image_short_name) or OWN_STORE.fullmatch(name))
+
+
 def describe_store(part: SystemPart, product: str, settings: str, where: str) -> None:
     """Make a part a database or broker. `settings` has its options and variables, and may hold secrets."""
     kind, part.product = _store_kind(product), product
@@ -206,7 +213,9 @@ def _describe_application(part: SystemPart, container: Container) -> None:
     part.is_gateway |= container.code.role == "gateway" and not name_suggests(part.name, "user_interfaces")
     is_backing = product_pattern("images", "backing").fullmatch(container.image_short_name)
     has_only_grpc = part.ports and all(re.fullmatch("500[5-9][0-9]", port) for port in part.ports)
-    part.is_internal = bool(is_backing or has_only_grpc or name_suggests(part.name, "internal"))
+    part.is_internal = bool(
+        is_backing or has_only_grpc or container.code.serves_only_rpc or name_suggests(part.name, "internal")
+    )
     part.consumer = infer_consumer(part.name, container)
     part.background = None if part.consumer else infer_background(part.name, container)
     if part.background == "scheduler" and container.code.consumes and not infer_background("", container):

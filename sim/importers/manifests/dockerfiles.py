@@ -12,11 +12,12 @@ import posixpath
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
-from pathlib import Path
+from pathlib import Path, PurePosixPath
 
 from sim.importers.command_lines import Variable
 from sim.importers.manifests.variables import interpolate
 
+_MAX_TRACED_COPIES = 50
 _ASSIGNMENT = re.compile(r"""([\w.-]+)=("(?:[^"\\]|\\.)*"|'[^']*'|(?:\\ |\S)*)""")
 
 
@@ -88,18 +89,34 @@ def parse_dockerfile(text: str, file: str, target: str, arguments: Mapping[str, 
             stage.working_folder = posixpath.join(stage.working_folder, interpolate(rest, values, []))
         elif instruction == "EXPOSE":
             stage.has_ports = True
-        elif instruction == "COPY" and (origin := re.search(r"--from=(\S+)", rest)):
-            numbered = {str(index): one for index, one in enumerate(stages.values())}
-            if builder := (stages | numbered).get(origin[1].strip("\"'").lower()):
-                stage.builder_images += (builder.base_image,)
-                stage.built_paths += tuple(interpolate(_command_text(" ".join(words)), values, []).split())
-        elif instruction in ("COPY", "ADD") and "--from" not in rest:
-            paths = interpolate(_command_text(" ".join(words)), values, []).split()
-            paths[-1:] = [
-                posixpath.join(stage.working_folder, re.sub(r"^\.(/|$)", "", path)) or path for path in paths[-1:]
-            ]
-            stage.copies += [(source, paths[-1]) for source in paths[:-1]]
+        elif instruction in ("COPY", "ADD") and (
+            paths := interpolate(_command_text(" ".join(words)), values, []).split()
+        ):
+            _add_copies(stage, paths, rest, stages)
     return stages.get(target.lower(), stage)
+
+
+def _add_copies(stage: BuildStage, paths: list[str], arguments: str, stages: dict[str, BuildStage]) -> None:
+    """Record a `COPY` or `ADD`. Files from another stage are traced back to the build context."""
+    *sources, target = paths
+    if origin := re.search(r"--from=(\S+)", arguments):
+        numbered = {str(index): one for index, one in enumerate(stages.values())}
+        if not (builder := (stages | numbered).get(origin[1].strip("\"'").lower())):
+            return
+        stage.builder_images += (builder.base_image,)
+        stage.built_paths += tuple(paths)
+        sources = [path for source in sources for path in _context_paths(builder, source)][-_MAX_TRACED_COPIES:]
+    target = posixpath.join(stage.working_folder, re.sub(r"^\.(/|$)", "", target)) or target
+    stage.copies += [(source, target) for source in sources]
+
+
+def _context_paths(stage: BuildStage, path: str) -> Iterator[str]:
+    """Yield where a path of a stage may be in the build context. A source may be a file or a folder."""
+    wanted = PurePosixPath("/", path)
+    for source, target in stage.copies[-_MAX_TRACED_COPIES:]:
+        if wanted.is_relative_to(folder := PurePosixPath("/", target)):
+            inner = wanted.relative_to(folder)
+            yield source if str(inner) == posixpath.basename(source) else str(source / inner)
 
 
 def _instructions(text: str) -> Iterator[tuple[int, str, str]]:

@@ -24,6 +24,10 @@ _TOKEN = re.compile(
     r"""|(?P<word>(?:\$\{[^}\s]*\}|\\.|[^\s{;])+)""",
     re.DOTALL,
 )
+_LUA_TOKEN = re.compile(
+    r"""[{}]|(?:--)?\[(=*)\[.*?(?:\]\1\]|\Z)|--[^\n]*|"(?:[^"\\\n]|\\.)*+"?|'(?:[^'\\\n]|\\.)*+'?""", re.DOTALL
+)
+"""Matches a brace of Lua, or a string or comment that may hide one."""
 _IS_NGINX = re.compile(
     r"(?:^|[{;\r])[^\S\n]*(?:(?:proxy|fastcgi|uwsgi|grpc)_pass\s+[^\s;]+\s*;|(?:upstream\s+\S+|http|server|events)\s*\{)",
     re.MULTILINE,
@@ -68,8 +72,9 @@ def is_nginx_file(file: Path, head: str) -> bool:
 def parse(text: str, file: str, first_line: int = 1) -> list[Directive]:
     """Return the top-level directives. Raises: DsimError where braces or semicolons do not match."""
     stack, words, line, where = [Directive("", [], file)], list[str](), first_line, file
-    for token in _TOKEN.finditer(text.strip("\ufeff\x1a\0").replace("\r\n", "\n").replace("\r", "\n")):
-        mark = token["mark"]
+    text, position = text.strip("\ufeff\x1a\0").replace("\r\n", "\n").replace("\r", "\n"), 0
+    while token := _TOKEN.search(text, position):
+        mark, position = token["mark"], token.end()
         if mark == "}":
             if words or len(stack) == 1:
                 raise _syntax_error(f"{file}:{line}", "a ; is missing before }" if words else "this } closes no block")
@@ -80,17 +85,28 @@ def parse(text: str, file: str, first_line: int = 1) -> list[Directive]:
             words = []
             if mark == "{":
                 stack.append(directive)
+                position = _end_of_lua(text, position) if name.endswith("_by_lua_block") else position
             if len(stack) > MAX_DEPTH:
                 raise _syntax_error(where, "blocks are nested too deeply")
         elif not token["space"]:
             where = where if words else f"{file}:{line}"
             words.append(token["word"] or token["double"] or token["single"] or "")
-        line += token[0].count("\n")
+        line += text.count("\n", token.start(), position)
     if words or len(stack) > 1:
         raise _syntax_error(
             where if words else stack[-1].where, "a ; is missing" if words else "this block is not closed"
         )
     return stack[0].block
+
+
+def _end_of_lua(text: str, start: int) -> int:
+    """Return the position of the brace that closes a block of Lua code, or else the end of the text."""
+    depth = 1
+    for token in _LUA_TOKEN.finditer(text, start):
+        depth += {"{": 1, "}": -1}.get(token[0], 0)
+        if not depth:
+            return token.start()
+    return len(text)
 
 
 def expand_includes(files: Mapping[str, list[Directive]]) -> tuple[Directive, list[Directive]]:

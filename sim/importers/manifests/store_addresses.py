@@ -30,6 +30,9 @@ _EMBEDDED = re.compile(
     r"^(sqlite|file|jdbc:(h2|sqlite|hsqldb|derby))|^[./]|:memory:"
     r"|(?i:(source|filename)=[^;]{0,300}\.db|\.sqlite3?)(;|$)"
 )
+_EMBEDDED_ENGINE = re.compile(
+    rf"(DB|DATABASE)_({'|'.join(_ENGINE_SUFFIXES)}|BACKEND|URL)=((in.?)?memory$|sqlite)", re.IGNORECASE
+)
 _SQL_SERVER = re.compile(r"initial catalog=|,1433\b|user( id)?=sa;|trustservercertificate", re.IGNORECASE)
 _MAX_REMOTE_STORES = 10
 _LOOPBACK = ("localhost", "127.0.0.1", "0.0.0.0", "[::1]")
@@ -173,7 +176,7 @@ class StoreFinder:
         return remote + [
             ServiceLink(part.name, stores[0].name, f"{address.where} by the store's product")
             for address in _project_addresses(container)
-            if address.host in _LOOPBACK or not ("." in address.host or hosts.by_host(address.host))
+            if address.host in _LOOPBACK or not (_is_remote(address.host) or hosts.by_host(address.host))
             if address.product not in overridden
             if len(stores := self._by_product[address.product]) == 1
         ]
@@ -205,7 +208,7 @@ class StoreFinder:
         for product in (address.product, *engines):
             if (product, address.host) in self._external:
                 return [self._external[product, address.host]]
-        if "." in address.host and not _IN_CLUSTER.search(address.host):
+        if _is_remote(address.host):
             return []
         if address.product == ANY_BROKER:
             return self._by_product[ANY_BROKER] or self._by_product["jobs"]
@@ -230,7 +233,8 @@ class StoreFinder:
             name = f"{address.product}-{self._last_number[address.product] + 1}"
         part = SystemPart(name, f"{address.where} {address.variable}: outside these files")
         is_assumed = address.product == ANY_DATABASE
-        describe_store(part, PRODUCTS["assumed"]["database"] if is_assumed else address.product, "", address.where)
+        product = PRODUCTS["assumed"]["database"] if is_assumed else address.product
+        describe_store(part, PRODUCTS["addresses"][product].get("image", product), "", address.where)
         if is_assumed and part.store:
             part.origin += "; its engine was assumed"
         if is_assumed or not address.host:
@@ -239,6 +243,10 @@ class StoreFinder:
         _mark_managed(part, address.servers)
         self.parts[name] = self._external[address.product, address.host] = part
         self._index_store(part)
+
+
+def _is_remote(host: str) -> bool:
+    return "." in host and not _IN_CLUSTER.search(host)
 
 
 def _project_addresses(container: Container) -> Iterator[StoreAddress]:
@@ -253,7 +261,8 @@ def _project_addresses(container: Container) -> Iterator[StoreAddress]:
 def _overridden_products(container: Container) -> set[str]:
     """Return the products whose addresses in files give way to variables. Any database overrides all others."""
     products = {address.product for address in store_addresses(container)}
-    if ANY_DATABASE in products or any(map(_is_database, products)):
+    is_embedded = any(_EMBEDDED_ENGINE.match(f"{name}={value}") for name, (value, _) in container.variables.items())
+    if is_embedded or ANY_DATABASE in products or any(map(_is_database, products)):
         products |= {ANY_DATABASE, *filter(_is_database, PRODUCTS["addresses"])}
     return products
 
@@ -309,7 +318,7 @@ def store_addresses(container: Container) -> Iterator[StoreAddress]:
         if url and not url[1].lower().startswith("http"):
             product = _product_named([url[1].lower()])
         elif stem is not None and not _EMBEDDED.search(value or ""):
-            product = _product_of_variable(container, stem, port, is_http=bool(url))
+            product = _product_of_host(host) or _product_of_variable(container, stem, port, is_http=bool(url))
             product = "mssql" if product == ANY_DATABASE and _SQL_SERVER.search(value or "") else product
         else:
             continue
@@ -321,6 +330,11 @@ def store_addresses(container: Container) -> Iterator[StoreAddress]:
                 where,
                 min(len(re.findall(r":[0-9]+,", value or "")) + 1, 9),
             )
+
+
+def _product_of_host(host: str) -> str:
+    known = PRODUCTS["addresses"].items()
+    return next((name for name, entry in known if "hosts" in entry and re.fullmatch(entry["hosts"], host)), "")
 
 
 def _product_of_variable(container: Container, stem: str, port: str, *, is_http: bool) -> str:
@@ -343,7 +357,7 @@ def _product_of_variable(container: Container, stem: str, port: str, *, is_http:
 
 def guess_store_product(name: str, ports: list[str]) -> str:
     """Return the store that a word of a name or a default port suggests, or ""."""
-    by_port = (product for product, known in PRODUCTS["addresses"].items() if str(known["port"]) in ports)
+    by_port = (product for product, known in PRODUCTS["addresses"].items() if str(known.get("port")) in ports)
     return _product_named(name_words(name)) or next(by_port, "")
 
 

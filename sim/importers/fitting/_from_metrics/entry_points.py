@@ -106,7 +106,7 @@ def _behind_gateways(
 
 def _internal_services(parts: Mapping[str, SystemPart], edges: set[tuple[str, str]]) -> set[str]:
     """Return what the only back end or an orchestrator calls, and the called services that seem to be internal."""
-    backends = {name for name in parts if name_words(name)[-1:] in (["backend"], ["orchestrator"]) or name == "api"}
+    backends = {name for name in parts if name_suggests("".join(name_words(name)[-1:]), "aggregators") or name == "api"}
     return {
         callee
         for caller, callee in edges

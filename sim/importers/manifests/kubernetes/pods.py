@@ -138,12 +138,17 @@ def read_workloads(
     namespaces: dict[str, list[str]] = {}
     for manifest in found:
         namespaces.setdefault(manifest.name, []).append(manifest.namespace)
-    made = []
+    made, project = [], project or ProjectFolders(())
+    project.set_workloads(
+        (manifest.name, body.text("image"))
+        for manifest in found
+        for body in (manifest.spec.map("template", "spec") or manifest.spec).maps("containers")
+    )
     for manifest in found:
         others = namespaces[manifest.name]
         name = manifest.name if len(others) == 1 else f"{manifest.name}-{manifest.namespace}"
         name += f"-{manifest.kind.lower()}" if others.count(manifest.namespace) > 1 else ""
-        if workload := _read_workload(manifest, name, objects, notes, project or ProjectFolders(())):
+        if workload := _read_workload(manifest, name, objects, notes, project):
             made.append(workload)
     return made
 

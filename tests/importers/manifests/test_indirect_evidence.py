@@ -1,0 +1,144 @@
+"""Calls and roles that follow from several files together, each with a similar case that must not count."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+
+import sim
+from sim.core.errors import DsimError
+from sim.importers.manifests.nginx_syntax import parse
+from sim.scenario import load_text
+from tests.importers.manifests.test_platforms import Fitted, project, write_files
+
+ROUTE = "server { location / { proxy_pass http://cart; } }"
+LUA = ["require('a')", "if #t > 0 then t = {1, {2}} end", "-- it's }\n", "x = [=[ ]] } ]=] --[[\n } ]]", r'x = "\"}"']
+
+
+def ecs(folder, *containers, files=None) -> Fitted:
+    """Fit one task for each (name, port, variables)."""
+    for name, port, variables in containers:
+        container = {"name": name, "image": name, "portMappings": [{"containerPort": port}] if port else []}
+        container["environment"] = [{"name": key, "value": value} for key, value in variables.items()]
+        write_files(folder, {f"ecs/{name}.json": json.dumps({"family": name, "containerDefinitions": [container]})})
+    write_files(folder, files or {})
+    return Fitted(folder / "ecs")
+
+
+@pytest.mark.parametrize("code", LUA)
+def test_lua_in_an_nginx_configuration_is_skipped(code) -> None:
+    text = f"init_by_lua_block {{ {code} }}\n{ROUTE}"
+    lua, server = parse(text, "a.conf")
+    assert (lua.block, server.name, server.where) == ([], "server", f"a.conf:{len(text.splitlines())}")
+    with pytest.raises(DsimError, match=r"a\.conf:1: .*not closed"):
+        parse(f"init_by_lua_block {{ {code}", "a.conf")
+
+
+@pytest.mark.parametrize(
+    "build, source, callees",
+    [
+        ("WORKDIR /app\nCOPY . .", "/app/etc/site.conf", ["cart"]),
+        ("COPY etc /x", "x/site.conf", ["cart"]),
+        ("COPY etc/site.conf /x/", "/x/site.conf", ["cart"]),
+        ("COPY etc/site.conf /x.conf\nCOPY lib /", "/x.conf", ["cart"]),
+        ("COPY . /app", "/etc/site.conf", None),
+    ],
+)
+def test_a_file_is_copied_through_a_build_stage(tmp_path, build, source, callees) -> None:
+    dockerfile = f"FROM node AS b\n{build}\nFROM nginx\nCOPY --from=b {source} /etc/nginx/conf.d/"
+    files = {"ui/Dockerfile": dockerfile, "ui/etc/site.conf": ROUTE}
+    assert project(tmp_path, "ui: {build: ui, ports: [80]}, cart: {image: x}", files).calls.get("ui") == callees
+
+
+@pytest.mark.parametrize(
+    "variable, is_call",
+    [
+        ("STOCKSERVICEHOST: stock", True),
+        ("INTERNAL_API_ORIGIN: 'http://stock'", True),
+        ("CORS_API_ORIGIN: 'http://stock'", False),
+        ("STOCK_HEALTH_URL: 'http://stock/up'", False),
+        ("HEALTH_SERVICE_URL: 'http://stock'", True),
+        ("PEER_URL: 'http://192.168.1.5:8002/a'", True),
+        ("PEER_URL: 'http://a-1.us-east-1.elb.amazonaws.com:8002'", True),
+        ("PEER_URL: 'http://192.168.1.5:8003'", False),
+        ("PEER_URL: 'http://example.com:8002'", False),
+    ],
+)
+def test_which_variables_are_calls(tmp_path, variable, is_call) -> None:
+    services = f"cart: {{image: x, ports: [80], environment: {{{variable}}}}}, stock: {{image: y, ports: ['8002:80']}}"
+    assert project(tmp_path, services).calls == ({"cart": ["stock"]} if is_call else {})
+
+
+@pytest.mark.parametrize("name", ["cartdb", "cartdatabase", "db-cart", "mongo_cart", "cart-mongo-db", "cart-db-1"])
+def test_a_database_is_named_after_its_owner(tmp_path, name) -> None:
+    services = f"cart: {{image: x, ports: [1]}}, stock: {{image: y, ports: [2]}}, {name}: {{image: mongo}}"
+    assert project(tmp_path, services + ", cartoon: {image: mysql}").calls == {"cart": [name]}
+
+
+def test_a_queue_in_sqs_connects_its_publisher_and_its_worker(tmp_path) -> None:
+    queue = {"QUEUE_URL": "https://sqs.eu-west-1.amazonaws.com/123456789012/jobs"}
+    fitted = ecs(tmp_path, ("api", 80, queue), ("worker", None, queue))
+    assert fitted.publishers == {"worker": ["api"]} and "sqs" in fitted.tree["stores"]["sqs"]
+    assert "123456789012" not in fitted.text
+    run = sim.run(load_text(fitted.text, "a.yaml").changed(["run.duration=10s"]), replications=1).runs[0]
+    assert run.scope("endpoint", "worker.main").cohort.outcomes["ok"] > 50
+
+
+@pytest.mark.parametrize(
+    "variables, store", [({"QDRANT_HOST": "a.example.com"}, "qdrant"), ({"A_URI": "neo4j+s://a.example.com"}, "neo4j")]
+)
+def test_further_stores_outside_the_files(tmp_path, variables, store) -> None:
+    assert ecs(tmp_path, ("api", 80, variables)).calls == {"api": [store]}
+
+
+@pytest.mark.parametrize(
+    "names, folders, calls",
+    [("a", ["."], {"a": ["mysql"]}), ("a", ["x"], {"a": ["mysql"]}), ("ab", "x", {}), ("a", "xy", {})],
+)
+def test_the_only_project_belongs_to_the_only_application(tmp_path, names, folders, calls) -> None:
+    texts = {"Dockerfile": "FROM x", "pom.xml": "", "application.properties": "db.url=jdbc:mysql://a.example.com/a"}
+    files = {f"{folder}/{name}": text for folder in folders for name, text in texts.items()}
+    assert ecs(tmp_path, *((name, 80, {}) for name in names), files=files).calls == calls
+
+
+@pytest.mark.parametrize(
+    "keys, code, entries",
+    [
+        ("image: vendor/thing", "", ["cart"]),
+        ("build: stock", "pb.RegisterStockServer(s)", ["cart"]),
+        ("build: stock", 'pb.RegisterStockServer(s); r.Get("/items")', ["cart", "stock"]),
+        ("build: stock", "", ["cart", "stock"]),
+    ],
+)
+def test_a_called_product_or_grpc_server_has_no_users(tmp_path, keys, code, entries) -> None:
+    services = f"cart: {{build: cart, ports: [1], links: [stock]}}, stock: {{{keys}, ports: [2]}}"
+    assert project(tmp_path, services, {"stock/a.go": code} if code else {}).entries == entries
+
+
+@pytest.mark.parametrize("engine, calls", [("memory", {}), ("sqlite", {}), ("postgres", {"cart": ["postgres"]})])
+def test_an_embedded_database_overrides_a_driver(tmp_path, engine, calls) -> None:
+    files = {"cart/requirements.txt": "psycopg2", "cart/a.py": "os.environ['DB_HOST']"}
+    services = f"cart: {{build: cart, ports: [1], environment: {{DB_BACKEND: {engine}}}}}"
+    assert project(tmp_path, services, files).calls == calls
+
+
+def test_locations_in_the_current_folder_are_relative(tmp_path, monkeypatch) -> None:
+    write_files(tmp_path, {"Procfile": "web: puma", "Gemfile": "", "lib/a.rb": "ENV['REDIS_URL']"})
+    monkeypatch.chdir(tmp_path)
+    assert "(lib/a.rb:1 REDIS_URL)" in " ".join(Fitted("Procfile").notes)
+
+
+@pytest.mark.parametrize(
+    "file, text, callees",
+    [
+        ("vite.config.ts", "'/a': { target: 'http://cart:81', changeOrigin: true }", ["cart"]),
+        ("vite.config.ts", "target: process.env.VITE_API_URL || 'http://localhost:81',", ["cart"]),
+        ("src/main.ts", "target: process.env.VITE_API_URL,", None),
+    ],
+)
+def test_a_development_server_forwards_requests(tmp_path, file, text, callees) -> None:
+    services = "ui: {build: ui, ports: [1], environment: {VITE_API_URL: 'http://cart'}}, cart: {image: x, ports: [2]}"
+    assert (
+        project(tmp_path, services, {"ui/package.json": '{"vue": "3"}', f"ui/{file}": text}).calls.get("ui") == callees
+    )
