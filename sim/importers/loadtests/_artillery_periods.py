@@ -5,20 +5,21 @@ Its `errors` also count failed checks of responses, so a request counts as faile
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
+from itertools import accumulate, pairwise
 from typing import Any, NamedTuple
 
 import numpy as np
 
 from sim.core.errors import DsimError
 from sim.importers.loadtests._rows import with_notes
-from sim.importers.loadtests.requests import MIN_REQUESTS, _drop_recovery_stages, _usual_latency_s
+from sim.importers.loadtests.requests import MIN_REQUESTS, _drop_recovery_stages, _mean_or_median_s
 from sim.importers.loadtests.segments import SAME_LOAD
 from sim.importers.loadtests.stage import Stage, drop_latencies_if_many_failed, think_time_s
 
-MAX_SKIPPED_SHARE = 0.1
-"""The share of arrivals that `maxVusers` may skip before it, and not the arrival rate, is taken to set the load."""
+MIN_CLOSED_SHARE = 0.8
+"""The share of requests that a fixed number of users must send for a test to count as closed-loop."""
 _QUANTILE_NAMES = {0.5: "median", 0.9: "p90", 0.95: "p95", 0.99: "p99"}
 
 
@@ -83,20 +84,30 @@ def combine_periods(periods: Sequence[Period]) -> Period:
     )
 
 
-def _with_closed_loads(periods: Sequence[Period]) -> Iterator[Period]:
-    """Mark the periods in which a fixed number of users sends: all of them loop, or `maxVusers` limits them."""
-    active = 0.0
-    for period in periods:
-        before, active = active, max(active + period.started_users - period.ended_users, 0.0)
-        is_limited = period.skipped_users > MAX_SKIPPED_SHARE * (period.started_users + period.skipped_users)
-        is_looping = not period.started_users and not period.ended_users
-        yield period._replace(closed_users=max(before, active) if is_limited or is_looping else 0.0)
+def _with_closed_loads(periods: Sequence[Period]) -> Sequence[Period]:
+    """Add the number of users if it sets the load: they loop, or `maxVusers` skips most arrivals.
+
+    The count is cumulative, so it is not used if it contradicts Little's law, as when the first periods are missing.
+    """
+    active = [0.0, *accumulate(period.started_users - period.ended_users for period in periods)]
+    closed = [period._replace(closed_users=max(pair)) for period, pair in zip(periods, pairwise(active), strict=True)]
+    inner = [period for period in closed if period.sent][1:-1]
+    fixed = sum(
+        period.sent
+        for period in inner
+        if period.skipped_users > period.started_users
+        or (not period.started_users and period.ended_users <= SAME_LOAD * period.closed_users)
+    )
+    busy_s = sum(period.good * (period.latency_ms.get("median") or 0.0) / 1e3 for period in inner)
+    available_s = sum(period.closed_users * max(period.duration_s, 10.0) for period in inner)
+    is_consistent = all(period.closed_users > 0 for period in inner) and busy_s <= 1.25 * available_s
+    return closed if is_consistent and fixed >= MIN_CLOSED_SHARE * sum(period.sent for period in inner) else periods
 
 
 def _has_same_load(one: Period, other: Period) -> bool:
-    if one.closed_users or other.closed_users:
+    if one.closed_users:
         fewer, more = sorted((one.closed_users, other.closed_users))
-        return fewer > 0 and more - fewer <= max(SAME_LOAD * more, 1 if one.skipped_users else 0)
+        return more - fewer <= max(SAME_LOAD * more, 1 if one.skipped_users else 0)
     return abs(one.sent - other.sent) <= max(SAME_LOAD * one.sent, 2)
 
 
@@ -128,7 +139,7 @@ def stages_of_periods(periods: Sequence[Period], total: Period, source: str) -> 
     if total.skipped_users:
         notes.append(f"maxVusers skipped {total.skipped_users:,.0f} arrivals in {source}; they do not count as errors.")
     if not all(stage.is_open for stage in stages):
-        notes.append(f"Where the number of users in {source} stays fixed, the load is taken as closed-loop.")
+        notes.append(f"{source} is taken as closed-loop, because its users loop or maxVusers limits them.")
     return with_notes(stages, *notes)
 
 
@@ -166,7 +177,7 @@ def _build_stage(period: Period, unanswered: float, source: str) -> Stage:
         error_share=1.0 - period.good / ended if ended else 1.0,
     )
     if period.closed_users:
-        users, latency_s = round(period.closed_users), _usual_latency_s(stage)
+        users, latency_s = round(period.closed_users), _mean_or_median_s(stage)
         think_s = think_time_s(users, period.sent / period.duration_s, latency_s)
         stage = replace(stage, rate_per_s=None, users=users, think_s=think_s)
     return drop_latencies_if_many_failed(stage) if period.mixes_failures else stage

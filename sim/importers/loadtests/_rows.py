@@ -92,7 +92,5 @@ def parse_lines(text: Text, parse: Callable[[str], Sequence[float]], width: int,
 
 def unsent_notes(count: int, source: str) -> list[str]:
     """Return a note on the requests that the tester dropped, which its own error rate omits."""
-    note = (
-        f"Requests of {source} that the tester dropped count as errors, although they were never sent: about {count:,}."
-    )
+    note = f"The tester dropped about {count:,} of the requests in {source}. They were never sent, but count as errors."
     return [note] if count else []

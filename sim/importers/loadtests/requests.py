@@ -106,10 +106,10 @@ def _drop_recovery_stages(stages: list[Stage]) -> list[Stage]:
     for stage in stages:
         before = kept[-1] if kept else None
         if before and before.rate_per_s and stage.rate_per_s and stage.rate_per_s < before.rate_per_s:
-            fastest = min(kept, key=lambda other: _usual_latency_s(other) or math.inf)
+            fastest = min(kept, key=lambda other: _mean_or_median_s(other) or math.inf)
             was_overloaded = (before.throughput_per_s or 0.0) < 0.85 * before.rate_per_s
             fails_more = (stage.error_share or 0.0) > (fastest.error_share or 0.0) + 0.02
-            is_slow = (_usual_latency_s(stage) or math.inf) > 3.0 * _usual_latency_s(fastest)
+            is_slow = (_mean_or_median_s(stage) or math.inf) > 3.0 * _mean_or_median_s(fastest)
             if was_overloaded and (fails_more or is_slow):
                 note = f"Left out {stage.source}: it began with the backlog of an overload."
                 kept[-1] = replace(before, notes=(*before.notes, note))
@@ -118,7 +118,7 @@ def _drop_recovery_stages(stages: list[Stage]) -> list[Stage]:
     return kept
 
 
-def _usual_latency_s(stage: Stage) -> float:
+def _mean_or_median_s(stage: Stage) -> float:
     """Return the mean latency, or else the median; 0 if neither is known."""
     return stage.mean_s or stage.quantiles_s.get(0.5, 0.0)
 

@@ -21,6 +21,7 @@ from sim.importers.manifests.containers import Container, Variable
 from sim.importers.manifests.store_addresses import store_addresses
 from sim.importers.products import name_suggests, name_words
 
+_DEVELOPMENT_PROXY = re.compile(r"\b(vite\.config|vue\.config|setupProxy)\.")
 _READ_BY_FRAMEWORKS = re.compile(r"^(SPRING|QUARKUS|MICRONAUT|CELERY|PGHOST)|__|[.a-z]")
 
 
@@ -107,6 +108,8 @@ def _callees(address: CodeAddress, part: SystemPart, container: Container, hosts
     """Resolve an address. A variable overrides its default; without a host, the name tells the callee."""
     if address.value.startswith(STUB):
         return _stub_callees(address.value.removeprefix(STUB), part, hosts)
+    if _DEVELOPMENT_PROXY.search(address.where) and not _runs_development_proxy(container):
+        return []
     name = setting_name(address)
     is_proxy_target = address.identifier == "target" and name.startswith(("VITE_", "VUE_APP_", "REACT_APP_"))
     if (_NOT_A_CALL.search(name) and not is_proxy_target) or (_NOT_A_ROUTE.search(name) and not part.is_gateway):
@@ -132,6 +135,11 @@ def _callees(address: CodeAddress, part: SystemPart, container: Container, hosts
         for callee in callees
         if part.is_gateway or "service" in callee or not name_suggests(callee, "user_interfaces")
     ]
+
+
+def _runs_development_proxy(container: Container) -> bool:
+    serves_files = re.search(r"(?<!run )(?<!service )\b(serve|http-server) ", container.command)
+    return not serves_files and "PROXY" in container.code.words
 
 
 def _stub_callees(name: str, part: SystemPart, hosts: HostResolver) -> list[str]:

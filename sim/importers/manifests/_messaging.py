@@ -18,6 +18,8 @@ _NOT_A_NAME = re.compile(
 )
 _INPUT = re.compile(r"\b(in|input|inbound|incoming|source|consumer?|subscribe|sub|listen(er)?|read)\b")
 _OUTPUT = re.compile(r"\b(out|output|outbound|outgoing|sink|target|dest|producer?|publish(er)?|pub|write)\b")
+_QUEUE_URL = re.compile(r"https?://[^/]+/[0-9]{12}/([\w.-]+)")
+"""The URL of an SQS queue, with its account and its name."""
 _DEAD_LETTERS = re.compile(r"\b(dlq|dlt|dead|retry)\b")
 
 
@@ -30,13 +32,20 @@ def read_messaging(settings: Mapping[str, Variable]) -> _Messaging:
         is_producer |= "producer" in words
         if _CONSUMER.search(words):
             evidence, group = f"{where} {name}", (value or "") if "group" in words else group
-        elif _TOPIC.search(words) and not _NOT_A_NAME.search(words) and not _DEAD_LETTERS.search(words):
-            names = set(re.findall(r"\b[A-Za-z][\w.-]*", value or "")) - {"true", "false"}
+        elif not _DEAD_LETTERS.search(words) and (names := _topic_names(words, value or "")):
             (outputs if _OUTPUT.search(words) else inputs if _INPUT.search(words) else topics).update(names)
             evidence = evidence or (f"{where} {name}" if inputs else "")
     return _Messaging(
         evidence, is_producer or bool(outputs), frozenset(inputs), frozenset(outputs), frozenset(topics), group
     )
+
+
+def _topic_names(words: str, value: str) -> set[str]:
+    """Return the topics or queues in the value of a setting whose name has these words."""
+    if queue := _QUEUE_URL.fullmatch(value):
+        return {queue[1]}
+    is_list = _TOPIC.search(words) and not _NOT_A_NAME.search(words)
+    return set(re.findall(r"\b[A-Za-z][\w.-]*", value)) - {"true", "false"} if is_list else set()
 
 
 def with_code_evidence(messaging: _Messaging, code: SourceCode) -> _Messaging:

@@ -31,6 +31,7 @@ _MANIFEST_FOLDER = re.compile(
     re.IGNORECASE,
 )
 _SOURCE_PARENTS = re.compile(r"src|(micro-?)?services?|apps?|back-?end|server|packages", re.IGNORECASE)
+_MAIN_FOLDER = re.compile(r"src|app(lication)?|api|back-?end|server|docker", re.IGNORECASE)
 _AFFIXES = (r"^[^-_]+[-_]", r"[-_]([a-z]*[0-9]\w*|app|prod|production|staging|dev)$", r"^([^-_]+[-_]){2}")
 """What a service's name may add to that of its folder: `shop-cart`, `cart-v2`, `my-shop-cart`."""
 _GENERIC_NAME = re.compile(r"services?|server|apps?|api|worker|config|db")
@@ -111,7 +112,7 @@ class ProjectFolders:
         is_project = any(root not in self._parents or os.path.exists(root / ".git") for root in self.roots)
         folders = dict.fromkeys([*self.roots, *(self._folders.values() if is_project else ())])
         built = [folder for folder in folders if os.path.isfile(default_dockerfile(folder))]
-        if len(built) != 1:
+        if len(built) != 1 or not (built[0] in self.roots or _MAIN_FOLDER.fullmatch(built[0].name)):
             return []
         found = built if is_application_folder(built[0]) else list(filter(is_application_folder, _subfolders(built[0])))
         return found if len(found) == 1 else []
@@ -153,7 +154,7 @@ class ProjectFolders:
         stems = [_stem(name), _stem(container.image_short_name)]
         inner = [path for folder in named for path in _subfolders(folder) if _source_rank(path) == 2]
         candidates = [*named, *map(self._built.get, stems), *(inner if len(inner) == 1 else ()), *fallbacks]
-        candidates += self._sole_project() if name == self._sole_application else []
+        candidates += self._sole_project() if name == self._sole_application and not named else []
         return [folder for folder in candidates if folder and _source_rank(folder)][:1] or named
 
     def _tier_folders(self, name: str) -> list[Path]:
@@ -191,7 +192,7 @@ class ProjectFolders:
     def notes(self) -> list[str]:
         """Return the notes on the folders that were used or could not be read."""
         texts = (
-            (self.used, "By their names, these folders were taken as the sources of workloads: {}."),
+            (self.used, "By their names or locations, these folders were taken as the sources of workloads: {}."),
             (self.unreadable, "The sources of these workloads cannot be read, so calls may be missing: {}."),
         )
         return [text.format(listed(truncate_names(list(dict.fromkeys(names)), 5))) for names, text in texts if names]

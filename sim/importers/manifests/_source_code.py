@@ -116,7 +116,8 @@ def search_source_code(folder: Path, others: Container[Path] = ()) -> SourceCode
     )
     code.is_complete = bool(texts) and not has_gaps and not is_front_end
     rpc_server = _first_use(texts, "serves_rpc", uses)
-    code.serves_only_rpc = bool(code.is_complete and rpc_server and not code.serves)
+    if code.is_complete and rpc_server and not code.serves:
+        code.serves_only_rpc = not any(map(product_pattern("code", "http_servers").fullmatch, code.words))
     code.serves = code.serves or rpc_server
     code.has_libraries = _has_local_libraries(folder)
     code.unused_settings = _unused_settings(code, texts) if code.is_complete else frozenset()

@@ -15,7 +15,7 @@ from sim.importers.manifests._limits import database_transport
 from sim.importers.manifests._usage_rules import doubt_incidental_store
 from sim.importers.manifests.containers import _STORE_WORD, _WORKLOAD_SUFFIX, Container, runs_nginx
 from sim.importers.manifests.store_settings import LOCKING_STORE_IMAGES
-from sim.importers.products import name_suggests, product_pattern
+from sim.importers.products import name_suggests, name_words, product_pattern
 from sim.systems.stores.store import is_cache
 
 ADDRESS = re.compile(
@@ -32,7 +32,7 @@ _OPTION = re.compile(r"(?i)(database|db|catalog|schema|user|id|name|password|pwd
 _NOT_A_CALL = re.compile(
     r"^(OTEL|JAEGER|ZIPKIN|DD|SENTRY|STATSD)_|^NO_PROXY$|CORS|(?<!API_)(?<!BACKEND_)ORIGIN|ORIGINS|ALLOWED|REDIRECT|PUBLIC_|ADVERTISED"
     r"|^(VITE|REACT_APP|VUE_APP)_(?!\w*PROXY)|TRUSTED|CALLBACK|^VIRTUAL_HOST$|^LETSENCRYPT_|METRICS_EXPORT"
-    r"|ISSUER|AUDIENCE|JWK_SET|(_HEALTH|HEALTH_?CHECK)_(URL|ENDPOINT)$"
+    r"|ISSUER|AUDIENCE|JWK_SET|HEALTH_?CHECK_(URL|ENDPOINT)$"
 )
 _NOT_A_ROUTE = re.compile(r"^EUREKA|SWAGGER|SPRINGDOC|FRONTEND|GLOBALCONFIGURATION")
 _LINK_FOR_BROWSERS = re.compile(r"(FRONT_?END|FRONT|CLIENT|SITE|APP|WEB)_(BASE_)?URL|FRONTEND(_HOST|_DOMAIN)?")
@@ -47,10 +47,14 @@ _SETTING = re.compile(
 )
 _DATABASE = ("db", "database", "springdatasource", "datasource", "sql", "sqlalchemy", "pg")
 _SQL_OR_UNKNOWN = re.compile(f"|.*(sql|mariadb|percona|cockroach).*|{LOCKING_STORE_IMAGES}")
-_STORE_AFFIXES = re.compile(rf"^(?:{_STORE_WORD}[-_]){{1,2}}|(?:[-_]?{_STORE_WORD}){{1,2}}(?:[-_]?[0-9])?$")
-_HOST_MACHINE = re.compile(
-    r"\w+://(?:(?:10\.|172\.(?:1[6-9]|2[0-9]|3[01])\.|192\.168\.)[0-9.]+|[\w.-]+\.elb\.[\w.-]+):([0-9]{4,5})\b"
+_STORE_AFFIXES = (
+    rf"[-_]?{_STORE_WORD}(?:[-_]?[0-9])?$",
+    rf"^{_STORE_WORD}[-_]",
+    rf"(?:[-_]{_STORE_WORD}){{2}}$",
 )
+"""What a database's name may add to that of its owner: `cart-db-1`, `db-cart`, `cart-mongo-db`."""
+_PRIVATE_IP = r"(?:10|172\.(?:1[6-9]|2[0-9]|3[01])|192\.168)\.[0-9.]+"
+_HOST_MACHINE = re.compile(rf"https?://(?:{_PRIVATE_IP}|[\w.-]+\.elb\.[\w.-]+):([0-9]{{4,5}})\b")
 """A private IP address or an AWS load balancer, behind which only the port tells the service."""
 _IN_FILE = "a configuration file"
 MAX_BARE_SECONDS = 200
@@ -106,14 +110,14 @@ def links_to_own_stores(parts: Mapping[str, SystemPart], links: Iterable[Service
     parts = {_WORKLOAD_SUFFIX.sub("", name): part for name, part in parts.items()}
     owners = {service_name_stem(name): part for name, part in parts.items() if part.role == "service"}
     stems = (
-        (_STORE_AFFIXES.sub("", name.lower()), part)
+        ([service_name_stem(re.sub(affix, "", name.lower())) for affix in _STORE_AFFIXES], part)
         for name, part in parts.items()
         if part.role == "database" and part.name not in called
     )
     return [
         ServiceLink(owner.name, part.name, f"{part.origin.rpartition(', ')[2]} by its name")
-        for stem, part in stems
-        if stem and (owner := owners.get(service_name_stem(stem)))
+        for names, part in stems
+        if (owner := next((owners[name] for name in names if name and name in owners), None))
     ]
 
 
@@ -273,7 +277,8 @@ def _variable_links(part: SystemPart, container: Container, hosts: HostResolver)
         if value:
             callees, why = list(parts_named_in(value, hosts, is_address=stem is not None)), f"{where} {name}"
             if stem and not callees and (machine := _HOST_MACHINE.match(value)):
-                callees, why = hosts._by_port(machine[1]), f"{why}, by the port"
+                words, why = set(name_words(stem)) - {"service", "api", "app"}, f"{why}, by its name and port"
+                callees = [owner for owner in hosts._by_port(machine[1]) if words.intersection(name_words(owner))]
         else:
             callee = hosts.by_variable(stem) if stem and value is None else None
             callees, why = [callee] if callee else [], f"{where} {name}, by its name"

@@ -52,7 +52,7 @@ from sim.importers.manifests.nginx import _root_hosts
 from sim.importers.manifests.proxy_labels import add_label_routes
 from sim.importers.manifests.store_addresses import _is_database, guess_store_product
 from sim.importers.manifests.variables import read_variables
-from sim.importers.products import name_suggests, product_pattern
+from sim.importers.products import product_pattern
 
 SWARM_KEYS = ("placement", "update_config", "endpoint_mode", "rollback_config", "mode")
 """Keys of a Compose file's `deploy` section that only Docker Swarm reads."""
@@ -99,7 +99,7 @@ class _ComposeReader:
         }
         self.known.notes += add_limit_files(self.containers, sources, self.folder, limit_files)
         self.settings = self._settings_reader()
-        self.disabled, self.third_party = self._disabled_services(), self._third_party_services()
+        self.disabled = self._disabled_services()
         self.known.parts = {name: self._service_part(name, everything.where(name)) for name in self.services}
         self._add_proxy_files(nginx)
         self.known.notes += promote_proxied_tools(self.known.parts, self._proxied_containers())
@@ -258,17 +258,6 @@ class _ComposeReader:
             return set()
         return disabled
 
-    def _third_party_services(self) -> set[str]:
-        """Return the services that run a finished image without sources, in a project that builds its own."""
-        if not any(self.builds.values()):
-            return set()
-        return {
-            name
-            for name, container in self.containers.items()
-            if "/" in container.image and not (self.builds[name] or container.code.words or container.drivers)
-            if not name_suggests(name, "applications")
-        }
-
     def _service_part(self, name: str, where: str) -> SystemPart:
         service, build = self.services[name], self.builds[name]
         part = SystemPart(name, where, also=self._host_names(service), program=build.identity if build else "")
@@ -281,7 +270,6 @@ class _ComposeReader:
             and bool(build and re.fullmatch(r"(?i)((api|graphql)[-_]?)?gateway", build.context.name))
             and part.is_entry
         )
-        part.is_internal |= name in self.third_party
         if service.map("deploy", "restart_policy").text("condition") == "none" and not part.consumer:
             part.background = "chore"
         if count == 0 or name in self.once or name in self.disabled:

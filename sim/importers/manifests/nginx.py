@@ -47,6 +47,7 @@ def nginx_links(
     links: dict[str, ServiceLink] = {}
     zones = [item for item in root.walk() if item.name.endswith("_cache_path")]
     unread += [item for item in root.walk() if item.name in NOT_READ and item.arguments != ["off"]]
+    unread += [item for item in root.walk() if "_by_lua" in item.name]
     for directive, settings in sorted(_proxy_directives(root, {}), key=lambda found: not _is_root_location(found[1])):
         host = _upstream_host(directive.arguments[0], settings)
         upstream = upstreams.get(host) or Directive("upstream", [], "", [Directive("server", [host], directive.where)])

@@ -13,7 +13,7 @@ from typing import NamedTuple
 from sim.core.words import listed, service_name_stem, truncate_names
 from sim.importers.known import Basis, Fact, ServiceLink, SystemPart
 from sim.importers.manifests._source_code import setting_name
-from sim.importers.manifests.calls import HostResolver, address_stem, is_queue_variable, parts_named_in
+from sim.importers.manifests.calls import _PRIVATE_IP, HostResolver, address_stem, is_queue_variable, parts_named_in
 from sim.importers.manifests.containers import Container, Variable, describe_store
 from sim.importers.manifests.store_settings import is_dynamodb
 from sim.importers.products import PRODUCTS, name_words, product_pattern
@@ -24,7 +24,7 @@ _DATABASE_WORDS = {"db", "database", "datasource", "sql", "sqlalchemy", "jdbc", 
 _ENGINE_SUFFIXES = ("CONNECTION", "ENGINE", "TYPE", "DIALECT", "ADAPTER", "CLIENT", "DRIVER", "VENDOR")
 _UNUSED_WORDS = {"test", "testing", "dev", "local", "shadow", "exporter", "bind", "listen"}
 _URL = re.compile(r"(?:jdbc:|r2dbc:)?([a-z][a-z0-9]*)(?:\+[\w+]+)?://(?:\S*@)?([^/?,;\s]*)", re.IGNORECASE)
-_IN_CLUSTER = re.compile(r"\.svc\b|^(10|172|192)[0-9.]+$|^host\.docker\.internal$")
+_IN_CLUSTER = re.compile(rf"\.svc\b|^{_PRIVATE_IP}$|^host\.docker\.internal$")
 """Hosts with a dot that may still be a service of the files: a cluster IP, or a port published on Docker's host."""
 _EMBEDDED = re.compile(
     r"^(sqlite|file|jdbc:(h2|sqlite|hsqldb|derby))|^[./]|:memory:"
@@ -107,9 +107,9 @@ class StoreFinder:
 
         Either alone is often left over from a template. The host is left open, because it is often for development.
         """
-        if not container.drivers or ANY_DATABASE in _overridden_products(container):
+        if not container.drivers:
             return []
-        databases = {ANY_DATABASE, *filter(_is_database, PRODUCTS["addresses"])}
+        databases = {ANY_DATABASE, *filter(_is_database, PRODUCTS["addresses"])} - _overridden_products(container)
         addresses = [address for address in _project_addresses(container) if address.product in databases]
         if any(hosts.by_host(address.host) for address in addresses):
             return []
@@ -155,7 +155,9 @@ class StoreFinder:
                 stores = [store for store in stores if address_product(store) != "mongo"]  # Its variables say MONGO.
             if store := stores[0] if len(stores) == 1 else own if not address.host else None:
                 why = f"{address.where} {address.variable}" + ("" if address.host else ", by its name")
-                links.append(ServiceLink(part.name, store.name, why, holds_jobs=is_queue_variable(address.variable)))
+                # The name of any SQS URL has QUEUE in it, so that does not outweigh a worker's declared broker.
+                holds_jobs = is_queue_variable(address.variable) and not _product_with("hosts", address.host)
+                links.append(ServiceLink(part.name, store.name, why, holds_jobs=holds_jobs))
         if part.role != "service":
             return links
         implied = [
@@ -208,14 +210,15 @@ class StoreFinder:
         for product in (address.product, *engines):
             if (product, address.host) in self._external:
                 return [self._external[product, address.host]]
-        if _is_remote(address.host):
+        is_emulated = address.product in self._declared and _product_with("hosts", address.host)
+        if _is_remote(address.host) and not is_emulated:
             return []
         if address.product == ANY_BROKER:
             return self._by_product[ANY_BROKER] or self._by_product["jobs"]
         return self._by_product[address.product] or (self._by_product[""] if _is_database(address.product) else [])
 
     def _index_store(self, part: SystemPart) -> None:
-        product = address_product(part)
+        product = address_product(part) or _product_with("emulators", part.product)
         keys = [product] if product or not part.product else []
         if part.role == "broker":
             keys.append(ANY_BROKER)
@@ -261,9 +264,10 @@ def _project_addresses(container: Container) -> Iterator[StoreAddress]:
 def _overridden_products(container: Container) -> set[str]:
     """Return the products whose addresses in files give way to variables. Any database overrides all others."""
     products = {address.product for address in store_addresses(container)}
-    is_embedded = any(_EMBEDDED_ENGINE.match(f"{name}={value}") for name, (value, _) in container.variables.items())
-    if is_embedded or ANY_DATABASE in products or any(map(_is_database, products)):
+    if ANY_DATABASE in products or any(map(_is_database, products)):
         products |= {ANY_DATABASE, *filter(_is_database, PRODUCTS["addresses"])}
+    if any(_EMBEDDED_ENGINE.match(f"{name}={value}") for name, (value, _) in container.variables.items()):
+        products |= {ANY_DATABASE, *PRODUCTS["assumed"]["sql_engines"]}
     return products
 
 
@@ -316,9 +320,9 @@ def store_addresses(container: Container) -> Iterator[StoreAddress]:
         )
         host, port = re.fullmatch(r"(.*?)(?::([0-9]*))?", place).groups("")  # type: ignore[union-attr]
         if url and not url[1].lower().startswith("http"):
-            product = _product_named([url[1].lower()])
+            product = _product_named([url[1].lower()]) or _product_with("scheme", url[1])
         elif stem is not None and not _EMBEDDED.search(value or ""):
-            product = _product_of_host(host) or _product_of_variable(container, stem, port, is_http=bool(url))
+            product = _product_with("hosts", host) or _product_of_variable(container, stem, port, is_http=bool(url))
             product = "mssql" if product == ANY_DATABASE and _SQL_SERVER.search(value or "") else product
         else:
             continue
@@ -332,9 +336,10 @@ def store_addresses(container: Container) -> Iterator[StoreAddress]:
             )
 
 
-def _product_of_host(host: str) -> str:
+def _product_with(key: str, text: str) -> str:
+    """Return the product whose pattern under `key` matches a text, or ""."""
     known = PRODUCTS["addresses"].items()
-    return next((name for name, entry in known if "hosts" in entry and re.fullmatch(entry["hosts"], host)), "")
+    return next((name for name, entry in known if key in entry and re.fullmatch(entry[key], text)), "")
 
 
 def _product_of_variable(container: Container, stem: str, port: str, *, is_http: bool) -> str:

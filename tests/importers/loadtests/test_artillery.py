@@ -1,14 +1,17 @@
 """Real runs of Artillery give the load that was configured. `data/README.md` describes them."""
 
+import gzip
 from pathlib import Path
 
 import pytest
 
 from sim.importers.loadtests.reading import read_load_test
 
+DATA = Path(__file__).parent / "data"
+
 
 def read(name: str):
-    return read_load_test(Path(__file__).parent / "data" / f"artillery-{name}.gz")
+    return read_load_test(DATA / f"artillery-{name}.gz")
 
 
 @pytest.mark.parametrize("name", ["v1-cap.json", "v2-cap.json", "v2-cap.txt"])
@@ -31,3 +34,9 @@ def test_changes_of_phase_and_backlogs_are_not_stages(name: str) -> None:
     assert [stage.rate_per_s for stage in stages] == pytest.approx([10, 30], rel=0.02)
     assert [stage.throughput_per_s for stage in stages] == pytest.approx([10, 20], rel=0.02)
     assert "backlog" in " ".join(stages[1].notes)
+
+
+def test_users_are_not_counted_without_the_first_period(tmp_path: Path) -> None:
+    text = gzip.decompress((DATA / "artillery-v2-cap.txt.gz").read_bytes()).decode()
+    (file := tmp_path / "tail.txt").write_text(text.split("vusers.skipped", 1)[1])
+    assert [stage.load for stage in read_load_test(file)] == ["57/s"]

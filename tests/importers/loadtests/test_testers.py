@@ -196,4 +196,4 @@ def test_a_note_says_that_dropped_iterations_count_as_errors(name: str) -> None:
 
 def test_a_summary_also_reports_its_dropped_iterations(tmp_path: Path) -> None:
     (stage,) = read(tmp_path, "http_req_duration...: avg=9ms\nhttp_reqs...: 900 9/s\ndropped_iterations...: 100 1/s\n")
-    assert stage.error_share == pytest.approx(0.1) and "never sent: about 100." in " ".join(stage.notes)
+    assert stage.error_share == pytest.approx(0.1) and "dropped about 100 " in " ".join(stage.notes)

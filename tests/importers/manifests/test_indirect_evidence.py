@@ -57,12 +57,14 @@ def test_a_file_is_copied_through_a_build_stage(tmp_path, build, source, callees
         ("STOCKSERVICEHOST: stock", True),
         ("INTERNAL_API_ORIGIN: 'http://stock'", True),
         ("CORS_API_ORIGIN: 'http://stock'", False),
-        ("STOCK_HEALTH_URL: 'http://stock/up'", False),
-        ("HEALTH_SERVICE_URL: 'http://stock'", True),
-        ("PEER_URL: 'http://192.168.1.5:8002/a'", True),
-        ("PEER_URL: 'http://a-1.us-east-1.elb.amazonaws.com:8002'", True),
-        ("PEER_URL: 'http://192.168.1.5:8003'", False),
-        ("PEER_URL: 'http://example.com:8002'", False),
+        ("STOCK_HEALTHCHECK_URL: 'http://stock/up'", False),
+        ("PATIENT_HEALTH_URL: 'http://stock'", True),
+        ("STOCK_URL: 'http://192.168.1.5:8002/a'", True),
+        ("STOCK_URL: 'http://a-1.us-east-1.elb.amazonaws.com:8002'", True),
+        ("STOCK_URL: 'http://192.168.1.5:8003'", False),
+        ("KEYCLOAK_URL: 'http://192.168.1.5:8002'", False),
+        ("STOCK_URL: 'http://172.104.1.5:8002'", False),
+        ("STOCK_URL: 'http://example.com:8002'", False),
     ],
 )
 def test_which_variables_are_calls(tmp_path, variable, is_call) -> None:
@@ -86,7 +88,7 @@ def test_a_queue_in_sqs_connects_its_publisher_and_its_worker(tmp_path) -> None:
 
 
 @pytest.mark.parametrize(
-    "variables, store", [({"QDRANT_HOST": "a.example.com"}, "qdrant"), ({"A_URI": "neo4j+s://a.example.com"}, "neo4j")]
+    "variables, store", [({"QDRANT_HOST": "a.example.com"}, "qdrant"), ({"A_URI": "bolt://a.example.com"}, "neo4j")]
 )
 def test_further_stores_outside_the_files(tmp_path, variables, store) -> None:
     assert ecs(tmp_path, ("api", 80, variables)).calls == {"api": [store]}
@@ -94,7 +96,13 @@ def test_further_stores_outside_the_files(tmp_path, variables, store) -> None:
 
 @pytest.mark.parametrize(
     "names, folders, calls",
-    [("a", ["."], {"a": ["mysql"]}), ("a", ["x"], {"a": ["mysql"]}), ("ab", "x", {}), ("a", "xy", {})],
+    [
+        ("a", ["."], {"a": ["mysql"]}),
+        ("a", ["src"], {"a": ["mysql"]}),
+        ("ab", ["."], {}),
+        ("a", ["src", "x"], {}),
+        ("a", ["e2e"], {}),
+    ],
 )
 def test_the_only_project_belongs_to_the_only_application(tmp_path, names, folders, calls) -> None:
     texts = {"Dockerfile": "FROM x", "pom.xml": "", "application.properties": "db.url=jdbc:mysql://a.example.com/a"}
@@ -105,13 +113,14 @@ def test_the_only_project_belongs_to_the_only_application(tmp_path, names, folde
 @pytest.mark.parametrize(
     "keys, code, entries",
     [
-        ("image: vendor/thing", "", ["cart"]),
+        ("image: vendor/thing", "", ["cart", "stock"]),
+        ("build: stock", "pb.RegisterStockHTTPServer(s)", ["cart", "stock"]),
         ("build: stock", "pb.RegisterStockServer(s)", ["cart"]),
         ("build: stock", 'pb.RegisterStockServer(s); r.Get("/items")', ["cart", "stock"]),
         ("build: stock", "", ["cart", "stock"]),
     ],
 )
-def test_a_called_product_or_grpc_server_has_no_users(tmp_path, keys, code, entries) -> None:
+def test_a_called_grpc_server_has_no_users(tmp_path, keys, code, entries) -> None:
     services = f"cart: {{build: cart, ports: [1], links: [stock]}}, stock: {{{keys}, ports: [2]}}"
     assert project(tmp_path, services, {"stock/a.go": code} if code else {}).entries == entries
 
@@ -132,8 +141,9 @@ def test_locations_in_the_current_folder_are_relative(tmp_path, monkeypatch) -> 
 @pytest.mark.parametrize(
     "file, text, callees",
     [
-        ("vite.config.ts", "'/a': { target: 'http://cart:81', changeOrigin: true }", ["cart"]),
-        ("vite.config.ts", "target: process.env.VITE_API_URL || 'http://localhost:81',", ["cart"]),
+        ("vite.config.ts", "proxy: {\n'/a': { target: 'http://cart:81', changeOrigin: true }", ["cart"]),
+        ("vite.config.ts", "proxy: {\ntarget: process.env.VITE_API_URL || 'http://localhost:81',", ["cart"]),
+        ("vite.config.ts", "define: { API: 'http://cart' }", None),
         ("src/main.ts", "target: process.env.VITE_API_URL,", None),
     ],
 )
@@ -142,3 +152,21 @@ def test_a_development_server_forwards_requests(tmp_path, file, text, callees) -
     assert (
         project(tmp_path, services, {"ui/package.json": '{"vue": "3"}', f"ui/{file}": text}).calls.get("ui") == callees
     )
+
+
+def test_each_sqs_queue_has_its_own_publishers(tmp_path) -> None:
+    a, b = ({"QUEUE_URL": f"https://sqs.eu-west-1.amazonaws.com/123456789012/{name}"} for name in "ab")
+    fitted = ecs(tmp_path, ("a", 80, a), ("a-worker", None, a), ("b", 80, b), ("b-worker", None, b))
+    assert fitted.publishers == {"a-worker": ["a"], "b-worker": ["b"]}
+
+
+@pytest.mark.parametrize("image", ["elasticmq", "localstack"])
+def test_an_emulator_replaces_sqs(tmp_path, image) -> None:
+    cart = "cart: {image: x, ports: [1], environment: {QUEUE_URL: 'https://sqs.a.amazonaws.com/1/a'}}"
+    assert project(tmp_path, f"{cart}, mq: {{image: {image}}}").calls == {"cart": ["mq"]}
+
+
+def test_a_note_says_that_lua_was_not_read(tmp_path) -> None:
+    services = "ui: {image: openresty, ports: [1], volumes: ['./a.conf:/etc/nginx/a.conf']}, cart: {image: x}"
+    fitted = project(tmp_path, services, {"a.conf": f"access_by_lua_block {{ check() }} {ROUTE}"})
+    assert fitted.calls == {"ui": ["cart"]} and "not read: access_by_lua_block" in " ".join(fitted.notes)

@@ -106,7 +106,8 @@ def _behind_gateways(
 
 def _internal_services(parts: Mapping[str, SystemPart], edges: set[tuple[str, str]]) -> set[str]:
     """Return what the only back end or an orchestrator calls, and the called services that seem to be internal."""
-    backends = {name for name in parts if name_suggests("".join(name_words(name)[-1:]), "aggregators") or name == "api"}
+    backends = {name for name in parts if name_words(name)[-1:] in (["backend"], ["orchestrator"]) or name == "api"}
+    backends = backends or {name for name in parts if name_suggests(name, "aggregators")}
     return {
         callee
         for caller, callee in edges

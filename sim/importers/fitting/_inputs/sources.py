@@ -337,7 +337,7 @@ class _SourceClassifier:
 
 
 def _require_spans(file: Path, head: str) -> None:
-    """Read a file on trial unless it starts like a trace, so that an unrelated file cannot stop the fit.
+    """Try to parse a file unless it starts like a trace, so that an unrelated file cannot stop the fit.
 
     Raises: UnrecognizedFileError.
     """
