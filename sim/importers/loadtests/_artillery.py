@@ -52,10 +52,13 @@ def _json_period(entry: Mapping[str, Any]) -> Period:
         times_ns = [time for time in entry.get("latencies") or () if isinstance(time, int | float)]
         mean = {"mean": sum(times_ns) / len(times_ns) / 1e6} if times_ns else {}
         return build_period(duration_s, counters, {"http.response_time": entry["latency"] | mean})
-    counters, summaries = (
+    counters, summaries, histograms = (
         {name.removeprefix("engine."): value for name, value in entry.get(key, {}).items()}
-        for key in ("counters", "summaries")
+        for key in ("counters", "summaries", "histograms")
     )
+    for name, histogram in histograms.items():  # Some reports of version 2 have no mean.
+        if name in summaries and histogram.get("count") and "sum" in histogram:
+            summaries[name].setdefault("mean", histogram["sum"] / histogram["count"])
     duration_s = (entry.get("lastCounterAt", 0) - entry.get("firstCounterAt", 0)) / 1e3
     return build_period(duration_s, counters, summaries)
 

@@ -74,9 +74,10 @@ def read_load_test(file: str | Path) -> list[Stage]:
         with paused_garbage_collection():
             if found.feed == "bytes":
                 return found.read(b"".join(unpacked_chunks(path, LOAD_TEST_SIZE)), source)
-            return with_notes(
-                found.read(lines if found.feed == "chunks" else "".join(lines), source), *lines.notes(source)
-            )
+            stages = found.read(lines if found.feed == "chunks" else "".join(lines), source)
+        if not all(math.isfinite(time or 0.0) for one in stages for time in (one.mean_s, *one.quantiles_s.values())):
+            raise DsimError("has a latency that is NaN or infinite; give the file as the tool wrote it")
+        return with_notes(stages, *lines.notes(source))
     except DsimError as error:
         cause = str(error).removeprefix(f"{path}: ")
     except KeyError as error:

@@ -92,6 +92,9 @@ def _build_stage(report: str, source: str, connections: int, rate_option: re.Mat
         # `stats_correct` adds samples for requests that a slow response held back. No closed loop has such a mean.
         note = f"wrk corrected the latencies of {source} for coordinated omission, so only its throughput is used."
         stage = replace(stage, mean_s=None, quantiles_s={}, notes=(*notes, note))
+    elif timeouts:
+        note = f"Responses that exceeded wrk's --timeout ({timeouts:,} in {source}) are not in the errors or latencies."
+        stage = replace(stage, notes=(*notes, note))
     return drop_latencies_if_many_failed(stage)
 
 

@@ -205,7 +205,8 @@ class _ComposeReader:
             file = self.files.folder_of(service, "env_file") / self.files.interpolated(written, service, "env_file")
             variables = read_variables(file, self.files.values_at(service, "env_file"))
             if not os.path.isfile(file):
-                self.known.notes.append(f"The env_file {file.name} is not there, so calls and settings may be missing.")
+                label = f"of {service_name}" if os.path.isdir(file) else file.name  # Its path is an unset variable.
+                self.known.notes.append(f"The env_file {label} is not there, so calls and settings may be missing.")
                 self.missing_env_files.add(service_name)
                 if file.parent != self.folder:  # A service's own template tells which stores it needs.
                     variables = dict(template_stores(file))

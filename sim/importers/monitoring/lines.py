@@ -56,7 +56,7 @@ _CUSTOM_REQUEST = re.compile(
 _PROXY_MANAGER = re.compile(r' (\d{3}) - ([A-Z]+) https? \S+ "([^"]*)" \[Client ')
 _SEVERAL = r"[^\s,]++(?:(?:, | : )[^\s,]++)*"
 _INGRESS = re.compile(rf" \d++ (\d++\.\d++) \[([^\]]*+)\](?: \[([^\]]*+)\]|) ({_SEVERAL}) {_SEVERAL} ({_SEVERAL})")
-_TRAEFIK = re.compile(r' (?:\d++|-) (?:"([^"]*+)"|-) (?:"([^"]*+)"|-) (\d++)ms\s*+$')
+_TRAEFIK = re.compile(rf'(?:|(?: {_QUOTED}| -){{2}}) (?:\d++|-) (?:"([^"]*+)"|-) (?:"([^"]*+)"|-) (\d++)ms\s*+$')
 _NAMED = re.compile(r'(\w++)[=:] ?(?:"([^"]*)"|([^\s,]+(?:, [\d.]+)*))')
 _SECONDS = re.compile(r'\d(?<![^\s"\[].)\d*+\.\d{3}(?:(?:, | : )(?:\d+\.\d{3}|-))*(?![^\s"\]])')
 _LEADING_TIMES = re.compile(r"(?:\d{1,4}\.\d{3} )+")

@@ -69,7 +69,8 @@ class MonitoringReader:
             self.logs.add(file, where)
         elif _LIKE_A_LOG.search(f"{file.name}\n{head[:2000]}") and not (is_yaml or _OTHER_FORMATS.search(head)):
             known = "; ".join(row.name for row in formats_of(LOG))
-            reason = unsupported_reason(file.name, head) or f"has no access log line in a known format ({known})"
+            hint = "; a custom layout needs a date, and the status right after the request" if " HTTP/" in head else ""
+            reason = unsupported_reason(file.name, head) or f"has no access log line in a known format ({known}){hint}"
             raise UnrecognizedFileError(f"{where}: {reason}")
         else:
             return False

@@ -1,10 +1,12 @@
 """Real runs of Artillery give the load that was configured. `data/README.md` describes them."""
 
 import gzip
+import json
 from pathlib import Path
 
 import pytest
 
+from sim.core.errors import DsimError
 from sim.importers.loadtests.reading import read_load_test
 
 DATA = Path(__file__).parent / "data"
@@ -40,3 +42,14 @@ def test_users_are_not_counted_without_the_first_period(tmp_path: Path) -> None:
     text = gzip.decompress((DATA / "artillery-v2-cap.txt.gz").read_bytes()).decode()
     (file := tmp_path / "tail.txt").write_text(text.split("vusers.skipped", 1)[1])
     assert [stage.load for stage in read_load_test(file)] == ["57/s"]
+
+
+def test_the_mean_of_early_reports_is_in_their_histogram(tmp_path: Path) -> None:
+    total = {"counters": {"vusers.created": 50, "http.requests": 50, "http.codes.200": 50}, "lastCounterAt": 5000}
+    total["summaries"] = {"http.response_time": {"median": 70}}
+    total["histograms"] = {"http.response_time": {"count": 50, "sum": 4000}}
+    (file := tmp_path / "report.json").write_text(json.dumps({"aggregate": total}))
+    assert read_load_test(file)[0].mean_s == 0.08
+    file.write_text(file.read_text().replace("4000", "NaN"))
+    with pytest.raises(DsimError, match="NaN or infinite"):
+        read_load_test(file)

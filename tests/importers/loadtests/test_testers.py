@@ -197,3 +197,9 @@ def test_a_note_says_that_dropped_iterations_count_as_errors(name: str) -> None:
 def test_a_summary_also_reports_its_dropped_iterations(tmp_path: Path) -> None:
     (stage,) = read(tmp_path, "http_req_duration...: avg=9ms\nhttp_reqs...: 900 9/s\ndropped_iterations...: 100 1/s\n")
     assert stage.error_share == pytest.approx(0.1) and "dropped about 100 " in " ".join(stage.notes)
+
+
+def test_a_few_timeouts_of_wrk_are_reported(tmp_path: Path) -> None:
+    head = "Running 10s test @ http://shop\n 2 threads and 100 connections\n Latency 100ms\n10000 requests in 10.00s,\n"
+    (stage,) = read(tmp_path, head + "Socket errors: connect 0, read 0, write 0, timeout 4\n")
+    assert stage.mean_s == 0.1 and "--timeout (4 in result)" in " ".join(stage.notes)

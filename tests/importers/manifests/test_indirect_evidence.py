@@ -170,3 +170,8 @@ def test_a_note_says_that_lua_was_not_read(tmp_path) -> None:
     services = "ui: {image: openresty, ports: [1], volumes: ['./a.conf:/etc/nginx/a.conf']}, cart: {image: x}"
     fitted = project(tmp_path, services, {"a.conf": f"access_by_lua_block {{ check() }} {ROUTE}"})
     assert fitted.calls == {"ui": ["cart"]} and "not read: access_by_lua_block" in " ".join(fitted.notes)
+
+
+def test_a_note_locates_an_env_file_whose_variable_is_not_set(tmp_path) -> None:
+    notes = project(tmp_path, "cart: {image: x, env_file: '${SETTINGS}'}").notes
+    assert "The env_file of cart is not there" in notes[0]

@@ -4,6 +4,8 @@ import json
 
 import pytest
 
+import sim
+from sim.core.errors import DsimError
 from sim.importers.fitting._inputs.sources import read_sources
 from sim.importers.monitoring.lines import parse_log_line
 
@@ -53,3 +55,16 @@ def test_stated_milliseconds_may_be_seconds(tmp_path, duration, is_reported) -> 
     (log := tmp_path / "access.log").write_text("\n".join(lines))
     (facts,) = read_sources([str(log)]).known
     assert bool(facts.warnings) == is_reported
+
+
+def test_traefik_may_log_a_missing_referrer_without_quotes() -> None:
+    line = parse_log_line(
+        '::1 - - [01/Jan/2018:13:35:12 +0000] "GET / HTTP/2.0" 200 9 - "a" 1 "cart" "http://a:80" 3ms'
+    )
+    assert (line.upstream, line.length_s) == ("cart", 0.0035)
+
+
+def test_a_refusal_says_what_a_custom_layout_needs(tmp_path) -> None:
+    (file := tmp_path / "access.log").write_text("24/Apr/2020:16:30:44 +0000 request:GET /a HTTP/1.1\n")
+    with pytest.raises(DsimError, match="the status right after the request"):
+        sim.fit(file)
