@@ -46,12 +46,14 @@ def digests(name: str) -> dict[str, str]:
 
 
 def environment() -> dict[str, str]:
-    """Everything besides dsim that can change the last bits of a result."""
+    """What besides dsim may change the last bits of a result."""
     return {
         "cpu": llvm.get_host_cpu_name(),
+        # NumPy selects its routines by these, and virtual machines with one CPU name can differ in them.
+        "cpu_features": _hash(llvm.get_host_cpu_features().flatten()),
         "system": " ".join([platform.system(), platform.machine(), *platform.libc_ver()]).strip(),
         "python": ".".join(platform.python_version_tuple()[:2]),
-    } | {package: version(package) for package in ("llvmlite", "numba", "numpy", "scipy")}
+    } | {package: version(package) for package in ("llvmlite", "numba", "numpy", "pandas", "pyarrow", "scipy")}
 
 
 def _hash(value: object) -> str:
