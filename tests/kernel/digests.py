@@ -53,7 +53,7 @@ def environment() -> dict[str, str]:
         "cpu_features": _hash(llvm.get_host_cpu_features().flatten()),
         "system": " ".join([platform.system(), platform.machine(), *platform.libc_ver()]).strip(),
         "python": ".".join(platform.python_version_tuple()[:2]),
-    } | {package: version(package) for package in ("llvmlite", "numba", "numpy", "pandas", "pyarrow", "scipy")}
+    } | {package: version(package) for package in ("llvmlite", "numba", "numpy", "scipy")}
 
 
 def _hash(value: object) -> str:
