@@ -104,6 +104,8 @@ def _v1_stages(periods: Sequence[Period], total: Period | None, source: str) -> 
     periods = [*(one._replace(duration_s=10.0, sent=10.0 * one.sent_per_s) for one in periods[:-1]), *periods[-1:]]
     total = total or combine_periods(periods)
     stages = stages_of_periods(periods if sum(one.sent for one in periods[1:-1]) <= total.sent else [], total, source)
+    if all(stage.is_open for stage in stages):
+        stages = with_notes(stages, f"{source} is assumed to be open-loop; if it used maxVusers, give its JSON report.")
     return with_notes(stages, f"The numbers of sent requests in {source} are estimated from its rates and responses.")
 
 

@@ -20,6 +20,8 @@ from sim.importers.loadtests.stage import Stage, drop_latencies_if_many_failed, 
 
 MIN_CLOSED_SHARE = 0.8
 """The share of requests that a fixed number of users must send for a test to count as closed-loop."""
+_MAX_BUSY_RATIO = 1.25
+"""The largest ratio of time in requests to the users' total time. It exceeds 1 because both are estimates."""
 _QUANTILE_NAMES = {0.5: "median", 0.9: "p90", 0.95: "p95", 0.99: "p99"}
 
 
@@ -100,7 +102,7 @@ def _with_closed_loads(periods: Sequence[Period]) -> Sequence[Period]:
     )
     busy_s = sum(period.good * (period.latency_ms.get("median") or 0.0) / 1e3 for period in inner)
     available_s = sum(period.closed_users * max(period.duration_s, 10.0) for period in inner)
-    is_consistent = all(period.closed_users > 0 for period in inner) and busy_s <= 1.25 * available_s
+    is_consistent = all(period.closed_users > 0 for period in inner) and busy_s <= _MAX_BUSY_RATIO * available_s
     return closed if is_consistent and fixed >= MIN_CLOSED_SHARE * sum(period.sent for period in inner) else periods
 
 
@@ -139,7 +141,7 @@ def stages_of_periods(periods: Sequence[Period], total: Period, source: str) -> 
     if total.skipped_users:
         notes.append(f"maxVusers skipped {total.skipped_users:,.0f} arrivals in {source}; they do not count as errors.")
     if not all(stage.is_open for stage in stages):
-        notes.append(f"{source} is taken as closed-loop, because its users loop or maxVusers limits them.")
+        notes.append(f"{source} is taken as closed-loop, because its users seem to loop or be limited by maxVusers.")
     return with_notes(stages, *notes)
 
 

@@ -30,7 +30,8 @@ _HOST = re.compile(
 _OPTION = re.compile(r"(?i)(database|db|catalog|schema|user|id|name|password|pwd|authSource|replicaSet)=$")
 """The keys of a connection string whose values are not hosts."""
 _NOT_A_CALL = re.compile(
-    r"^(OTEL|JAEGER|ZIPKIN|DD|SENTRY|STATSD)_|^NO_PROXY$|CORS|(?<!API_)(?<!BACKEND_)ORIGIN|ORIGINS|ALLOWED|REDIRECT|PUBLIC_|ADVERTISED"
+    r"^(OTEL|JAEGER|ZIPKIN|DD|SENTRY|STATSD)_|^NO_PROXY$|CORS|(?<!API_)(?<!BACKEND_)ORIGIN|ORIGINS"
+    r"|ALLOWED|REDIRECT|PUBLIC_|ADVERTISED"
     r"|^(VITE|REACT_APP|VUE_APP)_(?!\w*PROXY)|TRUSTED|CALLBACK|^VIRTUAL_HOST$|^LETSENCRYPT_|METRICS_EXPORT"
     r"|ISSUER|AUDIENCE|JWK_SET|HEALTH_?CHECK_(URL|ENDPOINT)$"
 )

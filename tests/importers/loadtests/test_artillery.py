@@ -53,3 +53,16 @@ def test_the_mean_of_early_reports_is_in_their_histogram(tmp_path: Path) -> None
     file.write_text(file.read_text().replace("4000", "NaN"))
     with pytest.raises(DsimError, match="NaN or infinite"):
         read_load_test(file)
+
+
+@pytest.mark.parametrize("name, is_assumed", [("v1-drain.txt", True), ("v1-loop.txt", False), ("v1-drain.json", False)])
+def test_a_note_says_where_an_open_loop_is_only_assumed(name: str, is_assumed: bool) -> None:
+    assert ("assumed to be open-loop" in " ".join(read(name)[0].notes)) == is_assumed
+
+
+@pytest.mark.parametrize("users, load", [(5, "5 users"), (2, "48/s")])
+def test_the_users_must_suffice_for_the_throughput(users: int, load: str, tmp_path: Path) -> None:
+    report = json.loads(gzip.decompress((DATA / "artillery-v2-loop.json.gz").read_bytes()))
+    report["intermediate"][0]["counters"]["vusers.created"] = users
+    (file := tmp_path / "report.json").write_text(json.dumps(report))
+    assert [stage.load for stage in read_load_test(file)] == [load]

@@ -175,3 +175,16 @@ def test_a_note_says_that_lua_was_not_read(tmp_path) -> None:
 def test_a_note_locates_an_env_file_whose_variable_is_not_set(tmp_path) -> None:
     notes = project(tmp_path, "cart: {image: x, env_file: '${SETTINGS}'}").notes
     assert "The env_file of cart is not there" in notes[0]
+
+
+@pytest.mark.parametrize("name, entries", [("bff", ["bff"]), ("cart", ["cart", "stock"])])
+def test_the_callees_of_an_aggregator_have_no_users(tmp_path, name, entries) -> None:
+    services = f"{name}: {{image: x, ports: [1], links: [stock]}}, stock: {{image: y, ports: [2]}}"
+    assert project(tmp_path, services).entries == entries
+
+
+def test_the_only_pod_gets_the_only_project(tmp_path) -> None:
+    pod = "apiVersion: v1\nkind: Pod\nmetadata: {name: a}\nspec: {containers: [{name: a, image: b}]}"
+    settings = "db.url=jdbc:mysql://a.example.com/a"
+    write_files(tmp_path, {"k8s/a.yaml": pod, "Dockerfile": "", "pom.xml": "", "application.properties": settings})
+    assert Fitted(tmp_path / "k8s").calls == {"a": ["mysql"]}
