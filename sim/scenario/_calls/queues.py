@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
 from sim.core.words import listed
 from sim.model import BalancerChoice, CallPolicy, Endpoint, Service
 from sim.model.forms import MistakeError, MistakesError
+from sim.model.forms.base import unknown
 from sim.model.forms.policy import DEFAULT_BALANCE
 from sim.model.messaging import BrokerRules, Consume, Consuming, Consumption
 from sim.model.steps.call import Call
@@ -31,18 +32,28 @@ def resolve_consumed_queues(
     """Return the queues that a service consumes, each with its endpoint and settings."""
     found = []
     for reference, values in form.consume.items():
-        endpoints = callees.endpoints(name)
-        endpoint = next(iter(endpoints)) if len(endpoints) == 1 else MAIN
         try:
             broker, queue = callees.resolve_queue(reference)
-            if endpoint not in endpoints:
-                raise MistakeError(f"{name} has several endpoints; rename the one that handles messages to {MAIN}")
+            endpoint = _handler(name, values.get("endpoint", ""), callees.endpoints(name))
         except (MistakeError, MistakesError) as error:
             findings.add_error(form, error, "consume", reference)
             continue
-        how = _consumer_settings(form, reference, values, callees.brokers[broker], findings)
+        settings = {key: value for key, value in values.items() if key != "endpoint"}
+        how = _consumer_settings(form, reference, settings, callees.brokers[broker], findings)
         found.append(Consumption(broker, queue, endpoint, how))
     return tuple(found)
+
+
+def _handler(service: str, wanted: str, endpoints: Collection[str]) -> str:
+    """Return the endpoint that handles a queue's messages. Raises: MistakeError."""
+    endpoint = wanted or (next(iter(endpoints)) if len(endpoints) == 1 else MAIN)
+    if endpoint in endpoints:
+        return endpoint
+    if wanted:
+        raise MistakeError(unknown("endpoint", wanted, endpoints))
+    raise MistakeError(
+        f"{service} has several endpoints; rename the one that handles messages to {MAIN}, or write {{endpoint: NAME}}"
+    )
 
 
 def _consumer_settings(

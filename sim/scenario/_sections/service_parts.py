@@ -73,16 +73,21 @@ _CONCURRENCIES = any_of(choices_schema(*UNBOUNDED), one_key_schema({"threads": s
 ConcurrencyField = Annotated[Concurrency, *custom_parser_metadata(_read_concurrency, _CONCURRENCIES)]
 
 
+def _consume_keys() -> dict[str, Parameter]:
+    endpoint = Parameter("name", "the endpoint that handles its messages", "", example="mail")
+    return consuming_keys() | {"endpoint": endpoint}
+
+
 def _read_consume(value: Any) -> dict[str, Any]:
     """Read a `consume` entry with the keys of all kinds of brokers; `sim.scenario._calls.queues` checks them for the
     actual kind."""
     if not isinstance(value, Mapping):
         raise MistakeError(f"got {show(value)}; must be a mapping such as {{prefetch: 20, failed: requeue}}")
     translate_native_settings(consuming_kinds(), value)
-    return read_parameters(consuming_keys(), value, None)
+    return read_parameters(_consume_keys(), value, None)
 
 
-ConsumeField = Annotated[dict[str, Any], *custom_parser_metadata(_read_consume, parameters_schema(consuming_keys()))]
+ConsumeField = Annotated[dict[str, Any], *custom_parser_metadata(_read_consume, parameters_schema(_consume_keys()))]
 
 
 class EndpointForm(Form):
