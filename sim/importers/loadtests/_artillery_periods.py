@@ -42,6 +42,20 @@ class Period(NamedTuple):
     closed_users: float = 0.0
     """The number of active users if the load is closed-loop, and else 0."""
 
+    @property
+    def per_s(self) -> float:
+        return self.sent / max(self.duration_s, 10.0)
+
+    @property
+    def latency_s(self) -> float:
+        """The mean latency, or else the median, or 0."""
+        return float(self.latency_ms.get("mean") or self.latency_ms.get("median") or 0.0) / 1e3
+
+    @property
+    def is_draining(self) -> bool:
+        """Whether many users of a closed loop ended, and none replaced them."""
+        return not self.started_users and self.ended_users > SAME_LOAD * self.closed_users
+
 
 def build_period(duration_s: float, counters: Mapping[str, float], summaries: Mapping[str, Any]) -> Period:
     def total(*prefixes: str) -> float:
@@ -86,6 +100,11 @@ def combine_periods(periods: Sequence[Period]) -> Period:
     )
 
 
+def _inner_periods(periods: Sequence[Period]) -> list[Period]:
+    """Return the periods with requests, except the first and the last, which are incomplete."""
+    return [period for period in periods if period.sent][1:-1]
+
+
 def _with_closed_loads(periods: Sequence[Period]) -> Sequence[Period]:
     """Add the number of users if it sets the load: they loop, or `maxVusers` skips most arrivals.
 
@@ -96,18 +115,33 @@ def _with_closed_loads(periods: Sequence[Period]) -> Sequence[Period]:
         period._replace(closed_users=max(pair) if period.started_users else sum(pair) / 2.0)
         for period, pair in zip(periods, pairwise(active), strict=True)
     ]
-    inner = [period for period in closed if period.sent][1:-1]
+    inner = _inner_periods(closed)
     is_one_burst = not any(period.started_users for period in inner)
     fixed = sum(
         period.sent
         for period in inner
         if period.skipped_users > period.started_users
-        or (not period.started_users and (is_one_burst or period.ended_users <= SAME_LOAD * period.closed_users))
+        or (not period.started_users and (is_one_burst or not period.is_draining))
     )
     busy_s = sum(period.good * (period.latency_ms.get("median") or 0.0) / 1e3 for period in inner)
     available_s = sum(period.closed_users * max(period.duration_s, 10.0) for period in inner)
     is_consistent = all(period.closed_users > 0 for period in inner) and busy_s <= _MAX_BUSY_RATIO * available_s
-    return closed if is_consistent and fixed >= MIN_CLOSED_SHARE * sum(period.sent for period in inner) else periods
+    if not is_consistent or fixed < MIN_CLOSED_SHARE * sum(period.sent for period in inner):
+        return periods
+    steady = [period for period in inner if not period.is_draining and period.latency_s]
+    if not steady:
+        return closed
+    think_s = float(np.median([think_time_s(one.closed_users, one.per_s, one.latency_s) for one in steady]))
+    return [_with_mean_users(period, think_s) for period in closed]
+
+
+def _with_mean_users(period: Period, think_s: float) -> Period:
+    """Estimate a draining period's mean number of users by Little's law, since it does not say when they ended."""
+    if not period.is_draining or not period.latency_s:
+        return period
+    fewest = period.closed_users - period.ended_users / 2.0
+    users = period.per_s * (period.latency_s + think_s)
+    return period._replace(closed_users=min(max(users, fewest), fewest + period.ended_users))
 
 
 def _has_same_load(one: Period, other: Period) -> bool:
@@ -118,9 +152,9 @@ def _has_same_load(one: Period, other: Period) -> bool:
 
 
 def _steady_groups(periods: Sequence[Period]) -> list[Period]:
-    """Combine neighbours with nearly the same load. The first and the last period are incomplete, and left out."""
+    """Combine neighbours with nearly the same load."""
     groups: list[list[Period]] = []
-    for period in [period for period in _with_closed_loads(periods) if period.sent][1:-1]:
+    for period in _inner_periods(_with_closed_loads(periods)):
         if not groups or not _has_same_load(period, groups[-1][0]):
             groups.append([])
         # A period's width only spans its first and last event.
@@ -148,6 +182,8 @@ def stages_of_periods(periods: Sequence[Period], total: Period, source: str) -> 
         notes.append(f"{checks:,.0f} errors in {source} seem to be failed checks; they were not counted.")
     if not all(stage.is_open for stage in stages):
         notes.append(f"{source} is taken as closed-loop, because its users seem to loop or be limited by maxVusers.")
+        if any(period.is_draining for period in _inner_periods(_with_closed_loads(periods))):
+            notes.append(f"Users ended during {source}, so their number and think time are estimates.")
     return with_notes(stages, *notes)
 
 

@@ -57,7 +57,8 @@ class LoadTestRequests:
 def cut_into_stages(requests: LoadTestRequests, source: str) -> list[Stage]:
     """Return one stage for each period of steady load. Raises: DsimError if there are too few requests."""
     if len(requests.start_s) < _FEWEST_REQUESTS:
-        raise DsimError(f"has {len(requests.start_s)} requests; at least {_FEWEST_REQUESTS} are needed")
+        noun = "request" if len(requests.start_s) == 1 else "requests"
+        raise DsimError(f"has {len(requests.start_s)} {noun}; at least {_FEWEST_REQUESTS} are needed")
     requests = requests.select_rows(np.argsort(requests.start_s, kind="stable"))
     gaps_s = np.diff(requests.start_s)
     pause_s = max(LONGEST_PAUSE_S, 50.0 * float(np.median(gaps_s)), 2.0 * float(requests.latency_s.max()))

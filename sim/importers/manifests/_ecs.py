@@ -21,6 +21,7 @@ from sim.importers.manifests._workloads import Workloads, positive_integer
 from sim.importers.manifests.calls import address_stem
 from sim.importers.manifests.containers import Container, is_store_image, is_tool
 from sim.importers.manifests.documents import ManifestMap, file_label, parse_documents, read_manifest_text
+from sim.importers.manifests.kubernetes.pods import SIDECARS
 from sim.importers.manifests.nginx import PASSES
 
 _PLACEHOLDER = re.compile(r"\$\{[^{}]*\}|\{\{[^{}]*\}\}|<[\w -]+>|\$[A-Z_]+")
@@ -121,11 +122,18 @@ def add_task(workloads: Workloads, task: ManifestMap, instances: Fact | None) ->
         for other in entry.maps("dependsOn")
         if other.text("condition") in ("COMPLETE", "SUCCESS")
     }
+    sidecars = set(filter(SIDECARS.fullmatch, definitions))
+    if not definitions.keys() - sidecars - one_off:
+        sidecars.clear()
     parts: dict[str, SystemPart] = {}
     for name, entry in definitions.items():
         is_usable = name and name not in workloads.known.parts and not _PLACEHOLDER.search(name)
         part = _add_container(workloads, name if is_usable else task.text("family") or name, entry, instances)
-        part.role = "tool" if name in one_off else part.role
+        part.role = (
+            "tool"
+            if name in one_off or (name in sidecars and part.role == "service" and not part.consumer)
+            else part.role
+        )
         parts |= {name: part} if part.role != "tool" else {}
     for name, part in parts.items():
         part.also += [task.text("family")] if len(parts) == 1 and task.text("family") else []

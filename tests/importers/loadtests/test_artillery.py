@@ -74,7 +74,8 @@ def test_users_that_all_start_at_once_stay_a_closed_loop_when_some_fail(tmp_path
     report["intermediate"][0]["counters"]["vusers.created"] = 9
     report["intermediate"][1]["counters"]["vusers.failed"] = 4
     (file := tmp_path / "report.json").write_text(json.dumps(report))
-    assert [stage.load for stage in read_load_test(file)] == ["7 users", "5 users"]
+    (stage,) = read_load_test(file)  # The four added users sent nothing.
+    assert (stage.users, stage.think_s) == (5, 0) and "are estimates" in " ".join(stage.notes)
 
 
 @pytest.mark.parametrize("responses", [50, 40])

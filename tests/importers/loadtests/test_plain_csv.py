@@ -58,7 +58,7 @@ def test_a_row_with_users_is_closed(tmp_path: Path) -> None:
         ("rate,p50_ms\n10,http://a:secret@b/?c\n", "got a URL; must be a number"),
         ("time,latency_ms\n0.5,20\n", "column time: has no unit"),
         ("time_s,latency_ms,status\n0.5,20,0\n", "0 may be gRPC's OK or a failed connection"),
-        ("time_s,latency_ms,status\n0.5,20,200\n", "has 1 requests; at least 4 are needed"),
+        ("time_s,latency_ms,status\n0.5,20,200\n", "has 1 request; at least 4 are needed"),
     ],
 )
 def test_ambiguous_tables_are_refused(tmp_path: Path, text: str, message: str) -> None:

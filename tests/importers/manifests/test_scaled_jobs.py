@@ -4,6 +4,7 @@ import pytest
 import yaml
 
 import sim
+from sim.scenario.analysis import saturation_range
 from tests.importers.manifests.clusters import deployment, fitted, service, thing
 from tests.importers.manifests.test_diff import diff, written
 
@@ -43,3 +44,16 @@ def test_a_scaled_job_is_not_patched_like_a_deployment(tmp_path) -> None:
 def test_other_jobs_are_left_out(tmp_path, old: str, new: str) -> None:
     fit = fitted(tmp_path, yaml.safe_load(yaml.safe_dump(JOB).replace(old, new)), *SYSTEM[1:])
     assert "thumbs:" not in fit.text and "ScaledJob thumbs runs no application" in fit.warnings[0]
+
+
+def test_the_range_includes_one_message_per_job(tmp_path) -> None:
+    fit = fitted(tmp_path, *SYSTEM)
+    assert saturation_range(fit.scenario).low == pytest.approx(6 / 30, rel=0.02)
+    fit.scenario.check_unknowns()
+
+
+@pytest.mark.parametrize("kind, target", [("aws-sqs-queue", 5), ("redis-streams", 5), ("kafka", 10)])
+def test_a_trigger_without_a_target_has_kedas_default(tmp_path, kind: str, target: int) -> None:
+    job = JOB | {"spec": JOB["spec"] | {"triggers": [{"type": kind, "metadata": {}}]}}
+    services = yaml.safe_load(fitted(tmp_path, job, *SYSTEM[1:]).text)["services"]
+    assert services["thumbs"]["autoscale"]["keda"]["queue"] == target

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any
 
-from sim.importers.known import Basis, Fact, QueueConsumer
+from sim.importers.known import Basis, Fact, QueueConsumer, UncertainRange
 from sim.importers.manifests.documents import ManifestMap
 from sim.importers.manifests.kubernetes.objects import (
     KubernetesObject,
@@ -17,6 +17,7 @@ from sim.importers.manifests.kubernetes.objects import (
     without_none,
 )
 from sim.importers.manifests.kubernetes.pods import KubernetesWorkload
+from sim.importers.products import PRODUCTS
 
 QUEUE_TARGETS = (
     *("queueLength", "lagThreshold", "listLength", "messageCount", "pendingEntriesCount", "lagCount", "streamLength"),
@@ -63,6 +64,12 @@ def _approximate_scaled_job(workload: KubernetesWorkload, objects: ObjectIndex) 
     consumer = workload.part.consumer or QueueConsumer(Fact("", ""))
     workload.part.consumer = replace(
         consumer, concurrency=consumer.concurrency or Fact(1, "One message at a time was assumed", Basis.ASSUMED)
+    )
+    workload.part.unknowns["batch"] = UncertainRange(
+        {"size": 1, "wait": "0s", "takes": f"{polling_s}s"},
+        None,
+        f"whether a job of {workload.part.name} exits after one message",
+        "its source code",
     )
     objects.warnings.append(
         f"{job.where}: {job.title} is modelled as workers that keep running. KEDA starts at most {most} jobs every "
@@ -179,10 +186,11 @@ def _keda_settings(
         if kind == "cpu" and (target := _keda_cpu_target(trigger, scaler, workload, objects)):
             return {"kubernetes": found | {"min": max(found["min"], 1)} | target | behavior}
         key = next((key for key in QUEUE_TARGETS if key in body), "")
-        if body.text("mode") == "QueueLength" or key not in ("", "value") or (not key and "topic" in body):
+        default = PRODUCTS["keda_targets"].get(kind)
+        if default or body.text("mode") == "QueueLength" or key not in ("", "value") or (not key and "topic" in body):
             own = without_none(
-                queue=objects.count(body, key) or (10 if "topic" in body else 5),
-                activation=objects.count(body, f"activation{key[:1].upper()}{key[1:]}"),
+                queue=objects.count(body, key) or default or (10 if "topic" in body else 5),
+                activation=objects.count(body, next((name for name in body if name.startswith("activation")), "")),
                 polling=objects.seconds(spec, "pollingInterval"),
                 cooldown=objects.seconds(spec, "cooldownPeriod"),
             )
