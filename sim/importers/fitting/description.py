@@ -17,6 +17,7 @@ from sim.importers.fitting._from_metrics.database_times import add_measured_data
 from sim.importers.fitting._from_metrics.graph import CallGraph
 from sim.importers.fitting._from_metrics.proxy_caches import add_proxy_caches, note_omitted_caches
 from sim.importers.fitting._from_metrics.sketch import MetricsScenarioBuilder
+from sim.importers.fitting._from_traces.background import BackgroundMerger
 from sim.importers.fitting._from_traces.functions import describe_functions
 from sim.importers.fitting._from_traces.gathering import build_recording
 from sim.importers.fitting._from_traces.proxies import add_proxies
@@ -241,11 +242,14 @@ def describe_traces(
     recording.notes += clocks.clock_skew_notes(recording)
     event_loops = {name for name, service in replicas.items() if service.server.is_event_loop}
     waiting = find_limits(recording, traffic.length_s, traffic.is_sampled, {*event_loops, *recording.functions})
+    if recording.split_from:
+        BackgroundMerger(recording, waiting, known, replicas, process).merge()
     draft = TraceScenarioBuilder(recording, traffic, waiting, known, replicas, process)
     system, per_s = draft.described, sum(entry.per_s for entry in traffic.entries)
     requests = f"{count_with_noun(len(spans), 'span')} of {count_with_noun(len(recording.entries), 'request')}"
     system.read.append(f"{requests} in {format_rough_duration(traffic.length_s)}")
-    system.warnings += [*_recording_warnings(recording, traffic), *disagreement_warnings(known, system)]
+    background = {str(recording.endpoints[number]) for number in recording.merged_from}
+    system.warnings += [*_recording_warnings(recording, traffic), *disagreement_warnings(known, system, background)]
     system.notes += [*_traffic_notes(traffic, bool(counted)), *dict.fromkeys(recording.notes)]
     if options.corrections:
         places = listed(truncate_names(list(dict.fromkeys(correction.where for correction in options.corrections)), 3))

@@ -169,6 +169,11 @@ class _RecordingBuilder:
         )
         recording.stores, recording.nameless = self.stores, self._services_without_instance_ids()
         recording.guessed_stores = {names.peer_name(one, self.bare) for one in self.labels if one.has_inferred_kind}
+        recording.split_from = {
+            endpoint.service: key[0]
+            for key, endpoint in zip(self.keys, recording.endpoints, strict=True)
+            if endpoint.service != key[0] and endpoint.role != "untraced"
+        }
         recording.brokers = {label.store.lower() for label in self.labels if label.store and label.queue}
         recording.consistency_levels, recording.warnings = self.consistency_levels, self.warnings
         if any(label.is_function for label in self.labels):

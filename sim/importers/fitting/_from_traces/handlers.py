@@ -39,9 +39,8 @@ class HandlerFitter:
         visits, attempts, endpoints = recording.visits, recording.attempts, recording.endpoints
         self.visits_of = {endpoint: rows for (endpoint,), rows in group_rows(visits.endpoint)}
         self.length_s = visits.duration_s
-        self.lag_s = np.array(
-            [capacity.lag_s if (capacity := waiting.capacities.get(e.service)) else 0.0 for e in endpoints]
-        )
+        capacities = (waiting.by_endpoint.get(n) or waiting.capacities.get(e.service) for n, e in enumerate(endpoints))
+        self.lag_s = np.array([capacity.lag_s if capacity else 0.0 for capacity in capacities])
         uses_network = np.array([endpoint.role not in ("untraced", "pool") for endpoint in endpoints])
         travels = uses_network[attempts.callee] & uses_network[visits.endpoint[attempts.visit]] & (attempts.visit >= 0)
         away_s = (
@@ -199,7 +198,9 @@ class HandlerFitter:
             self.called[endpoint].add(callee)
             target = self.recording.endpoints[callee]
             step = (
-                {"publish": f"{self.broker}.{target.service}"} if target.role == "consumes" else {"call": str(target)}
+                {"publish": f"{self.broker}.{self.recording.queue_name(callee)}"}
+                if target.role == "consumes"
+                else {"call": str(target)}
             )
             return (
                 CommentedValue(step | {"optional": True}, "requests continued when it failed")

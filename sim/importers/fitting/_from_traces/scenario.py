@@ -14,6 +14,7 @@ from sim.importers.fitting._cpu.cpu_plan import CpuPlan
 from sim.importers.fitting._cpu.replicas import ReplicaPlacement
 from sim.importers.fitting._from_traces.caches import warm_cache_questions
 from sim.importers.fitting._from_traces.handlers import HandlerFitter
+from sim.importers.fitting._from_traces.queues import add_queues
 from sim.importers.fitting._from_traces.suspicions import likely_mismatch_cause
 from sim.importers.fitting._from_traces.trace_cpu import TraceCpuModel
 from sim.importers.fitting._limits.capacities import ObservedCapacity, ObservedLimits, ObservedPool
@@ -46,7 +47,6 @@ from sim.importers.known import (
     SystemFacts,
     SystemPart,
 )
-from sim.systems.stores.store import broker_for_traces
 
 __all__ = ["MAX_QUESTIONS", "ServiceSummaryRow", "TraceScenarioBuilder", "run_duration_s"]
 
@@ -88,11 +88,19 @@ class TraceScenarioBuilder:
         for number in self.steps:
             self.endpoints[recording.endpoints[number].service].append(number)
         check_service_count(len(self.endpoints), "traced services", "merge some with --same, or give fewer traces")
-        self.roles = {service: recording.endpoints[numbers[0]].role for service, numbers in self.endpoints.items()}
+        self.roles = {
+            service: recording.endpoints[min(numbers, key=recording.merged_from.__contains__)].role
+            for service, numbers in self.endpoints.items()
+        }
         self.calls = self._inferred_call_policies()
         """The policy for each called endpoint, by calling and called service."""
+        self._direct_calls = {
+            pair: direct
+            for pair, policies in self.calls.items()
+            if (direct := {n: policy for n, policy in policies.items() if recording.endpoints[n].role != "consumes"})
+        }
         self.balances = infer_balancing(recording, waiting, self.policies.first, traffic.is_sampled)
-        joined = {pair: _combined_policy(list(policies.values())) for pair, policies in self.calls.items()}
+        joined = {pair: _combined_policy(list(policies.values())) for pair, policies in self._direct_calls.items()}
         unpooled = {name for name in self.endpoints if self._server_runtime(name).is_event_loop}
         found = list_assumptions(self.roles, waiting, joined, traffic, unpooled)
         self.unseen_pools = {question.path[1] for question in found if len(question.path) == 2}
@@ -120,6 +128,8 @@ class TraceScenarioBuilder:
         for number in self.steps:
             for callee in sorted(self.handlers.called.get(number, ()), key=endpoints.__getitem__):
                 caller = endpoints[number].service
+                if callee in self.recording.merged_from and endpoints[callee].service == caller:
+                    continue  # a message to the service itself
                 found[caller, endpoints[callee].service][callee] = self.policies.by_call[caller, callee]
         return found
 
@@ -162,23 +172,12 @@ class TraceScenarioBuilder:
         if one_way_s := self.handlers.round_trip_s / 2.0:
             why = "half the network round trip of the fastest calls"
             sections["network", "same_zone"] = Fact({"latency": format_duration(one_way_s, 2)}, why, Basis.GUESSED)
-        if queues := [
-            service
-            for service, role in self.roles.items()
-            if role == "consumes" and self._has_message_producer(service)
-        ]:
-            kind = broker_for_traces(self.recording.brokers)
-            broker = kind.stand_in(queues, sum(map(self.request_rate_per_s, queues)) > 500.0)
-            why = "represents your broker: a queue for each consumer"
-            sections["stores", self.broker] = Fact(broker, why, Basis.ASSUMED)
         self.described.parts = {service: self._build_service_part(service) for service in self.endpoints}
+        add_queues(self.described, self.handlers, self.traffic, self.steps)
         self._add_traffic()
         sections[("play",)] = Fact(
             self._playground_controls(), "the sliders of dsim play", Basis.ASSUMED, is_block=True
         )
-
-    def _has_message_producer(self, service: str) -> bool:
-        return any(callee == service for _, callee in self.calls)
 
     def _build_service_part(self, service: str) -> SystemPart:
         capacity, role, endpoints = self._observed_capacity(service), self.roles[service], self.recording.endpoints
@@ -217,7 +216,7 @@ class TraceScenarioBuilder:
                 "a pool: the work that its caller does while holding a connection" + (f" to {shown}" if shown else "")
             )
         elif service in self.recording.guessed_stores:
-            part.remarks.append("a guess from the internal spans of its callers")
+            part.remarks.append("a guess from the spans of its callers")
         elif role == "untraced":
             part.remarks.append("writes no spans")
         return part
@@ -235,11 +234,6 @@ class TraceScenarioBuilder:
             found["zone"] = Fact(ZONES_WITHOUT_NETWORK[role], why, Basis.GUESSED)
         if concurrency := self._concurrency_fact(service):
             found["concurrency"] = concurrency
-        if role == "consumes" and self._has_message_producer(service):
-            fails = self.recording.visits.failed[self.handlers.visits_of[self.endpoints[service][0]]].any()
-            how = {"prefetch": capacity.workers} if capacity.workers and capacity.instances > 1 else {}
-            queue = {f"{self.broker}.{service}": how | ({"failed": "discard"} if fails else {})}
-            found["consume"] = Fact(queue, "", Basis.OBSERVED)
         return found
 
     def _concurrency_fact(self, service: str) -> Fact | None:
@@ -291,8 +285,8 @@ class TraceScenarioBuilder:
 
     def _call_policies(self, caller: str) -> dict[str, Keys]:
         found: dict[str, Keys] = {}
-        for (source, callee), policies in self.calls.items():
-            if source != caller or self.roles[callee] == "consumes":
+        for (source, callee), policies in self._direct_calls.items():
+            if source != caller:
                 continue
             is_shared = len({repr((policy.timeout_s, policy.retry)) for policy in policies.values()}) == 1
             balance = self.balances.get((caller, callee))

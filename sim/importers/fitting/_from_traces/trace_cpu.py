@@ -121,6 +121,9 @@ class TraceCpuModel:
             count = part.keys["instances"].value
         is_untraced, kind = self.roles[name] == "untraced", self.recording.stores.get(name)
         counted_per_s, users = self.counted or (users_per_s, None)
+        is_request = ~np.isin(self.recording.visits.endpoint[rows], list(self.recording.merged_from))
+        if part.cpu_s and is_request.any():  # The metrics divide the CPU time by the requests alone.
+            part = replace(part, cpu_s=replace(part.cpu_s, value=part.cpu_s.value * float(is_request.mean())))
         return ServiceWorkload(
             part,
             SINGLE_THREADED if (store := store_named(kind or "")) and store.is_single_threaded else replicas.server,

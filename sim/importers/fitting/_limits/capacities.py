@@ -54,6 +54,8 @@ class ObservedLimits:
     pools: dict[tuple[str, str], ObservedPool] = field(default_factory=dict)
     slacks_s: dict[str, float] = field(default_factory=dict)
     """The resolution of each service's clocks."""
+    by_endpoint: dict[int, ObservedCapacity] = field(default_factory=dict)
+    """The concurrency of each consumer or job that shares a service with other work."""
 
     def instance_count(self, service: str) -> int:
         return self.capacities[service].instances if service in self.capacities else 1

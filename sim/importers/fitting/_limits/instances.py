@@ -106,15 +106,13 @@ def infer_balancing(
     served, nobody = np.append(attempts.served[made], recording.entries), np.full(len(recording.entries), -1)
     owner, is_first = np.append(attempts.visit[made], nobody), np.append(first[made] == made, nobody < 0)
     caller, server, found = np.where(owner >= 0, service_of[visits.endpoint[owner]], -1), visits.instance[served], {}
-    for (one, other), rows in group_rows(caller, service_of[visits.endpoint[served]], among=server >= 0):
+    is_balanced = np.array([e.role not in ("job", "consumes") for e in recording.endpoints])[visits.endpoint[served]]
+    for (one, other), rows in group_rows(
+        caller, service_of[visits.endpoint[served]], among=is_balanced & (server >= 0)
+    ):
         first_visit = int(served[rows[0]])
         count, role = waiting.instance_count(names[other]), recording.endpoints[visits.endpoint[first_visit]].role
-        if (
-            count < 2
-            or len(rows) < MIN_VISITS * count
-            or len(np.unique(server[rows])) > count
-            or role in ("job", "consumes")
-        ):
+        if count < 2 or len(rows) < MIN_VISITS * count or len(np.unique(server[rows])) > count:
             continue
         firsts = rows[is_first[rows]]
         at = visits.instance[owner[firsts]] * (one >= 0 and role != "pool")  # the pools of all callers are one service

@@ -124,7 +124,15 @@ class Recording:
     """The services that are serverless functions. All requests of a function count as those of one instance."""
     warnings: list[str] = field(default_factory=list)
     guessed_stores: set[str] = field(default_factory=set)
-    """The stores that only internal spans suggest."""
+    """The stores that only internal spans or span names suggest."""
+    split_from: dict[str, str] = field(default_factory=dict)
+    """The traced service of each consumer or set of jobs that became a separate service."""
+    merged_from: dict[int, str] = field(default_factory=dict)
+    """The former service of each consumer or job that shares a service with other work, by endpoint."""
+
+    def queue_name(self, endpoint: int) -> str:
+        """Return the scenario's name for the queue that an endpoint consumes."""
+        return self.merged_from.get(endpoint, self.endpoints[endpoint].service)
 
     def service_names_and_indices(self) -> tuple[list[str], np.ndarray]:
         """Return the service names, and the service index of each endpoint."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Container, Iterator
 from dataclasses import replace
 
 import numpy as np
@@ -26,7 +26,7 @@ def request_rate_from_counters(
     endpoints, sizes = np.unique(recording.visits.endpoint, return_counts=True)
     visits: Counter[str] = Counter()
     for number, size in zip(endpoints.tolist(), sizes.tolist(), strict=True):
-        visits[recording.endpoints[number].service] += size
+        visits[recording.merged_from.get(number, recording.endpoints[number].service)] += size
     entries = [recording.endpoints[entry.endpoint].service for entry in traffic.entries]
     for service in (*entries, *(name for name, _ in visits.most_common())):
         part = known.parts.get(service)
@@ -80,17 +80,22 @@ def apply_route_mix_from_counters(known: SystemFacts, recording: Recording, traf
     return replace(traffic, entries=entries)
 
 
-def disagreement_warnings(known: SystemFacts, traced: SystemFacts) -> Iterator[str]:
-    """Yield a warning for each rate or mean latency that differs between the traces and the metrics or logs."""
+def disagreement_warnings(known: SystemFacts, traced: SystemFacts, background: Container[str] = ()) -> Iterator[str]:
+    """Yield a warning for each rate or mean latency that differs between the traces and the metrics or logs.
+
+    `background` has the endpoints for messages and jobs, which request metrics do not count.
+    """
     for name, part in traced.parts.items():
         if name not in known.parts or not known.parts[name].routes or not part.observed:
             continue
         load, conflicts = combine_loads(list(known.parts[name].routes.values())), []
-        timed = [handler.recorded for handler in part.handlers.values() if handler.recorded]
+        loads = {key: handler.recorded for key, handler in part.handlers.items() if handler.recorded}
+        timed = [recorded for key, recorded in loads.items() if f"{name}.{key}" not in background]
+        share = sum(one.count for one in timed) / sum(one.count for one in loads.values()) if timed else 1.0
         samples_s = [recorded.latency.sample_s for recorded in timed if recorded.latency]
         lengths_s = np.concatenate([np.zeros(0), *samples_s])
-        if load.per_s and not 1.0 / MAX_RATIO < part.per_s / load.per_s < MAX_RATIO:
-            conflicts.append((format_quantity(part.per_s, "rate"), format_quantity(load.per_s, "rate")))
+        if load.per_s and not 1.0 / MAX_RATIO < share * part.per_s / load.per_s < MAX_RATIO:
+            conflicts.append((format_quantity(share * part.per_s, "rate"), format_quantity(load.per_s, "rate")))
         if (
             load.latency
             and len(lengths_s) >= 100

@@ -1,4 +1,4 @@
-"""Find the calls to stores that manual instrumentation records as internal spans."""
+"""Find the calls to stores that manual instrumentation records without the usual attributes."""
 
 from __future__ import annotations
 
@@ -25,28 +25,43 @@ _QUERY_NAME = re.compile(rf"({'|'.join(PRODUCTS['addresses'])})(?:db|ql)?(?:{_VE
 def with_store_calls(spans: SpanTable, sources: Sequence[SystemFacts]) -> SpanTable:
     """Turn internal leaf spans into client spans if they have a database's attributes, or a name such as `mongo_find`.
 
-    A service that has client spans for stores keeps its internal ones, which may describe the same queries.
+    A service that has client spans for stores keeps its internal ones, which may describe the same queries. Client
+    spans that name a store only in their own name get that store.
     """
     tagged = {label.service for label in spans.labels if label.kind == CLIENT and label.store and not label.queue}
     name_of = cache(partial(_store_name, sources))
     clients = {
         number: label._replace(kind=CLIENT, store=store, peer=name_of(label.service, store), has_inferred_kind=True)
         for number, label in enumerate(spans.labels)
-        if label.kind == INTERNAL and label.service not in tagged and (store := _queried_store(label))
+        if label.service not in tagged and (store := _guessed_store(label))
         if service_name_stem(label.service) not in (store, guess_store_product(store, []))  # the store's own spans
     }
-    if not clients or not (is_call := np.isin(spans.label, list(clients)) & _is_local_leaf(spans)).any():
+    if not clients:
+        return spans
+    is_never_parent = ~np.isin(spans.label, spans.label[spans.parent[spans.parent >= 0]])
+    is_leaf = np.where(spans.column("kind") == CLIENT, is_never_parent, _is_local_leaf(spans))
+    if not (is_call := np.isin(spans.label, list(clients)) & is_leaf).any():
         return spans
     candidates = [*spans.labels, *(clients.get(number, label) for number, label in enumerate(spans.labels))]
     used, rows = np.unique(spans.label + len(spans.labels) * is_call, return_inverse=True)
     numbers = {label: number for number, label in enumerate(sorted({candidates[number] for number in used}))}
     names = sorted({clients[number].operation for number in np.unique(spans.label[is_call])})
     note = (
-        f"These internal spans were taken as calls to stores: {listed(truncate_names(names, 3))}. Each service is "
+        f"These spans were taken as calls to stores: {listed(truncate_names(names, 3))}. Each service is "
         "assumed to have its own, unless a manifest names it."
     )
     label = np.array([numbers[candidates[number]] for number in used])[rows]
     return replace(spans, label=label, labels=list(numbers), notes=[*spans.notes, note])
+
+
+def _guessed_store(label: SpanLabel) -> str:
+    if label.kind == CLIENT and not (label.peer or label.address or label.store or label.queue or label.method):
+        label = label._replace(
+            store=next(filter(PRODUCTS["addresses"].__contains__, name_words(label.operation)[:1]), "")
+        )
+    elif label.kind != INTERNAL:
+        return ""
+    return _queried_store(label)
 
 
 def _queried_store(label: SpanLabel) -> str:

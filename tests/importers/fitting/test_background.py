@@ -1,0 +1,93 @@
+"""Consumers and jobs share the cores and the settings of the service whose processes run them."""
+
+import json
+from dataclasses import replace
+
+import pytest
+
+import sim
+from tests.importers.fitting.recorded import CONSUMER, INTERNAL, PRODUCER, SERVER, otlp, simulated, tree
+from tests.importers.monitoring.written import histogram
+
+WORK = "{lognormal: {mean: 10ms, cv: 0.5}}"
+SYSTEM = f"""
+nodes: {{host: {{count: 2, cores: 1}}}}
+stores: {{mq: {{rabbitmq: {{queues: {{mail: {{}}}}}}}}}}
+services:
+  shop: {{nodes: host, instances: 2, scheduler: none, steps: [{{cpu: {WORK}}}, {{publish: mq.mail}}]}}
+  mailer: {{nodes: host, instances: 2, scheduler: none, cpu: {WORK}, consume: {{mq.mail: {{}}}}}}
+traffic: {{users: {{to: shop, balance: random, arrivals: poisson(30/s)}}}}
+"""
+CAPACITY_PER_S = 2 / 0.020
+COMPOSE = "services: {shop: {image: me/shop, cpus: 1, deploy: {replicas: 2}}}"
+
+
+def recorded(text=SYSTEM, one_in=1, instance=lambda name: name.replace("mailer", "shop")):
+    """Return the spans of the two services as those of one."""
+    return [
+        replace(span, service="shop", instance=instance(span.instance)) if span.service in ("shop", "mailer") else span
+        for span in simulated(text, "60s", one_in)
+    ]
+
+
+def fitted(folder, spans, compose=COMPOSE):
+    (folder / "traces.json").write_text(json.dumps(otlp(spans)))
+    (folder / "compose.yaml").write_text(compose)
+    return sim.fit(folder)
+
+
+@pytest.mark.parametrize("one_in", [pytest.param(1, marks=pytest.mark.slow), 5])
+def test_a_consumer_shares_the_cores(tmp_path, one_in) -> None:
+    fit = fitted(tmp_path, recorded(one_in=one_in))
+    assert [(row.name, row.instances, row.calls) for row in fit.services] == [("shop", 2, ())]
+    assert fit.saturation.value == pytest.approx(CAPACITY_PER_S, rel=0.15)
+    assert "services.shop.consume.broker.shop-mail.prefetch" in tree(fit)["unknowns"]
+    fit.scenario.check_unknowns()
+
+
+def test_a_job_shares_the_cores(tmp_path) -> None:
+    spans = [
+        replace(span, kind=INTERNAL, parent="", about={}, name="sync") if span.kind == CONSUMER else span
+        for span in recorded(one_in=5)
+        if span.kind != PRODUCER
+    ]
+    fit = fitted(tmp_path, spans)
+    assert tree(fit)["traffic"]["sync"]["to"] == "shop.sync"
+    assert fit.saturation.value == pytest.approx(2 * CAPACITY_PER_S, rel=0.15)  # Jobs count as traffic.
+
+
+def test_measured_cpu_time_and_requests_count_once(tmp_path) -> None:
+    latencies = [('job="shop"', (one.end_us - one.start_us) / 1e6) for one in recorded() if one.kind == SERVER]
+    cpu = f'container_cpu_usage_seconds_total{{pod="shop-0",container="shop"}} {0.02 * len(latencies)}\n'
+    metrics = histogram("http_request_duration_seconds", latencies) + "process_uptime_seconds 58\n" + cpu
+    (tmp_path / "metrics.prom").write_text(metrics)
+    fit = fitted(tmp_path, recorded(one_in=5))
+    assert fit.saturation.value == pytest.approx(CAPACITY_PER_S, rel=0.05)
+    assert not [warning for warning in fit.warnings if "in the traces" in warning]
+
+
+def test_a_consumer_keeps_its_own_limit(tmp_path) -> None:
+    text = SYSTEM.replace(
+        f"cpu: {WORK}, consume: {{mq.mail: {{", "io: exponential(40ms), consume: {mq.mail: {prefetch: 1"
+    )
+    fit = fitted(tmp_path, recorded(text))
+    assert tree(fit)["services"]["shop"]["consume"] == {"broker.shop-mail": {"endpoint": "mail", "prefetch": "1"}}
+    assert fit.saturation.value == pytest.approx(2 / 0.040, rel=0.1)
+
+
+WORKER = COMPOSE[:-1] + ", tasks: {image: me/shop, command: celery worker}}"
+FEW_THREADS = COMPOSE.replace("cpus", "command: gunicorn --threads 4, cpus")
+
+
+@pytest.mark.parametrize(
+    "has_ids, compose, count, message",
+    [
+        (True, COMPOSE, 2, "their own processes"),
+        (False, COMPOSE, 1, "assumed to share one process"),
+        (False, WORKER, 2, "their own processes"),
+        (False, FEW_THREADS, 2, "overstate the capacity"),
+    ],
+)
+def test_doubtful_and_separate_consumers_are_reported(tmp_path, has_ids, compose, count, message) -> None:
+    fit = fitted(tmp_path, recorded(one_in=5, instance=lambda name: name if has_ids else ""), compose)
+    assert len(fit.services) == count and message in " ".join(fit.notes + fit.warnings)
