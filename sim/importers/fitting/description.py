@@ -18,6 +18,7 @@ from sim.importers.fitting._from_metrics.graph import CallGraph
 from sim.importers.fitting._from_metrics.proxy_caches import add_proxy_caches, note_omitted_caches
 from sim.importers.fitting._from_metrics.sketch import MetricsScenarioBuilder
 from sim.importers.fitting._from_traces.background import BackgroundMerger
+from sim.importers.fitting._from_traces.background_conflicts import MergeConflicts
 from sim.importers.fitting._from_traces.functions import describe_functions
 from sim.importers.fitting._from_traces.gathering import build_recording
 from sim.importers.fitting._from_traces.proxies import add_proxies
@@ -243,7 +244,7 @@ def describe_traces(
     event_loops = {name for name, service in replicas.items() if service.server.is_event_loop}
     waiting = find_limits(recording, traffic.length_s, traffic.is_sampled, {*event_loops, *recording.functions})
     if recording.split_from:
-        BackgroundMerger(recording, waiting, known, replicas, process).merge()
+        BackgroundMerger(MergeConflicts(recording, traffic, waiting, known, replicas, process)).merge()
     draft = TraceScenarioBuilder(recording, traffic, waiting, known, replicas, process)
     system, per_s = draft.described, sum(entry.per_s for entry in traffic.entries)
     requests = f"{count_with_noun(len(spans), 'span')} of {count_with_noun(len(recording.entries), 'request')}"

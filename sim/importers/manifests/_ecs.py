@@ -122,19 +122,14 @@ def add_task(workloads: Workloads, task: ManifestMap, instances: Fact | None) ->
         for other in entry.maps("dependsOn")
         if other.text("condition") in ("COMPLETE", "SUCCESS")
     }
-    sidecars = set(filter(SIDECARS.fullmatch, definitions))
-    if not definitions.keys() - sidecars - one_off:
-        sidecars.clear()
     parts: dict[str, SystemPart] = {}
     for name, entry in definitions.items():
         is_usable = name and name not in workloads.known.parts and not _PLACEHOLDER.search(name)
         part = _add_container(workloads, name if is_usable else task.text("family") or name, entry, instances)
-        part.role = (
-            "tool"
-            if name in one_off or (name in sidecars and part.role == "service" and not part.consumer)
-            else part.role
-        )
+        part.role = "tool" if name in one_off else part.role
         parts |= {name: part} if part.role != "tool" else {}
+    for name in _sidecars(parts):
+        parts.pop(name).role = "tool"
     for name, part in parts.items():
         part.also += [task.text("family")] if len(parts) == 1 and task.text("family") else []
         _add_resources(part, definitions[name], task, is_shared=len(parts) > 1)
@@ -142,6 +137,13 @@ def add_task(workloads: Workloads, task: ManifestMap, instances: Fact | None) ->
         if unread := [key for key in _NOT_READ if definitions[name].get(key)]:
             workloads.known.notes.append(f"Not read: {listed(unread)} of {part.name}.")
     return parts
+
+
+def _sidecars(parts: Mapping[str, SystemPart]) -> list[str]:
+    """Return the containers that are named like sidecars, if the task has another server."""
+    servers = [name for name, part in parts.items() if part.role == "service" and not part.consumer]
+    sidecars = list(filter(SIDECARS.fullmatch, servers))
+    return sidecars if len(sidecars) < len(servers) else []
 
 
 def _add_container(workloads: Workloads, name: str, entry: ManifestMap, instances: Fact | None) -> SystemPart:

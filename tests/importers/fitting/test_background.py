@@ -70,7 +70,7 @@ def test_a_consumer_keeps_its_own_limit(tmp_path) -> None:
     text = SYSTEM.replace(
         f"cpu: {WORK}, consume: {{mq.mail: {{", "io: exponential(40ms), consume: {mq.mail: {prefetch: 1"
     )
-    fit = fitted(tmp_path, recorded(text))
+    fit = fitted(tmp_path, recorded(text.replace("{cpu:", "{io:")))
     assert tree(fit)["services"]["shop"]["consume"] == {"broker.shop-mail": {"endpoint": "mail", "prefetch": "1"}}
     assert fit.saturation.value == pytest.approx(2 / 0.040, rel=0.1)
 
@@ -85,9 +85,30 @@ FEW_THREADS = COMPOSE.replace("cpus", "command: gunicorn --threads 4, cpus")
         (True, COMPOSE, 2, "their own processes"),
         (False, COMPOSE, 1, "assumed to share one process"),
         (False, WORKER, 2, "their own processes"),
-        (False, FEW_THREADS, 2, "overstate the capacity"),
+        (False, FEW_THREADS, 2, "times too high"),
     ],
 )
 def test_doubtful_and_separate_consumers_are_reported(tmp_path, has_ids, compose, count, message) -> None:
     fit = fitted(tmp_path, recorded(one_in=5, instance=lambda name: name if has_ids else ""), compose)
     assert len(fit.services) == count and message in " ".join(fit.notes + fit.warnings)
+
+
+@pytest.mark.parametrize("wait, one_in", [("30ms", 1), ("300ms", 5)])
+def test_a_consumer_that_waits_does_not_hide_the_cpu_time(tmp_path, wait, one_in) -> None:
+    fit = fitted(tmp_path, recorded(SYSTEM.replace(f"cpu: {WORK}, consume", f"io: {wait}, consume"), one_in))
+    assert len(fit.services) == 2 and "CPU shares may differ" in " ".join(fit.notes)
+    assert one_in > 1 or fit.saturation.value == pytest.approx(2 / 0.010, rel=0.15)
+
+
+@pytest.mark.parametrize("key, value", [("timeout", "100ms"), ("limit", "{fixed: {concurrent: 1, queue: 1000}}")])
+def test_a_call_policy_stays_with_its_caller(tmp_path, key, value) -> None:
+    text = SYSTEM.replace("mq.mail}]", f"mq.mail}}, {{call: db}}], calls: {{db: {{{key}: {value}}}}}")
+    text = text.replace(f"cpu: {WORK}, consume", f"steps: [{{cpu: {WORK}}}, {{call: db}}], consume")
+    fit = fitted(tmp_path, recorded(text.replace("traffic:", "  db: {io: exponential(45ms)}\ntraffic:")))
+    assert tree(fit)["services"]["shop"]["calls"]["db"][key] != "none"
+    assert "own call policies" in " ".join(fit.warnings)
+
+
+def test_a_consumer_on_one_replica_keeps_one_instance(tmp_path) -> None:
+    text = SYSTEM.replace("mailer: {nodes: host, instances: 2", "mailer: {nodes: host, instances: 1")
+    assert [row.instances for row in fitted(tmp_path, recorded(text, 5)).services] == [2, 1]

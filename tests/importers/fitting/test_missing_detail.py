@@ -53,6 +53,7 @@ GUESSED, SELF_TIME = "were taken as calls to stores", "but count as self time"
         ([{"name": "postgres.execute"}], {"cart-postgres"}, GUESSED),
         ([{"name": name, "kind": "CLIENT"} for name in ("mongo_rate", "mongo_user")], {"cart-mongo"}, GUESSED),
         ([FIND | {"kind": "CLIENT"}, UNMARKED | {"parentId": "2", "kind": "SERVER"}], {"stock"}, None),
+        ([{"name": "redis", "kind": "CLIENT"}], {"redis"}, None),
         ([{"name": "render"}], set(), None),
         ([{"name": "build_mongo_query"}], set(), SELF_TIME),
         ([{"name": "kafka_write"}], set(), SELF_TIME),

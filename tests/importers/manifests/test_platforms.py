@@ -349,8 +349,8 @@ def test_files_with_the_same_name_are_not_one_shared_file(file: str, tmp_path: P
     assert project(tmp_path, f"{services}, kafka: {{image: apache/kafka}}", files).publishers.keys() == {"a", "b"}
 
 
-@pytest.mark.parametrize("names", [["web", "web-sidecar"], ["web", "daprd"], ["vault-api"]])
+@pytest.mark.parametrize("names", [["web", "web-sidecar"], ["web", "daprd"], ["vault-api", "fluent-bit"]])
 def test_an_ecs_sidecar_gets_no_users(tmp_path: Path, names: list[str]) -> None:
-    containers = [{"name": name, "image": "me/x", "portMappings": [{"containerPort": 80}]} for name in names]
+    containers = [{"name": name, "image": name, "portMappings": [{"containerPort": 80}]} for name in names]
     (file := tmp_path / "task.json").write_text(json.dumps({"containerDefinitions": containers}))
     assert list(Fitted(file).services) == names[:1]

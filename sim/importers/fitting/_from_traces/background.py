@@ -6,119 +6,81 @@ The recording starts with a separate service for each, because each has its own 
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Mapping
 from dataclasses import replace
-from functools import cached_property
 
 import numpy as np
 
 from sim.core.words import listed, truncate_names
-from sim.importers.fitting._cpu.replicas import ReplicaPlacement
-from sim.importers.fitting._cpu.segments import SelfTimeSegments
-from sim.importers.fitting._limits.capacities import ObservedLimits
+from sim.importers.fitting._from_traces.background_conflicts import MergeConflicts
 from sim.importers.fitting._limits.instances import count_instances
 from sim.importers.fitting._limits.limits import concurrency_at_starts
-from sim.importers.fitting._spans.recording import Recording, group_rows, rows_by_group
+from sim.importers.fitting._spans.recording import rows_by_group
 from sim.importers.fitting._writing.names import endpoint_name, unique_name
-from sim.importers.known import SystemFacts, SystemPart
 
-LOW_CPU_SHARE = 0.1
-"""A thread pool is ample if the cores would saturate first even with this CPU share of the self time."""
 NOTABLE_RATIO = 1.1
 """The possible overestimate of the capacity from which separate cores get a warning."""
 
 
 class BackgroundMerger:
-    """Changes a recording and its limits in place. `replicas` and `process` are the results of `group_processes`."""
+    """Changes the recording and the limits of `conflicts` in place."""
 
-    def __init__(
-        self,
-        recording: Recording,
-        limits: ObservedLimits,
-        known: SystemFacts,
-        replicas: Mapping[str, ReplicaPlacement],
-        process: np.ndarray,
-    ) -> None:
-        self.recording, self.limits, self.known = recording, limits, known
-        self.replicas, self.process = replicas, process
-        names, service_of = recording.service_names_and_indices()
-        groups = group_rows(service_of[recording.visits.endpoint], among=recording.visits.instance >= 0)
-        self.rows = {names[number]: rows for (number,), rows in groups}
-        self.roles = {endpoint.service: endpoint.role for endpoint in recording.endpoints}
-        self.called = {names[number] for number in np.unique(service_of[recording.attempts.callee])}
+    def __init__(self, conflicts: MergeConflicts) -> None:
+        self.conflicts, self.rows, self.process = conflicts, conflicts.rows, conflicts.process
+        self.recording, self.limits = conflicts.recording, conflicts.limits
 
     def merge(self) -> None:
         """Merge what shares processes, and report what remains separate."""
-        local: dict[str, list[str]] = defaultdict(list)
-        remote: list[str] = []
-        for name, owner in self.recording.split_from.items():
-            (local[owner] if self._shares_processes(name, owner) else remote).append(name)
-        reasons = {owner: self._why_separate(owner, names) for owner, names in local.items()}
-        for owner, reason in reasons.items():
-            if reason:
-                self._report_separate(owner, local[owner], reason)
-        merged = [owner for owner, reason in reasons.items() if not reason]
-        for owner in merged:
-            self._merge_into(owner, local[owner])
-        notes = {
-            "These consumers and jobs are separate services, assumed to have their own processes: {}.": remote,
-            "The consumers and jobs of {} are assumed to share one process with the service's other work.": [
-                owner for owner in merged if owner in self.recording.nameless
-            ],
-        }
-        self.recording.notes += [text.format(listed(truncate_names(some, 3))) for text, some in notes.items() if some]
+        groups = self._group_by_process()
+        merged = {owner: self._mergeable(owner, names) for owner, names in groups.items()}
+        for owner in filter(merged.get, merged):
+            self._merge_into(owner, merged[owner])
+        self._note(
+            "These consumers and jobs are separate services, assumed to have their own processes: {}.",
+            [owner for owner in groups if owner in self.recording.split_from],
+        )
+        self._note(
+            "The consumers and jobs of {} are assumed to share one process with the service's other work.",
+            [owner for owner in groups if merged[owner] and owner in self.recording.nameless],
+        )
 
-    def _shares_processes(self, name: str, owner: str) -> bool:
-        if name in self.known.parts:
-            return False
-        if owner in self.recording.nameless and (part := self.known.parts.get(owner)) and part.program:
-            others = (other for other in self.known.parts.values() if other.name not in self.rows)
-            return not any(other.program == part.program and other.consumer for other in others)
-        return bool(np.isin(self.process[self.rows[name]], self.process[self.rows[owner]]).any())
+    def _note(self, text: str, names: list[str]) -> None:
+        if names:
+            self.recording.notes.append(text.format(listed(truncate_names(names, 3))))
 
-    def _why_separate(self, owner: str, names: list[str]) -> str:
-        """Return why one service cannot model this work, or "". All endpoints of a service share its threads."""
-        if owner in self.recording.functions:
-            return "it is a serverless function"
-        if f"{owner}-slow" in self.rows:
-            return "its instances differ in speed"
-        for name in (owner, *names):
-            has_prefetch = self.roles[name] == "consumes" and name in self.called
-            if self.limits.capacities[name].workers and not has_prefetch:
-                return f"{name} has its own threads"
-        if self.roles[owner] == "serves" and not self._has_ample_threads(owner, names):
-            return f"{owner} has its own threads"
-        return ""
+    def _group_by_process(self) -> dict[str, list[str]]:
+        """Map the first service in each set of processes to the others."""
+        groups: dict[str, list[str]] = defaultdict(list)
+        owners = {service: [service] for service in self.recording.split_from.values()}
+        for name, service in self.recording.split_from.items():
+            if owner := next((one for one in owners[service] if self.conflicts.shares_processes(one, name)), None):
+                groups[owner].append(name)
+            else:
+                owners[service].append(name)
+                groups[name] = []
+        return groups
 
-    def _has_ample_threads(self, owner: str, names: list[str]) -> bool:
-        part, replicas = self.known.parts.get(owner, SystemPart(owner, "")), self.replicas[owner]
-        server, configured = replicas.server, part.keys.get("concurrency")
-        if configured and isinstance(configured.value, dict):
-            threads = configured.value["threads"]["workers"]
-        elif not server.is_event_loop and (server.threads or replicas.is_synchronous):
-            threads = np.prod([fact.value for fact in (server.processes, server.threads) if fact])
-        else:
-            return True
-        rows = np.concatenate([self.rows[name] for name in (owner, *names)])
-        cores = part.cpu_limit.value if part.cpu_limit else 1.0
-        held_s = self.recording.visits.duration_s[rows].sum()
-        return bool(threads * LOW_CPU_SHARE * self._self_s[rows].sum() >= cores * held_s)
+    def _mergeable(self, owner: str, names: list[str]) -> list[str]:
+        """Return the services that can join `owner`, and report the others."""
+        waiting = [name for name in names if self.conflicts.differs_in_cpu_share(owner, name)]
+        self._note(f"{owner} is modelled separately from {{}}, because their CPU shares may differ.", waiting)
+        by_conflict: dict[str, list[str]] = defaultdict(list)
+        for name in (name for name in names if name not in waiting):
+            conflicts = (key for one in (owner, *by_conflict[""]) for key in self.conflicts.settings(one, name))
+            by_conflict[next(conflicts, "")].append(name)
+        for setting in filter(None, by_conflict):
+            self._report_separate(owner, by_conflict[setting], setting)
+        return by_conflict[""]
 
-    @cached_property
-    def _self_s(self) -> np.ndarray:
-        segments = SelfTimeSegments(self.recording)
-        return np.bincount(segments.visit, segments.intervals.duration_s, len(self.recording.visits))
-
-    def _report_separate(self, owner: str, names: list[str], reason: str) -> None:
-        self_s = [float(self._self_s[self.rows[name]].sum()) for name in (owner, *names)]
+    def _report_separate(self, owner: str, names: list[str], setting: str) -> None:
+        self_s = [self.conflicts.self_time_s(name) for name in (owner, *names)]
         ratio = sum(self_s) / max(*self_s, 1e-9)
-        text = f"Modelled separately from {owner}, because {reason}: {listed(truncate_names(names, 3))}."
+        text = f"{owner} is modelled separately from {listed(truncate_names(names, 3))}, to keep their own {setting}."
         if ratio < NOTABLE_RATIO:
             self.recording.notes.append(text)
         else:
             self.recording.warnings.append(
-                f"{text} If they are CPU-bound, separate cores overstate the capacity by a factor of about "
-                f"{ratio:.2g}; give them the same `nodes`."
+                f"{text} If they are CPU-bound and do not have the same `nodes`, the capacity may be {ratio:.2g} times "
+                "too high."
             )
 
     def _merge_into(self, owner: str, names: list[str]) -> None:
@@ -134,11 +96,7 @@ class BackgroundMerger:
                 self.limits.by_endpoint[number] = self.limits.capacities[endpoint.service]
         self._merge_instances(owner, np.concatenate([self.rows[name] for name in members]))
         for caller, callee in [pair for pair in self.limits.pools if pair[0] in names]:
-            pool = self.limits.pools.pop((caller, callee))
-            other = self.limits.pools.get((owner, callee), replace(pool, mean=0.0))
-            self.limits.pools[owner, callee] = replace(
-                pool, size=max(pool.size, other.size), mean=pool.mean + other.mean
-            )
+            self.limits.pools[owner, callee] = self.limits.pools.pop((caller, callee))
 
     def _merge_instances(self, owner: str, rows: np.ndarray) -> None:
         """Put each process into one replica, that of its first visit in `rows`, and count the concurrency again."""

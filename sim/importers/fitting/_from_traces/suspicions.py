@@ -29,7 +29,7 @@ def likely_mismatch_cause(handlers: HandlerFitter, traffic: TracedTraffic, plan:
     if plan.utilization > 0.15 and plan.share:
         return f"The CPU demand of {service} is only assumed, and so is the wait for its CPU."
     if plan.utilization > 0.15:
-        return f"Requests compete for the CPU of {service}, and the real scheduler is less fair than the simulated one."
+        return f"Requests compete for the CPU of {service}, and the real scheduler may differ from the simulated one."
     if handlers.called.get(number):
         return (
             "Its calls may be slow together (large requests, stalls), or their latency may depend on the caller; the "

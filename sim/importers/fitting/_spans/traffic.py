@@ -96,8 +96,10 @@ def estimate_traffic(
     entries = []
     for (number,), part in group_rows(endpoint):
         if len(part) < 3 and len(rows) >= MIN_REQUESTS and recording.endpoints[number].role == "job":
+            job = recording.endpoints[number]
+            service = recording.split_from.get(job.service, job.service)
             recording.notes.append(
-                f"The job {recording.endpoints[number]} ran too rarely to estimate its rate, and was left out."
+                f"The job {service}.{job.name} ran too rarely to estimate its rate, and was left out."
             )
             continue
         is_all = rate_per_s is None and weight[part].mean() < 1.25 and not tail

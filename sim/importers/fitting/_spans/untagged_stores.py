@@ -56,9 +56,8 @@ def with_store_calls(spans: SpanTable, sources: Sequence[SystemFacts]) -> SpanTa
 
 def _guessed_store(label: SpanLabel) -> str:
     if label.kind == CLIENT and not (label.peer or label.address or label.store or label.queue or label.method):
-        label = label._replace(
-            store=next(filter(PRODUCTS["addresses"].__contains__, name_words(label.operation)[:1]), "")
-        )
+        words = name_words(label.operation)  # A bare product already names one store for all callers.
+        label = label._replace(store=words[0] if len(words) > 1 and words[0] in PRODUCTS["addresses"] else "")
     elif label.kind != INTERNAL:
         return ""
     return _queried_store(label)

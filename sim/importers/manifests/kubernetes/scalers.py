@@ -69,7 +69,7 @@ def _approximate_scaled_job(workload: KubernetesWorkload, objects: ObjectIndex) 
         {"size": 1, "wait": "0s", "takes": f"{polling_s}s"},
         None,
         f"whether a job of {workload.part.name} exits after one message",
-        "its source code",
+        "its traces",
     )
     objects.warnings.append(
         f"{job.where}: {job.title} is modelled as workers that keep running. KEDA starts at most {most} jobs every "
