@@ -86,7 +86,10 @@ def test_a_short_locust_history_is_averaged(tmp_path: Path) -> None:
     assert (stage.count, stage.mean_s, stage.users) == (12, 0.04, 3)
 
 
-@pytest.mark.parametrize("times_s, mean_s", [([8e-5, 12e-5], 1e-4), ([0.0, 0.0, 1e-3], 5e-4)])
+@pytest.mark.parametrize(
+    "times_s, mean_s",
+    [([8e-5, 12e-5], 1e-4), ([0.0, 0.0, 1e-3], 5e-4), ([0.0, 1e-3, 1e-3, 1e-3], 7.5e-4), ([1.5e-3] * 3, 1.5e-3)],
+)
 def test_log_times_below_a_millisecond(times_s: list[float], mean_s: float) -> None:
     assert latency_from_log_times(np.array(times_s)).mean_s == pytest.approx(mean_s)
 

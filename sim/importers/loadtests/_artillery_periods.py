@@ -14,7 +14,7 @@ import numpy as np
 
 from sim.core.errors import DsimError
 from sim.importers.loadtests._rows import with_notes
-from sim.importers.loadtests.requests import MIN_REQUESTS, _drop_recovery_stages, _mean_or_median_s
+from sim.importers.loadtests.requests import MIN_REQUESTS, _bias_notes, _drop_recovery_stages, _mean_or_median_s
 from sim.importers.loadtests.segments import SAME_LOAD
 from sim.importers.loadtests.stage import Stage, drop_latencies_if_many_failed, think_time_s
 
@@ -199,11 +199,13 @@ def _steady_stages(periods: Sequence[Period], total: Period, source: str) -> lis
     stages = _drop_recovery_stages(
         [_build_stage(group, unanswered, f"{source}, stage {number}") for number, group in enumerate(groups, 1)]
     )
+    whole = _build_stage(total, unanswered, source)
     unused = total.sent - sum(stage.count or 0 for stage in stages)
     return with_notes(
         stages,
         f"Left out: {unused:,.0f} of {total.sent:,.0f} requests of {source} (outside steady load).",
         f"The percentiles of {source} are averages over periods of 10 s.",
+        *_bias_notes(stages, whole.mean_s or 0.0, whole.error_share or 0.0, source),
     )
 
 

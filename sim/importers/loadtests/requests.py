@@ -81,24 +81,26 @@ def cut_into_stages(requests: LoadTestRequests, source: str) -> list[Stage]:
     total = len(requests.start_s) + len(requests.dropped_s)
     if (unused := total - sum(stage.count or 0 for stage in stages)) > 0:
         note = f"Left out: {unused:,} of {total:,} requests of {source} (outside steady load)."
-        return with_notes(stages, note, *_bias_notes(stages, requests, source))
+        successes = int(requests.is_ok.sum())
+        mean_s = float(requests.latency_s[requests.is_ok].mean()) if successes else 0.0
+        return with_notes(stages, note, *_bias_notes(stages, mean_s, 1.0 - successes / total, source))
     return stages
 
 
-def _bias_notes(stages: list[Stage], requests: LoadTestRequests, source: str) -> Iterator[str]:
+def _bias_notes(stages: list[Stage], whole_s: float, error_share: float, source: str) -> Iterator[str]:
     """Report if the stages differ from the whole test by more than a tenth in mean latency or error rate."""
     successes = [(stage.count or 0) * (1.0 - (stage.error_share or 0.0)) for stage in stages]
     if not sum(successes):
         return
     used_s = float(np.average([stage.mean_s or 0.0 for stage in stages], weights=successes))
-    whole_s = float(requests.latency_s[requests.is_ok].mean())
-    if not math.isclose(used_s, whole_s, rel_tol=0.1):
+    is_timed = all(stage.mean_s for stage, count in zip(stages, successes, strict=True) if count)
+    if whole_s and is_timed and not math.isclose(used_s, whole_s, rel_tol=0.1):
         whole_ms, used_ms = 1e3 * whole_s, 1e3 * used_s
         yield f"The mean latency is {whole_ms:,.1f} ms in all of {source}, but {used_ms:,.1f} ms in the part used."
     used = 1.0 - sum(successes) / sum(stage.count or 0 for stage in stages)
-    whole = 1.0 - requests.is_ok.sum() / (len(requests.is_ok) + len(requests.dropped_s))
-    if not math.isclose(used, whole, rel_tol=0.1, abs_tol=0.01):
-        yield f"The error rate is {100 * whole:.1f} % in all of {source}, but {100 * used:.1f} % in the part used."
+    if not math.isclose(used, error_share, rel_tol=0.1, abs_tol=0.01):
+        whole = 100 * error_share
+        yield f"The error rate is {whole:.1f} % in all of {source}, but {100 * used:.1f} % in the part used."
 
 
 def _drop_recovery_stages(stages: list[Stage]) -> list[Stage]:

@@ -31,10 +31,13 @@ def add_label_routes(
     """
     proxies = {part.product: part for part in known.parts.values() if part.role == "proxy"}
     is_port_taken = any("443" in part.ports for part in known.parts.values())  # so no proxy can run elsewhere
+    routers = [name for name in services if "nginx-proxy" in containers[name].image + containers[name].base_image]
+    routers = [name for name in routers if known.parts[name].role == "proxy"]
+    proxies |= {"nginx": known.parts[routers[0]]} if routers else {}  # Another nginx may serve files behind it.
     unread: dict[str, None] = {}
     for name, service in services.items():
         part = known.parts[name]
-        product, where = _requested_route(service, containers[name], files)
+        product, where = _requested_route(service, containers[name], files, bool(routers))
         if not product or part.role not in ("service", "proxy") or part is proxies.get(product):
             continue
         if product in proxies:
@@ -50,7 +53,9 @@ def add_label_routes(
     return list(unread)
 
 
-def _requested_route(service: ManifestMap, container: Container, files: ComposeFiles) -> tuple[str, str]:
+def _requested_route(
+    service: ManifestMap, container: Container, files: ComposeFiles, has_nginx_proxy: bool
+) -> tuple[str, str]:
     """Return the proxy that a service has a route for, and the location of that route; empty texts if it has none."""
     for owner in (service, service.map("deploy")):
         labels = owner.map("labels")
@@ -59,5 +64,5 @@ def _requested_route(service: ManifestMap, container: Container, files: ComposeF
             return "traefik", owner.where("labels")
         if any(re.fullmatch(r"caddy(_[0-9]+)?\.reverse_proxy", key) for key in labels):
             return "caddy", owner.where("labels")
-    host, where = container.variables.get("VIRTUAL_HOST", (None, ""))
-    return ("nginx", where) if host else ("", "")
+    host, where = container.variables.get("VIRTUAL_HOST", ("", ""))
+    return ("nginx", where) if host or (host is None and has_nginx_proxy) else ("", "")

@@ -101,8 +101,8 @@ def is_mostly_one_tick(lengths_s: np.ndarray) -> bool:
 def latency_from_log_times(lengths_s: np.ndarray) -> LatencySample | None:
     """Return a latency sample from log times, each spread over its 1 ms tick.
 
-    If most times are at most one tick, they carry no detail, and all of those become half a tick, unless
-    the log has a finer clock.
+    If most times are at most one tick, they carry no detail, and all of those become their mean, but at least half a
+    tick, unless the log has a finer clock.
     """
     if not len(lengths_s := lengths_s[np.isfinite(lengths_s)]):
         return None
@@ -115,7 +115,8 @@ def latency_from_log_times(lengths_s: np.ndarray) -> LatencySample | None:
     spread_s *= TICK_S
     spread_s += lengths_s
     np.maximum(np.abs(spread_s, out=spread_s), SHORTEST_S, out=spread_s)
-    spread_s[is_quick & (is_quick.mean() > 0.5)] = TICK_S / 2.0
+    if is_quick.mean() > 0.5:
+        spread_s[is_quick] = max(float(lengths_s.mean(where=is_quick)), TICK_S / 2.0)
     del lengths_s
     spread_s.sort()
     return LatencySample(downsample(spread_s), (1.5 * TICK_S, math.inf))

@@ -87,3 +87,8 @@ def test_failed_checks_are_reported(responses: int, tmp_path: Path) -> None:
 
 def test_the_period_in_which_the_last_user_ends_has_one_user() -> None:
     assert _build_stage(Period(10, 50, 50, 50, 0, {"mean": 100}, False, closed_users=0.5), 0, "a").users == 1
+
+
+@pytest.mark.parametrize("name, differs", [("v2-drain.json", True), ("v2-loop.json", False)])
+def test_a_note_says_if_the_used_periods_differ_from_the_whole(name: str, differs: bool) -> None:
+    assert any("in the part used" in note for stage in read(name) for note in stage.notes) == differs

@@ -354,3 +354,12 @@ def test_an_ecs_sidecar_gets_no_users(tmp_path: Path, names: list[str]) -> None:
     containers = [{"name": name, "image": name, "portMappings": [{"containerPort": 80}]} for name in names]
     (file := tmp_path / "task.json").write_text(json.dumps({"containerDefinitions": containers}))
     assert list(Fitted(file).services) == names[:1]
+
+
+def test_nginx_proxy_routes_unset_hosts_and_other_nginx_servers(tmp_path: Path) -> None:
+    services = (
+        "edge: {image: nginxproxy/nginx-proxy, ports: [80]}, files: {image: nginx, environment: [VIRTUAL_HOST=a.b]}, "
+        "web: {image: w, environment: [VIRTUAL_HOST]}, celery-flower-service: {image: w, ports: [5555]}"
+    )
+    fit = project(tmp_path, services)
+    assert fit.calls == {"edge": ["files", "web"]} and set(fit.services) == {"edge", "files", "web"}
