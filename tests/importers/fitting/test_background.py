@@ -112,3 +112,17 @@ def test_a_call_policy_stays_with_its_caller(tmp_path, key, value) -> None:
 def test_a_consumer_on_one_replica_keeps_one_instance(tmp_path) -> None:
     text = SYSTEM.replace("mailer: {nodes: host, instances: 2", "mailer: {nodes: host, instances: 1")
     assert [row.instances for row in fitted(tmp_path, recorded(text, 5)).services] == [2, 1]
+
+
+def test_a_cpu_counter_reveals_a_consumer_that_waits(tmp_path) -> None:
+    cpu = 'container_cpu_usage_seconds_total{pod="shop-0",container="shop"} 30\n'
+    (tmp_path / "metrics.prom").write_text("process_uptime_seconds 100\n" + cpu)
+    fit = fitted(tmp_path, recorded(SYSTEM.replace(f"cpu: {WORK}, consume", "io: 30ms, consume"), 5))
+    assert len(fit.services) == 2 and "CPU shares may differ" in " ".join(fit.notes)
+
+
+def test_the_limit_of_all_replicas_is_not_given_to_each(tmp_path) -> None:
+    limited = "io: exponential(50ms), consume: {mq.mail: {prefetch: 1"
+    text = SYSTEM.replace(f"cpu: {WORK}, consume: {{mq.mail: {{", limited).replace("{cpu:", "{io:")
+    fit = fitted(tmp_path, recorded(text, instance=lambda _: ""), COMPOSE.replace("cpus: 1", "cpus: 4"))
+    assert fit.saturation.value == pytest.approx(2 / 0.050, rel=0.1)
