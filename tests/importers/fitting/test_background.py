@@ -126,3 +126,4 @@ def test_the_limit_of_all_replicas_is_not_given_to_each(tmp_path) -> None:
     text = SYSTEM.replace(f"cpu: {WORK}, consume: {{mq.mail: {{", limited).replace("{cpu:", "{io:")
     fit = fitted(tmp_path, recorded(text, instance=lambda _: ""), COMPOSE.replace("cpus: 1", "cpus: 4"))
     assert fit.saturation.value == pytest.approx(2 / 0.050, rel=0.1)
+    assert "own thread limits" in " ".join(fit.warnings)

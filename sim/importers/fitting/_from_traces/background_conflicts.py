@@ -114,10 +114,9 @@ class MergeConflicts:
         }
         slack_s = self.limits.slacks_s[owner]
         alone = [
-            _cpu_share(part, slack_s, -2.0)
+            _cpu_share(part, slack_s, -2.0, has_worker_limit=bool(self.limits.capacities[one].workers))
             for one, part in parts.items()
             if len(part) >= MIN_INTERVALS
-            and self.limits.capacities[one].workers != 1  # One worker resembles an event loop.
         ]
         return bool(alone) and _cpu_share(Intervals.concatenate([*parts.values()]), slack_s, 0.0) < SIMILAR_SHARE * max(
             alone
@@ -147,9 +146,11 @@ class MergeConflicts:
         return False
 
 
-def _cpu_share(intervals: Intervals, slack_s: float, errors: float) -> float:
+def _cpu_share(intervals: Intervals, slack_s: float, errors: float, *, has_worker_limit: bool = False) -> float:
     """Return the CPU share that contention for one core or one event loop shows, plus so many standard errors."""
     intervals = _earliest_intervals(intervals)
-    exclusive, error = estimate_exclusive_time_share(intervals, slack_s) or (0.0, 0.0)
+    # Waiting for a worker resembles waiting for an event loop.
+    serial = None if has_worker_limit else estimate_exclusive_time_share(intervals, slack_s)
+    exclusive, error = serial or (0.0, 0.0)
     estimate = SlowdownEstimator(intervals).fit(1)
     return max(estimate.cpu_share_bound(errors) if estimate.is_observed else 0.0, exclusive + errors * error)
