@@ -42,6 +42,7 @@ def test_a_consumer_shares_the_cores(tmp_path, one_in) -> None:
     assert [(row.name, row.instances, row.calls) for row in fit.services] == [("shop", 2, ())]
     assert fit.saturation.value == pytest.approx(CAPACITY_PER_S, rel=0.15)
     assert "services.shop.consume.broker.shop-mail.prefetch" in tree(fit)["unknowns"]
+    assert "The request rates of shop include messages and jobs." in fit.notes
     fit.scenario.check_unknowns()
 
 
@@ -127,3 +128,8 @@ def test_the_limit_of_all_replicas_is_not_given_to_each(tmp_path) -> None:
     fit = fitted(tmp_path, recorded(text, instance=lambda _: ""), COMPOSE.replace("cpus: 1", "cpus: 4"))
     assert fit.saturation.value == pytest.approx(2 / 0.050, rel=0.1)
     assert "own thread limits" in " ".join(fit.warnings)
+
+
+def test_a_queue_named_health_does_not_receive_probes(tmp_path) -> None:
+    text = SYSTEM.replace("mq.mail", "mq.health").replace("{mail:", "{health:")
+    assert set(tree(fitted(tmp_path, recorded(text, 5)))["services"]["shop"]["endpoints"]) == {"main", "health_2"}

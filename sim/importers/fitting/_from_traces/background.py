@@ -22,7 +22,7 @@ NOTABLE_RATIO = 1.1
 
 
 class BackgroundMerger:
-    """Changes the recording and the limits of `conflicts` in place."""
+    """Merges consumers and jobs into their services, changing the recording and its limits in place."""
 
     def __init__(self, conflicts: MergeConflicts) -> None:
         self.conflicts, self.rows, self.process = conflicts, conflicts.rows, conflicts.process
@@ -34,6 +34,7 @@ class BackgroundMerger:
         merged = {owner: self._mergeable(owner, names) for owner, names in groups.items()}
         for owner in filter(merged.get, merged):
             self._merge_into(owner, merged[owner])
+        self._note("The request rates of {} include messages and jobs.", list(filter(merged.get, merged)))
         self._note(
             "These consumers and jobs are separate services, assumed to have their own processes: {}.",
             [owner for owner in groups if owner in self.recording.split_from],
@@ -86,6 +87,7 @@ class BackgroundMerger:
     def _merge_into(self, owner: str, names: list[str]) -> None:
         recording, members = self.recording, (owner, *names)
         taken = {one.name for one in recording.endpoints if one.service == owner and one.role != "consumes"}
+        taken |= {"health", "main"}  # Probes and calls go to these by default.
         for number, endpoint in enumerate(recording.endpoints):
             is_consumer = endpoint.role == "consumes"
             if endpoint.service in (members if is_consumer else names):

@@ -92,6 +92,7 @@ class TraceScenarioBuilder:
             service: recording.endpoints[min(numbers, key=recording.merged_from.__contains__)].role
             for service, numbers in self.endpoints.items()
         }
+        """The role of each service. A merged consumer or job decides it only if there is no other endpoint."""
         self.calls = self._inferred_call_policies()
         """The policy for each called endpoint, by calling and called service."""
         self._direct_calls = {
@@ -99,6 +100,7 @@ class TraceScenarioBuilder:
             for pair, policies in self.calls.items()
             if (direct := {n: policy for n, policy in policies.items() if recording.endpoints[n].role != "consumes"})
         }
+        """The entries of `calls` that are not messages."""
         self.balances = infer_balancing(recording, waiting, self.policies.first, traffic.is_sampled)
         joined = {pair: _combined_policy(list(policies.values())) for pair, policies in self._direct_calls.items()}
         unpooled = {name for name in self.endpoints if self._server_runtime(name).is_event_loop}
