@@ -307,6 +307,8 @@ class SystemPart:
     """Whether its image, name or gRPC port suggests that it serves other services, not users."""
     has_only_port: bool = field(default=False, kw_only=True)
     """Whether nothing but a published port makes it an entry point. Behind a gateway, that port is for debugging."""
+    unknown_settings: list[str] = field(default_factory=list, kw_only=True)
+    """The settings whose value is hidden, a placeholder or invalid, such as `--workers at Procfile:1`."""
 
     @property
     def cpu_limit(self) -> Fact | None:

@@ -17,7 +17,7 @@ from sim.importers.known import Fact, SystemFacts, SystemPart
 from sim.importers.manifests._dependencies import add_expected_addresses
 from sim.importers.manifests._ecs_scaling import add_autoscaler
 from sim.importers.manifests._project_folders import ProjectFolders
-from sim.importers.manifests._workloads import Workloads, positive_integer
+from sim.importers.manifests._workloads import Workloads, positive_integer, present_keys
 from sim.importers.manifests.calls import address_stem
 from sim.importers.manifests.containers import Container, is_store_image, is_tool
 from sim.importers.manifests.documents import ManifestMap, file_label, parse_documents, read_manifest_text
@@ -26,11 +26,12 @@ from sim.importers.manifests.nginx import PASSES
 
 _PLACEHOLDER = re.compile(r"\$\{[^{}]*\}|\{\{[^{}]*\}\}|<[\w -]+>|\$[A-Z_]+")
 _STRING_OR_PLACEHOLDER = re.compile(rf'("(?:[^"\\\n]|\\.)*")|(//.*)|{_PLACEHOLDER.pattern}')
+_LISTS = ("environment", "secrets", "portMappings", "dependsOn")
 _NOT_READ = ("healthCheck", "ulimits", "environmentFiles", "stopTimeout")
 
 
 def is_ecs(head: str) -> bool:
-    start, keys = head.lstrip()[:1], set(re.findall(r'"(\w+)"\s*:', head))
+    start, keys = _without_preamble(head).lstrip()[:1], set(re.findall(r'"(\w+)"\s*:', head))
     is_containers = start == "[" and "image" in keys and bool(keys & {"portMappings", "essential"})
     return is_containers or (
         start == "{"
@@ -41,10 +42,15 @@ def is_ecs(head: str) -> bool:
     )
 
 
+def _without_preamble(text: str) -> str:
+    """Blank out the lines that are a comment or a Markdown fence."""
+    return re.sub(r"(?m)^[ \t]*(?://|#|```).*", "", text)
+
+
 def parse_definitions(text: str, label: str) -> list[ManifestMap]:
     """Parse JSON that may be a template, have comments, or be only a list of containers. Raises: DsimError."""
     text = (
-        _STRING_OR_PLACEHOLDER.sub(lambda found: found[1] or ("" if found[2] else "null"), text)
+        _STRING_OR_PLACEHOLDER.sub(lambda found: found[1] or ("" if found[2] else '"${}"'), _without_preamble(text))
         .expandtabs(2)
         .replace("\\/", "/")
     )
@@ -63,21 +69,23 @@ def read_ecs(files: Sequence[Path]) -> SystemFacts:
         for service in (document, *document.maps("services"))
         if service.text("taskDefinition")
     }
-    workloads, families, tasks = Workloads(), set[str](), dict[str, list[SystemPart]]()
+    workloads, families, tasks = Workloads(), list[str](), dict[str, list[SystemPart]]()
     workloads.project = ProjectFolders(files)
     entries = [entry for document in documents for entry in document.maps("taskDefinitions") or [document]]
     definitions = [entry.map("taskDefinition") or entry for entry in entries]
     containers = [entry for task in definitions for entry in task.maps("containerDefinitions")]
     workloads.project.set_workloads((entry.text("name"), entry.text("image")) for entry in containers)
     for task in definitions:
-        if (family := task.text("family") or task.file) in families:
+        family = task.text("family") or task.file
+        if family in families and not _PLACEHOLDER.fullmatch(family):
             workloads.known.notes.append(f"Left out: {task.file}, a second definition of its task family.")
         elif task.maps("containerDefinitions"):
-            families.add(family)
+            families.append(family)
             service = services.get(family, ManifestMap())
             count = positive_integer(service, "desiredCount", service.where("desiredCount"))
             parts = tasks[service.text("serviceName") or family] = list(add_task(workloads, task, count).values())
             for part in parts:
+                part.unknown_settings += [] if count else present_keys(service, ["desiredCount"])
                 if part.listens:  # A mapped port counts only if no other service calls it.
                     part.is_entry, part.entry_evidence = True, f"{part.origin} portMappings"
                     part.is_loopback_only = not any(
@@ -85,6 +93,11 @@ def read_ecs(files: Sequence[Path]) -> SystemFacts:
                     )
     if not families:
         raise DsimError(f"{files[0]}: has no containers; add the output of `aws ecs describe-task-definition`")
+    workloads.known.notes += [
+        f"Not read: {service.where('taskDefinition')}, a service whose task definition is not in these files."
+        for family, service in services.items()
+        if family not in families
+    ]
     workloads.known.notes += _add_autoscalers(documents, tasks)
     return workloads.finish(f"{len(families)} ECS task definition{'' if len(families) == 1 else 's'}")
 
@@ -154,6 +167,7 @@ def _add_container(workloads: Workloads, name: str, entry: ManifestMap, instance
             add_expected_addresses(container, container.drivers or {})
     part = workloads.add_container(name, container, instances)
     part.ports = [port.text("containerPort") for port in entry.maps("portMappings")]
+    part.unknown_settings += present_keys(entry, [key for key in _LISTS if entry.texts(key) or entry.map(key)])
     part.listens |= bool(entry.list("portMappings"))
     return part
 
@@ -176,6 +190,9 @@ def _container(entry: ManifestMap) -> Container:
 
 
 def _add_resources(part: SystemPart, entry: ManifestMap, task: ManifestMap, *, is_shared: bool) -> None:
+    for owner in (task, entry):
+        invalid = [key for key in ("cpu", "memory") if not _units(owner.text(key)) and owner.text(key) != "0"]
+        part.unknown_settings += present_keys(owner, invalid)
     limit, request = _units(task.text("cpu")), _units(entry.text("cpu"))
     if cores := {key: round(units / 1024, 3) for key, units in (("request", request), ("limit", limit)) if units}:
         why = f"{(task if limit else entry).where('cpu')} cpu"

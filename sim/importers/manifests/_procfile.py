@@ -24,7 +24,7 @@ from sim.importers.manifests._dependencies import (
     store_drivers,
 )
 from sim.importers.manifests._source_code import search_source_code
-from sim.importers.manifests._workloads import Workloads, positive_integer
+from sim.importers.manifests._workloads import Workloads, positive_integer, present_keys
 from sim.importers.manifests.compose_builds import add_settings_files
 from sim.importers.manifests.containers import Container
 from sim.importers.manifests.documents import ManifestMap, file_label, parse_documents, read_manifest_text
@@ -89,7 +89,9 @@ def _add_application(file: Path, workloads: Workloads) -> None:
         container, formation = Container("", command, where, variables | inline), app.map("formation", name)
         container.template_variables = template
         add_settings_files(container, None, {"/app": file.parent})
-        part = workloads.add_container(name, container, positive_integer(formation, "quantity", formation.where()))
+        count = positive_integer(formation, "quantity", formation.where())
+        part = workloads.add_container(name, container, count)
+        part.unknown_settings += [] if count else present_keys(formation, ["quantity"])
         part.program = str(file)
         processes.append((part, container))
         if name == "web":

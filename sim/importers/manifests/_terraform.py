@@ -13,12 +13,13 @@ from dataclasses import replace
 from pathlib import Path
 
 from sim.core.errors import DsimError
-from sim.core.words import listed, truncate_names
+from sim.core.words import listed
 from sim.importers.command_lines import Variable
 from sim.importers.known import Basis, Fact, QueueConsumer, SystemFacts, SystemPart
 from sim.importers.manifests._ecs import add_task, parse_definitions
 from sim.importers.manifests._ecs_scaling import add_autoscaler
 from sim.importers.manifests._terraform_resources import QUEUE, Resource, ResourceIndex
+from sim.importers.manifests._terraform_unread import unread_notes
 from sim.importers.manifests._workloads import Workloads, positive_integer
 from sim.importers.manifests.containers import Container
 from sim.importers.manifests.documents import ManifestMap, file_label, read_manifest_text
@@ -29,11 +30,6 @@ ACCOUNT_CONCURRENCY = 1000
 """The assumed concurrency limit of an account, which its functions share."""
 _BALANCERS = ("aws_lb", "aws_elb", "aws_apigatewayv2_api", "aws_api_gateway_rest_api")
 _NAME_KEYS = ("function_name", "identifier", "cluster_identifier", "replication_group_id", "cluster_id", "name")
-_PLUMBING = re.compile(
-    r"^(?!aws_)|iam|vpc|subnet|security_group|route|_gateway|apigateway|eip|cloudwatch_log|kms|acm|ecr|s3_|_lb_|ecs_|lambda_|secret|ssm|rds_cluster_|service_discovery|key_pair|policy_|attachment"
-    r"|appautoscaling_(target|policy)|redrive"
-)
-"""Resource types that are read as part of others, or that do not serve requests."""
 
 
 def is_terraform(head: str) -> bool:
@@ -106,13 +102,7 @@ class _AwsReader:
         for part, resource, attribute in self.dependencies:
             self._add_calls(part, resource, attribute)
         self._mark_outside_queues()
-        unread = {
-            resource.type
-            for resource in self.index.resources
-            if resource not in self.parts and not _PLUMBING.search(resource.type)
-        }
-        if unread:
-            self.workloads.known.notes.append(f"Not read: {listed(truncate_names(sorted(unread), 12))}.")
+        self.workloads.known.notes += unread_notes(self.index.resources, self.parts)
 
     def _mark_outside_queues(self) -> None:
         """Mark the queues that a function consumes and no known service feeds: their jobs come from outside."""
@@ -238,7 +228,7 @@ class _AwsReader:
                 f"The containers of {service.address} are not known yet; the state has them after `terraform apply`."
             )
         task = parse_definitions(text or json.dumps([{"name": _name(service)}]), definition.address)[0]
-        task.update({key: str(definition.values.get(key)) for key in ("cpu", "memory")}, family=_name(service))
+        task.update({key: str(definition.values.get(key) or "") for key in ("cpu", "memory")}, family=_name(service))
         return task
 
     def _expose_service(self, service: Resource, front: SystemPart) -> None:

@@ -16,6 +16,7 @@ from sim.importers.manifests._project_folders import ProjectFolders
 from sim.importers.manifests._unused_addresses import unused_address_notes
 from sim.importers.manifests.calls import HostResolver, infer_links
 from sim.importers.manifests.containers import Container, describe_container, describe_store
+from sim.importers.manifests.documents import ManifestMap
 from sim.importers.manifests.nginx import nginx_links
 from sim.importers.manifests.store_addresses import StoreFinder, _mark_managed
 from sim.importers.products import name_words
@@ -124,3 +125,8 @@ def positive_integer(mapping: Mapping[str, Any], key: str, where: str) -> Fact |
     """Return the value of a key if it is a whole number above 0."""
     text = str(mapping.get(key)).removesuffix(".0")
     return Fact(int(text), f"{where} {key}") if re.fullmatch(r"[1-9][0-9]{0,5}", text) else None
+
+
+def present_keys(mapping: ManifestMap, keys: Iterable[str]) -> list[str]:
+    """Return those of the keys that have a value, each with its location."""
+    return [f"{key} at {mapping.where(key)}" for key in keys if mapping.get(key)]

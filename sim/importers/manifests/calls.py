@@ -12,6 +12,7 @@ from sim.core.words import service_name_stem
 from sim.importers.known import Basis, Fact, Keys, ServiceLink, SystemPart
 from sim.importers.manifests._address_origins import AddressOrigin
 from sim.importers.manifests._limits import database_transport
+from sim.importers.manifests._unknown_numbers import is_unknown_number
 from sim.importers.manifests._usage_rules import doubt_incidental_store
 from sim.importers.manifests.containers import _STORE_WORD, _WORKLOAD_SUFFIX, Container, runs_nginx
 from sim.importers.manifests.store_settings import LOCKING_STORE_IMAGES
@@ -173,7 +174,10 @@ def infer_links(
             named = max(databases, key=lambda name: (name in has_same_prefix, not is_cache_part(hosts.parts[name])))
         elif target and not named:  # as REDIS_TIMEOUT beside REDIS_URL
             named = next((name for name in databases if f" {target}_" in links[name].why), None)
-        if named and named != part.name:
+        if not keys:
+            if named in links or not target:
+                part.unknown_settings.append(f"{variable} at {container.variables[variable].where}")
+        elif named and named != part.name:
             why = next(iter(keys.values())).why
             link = links.setdefault(named, ServiceLink(part.name, named, why, is_doubtful=True))
             link.keys = link.keys | keys
@@ -358,7 +362,10 @@ def _normalized_name(name: str) -> str:
 
 
 def _call_settings(container: Container) -> Iterator[tuple[str, str, Keys]]:
-    """Yield the variable of each call setting, the callee that its name refers to ("" for all), and its keys."""
+    """Yield the variable of each call setting, the callee that its name refers to ("" for all), and its keys.
+
+    A setting whose value is not known has no keys.
+    """
     for name, (value, where) in container.variables.items():
         found, text = _SETTING.fullmatch(_normalized_name(name)), (value or "").strip()
         if not found or _SECRET.search(_normalized_name(name)):
@@ -368,8 +375,11 @@ def _call_settings(container: Container) -> Iterator[tuple[str, str, Keys]]:
         if found["timeout"]:
             if timeout := _timeout_fact(text, found["unit"], why):
                 yield name, target, {"timeout": timeout}
+            elif is_unknown_number(value) and parse_manifest_duration(text) is None:
+                yield name, target, {}
         elif not re.fullmatch(r"[0-9]{1,5}", text):
-            continue
+            if is_unknown_number(value) and not (found["pool"] == "POOL" and text.isalpha()):  # as POOL=gevent
+                yield name, target, {}
         elif not found["pool"]:
             attempts = int(text) + bool(found["retries"])
             why += ", and the first attempt" if found["retries"] and attempts > 1 else ""

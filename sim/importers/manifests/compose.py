@@ -32,6 +32,7 @@ from sim.importers.manifests._image_builds import add_nginx_build
 from sim.importers.manifests._limit_files import add_limit_files
 from sim.importers.manifests._project_folders import ProjectFolders
 from sim.importers.manifests._store_usage import StoreUsage
+from sim.importers.manifests._unknown_numbers import UNSET, keep_unset_options
 from sim.importers.manifests.compose_builds import BuildReader, add_settings_files, apply_build
 from sim.importers.manifests.compose_files import ComposeFiles, unread_override_notes
 from sim.importers.manifests.compose_keys import unread_keys_note
@@ -51,7 +52,7 @@ from sim.importers.manifests.mounts import bind_mounts, configuration_files, cop
 from sim.importers.manifests.nginx import _root_hosts
 from sim.importers.manifests.proxy_labels import add_label_routes
 from sim.importers.manifests.store_addresses import _is_database, guess_store_product
-from sim.importers.manifests.variables import read_variables
+from sim.importers.manifests.variables import interpolate, read_variables
 from sim.importers.products import product_pattern
 
 SWARM_KEYS = ("placement", "update_config", "endpoint_mode", "rollback_config", "mode")
@@ -124,11 +125,11 @@ class _ComposeReader:
     def _read_container(self, name: str) -> Container:
         service, build = self.services[name], self.builds[name]
         words = (
-            self.files.interpolated(text, service, key)
+            interpolate(text, self.files.values_at(service, key), [], unset=UNSET)
             for key in ("entrypoint", "command")
             for text in service.texts(key)
         )
-        command = one_line_command(" ".join(words))
+        command = one_line_command(keep_unset_options(" ".join(words)))
         where = service.where(next((key for key in ("command", "entrypoint") if key in service), "image"))
         imported = dict(self._imported_variables(name))
         container = Container(self.files.text(service, "image"), command, where, imported | dict(self._variables(name)))
@@ -219,7 +220,8 @@ class _ComposeReader:
         given = self.services[service_name].map("environment")
         for name, value in given.items():
             missing: list[str] = []
-            text = self.files.interpolated(value if isinstance(value, str) else f"${{{name}}}", given, name, missing)
+            written, values = value if isinstance(value, str) else f"${{{name}}}", self.files.values_at(given, name)
+            text = keep_unset_options(interpolate(written, values, missing, unset=UNSET))
             yield name, Variable(text or (None if missing else ""), given.where(name))
 
     def _has_no_database(self) -> bool:

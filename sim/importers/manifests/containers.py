@@ -5,18 +5,17 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 
 from sim.importers.command_lines import (
     CommandLine,
-    configured_workers,
-    has_unread_worker_count,
     infer_server,
     short_image_name,
 )
 from sim.importers.command_lines import Variable as Variable
 from sim.importers.known import Basis, Fact, QueueConsumer, SystemPart
 from sim.importers.manifests._address_origins import AddressOrigin
+from sim.importers.manifests._concurrency import add_concurrency
 from sim.importers.manifests._limits import ConfigFile, read_limits
 from sim.importers.manifests._messaging import read_messaging, with_code_evidence
 from sim.importers.manifests._source_code import SourceCode
@@ -224,14 +223,7 @@ def _describe_application(part: SystemPart, container: Container) -> None:
     if container.code.takes_jobs and not (part.consumer or part.background or is_server):
         evidence = Fact("", f"{container.code.takes_jobs} its code", Basis.GUESSED)
         part.consumer = QueueConsumer(evidence, keeps_jobs_in=PRODUCTS["assumed"]["job_lists"])
-    _add_concurrency(part, container)
-    if has_unread_worker_count(container):
-        part.remarks.append("its gunicorn.conf.py computes the number of workers: set concurrency")
-    if part.consumer and part.consumer.program.value:
-        part.keys.pop("concurrency", None)  # Variables that it shares with the web server do not apply.
-    jobs = part.consumer and part.consumer.concurrency
-    if jobs and part.server.language != "nodejs":
-        part.keys["concurrency"] = Fact({"threads": {"workers": jobs.value}}, jobs.why, jobs.basis)
+    add_concurrency(part, container, settings)
 
 
 def runs_nginx(part: SystemPart) -> bool:
@@ -248,32 +240,3 @@ def _is_known_product(product: str) -> bool:
 def _store_kind(product: str) -> type[Store] | None:
     kinds = (kind for kind in STORES.values() if issubclass(kind, Store) and kind.images)
     return next((kind for kind in kinds if re.fullmatch(kind.images, product)), None)
-
-
-def _add_concurrency(part: SystemPart, container: Container) -> None:
-    part.server = server = infer_server(container)
-    virtual_threads = (container.file_settings | container.variables).get("SPRING_THREADS_VIRTUAL_ENABLED")
-    if virtual_threads and virtual_threads.value == "true":  # Tomcat's maximum then has no effect.
-        part.server = replace(server, threads=None)
-    elif server.language == "nodejs" and (server.processes is None or server.processes.value == 1):
-        part.keys["concurrency"] = Fact("event_loop", f"{container.where} runs node")
-    elif not server.is_event_loop and (workers := _worker_count(container)):
-        part.keys["concurrency"] = Fact({"threads": {"workers": workers.value}}, workers.why, workers.basis)
-    if procs := container.integer_variable("GOMAXPROCS"):
-        part.keys["scheduler"] = Fact({"go": {"gomaxprocs": procs.value}}, procs.why)
-
-
-def _worker_count(container: Container) -> Fact | None:
-    """Return the number of requests that a replica serves at once: its processes times their threads."""
-    processes, threads = configured_workers(container)
-    if has_unread_worker_count(container):
-        return None
-    if processes and not threads and (assumed := infer_server(container).threads) and assumed.value > 1:
-        return Fact(processes.value * assumed.value, f"{processes.why} × {assumed.why}", assumed.basis)
-    if processes and threads:
-        why = f"{processes.why}: {processes.value} processes of {threads.value} threads"
-        return Fact(processes.value * threads.value, why)
-    default, default_threads = infer_server(container).processes, infer_server(container).threads
-    if default and default_threads and default_threads.value > 1 and not threads:
-        return default_threads
-    return processes or threads or (default and Fact(default.value, default.why))

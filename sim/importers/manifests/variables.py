@@ -19,8 +19,8 @@ _LINE = re.compile(r"\s*(?:export\s+)?([A-Za-z_][\w.-]*)\s*[=:]\s*(.*)")
 MAX_LENGTH, MAX_DEPTH = 1 << 16, 20
 
 
-def interpolate(text: str, values: Mapping[str, str], missing: list[str], depth: int = 0) -> str:
-    """Substitute the variables in a text. Those without a value or default become empty, and are added to `missing`."""
+def interpolate(text: str, values: Mapping[str, str], missing: list[str], depth: int = 0, unset: str = "") -> str:
+    """Substitute the variables in a text. Those without a value or default become `unset`, and go into `missing`."""
     pieces, at = [], 0
     while depth < MAX_DEPTH and (found := _START.search(text, at)):
         pieces.append(text[at : found.start()])
@@ -30,11 +30,11 @@ def interpolate(text: str, values: Mapping[str, str], missing: list[str], depth:
         if found[1]:
             pieces.append("$")
         elif operator.endswith("+"):
-            pieces.append(interpolate(other, values, missing, depth + 1) if is_set else "")
+            pieces.append(interpolate(other, values, missing, depth + 1, unset) if is_set else "")
         elif operator.endswith("-") and not is_set:
-            pieces.append(interpolate(other, values, missing, depth + 1))
+            pieces.append(interpolate(other, values, missing, depth + 1, unset))
         else:
-            pieces.append(values.get(name, ""))
+            pieces.append(values.get(name, unset))
             missing += [] if is_set else [name]
     return ("".join(pieces) + text[at:])[:MAX_LENGTH]
 

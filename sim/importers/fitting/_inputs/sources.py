@@ -26,6 +26,7 @@ from sim.importers.loadtests.reading import NEEDED as LOAD_TESTS
 from sim.importers.loadtests.reading import detect_load_test_format, distinct_stages, read_load_test
 from sim.importers.loadtests.stage import Stage
 from sim.importers.manifests._limit_files import is_limit_file
+from sim.importers.manifests._unknown_numbers import unknown_setting_warnings
 from sim.importers.manifests.compose import read_compose
 from sim.importers.manifests.compose_files import is_compose, referenced_files
 from sim.importers.manifests.documents import ManifestMap, decoded, file_label, parse_documents, read_manifest_text
@@ -330,6 +331,8 @@ class _SourceClassifier:
             *self._kubernetes_facts(is_alone=not (known or self.traces or stages or self.monitoring.has_read)),
             *known,
         ]
+        for manifests in known:
+            manifests.warnings += unknown_setting_warnings(manifests.parts.values())
         configured = [part for manifests in known for part in manifests.parts.values()]
         known += self.monitoring.known(group_paths_into_routes, self.left_out, bool(known or self.traces), configured)
         skipped = truncate_names([text.replace(f"; {NEEDED}", "") for text in self.left_out], 3)

@@ -1,0 +1,110 @@
+"""A number that the files hide is reported, and is never replaced by a default that it overrides."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+
+import pytest
+
+from sim.importers.fitting._inputs.sources import read_sources
+from tests.importers.manifests.test_platforms import Fitted, project, write_files
+
+
+def warnings_of(*files: Path) -> str:
+    return " ".join(text for facts in read_sources(files).known for text in facts.warnings)
+
+
+def server(folder: Path, command: str, **variables: str) -> tuple[Fitted, str]:
+    web = json.dumps({"image": "shop", "ports": [80], "command": command, "environment": variables, "links": ["db"]})
+    return project(folder, f"web: {web}, db: {{image: postgres}}"), warnings_of(folder / "compose.yaml")
+
+
+@pytest.mark.parametrize(
+    "command, variables, setting, least",
+    [
+        ("gunicorn -w ${N} --threads 8 app:app", {}, "-w", 8),
+        ("gunicorn --workers=$$N app:app", {"WEB_CONCURRENCY": "4"}, "--workers", 1),
+        ("sh -c 'gunicorn -w $$((2 * $$(nproc) + 1)) app:app'", {}, "-w", 1),
+        ('gunicorn -w 3 --threads "$N" app:app', {}, "--threads", 3),
+        ("gunicorn app:app", {"WEB_CONCURRENCY": "${N}"}, "WEB_CONCURRENCY", 1),
+        ("gunicorn app:app", {"GUNICORN_CMD_ARGS": "--workers ${N}"}, "--workers", 1),
+        ("uwsgi --processes `nproc`", {}, "--processes", 1),
+        ("puma -w 2 -t 5:$N", {}, "-t", 2),
+        ("puma", {"WEB_CONCURRENCY": "auto"}, "WEB_CONCURRENCY", 5),
+    ],
+)
+def test_an_unknown_worker_count_becomes_a_range(tmp_path, command, variables, setting, least) -> None:
+    fitted, warning = server(tmp_path, command, **variables)
+    assert f"left out: {setting} at " in warning and "concurrency" not in fitted.services["web"]
+    assert fitted.tree["unknowns"]["services.web.concurrency"]["pessimistic"] == {"threads": {"workers": least}}
+
+
+@pytest.mark.parametrize(
+    "command, variables",
+    [
+        ("gunicorn -w 4 -b $ADDRESS --timeout $T app:app", {"WEB_CONCURRENCY": "${N}", "WORKER_NAME": "a"}),
+        ("gunicorn -w ${N:-4} app:app", {"POOL": "gevent", "SESSION_TIMEOUT": "$T", "TIMEOUT": "0s"}),
+        ("sh -c 'nc -w $T db 5432 && gunicorn -w 4 app:app'", {}),
+    ],
+)
+def test_unknown_values_without_an_effect_are_not_reported(tmp_path, command, variables) -> None:
+    fitted, warning = server(tmp_path, command, **variables)
+    assert not warning and fitted.services["web"]["concurrency"] == {"threads": {"workers": 4}}
+
+
+@pytest.mark.parametrize("name", ["DB_POOL_SIZE", "DB_TIMEOUT_MS", "MAX_RETRIES", "GOMAXPROCS"])
+def test_an_invalid_variable_is_named_without_its_value(tmp_path, name) -> None:
+    fitted, warning = server(tmp_path, "", **{name: "hunter2"})
+    assert f"{name} at " in warning and "hunter2" not in warning + fitted.text
+
+
+@pytest.mark.parametrize("command", ["uvicorn app:app --workers $N", "pm2-runtime app.js -i max"])
+def test_event_loops_with_an_unknown_count_are_not_one_process(tmp_path, command) -> None:
+    fitted, warning = server(tmp_path, command)
+    assert warning and "concurrency" not in fitted.services["web"]
+    assert read_sources([tmp_path / "compose.yaml"]).known[0].parts["web"].server.processes is None
+
+
+def test_unknown_counts_of_a_procfile(tmp_path) -> None:
+    app = '{"formation": {"web": {"quantity": "two"}}}'
+    write_files(tmp_path, {"Procfile": "web: puma\nworker: sidekiq -c $JOBS", "app.json": app})
+    warning = warnings_of(tmp_path / "Procfile")
+    assert "quantity at " in warning and "-c at " in warning
+    assert Fitted(tmp_path / "Procfile").tree["origins"].get("services.worker.concurrency", "assumed") == "assumed"
+
+
+TASK = '{"family": "shop", "cpu": "512", "containerDefinitions": [{"name": "web", "memory": 256, "environment": []}]}'
+SERVICE = '{"taskDefinition": "shop", "desiredCount": 3}'
+
+
+@pytest.mark.parametrize("value", ["${x}", '"{{ x }}"', '"many"', "-4"])
+@pytest.mark.parametrize(
+    "key, old", [("cpu", '"512"'), ("memory", "256"), ("desiredCount", "3"), ("environment", "[]")]
+)
+def test_ecs_reports_placeholders_and_invalid_values(tmp_path, key, old, value) -> None:
+    write_files(tmp_path, {"task.json": TASK.replace(old, value), "service.json": SERVICE.replace(old, value)})
+    assert f"left out: {key} at " in warnings_of(tmp_path)
+
+
+@pytest.mark.parametrize("text", [f"```json\n{TASK}\n```", f"// shop\n{TASK}", TASK.replace("256", 'null, "cpu": 0')])
+def test_ecs_reads_pasted_and_exported_definitions(tmp_path, text) -> None:
+    write_files(tmp_path, {"task.json": text})
+    assert Fitted(tmp_path / "task.json").services["web"]["cores"] == {"limit": 0.5} and not warnings_of(tmp_path)
+
+
+def test_ecs_templates_are_different_families(tmp_path) -> None:
+    task = TASK.replace("shop", "${FAMILY}")
+    write_files(tmp_path, {"a.json": task, "b.json": task.replace("web", "cart"), "service.json": SERVICE})
+    fitted = Fitted(tmp_path)
+    assert fitted.services.keys() == {"web", "cart"}
+    assert "a service whose task definition is not in these files" in " ".join(fitted.notes)
+
+
+@pytest.mark.parametrize("limit, is_reported", [(0, True), (-1, False), (5, False)])
+def test_terraform_reports_sizes_and_invalid_counts(tmp_path, limit, is_reported) -> None:
+    values = {"memory_size": 512, "reserved_concurrent_executions": limit}
+    function = {"address": "aws_lambda_function.f", "type": "aws_lambda_function", "name": "f", "values": values}
+    write_files(tmp_path, {"state.json": json.dumps({"values": {"root_module": {"resources": [function]}}})})
+    notes = " ".join(Fitted(tmp_path).notes)
+    assert "memory_size" in notes and ("reserved_concurrent_executions" in notes) == is_reported
