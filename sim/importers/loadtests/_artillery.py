@@ -15,6 +15,7 @@ from sim.importers.loadtests.stage import Stage
 _COLOR = re.compile(r"\x1b\[[0-9;]*m")
 _HEADING = re.compile(r"Metrics for period to: \S+ \(width: ([\d.]+)s\)|Summary report @")
 _COUNTER = re.compile(r"^\s*((?:http|errors|vusers)\.[^\n]*?): [. ]*(\d[\d.]*)", re.MULTILINE)
+_DAMAGED_COUNTER = re.compile(r"^ *(?:http\.codes|errors)\.\w+: \.++ *+(?!\s*\d)", re.MULTILINE)
 _V1_RATE = re.compile(r"(?:Mean response/sec|RPS sent): *([\d.]+|NaN)")
 """The rate of sent requests, under both labels (`stats2.js` of Artillery 1.7.9)."""
 _V1_USERS = {"created": "scenariosCreated", "completed": "scenariosCompleted", "skipped": "scenariosAvoided"}
@@ -69,6 +70,10 @@ def read_text(text: str, source: str) -> list[Stage]:
         return _read_v1_text("\n".join(map(str.rstrip, _COLOR.sub("", text).splitlines())), source)
     pieces, periods, stages = _HEADING.split(_COLOR.sub("", text)), list[Period](), list[Stage]()
     for width, block in zip(pieces[1::2], pieces[2::2], strict=True):
+        if _DAMAGED_COUNTER.search(block):
+            raise DsimError(
+                "has a count of responses or errors without a number; give the output as Artillery wrote it"
+            )
         counters = {name: float(value) for name, value in _COUNTER.findall(block)}
         summaries = {
             name: {key: float(value) for key, value in re.findall(r"(\w+): [. ]*(\d[\d.]*)", lines)}

@@ -24,7 +24,7 @@ FAILED, SUCCEEDED, USER_START, USER_END = range(4)
 TOTALS_ONLY = "is taken as one steady rate. If the load changed during the test, give simulation.log."
 _RECORD = re.compile(r"^(?:[^\t\n]*\t[^\t\n]*\t)?(?:RUN|USER|REQUEST)\t.*\t\d{13}\b", re.MULTILINE)
 _REQUEST = re.compile(r"\t(\d{13})\t(?:\d{13}\t\d{13}\t)?(\d{13})\t(OK|KO)\b")
-_USER = re.compile(r"\t(START|END)\t(\d{13})(?:\t(\d{13}))?")
+_USER = re.compile(r"\t(START|END)\t(\d{13})(?:\t(\d{13})|(?!\t[^\s0]))")
 _OTHER_RECORD = re.compile(r"(?:^|\t)(?:RUN|GROUP|ERROR|ASSERTION)\t")
 _INTEGER, _RESPONSE, _USER_RECORD = struct.Struct(">i"), struct.Struct(">ii?"), struct.Struct(">i?i")
 _CONSOLE_LINE = re.compile(r"> (\w[\w /]*?)(?: \(\w+\))?[ |]+([\d.,]+) +(?:\(OK=|\|) *([\d.,]+|-)")

@@ -24,7 +24,7 @@ from sim.importers.loadtests.table import _read_batches, find_header
 MAX_KEPT = 1_000_000
 _ROUNDING_S = 0.00015
 """The largest error of a difference between a start and an end, since the CSV has four decimals."""
-_START = re.compile(r"Summary:\s+Total:\s+([\d.]+) secs")
+_START = re.compile(r"Summary:\s+Total:\s+(\S+) secs")
 _WORKERS_OPTION = re.compile(r"\bhey\b.*\s-c[ =]+(\d+)")
 
 

@@ -6,6 +6,7 @@ A result is stamped when its request is sent, and a status from 200 to 399 is a 
 
 from __future__ import annotations
 
+import math
 import re
 from collections.abc import Mapping
 from dataclasses import replace
@@ -20,8 +21,10 @@ from sim.importers.loadtests._rows import DroppedRows, Text, parse_lines, read_r
 from sim.importers.loadtests.durations import parse_seconds
 from sim.importers.loadtests.json_values import parse_json_values, timestamp_s
 from sim.importers.loadtests.requests import LoadTestRequests, cut_into_stages
-from sim.importers.loadtests.stage import QUANTILES, Stage, drop_latencies_if_many_failed
+from sim.importers.loadtests.stage import MOSTLY_SUCCESSFUL, QUANTILES, Stage, drop_latencies_if_many_failed
 
+_MIN_REQUESTS_PER_WORKER = 15
+"""With fewer, the requests in flight may instead be the growing backlog of an open-loop test."""
 _CSV_ROW = re.compile(r"^(\d{19}),(\d{1,3}),(\d+),\d+,\d+,", re.MULTILINE)
 _REPORT_START = re.compile(r"^[^\S\n]*(?=Requests\s+\[total, rate)", re.MULTILINE)
 _REPORT_LINE = re.compile(r"^[^\S\n]*(Requests|Duration|Latencies|Success)\s+\[(.*?)\]\s+(.*)$", re.MULTILINE)
@@ -140,7 +143,7 @@ def _build_stage(
 ) -> Stage:
     if count < 2 or rate_per_s <= 0.0 or total_s <= 0.0:
         raise DsimError(f"reports {count} requests; must be the report of an attack that ran")
-    return Stage(
+    stage = Stage(
         source=source,
         duration_s=count / rate_per_s,
         rate_per_s=rate_per_s,
@@ -151,6 +154,34 @@ def _build_stage(
         error_share=1.0 - success,
         paced=True,
     )
+    return stage if _has_set_rate(count, rate_per_s) else _with_worker_limit(stage, count, rate_per_s, total_s)
+
+
+def _has_set_rate(count: int, rate_per_s: float) -> bool:
+    """Return whether a rate looks like a value of `-rate`: a round one, or an integer that ran for whole seconds."""
+    pace_per_s = rate_per_s * (count - 1) / count  # vegeta divides by the time from the first request to the last.
+    settings = [float(f"{pace_per_s:.2g}")]
+    settings += [float(f"{60 * pace_per_s:.2g}") / 60] if pace_per_s < 20 else []
+    settings += [round(pace_per_s)] if count % max(round(pace_per_s), 1) == 0 else []
+    return any(math.isclose(pace_per_s, setting, rel_tol=0.001, abs_tol=0.006) for setting in settings)
+
+
+def _with_worker_limit(stage: Stage, count: int, rate_per_s: float, total_s: float) -> Stage:
+    """Make a stage closed-loop if Little's law gives a whole number of busy workers, as with `-max-workers`.
+
+    A report has neither option. After the last request is sent, half of the workers are still busy on average.
+    """
+    busy = count * (stage.mean_s or 0.0) / ((count / rate_per_s + total_s) / 2.0)
+    workers = round(busy)
+    is_closed = workers > 0 and 0.95 * workers <= busy <= 1.02 * workers
+    is_closed &= count >= _MIN_REQUESTS_PER_WORKER * workers and (stage.error_share or 0.0) <= 1 - MOSTLY_SUCCESSFUL
+    assumed = f"closed-loop with -max-workers={workers}" if is_closed else "one steady rate"
+    note = (
+        f"{stage.source} does not seem to have kept a set -rate, and is taken as {assumed}; give the output of "
+        "`vegeta encode` to be sure."
+    )
+    stage = replace(stage, notes=(note,))
+    return replace(stage, rate_per_s=None, users=workers, paced=False) if is_closed else stage
 
 
 def _finish_stages(stages: list[Stage]) -> list[Stage]:

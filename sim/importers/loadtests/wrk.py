@@ -18,6 +18,7 @@ _START = re.compile(r"^[^\S\n]*(\d+) threads and (\d+) connections", re.MULTILIN
 _TABLE = re.compile(r"Thread Stats\s+Avg\s+Stdev")
 _TOTAL = re.compile(r"(\d+) requests in (\S+),")
 _SOCKET_ERRORS = re.compile(r"Socket errors: connect (\d+), read (\d+), write (\d+), timeout (\d+)")
+_BAD_STATUS = re.compile(r"Non-2xx or 3xx responses: (\d+)")
 _PERCENTILE = re.compile(r"^[^\S\n]*(\d+(?:\.\d+)?)%\s+(\S+)\s*$", re.MULTILINE)
 _RATE_OPTION = re.compile(r"\bwrk2?\b.*\s(?:-R\s*|--rate[=\s]\s*)(\d+)([kM]?)\b")
 
@@ -51,11 +52,14 @@ def _build_stage(report: str, source: str, connections: int, rate_option: re.Mat
     total, latency = _TOTAL.search(report), re.search(r"Latency\s+(\d\S*)", report)
     if not total or not int(total[1]) or not latency:
         raise DsimError("has a run without completed requests; was it interrupted, or was the server down?")
+    for title, pattern in (("Socket errors", _SOCKET_ERRORS), ("Non-2xx", _BAD_STATUS)):
+        if re.search(rf"(?m)^ +{title}", report.partition("Requests/sec")[0]) and not pattern.search(report):
+            raise DsimError(f"has an unreadable line `{title} …`; give the output as wrk wrote it")
     responses = int(total[1])
     printed_rate = re.search(r"Requests/sec:\s*([\d.]+)", report)
     per_s = (float(printed_rate[1]) if printed_rate else 0.0) or responses / parse_seconds(total[2])
     *broken, timeouts = map(int, match.groups()) if (match := _SOCKET_ERRORS.search(report)) else (0, 0)
-    bad_status = int(match[1]) if (match := re.search(r"Non-2xx or 3xx responses: (\d+)", report)) else 0
+    bad_status = int(match[1]) if (match := _BAD_STATUS.search(report)) else 0
     recorded = report.partition("Uncorrected Latency")[0]
     percentiles = {round(float(percent) / 100.0, 6): value for percent, value in _PERCENTILE.findall(recorded)}
     notes = []
