@@ -133,3 +133,20 @@ def test_the_limit_of_all_replicas_is_not_given_to_each(tmp_path) -> None:
 def test_a_queue_named_health_does_not_receive_probes(tmp_path) -> None:
     text = SYSTEM.replace("mq.mail", "mq.health").replace("{mail:", "{health:")
     assert set(tree(fitted(tmp_path, recorded(text, 5)))["services"]["shop"]["endpoints"]) == {"main", "health_2"}
+
+
+def test_a_consumer_does_not_scale_with_the_requests_of_knative(tmp_path) -> None:
+    manifest = (
+        "apiVersion: serving.knative.dev/v1\nkind: Service\nmetadata: {name: shop}\n"
+        "spec: {template: {spec: {containers: [{image: me/shop}]}}}"
+    )
+    fit = fitted(tmp_path, recorded(one_in=5), manifest)
+    assert len(fit.services) == 2 and "own autoscaling" in " ".join(fit.warnings)
+
+
+def test_a_consumer_does_not_get_the_retries_of_its_service(tmp_path) -> None:
+    text = SYSTEM.replace("mq.mail}]", "mq.mail}, {call: db}], calls: {db: {retry: {attempts: 3}}}")
+    text = text.replace(f"cpu: {WORK}, consume", f"steps: [{{cpu: {WORK}}}, {{call: db}}], consume")
+    fit = fitted(tmp_path, recorded(text.replace("traffic:", "  db: {steps: [{io: 1ms}, {fail: 20%}]}\ntraffic:"), 5))
+    services = tree(fit)["services"]
+    assert "attempts" in str(services["shop"]) and "attempts" not in str(services["shop-mail"])

@@ -98,6 +98,7 @@ def describe_functions(draft: TraceScenarioBuilder) -> None:
             insert_by_load(draft.assumptions, Assumption(0.0, question, assumed, "start: {boot: 1s}", path))
         if function.cold_starts:
             system.notes.append(
-                f"{name} had {cold_starts} in {function.invocations:,} invocations. Their time stays in the fitted "
+                f"{name} had {cold_starts} in {count_with_noun(function.invocations, 'invocation')}. "
+                "Their time stays in the fitted "
                 "steps, and the simulation adds a cold start whenever it needs another instance."
             )
