@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from sim.importers.known import ServiceLink, SystemFacts, SystemPart
+from sim.importers.manifests._address_directories import doubt_shared_addresses
 from sim.importers.manifests._code_links import (
     code_links,
 )
@@ -17,7 +18,6 @@ from sim.importers.manifests.calls import (
     _LINK_FOR_BROWSERS,
     _NOT_A_CALL,
     HostResolver,
-    _doubt_shared_addresses,
     infer_links,
     links_to_own_stores,
 )
@@ -73,7 +73,7 @@ class ComposeLinker:
                 self._weigh_start_order(part, guessed)
             self.known.links += {link.callee: link for link in (*guessed, *proxied)}.values()
             self.known.links += self.usage.doubtful_links(part.name, hosts, stores, guessed)
-        _doubt_shared_addresses(parts, self.known.links)
+        doubt_shared_addresses(parts, self.known.links)
         self.known.links += replica_links(programs, self.known.links)
         self.known.links += links_to_own_stores(parts, self.known.links)
         self.known.notes += [*stores._notes(), *self.usage.notes()]

@@ -34,6 +34,7 @@ _LITERAL = re.compile(
 _LIST_ITEM = re.compile(r"""\s*[fr$]?(["'`])(?:(?!\1).)*\1[\s,;)\]]*""")
 _VARIABLE = re.compile(r"""(?:env\.|["']|\$\{)([A-Z][A-Z0-9]*_[A-Z0-9_]+)\b""")
 _ASSIGNED = re.compile(r"""\b([A-Za-z_][\w-]*)["']?(?:: ?\w+)?\s*(?::?=|:(?![/0-9]))""")
+_INJECTED = re.compile(r'@Value\s*\(\s*"\\?\$\{([a-z][\w.-]*)\}')
 _FEIGN = re.compile(r'@FeignClient\s*\(\s*(?:[^()]{0,200}?\b(?:name|value)\s*=\s*)?"([\w${}.:-]+)"')
 _FEIGN_IMPORT = re.compile(r"^import (?!org\.spring)(?=.*[fF]eign)[\w.]+\.((\w+?)(?:Feign)?Client)\b", re.MULTILINE)
 _HELPER = re.compile(r"\b(?:function|def|func|const|async) ((?i:consume|subscribe|publish)\w*)(?:\(| = (?:async )?\()")
@@ -193,6 +194,11 @@ def _addresses(text: str, label: str) -> Iterator[CodeAddress]:
         yield CodeAddress(f"{STUB}{stub[stub.lastindex or 0]}", "", "", _location(label, text, stub.start()))
     for client in _FEIGN.finditer(text):
         yield CodeAddress(f"lb://{client[1]}", "", "", _location(label, text, client.start()))
+    for setting in _INJECTED.finditer(text):
+        if re.search(r"(?i)url|uri|host|address", setting[1]) and not product_pattern("code", "not_calls").search(
+            setting[1]
+        ):
+            yield CodeAddress("", re.sub(r"[.-]", "_", setting[1]).upper(), "", _location(label, text, setting.start()))
     lines = text.split("\n")
     for number, line in enumerate(lines):
         if not _HINT.search(line):

@@ -23,7 +23,7 @@ UNSET = "\ufffc"
 MAX_CANDIDATES = 50
 _OPTION = r"(?<!\S)(?<!sh )(--?[A-Za-z][\w.-]{0,40})[ =]?[\"']?(?:[0-9]+:)?"
 _UNKNOWN_OPTION = re.compile(rf"{_OPTION}(?=[$`<]|\{{\{{|(?<=[ =\"'])(?:auto|max|%k)\b)")
-_COUNT_VARIABLE = re.compile(r"WORKER|THREAD|CONCURRENCY|PROCS|PROCESSES|CHILDREN|PREFETCH")
+COUNT_VARIABLE = re.compile(r"WORKER|THREAD|CONCURRENCY|PROCS|PROCESSES|CHILDREN|PREFETCH")
 _ARGUMENTS = "GUNICORN_CMD_ARGS"
 
 
@@ -47,7 +47,7 @@ def with_counts(line: Line, count: int, only: str = "") -> Line:
     for name, variable in line.variables.items():
         if name == _ARGUMENTS and variable.value:
             variables[name] = variable._replace(value=filled(variable.value))
-        elif only in ("", name) and _COUNT_VARIABLE.search(name) and is_unknown_number(variable.value):
+        elif only in ("", name) and COUNT_VARIABLE.search(name) and is_unknown_number(variable.value):
             variables[name] = variable._replace(value=str(count))
     return replace(line, command=filled(line.command), variables=variables)
 
@@ -57,7 +57,7 @@ def unknown_counts(line: Line, infer: Callable[[Line], object]) -> list[str]:
     candidates = {
         name: where
         for name, (value, where) in line.variables.items()
-        if _COUNT_VARIABLE.search(name) and is_unknown_number(value)
+        if COUNT_VARIABLE.search(name) and is_unknown_number(value)
     }
     for text, where in (line.variables.get(_ARGUMENTS, ("", "")), (line.command, line.where)):
         candidates = dict.fromkeys(_UNKNOWN_OPTION.findall(text or ""), where) | candidates

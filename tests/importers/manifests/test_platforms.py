@@ -363,3 +363,9 @@ def test_nginx_proxy_routes_unset_hosts_and_other_nginx_servers(tmp_path: Path) 
     )
     fit = project(tmp_path, services)
     assert fit.calls == {"edge": ["files", "web"]} and set(fit.services) == {"edge", "files", "web"}
+
+
+def test_an_api_named_vault_is_not_a_sidecar(tmp_path: Path) -> None:
+    containers = [{"name": name, "image": "shop"} for name in ("web", "vault-api", "vault-agent")]
+    write_files(tmp_path, {"task.json": json.dumps({"containerDefinitions": containers})})
+    assert Fitted(tmp_path).services.keys() == {"web", "vault-api"}

@@ -108,3 +108,22 @@ def test_terraform_reports_sizes_and_invalid_counts(tmp_path, limit, is_reported
     write_files(tmp_path, {"state.json": json.dumps({"values": {"root_module": {"resources": [function]}}})})
     notes = " ".join(Fitted(tmp_path).notes)
     assert "memory_size" in notes and ("reserved_concurrent_executions" in notes) == is_reported
+
+
+@pytest.mark.parametrize(
+    "script, workers",
+    [
+        ("N=4\nexec gunicorn -w $N app", 4),
+        ('N="${N:=4}"\ngunicorn -w ${N} app', 4),
+        ("N=${GIVEN:-4}\ngunicorn -w $N app", 6),
+        ("export WEB_CONCURRENCY=3\ngunicorn app", 3),
+        ("WEB_CONCURRENCY=3\ngunicorn app", 1),
+        ("N=$(nproc)\ngunicorn -w ${N:-2} app", None),
+        ("N=2\nif true; then N=8; fi\ngunicorn -w $N app", None),
+    ],
+)
+def test_a_start_script_sets_its_own_variables(tmp_path, script, workers) -> None:
+    files = {"Dockerfile": 'FROM python\nENV GIVEN=6\nCMD ["./start.sh"]', "start.sh": script}
+    web = project(tmp_path, "web: {build: ., ports: [80]}", files).services["web"]
+    assert web.get("concurrency") == (workers and {"threads": {"workers": workers}})
+    assert bool(warnings_of(tmp_path / "compose.yaml")) == (workers is None)

@@ -43,7 +43,7 @@ BARE = ("ReplicaSet", "ReplicationController", "Pod")
 JOBS = ("Job", "CronJob")
 DEFAULT_NODES = 3
 SIDECARS = re.compile(
-    r"(istio|linkerd2?|cloud-?sql|oauth2?|kube-rbac|gce)-proxy|proxyv2|daprd|vault.*|.*(sidecar|reloader)"
+    r"(istio|linkerd2?|cloud-?sql|oauth2?|kube-rbac|gce)-proxy|proxyv2|daprd|vault(?!.*(api|app|service|backend|web)$).*|.*(sidecar|reloader)"
 )
 PROBES = {"readiness_probe": "readinessProbe", "liveness_probe": "livenessProbe", "startup_probe": "startupProbe"}
 ROLES_BY_NAME: dict[Role, str] = {"broker": names_of("workloads"), "proxy": r".*front(end)?-?proxy"}

@@ -10,6 +10,7 @@ from pathlib import Path
 from sim.core.errors import DsimError
 from sim.core.words import listed, truncate_names
 from sim.importers.known import Basis, Fact, QueueConsumer, ServiceLink, SystemFacts, SystemPart
+from sim.importers.manifests._address_directories import doubt_shared_addresses
 from sim.importers.manifests._code_links import code_links, drop_unread_variables, mark_unique_variables
 from sim.importers.manifests._discovery import discovery_links, registered_names
 from sim.importers.manifests._project_folders import ProjectFolders
@@ -17,7 +18,6 @@ from sim.importers.manifests._store_usage import StoreUsage
 from sim.importers.manifests._unused_addresses import unused_address_notes
 from sim.importers.manifests.calls import (
     HostResolver,
-    _doubt_shared_addresses,
     infer_links,
     links_to_own_stores,
     unresolved_addresses,
@@ -144,7 +144,7 @@ def _add_links(found: Sequence[KubernetesWorkload], services: ServiceResolver, k
             for name in unresolved_addresses(workload.containers[0], hosts[here])
             if workload.serves and name not in {address.variable for address in store_addresses(workload.containers[0])}
         ]
-    _doubt_shared_addresses(known.parts, known.links)
+    doubt_shared_addresses(known.parts, known.links)
     clients = [(one.part, one.containers[0], hosts[one.manifest.namespace]) for one in found if one.serves]
     known.notes += [*stores._notes(), *usage.notes()]
     known.notes += unused_address_notes(known, clients, set(lost))

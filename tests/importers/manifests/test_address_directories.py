@@ -1,0 +1,16 @@
+"""Of a list of all addresses, a service calls only those that its code uses."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from tests.importers.manifests.test_platforms import project
+
+NAMES = ("cart", "stock", "price", "tax")
+
+
+def test_only_an_injected_entry_of_a_copied_directory_is_a_call(tmp_path: Path) -> None:
+    variables = ", ".join(f"{name.upper()}_URL: 'http://{name}'" for name in NAMES)
+    services = [f"{name}: {{build: {name}, ports: [80], environment: {{{variables}}}}}" for name in (*NAMES, "audit")]
+    files = {"cart/pom.xml": "<project/>", "cart/src/main/java/Cart.java": '@Value("${stock.url}") String stock;'}
+    assert project(tmp_path, ",\n  ".join(services), files).calls == {"cart": ["stock"]}
