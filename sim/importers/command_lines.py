@@ -106,13 +106,13 @@ def one_line_command(text: str) -> str:
 
 
 def expand_shell_variables(line: CommandLine) -> None:
-    """Replace `${WORKERS:-4}` in the command, as the container's shell will."""
-    values = {name: variable.value for name, variable in line.variables.items() if variable.value}
-    line.command = re.sub(
-        r"\$(\w+)|\$\{(\w+)(?::?-([^{}]{0,200}))?\}",
-        lambda found: values.get(found[1] or found[2], found[3] or found[0])[:500],
-        line.command,
-    )
+    """Replace `${WORKERS:-4}` in the command, as the container's shell will. A hidden value overrides a number."""
+
+    def expanded(found: re.Match[str]) -> str:
+        value, default = line.variables.get(found[1] or found[2], Variable("", "")).value, found[3] or found[0]
+        return found[0] if value is None and default.isdigit() else (value or default)[:500]
+
+    line.command = re.sub(r"\$(\w+)|\$\{(\w+)(?::?[-=]([^{}]{0,200}))?\}", expanded, line.command)
 
 
 def infer_server(line: CommandLine) -> ServerRuntime:
@@ -140,7 +140,7 @@ def infer_server(line: CommandLine) -> ServerRuntime:
         processes = processes or Fact(1, f"{line.where} uvicorn has one worker by default", Basis.GUESSED)
     elif line.runs_program("hypercorn") and not re.search(r"(?<!\S)(-c|--config)\b", line.command):
         processes = processes or Fact(1, f"{line.where} Hypercorn has one worker by default", Basis.GUESSED)
-    elif line.runs_program("uwsgi") and not re.search(r"\b(ini|xml|ya?ml|json|emperor)\b|\$", line.command):
+    elif line.runs_program("uwsgi") and not _may_load_uwsgi_file(line.command):
         processes = processes or Fact(1, f"{line.where} uWSGI has one process by default", Basis.GUESSED)
         threads = threads or Fact(1, f"{line.where} uWSGI has one thread by default", Basis.GUESSED)
     elif _runs_puma(line) and (processes or language == "ruby"):
@@ -200,6 +200,11 @@ def _server_step(line: CommandLine) -> CommandLine:
     """Keep only the step of a command that starts a server: the `-w` of `nc -w 5 db && gunicorn` is not gunicorn's."""
     steps = _SERVER_STEP.findall(re.sub(r"\binstall [^&;|]*", "", line.command))
     return replace(line, command=steps[0]) if len(steps) == 1 else line
+
+
+def _may_load_uwsgi_file(command: str) -> bool:
+    others = re.sub(r"--(http|socket|http-socket|module|chdir)[ =]\S+", "", command)
+    return bool(re.search(r"\b(ini|xml|ya?ml|json|emperor)\b|\$", others))
 
 
 def _runs_puma(line: CommandLine) -> bool:

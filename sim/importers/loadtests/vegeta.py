@@ -162,16 +162,19 @@ def _has_set_rate(count: int, rate_per_s: float) -> bool:
     pace_per_s = rate_per_s * (count - 1) / count  # vegeta divides by the time from the first request to the last.
     settings = [float(f"{pace_per_s:.2g}")]
     settings += [float(f"{60 * pace_per_s:.2g}") / 60] if pace_per_s < 20 else []
-    settings += [round(pace_per_s)] if count % max(round(pace_per_s), 1) == 0 else []
+    whole = max(round(pace_per_s), 1)
+    settings += [whole] if (count + 1) % whole <= 1 else []  # The last request may be missing.
+    settings += [float(f"{pace_per_s:.3g}")] if f"{pace_per_s:.2e}"[2:4] in ("25", "75") else []
     return any(math.isclose(pace_per_s, setting, rel_tol=0.001, abs_tol=0.006) for setting in settings)
 
 
 def _with_worker_limit(stage: Stage, count: int, rate_per_s: float, total_s: float) -> Stage:
     """Make a stage closed-loop if Little's law gives a whole number of busy workers, as with `-max-workers`.
 
-    A report has neither option. After the last request is sent, half of the workers are still busy on average.
+    A report has neither option. After the last request is sent, a worker stays busy for part of one latency.
     """
-    busy = count * (stage.mean_s or 0.0) / ((count / rate_per_s + total_s) / 2.0)
+    mean_s, sending_s = stage.mean_s or 0.0, count / rate_per_s
+    busy = count * mean_s / (sending_s + min((total_s - sending_s) / 2.0, mean_s))
     workers = round(busy)
     is_closed = workers > 0 and 0.95 * workers <= busy <= 1.02 * workers
     is_closed &= count >= _MIN_REQUESTS_PER_WORKER * workers and (stage.error_share or 0.0) <= 1 - MOSTLY_SUCCESSFUL

@@ -45,4 +45,5 @@ def _doubt_copied_directories(parts: Mapping[str, SystemPart], links: list[Servi
         part = parts[caller]
         if part.role == "service" and not _is_front_tier(part) and not name_suggests(caller, "user_interfaces"):
             for name in set[str]().union(*(names for names in directories if names <= own.keys())):
-                own[name].is_doubtful |= not own[name].is_in_code
+                is_in_front = part.is_entry and not parts[own[name].callee].is_entry
+                own[name].is_doubtful |= not (own[name].is_in_code or is_in_front)

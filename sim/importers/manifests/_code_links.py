@@ -8,7 +8,8 @@ from collections.abc import Collection, Iterable
 
 from sim.importers.known import ServiceLink, SystemPart
 from sim.importers.manifests._application_files import resolve_placeholders
-from sim.importers.manifests._source_code import STUB, CodeAddress, setting_name
+from sim.importers.manifests._config_syntax import normalized
+from sim.importers.manifests._source_code import INJECTED, STUB, CodeAddress, setting_name
 from sim.importers.manifests.calls import (
     _NOT_A_CALL,
     _NOT_A_ROUTE,
@@ -115,6 +116,8 @@ def _callees(address: CodeAddress, part: SystemPart, container: Container, hosts
     if (_NOT_A_CALL.search(name) and not is_proxy_target) or (_NOT_A_ROUTE.search(name) and not part.is_gateway):
         return []
     given = container.variables.get(name) or container.file_settings.get(name)
+    if address.identifier == INJECTED and not (given := _spring_setting(container, name)):
+        return []
     value, stem = (given and given.value) or address.value, address_stem(name)
     if value.startswith("lb://"):
         value = resolve_placeholders(value, container.file_settings | container.variables)
@@ -135,6 +138,12 @@ def _callees(address: CodeAddress, part: SystemPart, container: Container, hosts
         for callee in callees
         if part.is_gateway or "service" in callee or not name_suggests(callee, "user_interfaces")
     ]
+
+
+def _spring_setting(container: Container, name: str) -> Variable | None:
+    """Return a variable or setting in any spelling: `baseUrl`, `base-url` or `BASE_URL`."""
+    settings = (*container.variables.items(), *container.file_settings.items())
+    return next((value for other, value in settings if normalized(other) == normalized(name)), None)
 
 
 def _runs_development_proxy(container: Container) -> bool:

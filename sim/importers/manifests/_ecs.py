@@ -50,7 +50,7 @@ def _without_preamble(text: str) -> str:
 def parse_definitions(text: str, label: str) -> list[ManifestMap]:
     """Parse JSON that may be a template, have comments, or be only a list of containers. Raises: DsimError."""
     text = (
-        _STRING_OR_PLACEHOLDER.sub(lambda found: found[1] or ("" if found[2] else '"${}"'), _without_preamble(text))
+        _STRING_OR_PLACEHOLDER.sub(lambda found: found[1] or ("" if found[2] else "$UNKNOWN"), _without_preamble(text))
         .expandtabs(2)
         .replace("\\/", "/")
     )
@@ -76,8 +76,7 @@ def read_ecs(files: Sequence[Path]) -> SystemFacts:
     containers = [entry for task in definitions for entry in task.maps("containerDefinitions")]
     workloads.project.set_workloads((entry.text("name"), entry.text("image")) for entry in containers)
     for task in definitions:
-        family = task.text("family") or task.file
-        if family in families and not _PLACEHOLDER.fullmatch(family):
+        if (family := _distinct_family(task, definitions)) in families:
             workloads.known.notes.append(f"Left out: {task.file}, a second definition of its task family.")
         elif task.maps("containerDefinitions"):
             families.append(family)
@@ -94,7 +93,7 @@ def read_ecs(files: Sequence[Path]) -> SystemFacts:
     if not families:
         raise DsimError(f"{files[0]}: has no containers; add the output of `aws ecs describe-task-definition`")
     workloads.known.notes += [
-        f"Not read: {service.where('taskDefinition')}, a service whose task definition is not in these files."
+        f"Not read: {service.where('taskDefinition')}, a service that matches no single task definition."
         for family, service in services.items()
         if family not in families
     ]
@@ -120,6 +119,14 @@ def _add_autoscalers(documents: Sequence[ManifestMap], tasks: Mapping[str, list[
         else:
             notes.append(f"Not read: {target.where()}, which scales a service that is not in these files.")
     return notes
+
+
+def _distinct_family(task: ManifestMap, tasks: Sequence[ManifestMap]) -> str:
+    """Return a task's family. Templates that have the same placeholder for it are told apart by their containers."""
+    family = task.text("family")
+    if _PLACEHOLDER.fullmatch(family) and any(other is not task and other.text("family") == family for other in tasks):
+        return " ".join(entry.text("name") for entry in task.maps("containerDefinitions"))
+    return family or task.file
 
 
 def _family(reference: str) -> str:

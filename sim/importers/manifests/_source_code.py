@@ -24,6 +24,8 @@ MAX_FOLDERS, MAX_FILE_BYTES, MAX_BYTES, MAX_LINE_LENGTH = 2000, 200_000, 2_000_0
 MAX_SETTINGS = 200
 STUB = "stub://"
 """The prefix of an address that is only the name in an RPC client, as in `NewCartServiceClient`."""
+INJECTED = "@Value"
+"""The identifier of an address that Spring takes from a setting."""
 _GENERATED = re.compile(r"GrpcGenerated|GeneratedCode|protobufPackage|ServiceImplBase implements")
 _COMMENT = re.compile(r"^\s*(?://|#|\*|/\*).*|\s(?://|#) .*")
 _HINT = re.compile(r"://|:[0-9]{2}|URL|URI|HOST|ADDR|BROKER|SERVERS|ENDPOINT|DSN|SERVICE|[Hh]ost")
@@ -34,7 +36,7 @@ _LITERAL = re.compile(
 _LIST_ITEM = re.compile(r"""\s*[fr$]?(["'`])(?:(?!\1).)*\1[\s,;)\]]*""")
 _VARIABLE = re.compile(r"""(?:env\.|["']|\$\{)([A-Z][A-Z0-9]*_[A-Z0-9_]+)\b""")
 _ASSIGNED = re.compile(r"""\b([A-Za-z_][\w-]*)["']?(?:: ?\w+)?\s*(?::?=|:(?![/0-9]))""")
-_INJECTED = re.compile(r'@Value\s*\(\s*"\\?\$\{([a-z][\w.-]*)\}')
+_SPRING_VALUE = re.compile(r'@Value\s*\(\s*"\\?\$\{([a-z][\w.-]*)\}')
 _FEIGN = re.compile(r'@FeignClient\s*\(\s*(?:[^()]{0,200}?\b(?:name|value)\s*=\s*)?"([\w${}.:-]+)"')
 _FEIGN_IMPORT = re.compile(r"^import (?!org\.spring)(?=.*[fF]eign)[\w.]+\.((\w+?)(?:Feign)?Client)\b", re.MULTILINE)
 _HELPER = re.compile(r"\b(?:function|def|func|const|async) ((?i:consume|subscribe|publish)\w*)(?:\(| = (?:async )?\()")
@@ -194,11 +196,13 @@ def _addresses(text: str, label: str) -> Iterator[CodeAddress]:
         yield CodeAddress(f"{STUB}{stub[stub.lastindex or 0]}", "", "", _location(label, text, stub.start()))
     for client in _FEIGN.finditer(text):
         yield CodeAddress(f"lb://{client[1]}", "", "", _location(label, text, client.start()))
-    for setting in _INJECTED.finditer(text):
+    for setting in _SPRING_VALUE.finditer(text):
         if re.search(r"(?i)url|uri|host|address", setting[1]) and not product_pattern("code", "not_calls").search(
             setting[1]
         ):
-            yield CodeAddress("", re.sub(r"[.-]", "_", setting[1]).upper(), "", _location(label, text, setting.start()))
+            yield CodeAddress(
+                "", re.sub(r"[.-]", "_", setting[1]).upper(), INJECTED, _location(label, text, setting.start())
+            )
     lines = text.split("\n")
     for number, line in enumerate(lines):
         if not _HINT.search(line):

@@ -20,16 +20,18 @@ Line = TypeVar("Line", bound=CommandLine)
 
 UNSET = "\ufffc"
 """Marks the place of a variable without a value."""
+UNKNOWN = "$?"
+"""A placeholder in a command that no later substitution replaces."""
 MAX_CANDIDATES = 50
 _OPTION = r"(?<!\S)(?<!sh )(--?[A-Za-z][\w.-]{0,40})[ =]?[\"']?(?:[0-9]+:)?"
 _UNKNOWN_OPTION = re.compile(rf"{_OPTION}(?=[$`<]|\{{\{{|(?<=[ =\"'])(?:auto|max|%k)\b)")
 COUNT_VARIABLE = re.compile(r"WORKER|THREAD|CONCURRENCY|PROCS|PROCESSES|CHILDREN|PREFETCH")
-_ARGUMENTS = "GUNICORN_CMD_ARGS"
+ARGUMENTS_VARIABLE = "GUNICORN_CMD_ARGS"
 
 
 def keep_unset_options(command: str) -> str:
     """Remove each `UNSET` from a command, but leave a placeholder where it is the value of an option."""
-    return re.sub(rf"({_OPTION}){UNSET}", r"\1$?", command).replace(UNSET, "")
+    return re.sub(rf"({_OPTION}){UNSET}", rf"\1{UNKNOWN}", command).replace(UNSET, "")
 
 
 def is_unknown_number(value: str | None) -> bool:
@@ -45,7 +47,7 @@ def with_counts(line: Line, count: int, only: str = "") -> Line:
 
     variables = dict(line.variables)
     for name, variable in line.variables.items():
-        if name == _ARGUMENTS and variable.value:
+        if name == ARGUMENTS_VARIABLE and variable.value:
             variables[name] = variable._replace(value=filled(variable.value))
         elif only in ("", name) and COUNT_VARIABLE.search(name) and is_unknown_number(variable.value):
             variables[name] = variable._replace(value=str(count))
@@ -59,7 +61,7 @@ def unknown_counts(line: Line, infer: Callable[[Line], object]) -> list[str]:
         for name, (value, where) in line.variables.items()
         if COUNT_VARIABLE.search(name) and is_unknown_number(value)
     }
-    for text, where in (line.variables.get(_ARGUMENTS, ("", "")), (line.command, line.where)):
+    for text, where in (line.variables.get(ARGUMENTS_VARIABLE, ("", "")), (line.command, line.where)):
         candidates = dict.fromkeys(_UNKNOWN_OPTION.findall(text or ""), where) | candidates
     return [
         f"{name} at {where}"

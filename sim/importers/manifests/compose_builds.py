@@ -11,8 +11,8 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import NamedTuple
 
-from sim.importers.command_lines import GUNICORN_FILE, CommandLine, Variable, expand_shell_variables
-from sim.importers.manifests._unknown_numbers import COUNT_VARIABLE
+from sim.importers.command_lines import GUNICORN_FILE
+from sim.importers.manifests._start_scripts import apply_assignments
 from sim.importers.manifests.compose_files import ComposeFiles
 from sim.importers.manifests.containers import Container
 from sim.importers.manifests.dockerfiles import BuildStage, default_dockerfile, parse_dockerfile
@@ -20,7 +20,6 @@ from sim.importers.manifests.documents import ManifestMap, file_label, read_mani
 from sim.importers.products import PRODUCTS, product_pattern
 
 _CONFIG_OPTION = re.compile(r"(?<!\S)(?:-c|-C|--config)[ =](?:file:)?(\S+\.(?:py|yml|rb|conf|cfg))")
-_ASSIGNMENT = re.compile(r"(?<![^\s;])(?P<export>export +)?(?P<name>\w+)=(?P<value>\"[^\"]*\"|'[^']*'|[^\s;]*)")
 SETTINGS_FILES = {
     "gunicorn": GUNICORN_FILE,
     "sidekiq": "config/sidekiq.yml",
@@ -98,28 +97,7 @@ def _follow_start_script(container: Container, build: ImageBuild) -> None:
         has_worker = any(re.search(worker["command"], line) for worker in PRODUCTS["workers"] for line in commands)
         if len(servers) == 1 and not servers[0][0].isspace() and not has_worker:
             container.command, container.where = " ".join(servers[0].split()), file_label(file)
-            _apply_assignments(container, commands[: commands.index(servers[0])])
-
-
-def _apply_assignments(container: Container, lines: list[str]) -> None:
-    """Substitute a script's own variables in its server's command, and export those that hold counts.
-
-    A value that is computed or set under a condition is not known.
-    """
-    shell, exported = CommandLine("", "", "", dict(container.variables)), set(container.variables)
-    for line in lines:
-        for found in _ASSIGNMENT.finditer(line):
-            shell.command = found["value"].strip("\"'").replace(":=", ":-")
-            expand_shell_variables(shell)
-            is_known = found.start() == 0 and re.fullmatch(r"[\w.]+", shell.command)
-            shell.variables[found["name"]] = Variable(shell.command if is_known else "$?", container.where)
-            exported |= {found["name"]} if found["export"] else set()
-    shell.command = container.command
-    expand_shell_variables(shell)
-    container.command = shell.command
-    container.variables |= {
-        name: value for name, value in shell.variables.items() if name in exported and COUNT_VARIABLE.search(name)
-    }
+            apply_assignments(container, lines[: lines.index(servers[0])])
 
 
 def add_settings_files(container: Container, build: ImageBuild | None, mounts: Mapping[str, Path]) -> None:

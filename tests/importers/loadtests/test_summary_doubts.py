@@ -42,3 +42,12 @@ def test_a_damaged_count_is_not_zero(tmp_path: Path, text: str, count: str) -> N
     file.write_text(re.sub(count, r"\1x", text))
     with pytest.raises(DsimError, match="give the output as"):
         read_load_test(file)
+
+
+@pytest.mark.parametrize("rate, count", [(125, 3333), (1250, 37_499), (137, 4109)])
+def test_vegeta_kept_its_rate_although_requests_are_missing(tmp_path: Path, rate: int, count: int) -> None:
+    (file := tmp_path / "run.txt").write_text(
+        f"Requests [total, rate] {count}, {rate * count / (count - 1):.2f}\nDuration [total] {count / rate + 0.4:f}s\n"
+        "Latencies [mean] 400ms\nSuccess [ratio] 100.00%\n"
+    )
+    assert read_load_test(file)[0].rate_per_s == pytest.approx(rate, rel=0.001)

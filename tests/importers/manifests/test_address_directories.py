@@ -14,3 +14,10 @@ def test_only_an_injected_entry_of_a_copied_directory_is_a_call(tmp_path: Path) 
     services = [f"{name}: {{build: {name}, ports: [80], environment: {{{variables}}}}}" for name in (*NAMES, "audit")]
     files = {"cart/pom.xml": "<project/>", "cart/src/main/java/Cart.java": '@Value("${stock.url}") String stock;'}
     assert project(tmp_path, ",\n  ".join(services), files).calls == {"cart": ["stock"]}
+
+
+def test_the_only_entry_point_uses_its_whole_directory(tmp_path: Path) -> None:
+    variables = ", ".join(f"{name.upper()}_URL: 'http://{name}'" for name in NAMES)
+    services = [f"{name}: {{image: {name}, environment: {{{variables}}}}}" for name in NAMES]
+    services.append(f"api: {{image: api, ports: [80], environment: {{{variables}}}}}")
+    assert project(tmp_path, ",\n  ".join(services)).calls == {"api": sorted(NAMES)}

@@ -29,6 +29,7 @@ def server(folder: Path, command: str, **variables: str) -> tuple[Fitted, str]:
         ('gunicorn -w 3 --threads "$N" app:app', {}, "--threads", 3),
         ("gunicorn app:app", {"WEB_CONCURRENCY": "${N}"}, "WEB_CONCURRENCY", 1),
         ("gunicorn app:app", {"GUNICORN_CMD_ARGS": "--workers ${N}"}, "--workers", 1),
+        ("gunicorn -w $${W:-2} app:app", {"W": "${N}"}, "-w", 1),
         ("uwsgi --processes `nproc`", {}, "--processes", 1),
         ("puma -w 2 -t 5:$N", {}, "-t", 2),
         ("puma", {"WEB_CONCURRENCY": "auto"}, "WEB_CONCURRENCY", 5),
@@ -45,6 +46,7 @@ def test_an_unknown_worker_count_becomes_a_range(tmp_path, command, variables, s
     [
         ("gunicorn -w 4 -b $ADDRESS --timeout $T app:app", {"WEB_CONCURRENCY": "${N}", "WORKER_NAME": "a"}),
         ("gunicorn -w ${N:-4} app:app", {"POOL": "gevent", "SESSION_TIMEOUT": "$T", "TIMEOUT": "0s"}),
+        ("uwsgi --http ${BIND} --threads 4", {}),
         ("sh -c 'nc -w $T db 5432 && gunicorn -w 4 app:app'", {}),
     ],
 )
@@ -78,7 +80,7 @@ TASK = '{"family": "shop", "cpu": "512", "containerDefinitions": [{"name": "web"
 SERVICE = '{"taskDefinition": "shop", "desiredCount": 3}'
 
 
-@pytest.mark.parametrize("value", ["${x}", '"{{ x }}"', '"many"', "-4"])
+@pytest.mark.parametrize("value", ["${x}", "$EC2_SIZE", "${{ env.X }}", '"{{ x }}"', '"many"', "-4"])
 @pytest.mark.parametrize(
     "key, old", [("cpu", '"512"'), ("memory", "256"), ("desiredCount", "3"), ("environment", "[]")]
 )
@@ -98,7 +100,7 @@ def test_ecs_templates_are_different_families(tmp_path) -> None:
     write_files(tmp_path, {"a.json": task, "b.json": task.replace("web", "cart"), "service.json": SERVICE})
     fitted = Fitted(tmp_path)
     assert fitted.services.keys() == {"web", "cart"}
-    assert "a service whose task definition is not in these files" in " ".join(fitted.notes)
+    assert "a service that matches no single task definition" in " ".join(fitted.notes)
 
 
 @pytest.mark.parametrize("limit, is_reported", [(0, True), (-1, False), (5, False)])
@@ -118,6 +120,14 @@ def test_terraform_reports_sizes_and_invalid_counts(tmp_path, limit, is_reported
         ("N=${GIVEN:-4}\ngunicorn -w $N app", 6),
         ("export WEB_CONCURRENCY=3\ngunicorn app", 3),
         ("WEB_CONCURRENCY=3\ngunicorn app", 1),
+        ('if [ -z "$GIVEN" ]; then\n  GIVEN=2\nfi\ngunicorn -w $GIVEN app', 6),
+        ('[ -z "$N" ] && export N=2\ngunicorn -w $N app', 2),
+        (': "${N:=4}" # N=1\nlog "with N=2"\nN=3 ./migrate\ngunicorn -w $N app', 4),
+        ("N=${GIVEN:-$(( 2 * $(nproc) ))}\ngunicorn -w $N app", 6),
+        ('O="-w 4"\nO="$O --threads 8"\ngunicorn $O app', 32),
+        ('export PORT=80 GUNICORN_CMD_ARGS="--workers 4"\ngunicorn app', 4),
+        ("until nc db 80; do sleep 1; done\nN=4\ngunicorn -w $N app", 4),
+        ('if [ "$DEBUG" ]; then\nGIVEN=1\nfi\ngunicorn -w $GIVEN app', None),
         ("N=$(nproc)\ngunicorn -w ${N:-2} app", None),
         ("N=2\nif true; then N=8; fi\ngunicorn -w $N app", None),
     ],
