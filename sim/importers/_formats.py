@@ -83,6 +83,7 @@ FORMATS = (
     ),
     InputFormat(METRICS, "Prometheus", "scrapes, query results, a server", "monitoring.reading"),
     InputFormat(LOG, "HAProxy", "`option httplog`", "monitoring._haproxy", reader="parse_line"),
+    InputFormat(LOG, "HAProxy", "`option httplog clf`", "monitoring._haproxy", reader="parse_clf_line"),
     InputFormat(LOG, "HAProxy", "`--log-format`", "monitoring._log_format.haproxy"),
     InputFormat(LOG, "Envoy, Istio", "text", "monitoring.lines", reader="_parse_envoy"),
     InputFormat(LOG, "Envoy, Istio", "JSON", "monitoring._json_layouts", "_is_envoy_json", "_parse_envoy_json"),

@@ -128,6 +128,10 @@ LOGS: dict[str, Callable[[Request], str]] = {
         f"192.0.2.1:1 [{r.time(layout=_CLF)}.{r.start_ms % 1000:03}] in web/a 0/0/0/9/{r.latency_ms} {r.status} 27 "
         f'- - ---- 1/1/1/1/0 0/0 "GET {r.path} HTTP/1.1"'
     ),
+    "haproxy-clf": lambda r: (
+        f'192.0.2.1 - - [{r.time(layout=_CLF)} +0000] "GET {r.path} HTTP/1.1" {r.status} 27 "" "" 1 000 "in" "web" '
+        f'"a" 0 0 0 9 {r.latency_ms} ---- 1 1 1 1 0 0 0 "" ""'
+    ),
     "nginx": lambda r: (
         f'192.0.2.1 - - [{r.time(layout=_CLF)} +0000] "GET {r.path} HTTP/1.1" {r.status} 5 "-" "curl" '
         f"{r.seconds} {r.seconds}"

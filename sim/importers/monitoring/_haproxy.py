@@ -8,7 +8,7 @@ from datetime import UTC, datetime
 from functools import lru_cache
 
 from sim.importers.monitoring._log_entries import _MONTHS, LineFields, _common_log_time_s
-from sim.importers.monitoring.lines import _HAPROXY
+from sim.importers.monitoring.lines import _HAPROXY, _HAPROXY_CLF
 
 _TIMERS = re.compile(r"/[-0-9]++/[-0-9]++/")
 _HAPROXY_EPOCH = re.compile(r" (\[[^ \]]{24}\] )?([0-9]{10})(\.[0-9]{3})? (?=[^ ]+ [^ /]+/)")
@@ -23,6 +23,17 @@ def parse_line(text: str) -> LineFields | None:
     at_s, length_s = _common_log_time_s(date) + float(part) + reading_s, int(whole) / 1000.0 - reading_s
     vague_s = 0.001 if part != ".000" or found.string is text else 1.0
     return build_line(at_s, vague_s, request, int(status), length_s, queued_s, backend, server, ending)
+
+
+def parse_clf_line(text: str) -> LineFields | None:
+    """Parse a line of `option httplog clf`, which starts like one of nginx."""
+    if not (found := _HAPROXY_CLF.search(text)):
+        return None
+    date, request, status, backend, server, timers, whole, ending = found.groups()
+    reading_s, queued_s = _haproxy_delays_s(timers.replace(" ", "/"))
+    # Its field `%ms` belongs to the accept date, not to this one.
+    at_s, length_s = _common_log_time_s(date) + reading_s, int(whole) / 1000.0 - reading_s
+    return build_line(at_s, 1.0, request, int(status), length_s, queued_s, backend, server, ending)
 
 
 def build_line(

@@ -71,6 +71,10 @@ _HAPROXY = re.compile(
     r"(-?+[0-9]++/-?+[0-9]++/-?+[0-9]++)/-?+[0-9]++/\+?+([0-9]++) (-?+[0-9]++) "
     r'(?:[^ ]++ [^ ]++ [^ ]++ ([A-Za-z-]{2})|)[^"{]*+(?:\{.*\} |)(?:"([^"]*+)|)'
 )
+_HAPROXY_CLF = re.compile(
+    rf'\[({_DATE} [+-]\d{{4}})\] "([^"]*+)" (-?\d++) \+?\d++ "-?" "-?" \d++ \d++ "[^"]*+" "([^"]*+)" "([^"]*+)" '
+    r"(-?\d++ -?\d++ -?\d++) -?\d++ \+?(\d++) ([A-Za-z-]{2})"
+)
 _WRAPPED = ("log", "message")
 """JSON keys under which log collectors store the original line."""
 _LENGTH: Final = 5
@@ -97,6 +101,8 @@ def _parse_nginx(text: str) -> LineFields | None:
         length, name, other, server, waited = ingress.groups("")
         return _nginx_line("ingress-nginx", time_s, request, status, length, other or name, server, waited)
     length, waited, server = _appended_fields(rest)
+    if not length and '" "' in rest and _HAPROXY_CLF.search(text):
+        return None
     if not length and "." in text[1:5] and (leading := _LEADING_TIMES.match(text)):
         length, waited, _ = _appended_fields(leading[0])
     return _nginx_line("nginx", time_s, request, status, length, "", server, waited)
@@ -126,6 +132,14 @@ def _has_guessed_layout(text: str) -> bool:
         and bool(_CUSTOM_TIME.search(text))
         and not text.startswith("{")
     )
+
+
+def _has_unread_numbers(text: str) -> bool:
+    """Return whether a line has no known duration, but has numbers after the fields of `combined`."""
+    found, line = _NGINX.search(text), parse_log_line(text)
+    if not (found and line and math.isnan(line.length_s)) or text.startswith("{"):
+        return False
+    return bool(re.search(r"(?<![^\s=])[0-9]+(\.[0-9]+)?(ms|us|s)?(?!\S)", re.sub(_QUOTED, "", found[4])))
 
 
 def _parse_ltsv(text: str) -> LineFields | None:

@@ -16,7 +16,7 @@ from sim.importers.monitoring._log_format.option import parse_log_format
 from sim.importers.monitoring.counting import Scrape, SeriesIncrease, series_increases
 from sim.importers.monitoring.cpu import machine_cores, without_exporters
 from sim.importers.monitoring.families import classify_metric, is_wanted
-from sim.importers.monitoring.lines import _has_guessed_layout, parse_log_line
+from sim.importers.monitoring.lines import _has_guessed_layout, _has_unread_numbers, parse_log_line
 from sim.importers.monitoring.logs import AccessLogs, Router
 from sim.importers.monitoring.metrics import read_metrics
 from sim.importers.monitoring.series import SAMPLE, ScrapeDamage, parse_exposition, parse_query_result
@@ -39,6 +39,7 @@ class MonitoringReader:
         self, since_s: float | None, same: Mapping[str, str] | None = None, log_format: str | None = None
     ) -> None:
         self._layout = None if log_format is None else parse_log_format(log_format)
+        self._partly_read: list[str] = []
         self._guessed: list[str] = []
         self.same, self.merged = same or {}, set[str]()
         self.since_s, self.logs = since_s or DEFAULT_SINCE_S, AccessLogs()
@@ -76,6 +77,7 @@ class MonitoringReader:
         elif not is_yaml and (first := _first_log_line(lines)):
             self.logs.add(file, where)
             self._guessed += [where] if _has_guessed_layout(first) else []
+            self._partly_read += [where] if _has_unread_numbers(first) else []
         elif _LIKE_A_LOG.search(f"{file.name}\n{head[:2000]}") and not (is_yaml or _OTHER_FORMATS.search(head)):
             known = "; ".join(row.name for row in formats_of(LOG))
             hint = "; for a custom layout of nginx or HAProxy, give --log-format"
@@ -92,6 +94,9 @@ class MonitoringReader:
         if self._guessed:
             names = listed(truncate_names(self._guessed, 3))
             yield f"The layout of {names} was guessed, so statuses and latencies may be wrong; give --log-format."
+        if self._partly_read:
+            names = listed(truncate_names(self._partly_read, 3))
+            yield f"Numbers at the end of the lines of {names} were not read. If one is a duration, give --log-format."
 
     def _check_log_format(self) -> None:
         """Refuse a format that no log has. Raises: DsimError."""
