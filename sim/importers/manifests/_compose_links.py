@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import re
+from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
+from functools import cached_property
 
 from sim.importers.known import ServiceLink, SystemFacts, SystemPart
 from sim.importers.manifests._address_directories import doubt_shared_addresses
@@ -30,8 +32,9 @@ from sim.importers.manifests.documents import ManifestMap
 from sim.importers.manifests.nginx import nginx_links
 from sim.importers.manifests.store_addresses import StoreFinder
 from sim.importers.manifests.store_replicas import merge_store_servers
-from sim.importers.products import name_suggests
+from sim.importers.products import name_suggests, name_words
 
+_LOCAL_PORT = re.compile(r"\b(?:localhost|127\.0\.0\.1):([0-9]+)")
 _BUILD_ONLY = re.compile(r"(?i)(https?|apt)_proxy|goproxy|registry|mirror|index_url|repo(sitory)?(_|$)")
 """The build arguments for downloading packages."""
 
@@ -61,6 +64,7 @@ class ComposeLinker:
                 *code_links(part, container, hosts),
                 *discovery_links(part, container, programs),
                 *self._links_through_host(part),
+                *self._links_on_host_network(part),
                 *self._build_argument_links(part, hosts),
                 *self._startup_links(part, names),
             ]
@@ -105,6 +109,34 @@ class ComposeLinker:
                 for callee in self.known.parts.values():
                     if port in callee.ports:
                         yield ServiceLink(part.name, callee.name, f"{where} a published port")
+
+    def _links_on_host_network(self, part: SystemPart) -> Iterator[ServiceLink]:
+        """Yield the links to addresses on localhost, which is the host itself with `network_mode: host`."""
+        container = self.containers[part.name]
+        settings = [
+            value
+            for name, value in container.variables.items()
+            if not _NOT_A_CALL.search(name) and not _LINK_FOR_BROWSERS.fullmatch(name)
+        ]
+        for text, where in (*settings, *container.files) if container.is_on_host_network else ():
+            for port in dict.fromkeys(_LOCAL_PORT.findall(re.sub(r"(?<!\S)#.*", "", text or ""))):
+                if len(owners := self._host_ports.get(port, [])) == 1:
+                    yield ServiceLink(part.name, owners[0], f"{where} a port on the host's network")
+
+    @cached_property
+    def _host_ports(self) -> dict[str, list[str]]:
+        """The services on each port of the host: published, or set by `PORT` or a variable named after the service."""
+        owners = defaultdict[str, list[str]](list)
+        for name in filter(self.known.parts.__contains__, self.containers):
+            container, own_words = self.containers[name], {"http", "server", "service", "app", *name_words(name)}
+            ports = {
+                value or ""
+                for key, (value, _) in container.variables.items()
+                if container.is_on_host_network and set(name_words(key)) - own_words == {"port"}
+            }
+            for port in ports.union(self.known.parts[name].ports):
+                owners[port].append(name)
+        return owners
 
     def _build_argument_links(self, part: SystemPart, hosts: HostResolver) -> Iterator[ServiceLink]:
         """Yield a link for each service whose HTTP address is built into an application's image."""

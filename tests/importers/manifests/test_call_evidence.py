@@ -83,3 +83,14 @@ def test_a_list_of_task_definitions_is_read(tmp_path: Path) -> None:
     tasks = [{"family": name, "containerDefinitions": [{"name": name, "image": name}]} for name in ("cart", "stock")]
     (file := tmp_path / "tasks.json").write_text(json.dumps({"taskDefinitions": tasks}))
     assert list(read_sources([file]).known[0].parts) == ["cart", "stock"]
+
+
+@pytest.mark.parametrize("mode, calls", [("host", {"nginx": ["shop"], "shop": ["stock"]}), ("bridge", {})])
+def test_localhost_leads_to_other_services_only_on_the_host_network(tmp_path, mode, calls) -> None:
+    services = (
+        "nginx: {image: nginx, volumes: ['./site.conf:/etc/nginx/conf.d/default.conf'], MODE}, "
+        "shop: {image: shop, environment: {PORT: 5001, OTHER_URL: 'http://localhost:5002'}, MODE}, "
+        "stock: {image: stock, environment: {STOCK_PORT: 5002, SHOP_PORT: 5001}, MODE}"
+    ).replace("MODE", f"network_mode: {mode}")
+    files = {"site.conf": "server { location / { proxy_pass http://127.0.0.1:5001; } }"}
+    assert project(tmp_path, services, files).calls == calls
