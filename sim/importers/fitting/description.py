@@ -31,6 +31,7 @@ from sim.importers.fitting._inputs.reconciliation import complete_from_load_test
 from sim.importers.fitting._limits.instances import split_slow_instances
 from sim.importers.fitting._limits.waiting import find_limits
 from sim.importers.fitting._spans import clocks
+from sim.importers.fitting._spans.detached_roots import with_detached_roots_attached
 from sim.importers.fitting._spans.periods import MIN_RATE_RATIO, Period, steady_periods
 from sim.importers.fitting._spans.probes import only_probes_warning
 from sim.importers.fitting._spans.recording import Recording
@@ -220,7 +221,7 @@ def describe_traces(
     mention."""
     written = {label.service for label in spans.labels}
     recording = build_recording(
-        with_store_calls(spans, sources),
+        with_store_calls(with_detached_roots_attached(spans), sources),
         {one: other for one, other in options.same.items() if one in written or one not in named},
     )
     is_tail = any(label.is_tail_sampled for label in spans.labels)

@@ -22,6 +22,8 @@ MAX_CALLS = 150_000
 MIN_ANALYSED = 300
 RARE = 0.001
 """Calls made by less than this share of an endpoint's requests are omitted, and count as its self time."""
+NEGLIGIBLE_RISK = 0.03
+"""Requests whose risks of a failed call differ by less than this need no weights."""
 GOLDEN = 0.6180339887498949
 LATE_S = 0.001
 MIN_NETWORK_S = 5e-5
@@ -100,17 +102,14 @@ class HandlerFitter:
         rows = rows[visits.is_whole[rows]] if visits.is_whole[rows].any() else rows
         calls = self._calls_made_by_visits(rows)
         optional = self._optional_callees(calls)
-        broke = self.owner[calls[self.call_failed[calls] & ~np.isin(self.callee[calls], list(optional))]]
-        others = rows[~(visits.failed[rows] & np.isin(rows, broke))]
-        rows, length_s = others if len(others) else rows, self.length_s
-        censored, failed = self.censored[rows], visits.failed[rows] & ~self.censored[rows] & bool(len(others))
+        recorded = len(rows)
+        rows, is_broken = self._representative_requests(rows, calls, optional)
+        length_s, censored = self.length_s, self.censored[rows]
+        failed = visits.failed[rows] & ~censored & ~is_broken
         is_apart = self._failures_need_own_branch(rows, failed, censored)
         usual = rows[~censored & ~(failed & is_apart)]
-        steps = (
-            self._main_path_steps(endpoint, self._correct_survivorship_bias(usual, calls, optional), optional)
-            if len(usual)
-            else []
-        )
+        sample = self._correct_survivorship_bias(usual, calls, optional, recorded - len(rows))
+        steps = self._main_path_steps(endpoint, sample, optional) if len(usual) else []
         if failed.any() and not is_apart:
             share = counts.percentages([failed.sum(), len(usual) - failed.sum()])[0]
             steps.append(CommentedValue({"fail": share}, f"{failed.sum():,} of {len(usual):,} failed here"))
@@ -140,6 +139,19 @@ class HandlerFitter:
             return [first] if is_short else [first, *steps]
         return steps or odd[0][1]
 
+    def _representative_requests(
+        self, rows: np.ndarray, calls: np.ndarray, optional: set[int]
+    ) -> tuple[np.ndarray, np.ndarray]:
+        """Return the requests that show an endpoint's calls, and a mask of those that a failed call cut short.
+
+        Such requests are kept only if that call never succeeded, since no others show it.
+        """
+        fatal = calls[self.call_failed[calls] & ~np.isin(self.callee[calls], list(optional))]
+        is_broken = self.recording.visits.failed[rows] & np.isin(rows, self.owner[fatal])
+        is_down = ~np.isin(self.callee[fatal], self.callee[calls[~self.call_failed[calls]]])
+        is_kept = ~is_broken | np.isin(rows, self.owner[fatal[is_down]]) | is_broken.all()
+        return rows[is_kept], is_broken[is_kept]
+
     def _calls_made_by_visits(self, rows: np.ndarray) -> np.ndarray:
         sizes = self.begins[rows + 1] - self.begins[rows]
         return np.asarray(np.repeat(self.begins[rows] - np.cumsum(sizes) + sizes, sizes) + np.arange(sizes.sum()))
@@ -150,20 +162,31 @@ class HandlerFitter:
         fatal = self.recording.visits.failed[self.owner[failed]]
         return {callee for (callee,), part in group_rows(self.callee[failed]) if fatal[part].mean() < 0.5}
 
-    def _correct_survivorship_bias(self, rows: np.ndarray, calls: np.ndarray, optional: set[int]) -> np.ndarray:
-        """Subsample the requests to correct survivorship bias: those with many calls fail more often and are
-        underrepresented."""
-        callee, mine = self.callee[calls], self._calls_made_by_visits(rows)
-        failing = (
-            np.bincount(callee, self.call_failed[calls]) / np.maximum(np.bincount(callee), 1) if len(calls) else None
-        )
-        if failing is None or len(rows) < MIN_ANALYSED:
+    def _correct_survivorship_bias(
+        self, rows: np.ndarray, calls: np.ndarray, optional: set[int], lost: int
+    ) -> np.ndarray:
+        """Repeat some of the requests in place of the `lost` ones that a failed call cut short.
+
+        This is inverse probability weighting: each is repeated in proportion to the odds that its calls fail.
+        """
+        if not lost or not len(rows):
             return rows
+        callee = self.callee[calls]
+        failing = np.bincount(callee, self.call_failed[calls]) / np.maximum(np.bincount(callee), 1)
         failing[list(optional)] = 0.0
-        risks = -np.log1p(-np.minimum(failing[self.callee[mine]], 0.5))
-        risk = np.bincount(np.searchsorted(rows, self.owner[mine]), risks, len(rows))
-        kept = np.exp(np.maximum(risk - np.quantile(risk, 0.95), -1.5))
-        return rows if kept.min() > 0.97 else rows[_low_discrepancy_sequence(len(rows)) < kept]
+        failing[failing == 1.0] = 0.0  # All requests with such a call were kept.
+        risks = -np.log1p(-failing[self.callee[self._calls_made_by_visits(rows)]])
+        risk = np.bincount(self._request_of_each_call(rows), risks, len(rows))
+        if np.ptp(risk) < NEGLIGIBLE_RISK:
+            return rows
+        # Failures may be correlated, so one long request must not stand for all lost ones.
+        odds = np.expm1(np.minimum(risk, min(np.quantile(risk[risk > 0.0], 0.95), np.log1p(lost))))
+        copies = np.diff(np.round(np.cumsum(odds) * lost / odds.sum()), prepend=0.0)
+        return np.repeat(rows, 1 + copies.astype(int))
+
+    def _request_of_each_call(self, rows: np.ndarray) -> np.ndarray:
+        """Return the position in `rows` for each call of `_calls_made_by_visits`."""
+        return np.repeat(np.arange(len(rows)), self.begins[rows + 1] - self.begins[rows])
 
     def _failures_need_own_branch(self, rows: np.ndarray, failed: np.ndarray, censored: np.ndarray) -> bool:
         """Return whether failures need a separate branch: their duration differs, or they end before the usual
@@ -179,7 +202,9 @@ class HandlerFitter:
 
     def _main_path_steps(self, endpoint: int, rows: np.ndarray, optional: set[int]) -> list[Any]:
         about = self.recording.endpoints[endpoint]
-        sample_note = f"of {count_with_noun(len(rows), 'message' if about.role == 'consumes' else 'request')}"
+        sample_note = (
+            f"of {count_with_noun(len(np.unique(rows)), 'message' if about.role == 'consumes' else 'request')}"
+        )
         work = self.work.get(endpoint, CpuSplit())
         has_calls = bool((self.begins[rows + 1] > self.begins[rows]).any())
         if has_calls and len(rows) > (most := max(MIN_ANALYSED, int(self.analysed_share * len(rows)))):
@@ -226,7 +251,8 @@ class HandlerFitter:
         calls = self._calls_made_by_visits(rows)
         until_s = self.recording.visits.end_s[self.owner[calls]]
         is_late, callee = self.end_s[calls] > until_s + LATE_S, self.callee[calls]
-        pairs = self.owner[calls] * len(self.recording.endpoints) + callee
+        place = self._request_of_each_call(rows)
+        pairs = place * len(self.recording.endpoints) + callee
         asked, in_time = (
             Counter((np.unique(subset) % len(self.recording.endpoints)).tolist()) for subset in (pairs, pairs[~is_late])
         )
@@ -236,7 +262,6 @@ class HandlerFitter:
             is_behind, self.end_s[calls], np.maximum(np.minimum(self.end_s[calls], until_s), self.start_s[calls])
         )
         spent_s = self.spent_s[calls] - np.minimum(self.end_s[calls] - end_s, self.spent_s[calls])
-        place = np.searchsorted(rows, self.owner[calls])
         found: tuple[list[Calls], list[Calls]] = [[] for _ in rows], [[] for _ in rows]
         kinds = {target: (target,) for target in asked}
         columns = place, is_behind, self.start_s[calls], end_s, callee, spent_s, is_late

@@ -1,0 +1,61 @@
+"""Traces keep their rate and their errors if a dependency was down, or if a framework lost the trace context."""
+
+import json
+from collections import Counter
+from dataclasses import replace
+
+import pytest
+
+import sim
+from tests.importers.fitting.recorded import SERVER, otlp, simulated
+
+SYSTEM = """
+services:
+  edge: {steps: [{io: 1ms}, {call: shop}]}
+  shop: {steps: [{io: exponential(5ms)}]}
+traffic: {users: {to: edge, arrivals: poisson(10/s)}}
+"""
+
+
+def fitted(folder, spans):
+    (folder / "traces.json").write_text(json.dumps(otlp(spans)))
+    return sim.fit(folder)
+
+
+def rates(fit):
+    return {row.name: row.per_s for row in fit.services}
+
+
+@pytest.mark.parametrize("percent", [100, 97, 80, 50])
+def test_a_failing_dependency_keeps_its_share_of_calls(tmp_path, percent) -> None:
+    choice = "{choose: [{weight: 70%, steps: []}, {weight: 30%, steps: [{call: psp}]}]}, {call: db}"
+    others = f"  psp: {{steps: [{{io: 20ms}}, {{fail: {percent}%}}]}}\n  db: {{io: 1ms}}\ntraffic:"
+    text = SYSTEM.replace("(5ms)}", f"(5ms)}}, {choice}").replace("traffic:", others)
+    spans = simulated_fit(fitted(tmp_path, simulated(text, "60s", 1)))
+    served = Counter(span.service for span in spans if span.kind == SERVER)
+    assert served["psp"] / served["edge"] == pytest.approx(0.3, abs=0.06)
+    assert served["db"] / served["edge"] == pytest.approx(1.0 - 0.3 * percent / 100, abs=0.06)
+
+
+def simulated_fit(fit):
+    return simulated("services:" + fit.text.partition("\nservices:")[2].partition("\nplay:")[0], "60s", 1)
+
+
+def test_a_request_that_starts_a_second_trace_counts_once(tmp_path) -> None:
+    spans = list(simulated(SYSTEM, "60s", 1))
+    inner = [
+        replace(span, trace=span.trace[::-1], parent="", start_us=span.start_us + 1)
+        for span in spans
+        if span.service == "shop"
+    ]
+    fit = fitted(tmp_path, spans + inner)
+    assert rates(fit)["shop"] == pytest.approx(rates(fit)["edge"]) and "traced twice" in " ".join(fit.notes)
+
+
+@pytest.mark.parametrize("work", ["exponential(5ms)", "exponential(2s)", "500ms"])
+def test_direct_users_beside_a_caller_are_not_duplicates(tmp_path, work) -> None:
+    text = SYSTEM.replace("traffic: {", "traffic: {direct: {to: shop, arrivals: poisson(10/s)}, ")
+    spans = simulated(text.replace("exponential(5ms)", work), "60s", 1)
+    served = {span.id for span in spans if span.service == "edge"}
+    spans = [replace(s, parent="") if s.service == "shop" and s.parent not in served else s for s in spans]
+    assert rates(fitted(tmp_path, spans))["shop"] == pytest.approx(20.0, rel=0.15)
