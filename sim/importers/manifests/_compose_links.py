@@ -20,6 +20,7 @@ from sim.importers.manifests.calls import (
     _LINK_FOR_BROWSERS,
     _NOT_A_CALL,
     HostResolver,
+    _is_front_tier,
     infer_links,
     links_to_own_stores,
 )
@@ -110,18 +111,26 @@ class ComposeLinker:
                     if port in callee.ports:
                         yield ServiceLink(part.name, callee.name, f"{where} a published port")
 
-    def _links_on_host_network(self, part: SystemPart) -> Iterator[ServiceLink]:
-        """Yield the links to addresses on localhost, which is the host itself with `network_mode: host`."""
+    def _links_on_host_network(self, part: SystemPart) -> list[ServiceLink]:
+        """Return the links to addresses on localhost, which is the host itself with `network_mode: host`."""
         container = self.containers[part.name]
         settings = [
             value
             for name, value in container.variables.items()
             if not _NOT_A_CALL.search(name) and not _LINK_FOR_BROWSERS.fullmatch(name)
         ]
-        for text, where in (*settings, *container.files) if container.is_on_host_network else ():
-            for port in dict.fromkeys(_LOCAL_PORT.findall(re.sub(r"(?<!\S)#.*", "", text or ""))):
-                if len(owners := self._host_ports.get(port, [])) == 1:
-                    yield ServiceLink(part.name, owners[0], f"{where} a port on the host's network")
+        callees = {
+            owners[0]: f"{where} a port on the host's network"
+            for text, where in ((*settings, *container.files) if container.is_on_host_network else ())
+            for port in _LOCAL_PORT.findall(re.sub(r"(?<!\S)#.*", "", text or ""))
+            if len(owners := self._host_ports.get(port, [])) == 1
+        }
+        services = {name for name in callees if self.known.parts[name].role == "service"}
+        is_directory = part.name in services and len(services) > 2 and not _is_front_tier(part)
+        return [
+            ServiceLink(part.name, name, why, is_doubtful=is_directory and name in services)
+            for name, why in callees.items()
+        ]
 
     @cached_property
     def _host_ports(self) -> dict[str, list[str]]:

@@ -21,3 +21,9 @@ def test_the_only_entry_point_uses_its_whole_directory(tmp_path: Path) -> None:
     services = [f"{name}: {{image: {name}, environment: {{{variables}}}}}" for name in NAMES]
     services.append(f"api: {{image: api, ports: [80], environment: {{{variables}}}}}")
     assert project(tmp_path, ",\n  ".join(services)).calls == {"api": sorted(NAMES)}
+
+
+def test_a_directory_on_the_host_network_makes_no_calls(tmp_path: Path) -> None:
+    text = "".join(f"{n.upper()}_PORT={p}\n{n.upper()}_URL=http://localhost:{p}\n" for p, n in enumerate(NAMES, 5001))
+    services = ", ".join(f"{name}: {{image: {name}, network_mode: host, env_file: all.env}}" for name in NAMES)
+    assert not project(tmp_path, services, {"all.env": text}).calls
