@@ -4,9 +4,11 @@ import json
 from collections import Counter
 from dataclasses import replace
 
+import numpy as np
 import pytest
 
 import sim
+from sim.importers.fitting._from_traces.survivors import RequestCalls, request_weights
 from tests.importers.fitting.recorded import SERVER, otlp, simulated
 
 SYSTEM = """
@@ -59,3 +61,34 @@ def test_direct_users_beside_a_caller_are_not_duplicates(tmp_path, work) -> None
     served = {span.id for span in spans if span.service == "edge"}
     spans = [replace(s, parent="") if s.service == "shop" and s.parent not in served else s for s in spans]
     assert rates(fitted(tmp_path, spans))["shop"] == pytest.approx(20.0, rel=0.15)
+
+
+def test_clients_on_one_timer_are_not_duplicates(tmp_path) -> None:
+    spans = simulated(SYSTEM.replace("exponential(5ms)", "5ms").replace("poisson", "constant"), "60s", 1)
+    direct = [replace(span, trace=span.trace[::-1], parent="") for span in spans if span.service == "shop"]
+    assert rates(fitted(tmp_path, [*spans, *direct]))["shop"] == pytest.approx(20.0, rel=0.05)
+
+
+def weights_of(*requests):
+    """Each request is a text of sequential stages. A stage has parallel calls; a capital letter is a failed call."""
+    calls = [
+        (number, ord(callee.lower()), float(at), at + 0.5, callee.isupper())
+        for number, text in enumerate(requests)
+        for at, stage in enumerate(text.split())
+        for callee in stage
+    ]
+    is_cut = np.array([not text.islower() for text in requests])
+    return request_weights(RequestCalls(*map(np.array, zip(*calls, strict=True))), is_cut).tolist()
+
+
+@pytest.mark.parametrize(
+    "requests, weights",
+    [
+        (("a d", "a p d", "a P", "a P", "A"), [1.25, 3.75, 0, 0, 0]),
+        (("d", "ddd", "D", "D", "DDD"), [3, 2, 0, 0, 0]),
+        (("a d", "a P", "A"), [1.5, 1.5, 0]),
+    ],
+    ids=["two failing callees", "fan-out in an outage", "never succeeded"],
+)
+def test_a_failed_request_passes_its_weight_to_those_with_the_same_calls(requests, weights) -> None:
+    assert weights_of(*requests) == pytest.approx(weights)

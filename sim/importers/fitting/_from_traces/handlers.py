@@ -9,6 +9,7 @@ import numpy as np
 
 from sim.importers.fitting._cpu.self_time import CpuSplit
 from sim.importers.fitting._from_traces.shapes import Calls, ControlFlowMiner, RecordedCall
+from sim.importers.fitting._from_traces.survivors import RequestCalls, request_weights, resampled
 from sim.importers.fitting._limits.capacities import ObservedLimits
 from sim.importers.fitting._limits.policies import InferredPolicies
 from sim.importers.fitting._limits.waiting import time_outside_server_s
@@ -22,8 +23,6 @@ MAX_CALLS = 150_000
 MIN_ANALYSED = 300
 RARE = 0.001
 """Calls made by less than this share of an endpoint's requests are omitted, and count as its self time."""
-NEGLIGIBLE_RISK = 0.03
-"""Requests whose risks of a failed call differ by less than this need no weights."""
 GOLDEN = 0.6180339887498949
 LATE_S = 0.001
 MIN_NETWORK_S = 5e-5
@@ -102,55 +101,65 @@ class HandlerFitter:
         rows = rows[visits.is_whole[rows]] if visits.is_whole[rows].any() else rows
         calls = self._calls_made_by_visits(rows)
         optional = self._optional_callees(calls)
-        recorded = len(rows)
-        rows, is_broken = self._representative_requests(rows, calls, optional)
-        length_s, censored = self.length_s, self.censored[rows]
-        failed = visits.failed[rows] & ~censored & ~is_broken
+        weights, is_cut = self._request_weights(rows, calls, optional)
+        self.called[endpoint] = set()
+        if is_cut.all():
+            return self._complete_steps(endpoint, rows, weights, optional, can_fail=False)
+        steps = self._complete_steps(endpoint, rows[~is_cut], weights[~is_cut], optional, can_fail=True)
+        if weights[is_cut].sum() < RARE * len(rows):
+            return steps
+        # No complete request makes the calls at which these failed, so their later steps are not known.
+        failing = self._main_path_steps(endpoint, rows[is_cut & (weights > 0.0)], optional)
+        sizes = np.array([round(weights[~is_cut].sum()), round(weights[is_cut].sum())])
+        return [counts.choose_step(sizes, [steps, failing])]
+
+    def _request_weights(
+        self, rows: np.ndarray, calls: np.ndarray, optional: set[int]
+    ) -> tuple[np.ndarray, np.ndarray]:
+        """Return how many requests each one stands for, and a mask of those that a failed call cut short."""
+        is_fatal = self.call_failed[calls] & ~np.isin(self.callee[calls], list(optional))
+        is_cut = self.recording.visits.failed[rows] & np.isin(rows, self.owner[calls[is_fatal]])
+        if not is_cut.any():
+            return np.ones(len(rows)), is_cut
+        first_s = self.start_s[self.begins[self.owner[calls]]]
+        times_s = self.start_s[calls] - first_s, self.end_s[calls] - first_s
+        made = RequestCalls(self._request_of_each_call(rows), self.callee[calls], *times_s, is_fatal)
+        return request_weights(made, is_cut), is_cut
+
+    def _complete_steps(
+        self, endpoint: int, rows: np.ndarray, weights: np.ndarray, optional: set[int], *, can_fail: bool
+    ) -> list[Any]:
+        """Return the steps of these requests, with their timeouts and, if `can_fail`, their own failures."""
+        censored = self.censored[rows]
+        failed = self.recording.visits.failed[rows] & ~censored & can_fail
         is_apart = self._failures_need_own_branch(rows, failed, censored)
-        usual = rows[~censored & ~(failed & is_apart)]
-        sample = self._correct_survivorship_bias(usual, calls, optional, recorded - len(rows))
-        steps = self._main_path_steps(endpoint, sample, optional) if len(usual) else []
+        is_usual = ~censored & ~(failed & is_apart)
+        usual, odd = rows[is_usual], self._failure_branches(rows[failed & is_apart], rows[censored])
+        if not len(usual):
+            return odd[0][1]
+        steps = self._main_path_steps(endpoint, resampled(usual, weights[is_usual]), optional)
         if failed.any() and not is_apart:
             share = counts.percentages([failed.sum(), len(usual) - failed.sum()])[0]
             steps.append(CommentedValue({"fail": share}, f"{failed.sum():,} of {len(usual):,} failed here"))
-        odd: list[tuple[int, list[Any]]] = []
-        if is_apart:
-            odd.append(
-                (
-                    failed.sum(),
-                    [
-                        {"io": fit_distribution(length_s[rows[failed]])},
-                        CommentedValue({"fail": "100%"}, "these failed here"),
-                    ],
-                )
-            )
-        if censored.any():
-            never = CommentedValue(
-                {"io": format_duration(2.0 * length_s[rows[censored]].max(), 2)},
-                "no response before the timeout; estimated",
-            )
-            odd.append((censored.sum(), [never]))
-        if odd and len(usual):
-            is_short = len(steps) == 1 or not self.called[endpoint]
-            first = counts.choose_step(
-                np.array([len(usual), *(size for size, _ in odd)]),
-                [steps if is_short else [], *(branch for _, branch in odd)],
-            )
-            return [first] if is_short else [first, *steps]
-        return steps or odd[0][1]
+        if not odd:
+            return steps
+        is_short = len(steps) == 1 or not self.called[endpoint]
+        first = counts.choose_step(
+            np.array([round(weights[is_usual].sum()), *(size for size, _ in odd)]),
+            [steps if is_short else [], *(branch for _, branch in odd)],
+        )
+        return [first] if is_short else [first, *steps]
 
-    def _representative_requests(
-        self, rows: np.ndarray, calls: np.ndarray, optional: set[int]
-    ) -> tuple[np.ndarray, np.ndarray]:
-        """Return the requests that show an endpoint's calls, and a mask of those that a failed call cut short.
-
-        Such requests are kept only if that call never succeeded, since no others show it.
-        """
-        fatal = calls[self.call_failed[calls] & ~np.isin(self.callee[calls], list(optional))]
-        is_broken = self.recording.visits.failed[rows] & np.isin(rows, self.owner[fatal])
-        is_down = ~np.isin(self.callee[fatal], self.callee[calls[~self.call_failed[calls]]])
-        is_kept = ~is_broken | np.isin(rows, self.owner[fatal[is_down]]) | is_broken.all()
-        return rows[is_kept], is_broken[is_kept]
+    def _failure_branches(self, failed: np.ndarray, censored: np.ndarray) -> list[tuple[int, list[Any]]]:
+        """Return the number of requests and the steps for those that failed here, and for those that timed out."""
+        branches: list[tuple[int, list[Any]]] = []
+        if len(failed):
+            failure = CommentedValue({"fail": "100%"}, "these failed here")
+            branches.append((len(failed), [{"io": fit_distribution(self.length_s[failed])}, failure]))
+        if len(censored):
+            wait = {"io": format_duration(2.0 * self.length_s[censored].max(), 2)}
+            branches.append((len(censored), [CommentedValue(wait, "no response before the timeout; estimated")]))
+        return branches
 
     def _calls_made_by_visits(self, rows: np.ndarray) -> np.ndarray:
         sizes = self.begins[rows + 1] - self.begins[rows]
@@ -161,28 +170,6 @@ class HandlerFitter:
         failed = calls[self.call_failed[calls]]
         fatal = self.recording.visits.failed[self.owner[failed]]
         return {callee for (callee,), part in group_rows(self.callee[failed]) if fatal[part].mean() < 0.5}
-
-    def _correct_survivorship_bias(
-        self, rows: np.ndarray, calls: np.ndarray, optional: set[int], lost: int
-    ) -> np.ndarray:
-        """Repeat some of the requests in place of the `lost` ones that a failed call cut short.
-
-        This is inverse probability weighting: each is repeated in proportion to the odds that its calls fail.
-        """
-        if not lost or not len(rows):
-            return rows
-        callee = self.callee[calls]
-        failing = np.bincount(callee, self.call_failed[calls]) / np.maximum(np.bincount(callee), 1)
-        failing[list(optional)] = 0.0
-        failing[failing == 1.0] = 0.0  # All requests with such a call were kept.
-        risks = -np.log1p(-failing[self.callee[self._calls_made_by_visits(rows)]])
-        risk = np.bincount(self._request_of_each_call(rows), risks, len(rows))
-        if np.ptp(risk) < NEGLIGIBLE_RISK:
-            return rows
-        # Failures may be correlated, so one long request must not stand for all lost ones.
-        odds = np.expm1(np.minimum(risk, min(np.quantile(risk[risk > 0.0], 0.95), np.log1p(lost))))
-        copies = np.diff(np.round(np.cumsum(odds) * lost / odds.sum()), prepend=0.0)
-        return np.repeat(rows, 1 + copies.astype(int))
 
     def _request_of_each_call(self, rows: np.ndarray) -> np.ndarray:
         """Return the position in `rows` for each call of `_calls_made_by_visits`."""
@@ -210,7 +197,6 @@ class HandlerFitter:
         if has_calls and len(rows) > (most := max(MIN_ANALYSED, int(self.analysed_share * len(rows)))):
             rows = rows[_low_discrepancy_sequence(len(rows))[::-1] < most / len(rows)]
         length_s, speed = self.length_s[rows] + self.lag_s[endpoint], self.speed[rows]
-        self.called[endpoint] = set()
         if not has_calls:
             comment = (
                 f"as callers saw {count_with_noun(len(rows), 'call')}"
@@ -251,6 +237,8 @@ class HandlerFitter:
         calls = self._calls_made_by_visits(rows)
         until_s = self.recording.visits.end_s[self.owner[calls]]
         is_late, callee = self.end_s[calls] > until_s + LATE_S, self.callee[calls]
+        if self.recording.visits.failed[rows].all():  # A failure also ends the wait for parallel calls.
+            is_late[:] = False
         place = self._request_of_each_call(rows)
         pairs = place * len(self.recording.endpoints) + callee
         asked, in_time = (

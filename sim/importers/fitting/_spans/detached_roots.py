@@ -14,6 +14,7 @@ from sim.importers.telemetry.spans import NONE, SpanTable
 MIN_ROOTS = 20
 MIN_ENCLOSED, MAX_BY_CHANCE = 0.9, 0.3
 """The share of a service's root spans that others must enclose, and the most that they may enclose at other times."""
+MIN_CORRELATION = 0.7
 SLACK_S = 0.001
 """Some SDKs record the start of a span in whole milliseconds."""
 
@@ -34,7 +35,7 @@ def with_detached_roots_attached(spans: SpanTable) -> SpanTable:
             continue
         shift_s = 3.0 * float(np.median(spans.end_s[called] - spans.start_s[called])) + 2.0 * SLACK_S
         outer, by_chance = (_enclosing(spans, route, roots, called, offset_s) for offset_s in (0.0, shift_s))
-        if np.mean(outer >= 0) >= MIN_ENCLOSED and np.mean(by_chance >= 0) <= MAX_BY_CHANCE:
+        if np.mean(by_chance >= 0) <= MAX_BY_CHANCE and _are_pairs(spans, roots, outer):
             parent[roots] = outer
             names.append(spans.labels[spans.label[rows[0]]].service)
     if not names:
@@ -46,6 +47,18 @@ def with_detached_roots_attached(spans: SpanTable) -> SpanTable:
     return replace(spans, parent=parent, notes=[*spans.notes, note])
 
 
+def _are_pairs(spans: SpanTable, roots: np.ndarray, outer: np.ndarray) -> bool:
+    """Return whether nearly every root has its own outer span, and their durations vary together.
+
+    Requests of clients on the same timer also enclose each other, but have independent durations.
+    """
+    pairs = np.array([roots, outer])[:, outer >= 0]
+    if len(np.unique(pairs[1])) < MIN_ENCLOSED * len(roots):
+        return False
+    logs = np.log(spans.end_s[pairs] - spans.start_s[pairs] + 1e-6)
+    return bool(logs.std(axis=1).min() > 0.1 and np.corrcoef(logs)[0, 1] > MIN_CORRELATION)
+
+
 def _enclosing(
     spans: SpanTable, route: np.ndarray, roots: np.ndarray, called: np.ndarray, shift_s: float
 ) -> np.ndarray:
@@ -54,7 +67,10 @@ def _enclosing(
     for key, part in group_rows(route[roots]):
         if (rows := candidates.get(key)) is not None:
             rows = rows[np.argsort(spans.start_s[rows], kind="stable")]
-            latest = np.searchsorted(spans.start_s[rows], spans.start_s[roots[part]] + shift_s, "right") - 1
-            encloses = (latest >= 0) & (spans.end_s[roots[part]] + shift_s <= spans.end_s[rows[latest]] + SLACK_S)
-            found[part] = np.where(encloses, rows[latest], NONE)
+            own = roots[part]
+            for slack_s in (SLACK_S, 0.0):  # An exact match wins.
+                latest = np.searchsorted(spans.start_s[rows], spans.start_s[own] + shift_s + slack_s, "right") - 1
+                encloses = (latest >= 0) & (spans.end_s[own] + shift_s <= spans.end_s[rows[latest]] + SLACK_S)
+                encloses &= spans.trace[own] != spans.trace[rows[latest]]
+                found[part[encloses]] = rows[latest[encloses]]
     return found
