@@ -252,6 +252,7 @@ def describe_traces(
     system.read.append(f"{requests} in {format_rough_duration(traffic.length_s)}")
     background = {str(recording.endpoints[number]) for number in recording.merged_from}
     system.warnings += [*_recording_warnings(recording, traffic), *disagreement_warnings(known, system, background)]
+    system.warnings += draft.handlers.warnings()
     system.notes += [*_traffic_notes(traffic, bool(counted)), *dict.fromkeys(recording.notes)]
     if options.corrections:
         places = listed(truncate_names(list(dict.fromkeys(correction.where for correction in options.corrections)), 3))

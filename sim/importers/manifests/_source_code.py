@@ -197,12 +197,9 @@ def _addresses(text: str, label: str) -> Iterator[CodeAddress]:
     for client in _FEIGN.finditer(text):
         yield CodeAddress(f"lb://{client[1]}", "", "", _location(label, text, client.start()))
     for setting in _SPRING_VALUE.finditer(text):
-        if re.search(r"(?i)url|uri|host|address", setting[1]) and not product_pattern("code", "not_calls").search(
-            setting[1]
-        ):
-            yield CodeAddress(
-                "", re.sub(r"[.-]", "_", setting[1]).upper(), INJECTED, _location(label, text, setting.start())
-            )
+        name = re.sub(r"[.-]", "_", setting[1]).upper()
+        if re.search("URL|URI|HOST|ADDRESS", name) and not product_pattern("code", "not_calls").search(setting[1]):
+            yield CodeAddress("", name, INJECTED, _location(label, text, setting.start()))
     lines = text.split("\n")
     for number, line in enumerate(lines):
         if not _HINT.search(line):

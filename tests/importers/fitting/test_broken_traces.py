@@ -33,7 +33,9 @@ def test_a_failing_dependency_keeps_its_share_of_calls(tmp_path, percent) -> Non
     choice = "{choose: [{weight: 70%, steps: []}, {weight: 30%, steps: [{call: psp}]}]}, {call: db}"
     others = f"  psp: {{steps: [{{io: 20ms}}, {{fail: {percent}%}}]}}\n  db: {{io: 1ms}}\ntraffic:"
     text = SYSTEM.replace("(5ms)}", f"(5ms)}}, {choice}").replace("traffic:", others)
-    spans = simulated_fit(fitted(tmp_path, simulated(text, "60s", 1)))
+    fit = fitted(tmp_path, simulated(text, "60s", 1))
+    assert "Failed calls cut short" in " ".join(fit.warnings)
+    spans = simulated_fit(fit)
     served = Counter(span.service for span in spans if span.kind == SERVER)
     assert served["psp"] / served["edge"] == pytest.approx(0.3, abs=0.06)
     assert served["db"] / served["edge"] == pytest.approx(1.0 - 0.3 * percent / 100, abs=0.06)
@@ -51,6 +53,7 @@ def test_a_request_that_starts_a_second_trace_counts_once(tmp_path) -> None:
         if span.service == "shop"
     ]
     fit = fitted(tmp_path, spans + inner)
+    assert not fit.warnings
     assert rates(fit)["shop"] == pytest.approx(rates(fit)["edge"]) and "traced twice" in " ".join(fit.notes)
 
 
@@ -87,8 +90,10 @@ def weights_of(*requests):
         (("a d", "a p d", "a P", "a P", "A"), [1.25, 3.75, 0, 0, 0]),
         (("d", "ddd", "D", "D", "DDD"), [3, 2, 0, 0, 0]),
         (("a d", "a P", "A"), [1.5, 1.5, 0]),
+        (("d d d p", "d P", "d P"), [1, 1, 1]),
+        (("d d p", "p", "d P"), [1.5, 1.5, 0]),
     ],
-    ids=["two failing callees", "fan-out in an outage", "never succeeded"],
+    ids=["two failing callees", "fan-out in an outage", "never succeeded", "one unlike success", "rare failure"],
 )
 def test_a_failed_request_passes_its_weight_to_those_with_the_same_calls(requests, weights) -> None:
     assert weights_of(*requests) == pytest.approx(weights)

@@ -1,4 +1,4 @@
-"""Of a list of all addresses, a service calls only those that its code uses."""
+"""A service that receives the addresses of all services calls only those that its code uses."""
 
 from __future__ import annotations
 

@@ -73,7 +73,7 @@ def test_unknown_counts_of_a_procfile(tmp_path) -> None:
     write_files(tmp_path, {"Procfile": "web: puma\nworker: sidekiq -c $JOBS", "app.json": app})
     warning = warnings_of(tmp_path / "Procfile")
     assert "quantity at " in warning and "-c at " in warning
-    assert Fitted(tmp_path / "Procfile").tree["origins"].get("services.worker.concurrency", "assumed") == "assumed"
+    assert "is not known, so the limit was assumed to be 5" in Fitted(tmp_path / "Procfile").text
 
 
 TASK = '{"family": "shop", "cpu": "512", "containerDefinitions": [{"name": "web", "memory": 256, "environment": []}]}'

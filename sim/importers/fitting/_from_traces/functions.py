@@ -99,6 +99,6 @@ def describe_functions(draft: TraceScenarioBuilder) -> None:
         if function.cold_starts:
             system.notes.append(
                 f"{name} had {cold_starts} in {count_with_noun(function.invocations, 'invocation')}. "
-                "Their time stays in the fitted "
-                "steps, and the simulation adds a cold start whenever it needs another instance."
+                "Their time stays in the fitted steps, and the simulation adds a cold start whenever it needs "
+                "another instance."
             )

@@ -7,6 +7,7 @@ from typing import Any
 
 import numpy as np
 
+from sim.core.words import listed, truncate_names
 from sim.importers.fitting._cpu.self_time import CpuSplit
 from sim.importers.fitting._from_traces.shapes import Calls, ControlFlowMiner, RecordedCall
 from sim.importers.fitting._from_traces.survivors import RequestCalls, request_weights, resampled
@@ -23,6 +24,8 @@ MAX_CALLS = 150_000
 MIN_ANALYSED = 300
 RARE = 0.001
 """Calls made by less than this share of an endpoint's requests are omitted, and count as its self time."""
+NOTABLE_CUT_SHARE = 0.1
+"""Share of an endpoint's requests that failed calls must cut short for a warning."""
 GOLDEN = 0.6180339887498949
 LATE_S = 0.001
 MIN_NETWORK_S = 5e-5
@@ -66,6 +69,7 @@ class HandlerFitter:
         self.censored[attempts.served[policies.timed_out & unseen & (attempts.served >= 0)]] = True
         self._join_attempts(np.where(attempts.failed & ~visits.failed[attempts.served], attempts.duration_s, spent_s))
         self.analysed_share = min(MAX_CALLS / max(len(self.owner), 1), 1.0)
+        self._incomplete: dict[str, None] = {}
         self.called: dict[int, set[int]] = {}
         """The endpoints that each endpoint's steps call."""
         self.self_s, self.speed = np.ones(len(visits)), np.ones(len(visits))
@@ -103,15 +107,26 @@ class HandlerFitter:
         optional = self._optional_callees(calls)
         weights, is_cut = self._request_weights(rows, calls, optional)
         self.called[endpoint] = set()
+        if is_cut.mean() >= NOTABLE_CUT_SHARE:
+            self._incomplete[f"{self.recording.endpoints[endpoint]} ({is_cut.sum():,} of {len(rows):,})"] = None
         if is_cut.all():
             return self._complete_steps(endpoint, rows, weights, optional, can_fail=False)
         steps = self._complete_steps(endpoint, rows[~is_cut], weights[~is_cut], optional, can_fail=True)
         if weights[is_cut].sum() < RARE * len(rows):
             return steps
-        # No complete request makes the calls at which these failed, so their later steps are not known.
+        # No complete request resembles these, so their later steps are not known.
         failing = self._main_path_steps(endpoint, rows[is_cut & (weights > 0.0)], optional)
         sizes = np.array([round(weights[~is_cut].sum()), round(weights[is_cut].sum())])
         return [counts.choose_step(sizes, [steps, failing])]
+
+    def warnings(self) -> list[str]:
+        """Return a warning for the fitted endpoints whose later steps many requests never reached."""
+        if not self._incomplete:
+            return []
+        return [
+            f"Failed calls cut short many requests of {listed(truncate_names(list(self._incomplete), 3))}. Their later "
+            "steps are guessed from other requests, or missing. For the capacity, record while these calls succeed."
+        ]
 
     def _request_weights(
         self, rows: np.ndarray, calls: np.ndarray, optional: set[int]

@@ -6,6 +6,7 @@ that had made the same calls by that point, as a censored observation does in th
 
 from __future__ import annotations
 
+from collections import Counter
 from typing import NamedTuple
 
 import numpy as np
@@ -27,36 +28,45 @@ class RequestCalls(NamedTuple):
 
 
 def request_weights(calls: RequestCalls, is_cut: np.ndarray) -> np.ndarray:
-    """Return how many requests each one stands for. One that was cut short has 0, unless no other makes its call."""
+    """Return how many requests each one stands for. One that was cut short has 0, unless none resembles it.
+
+    Without an exact match, any requests with the same callee will do, if they are at least as many.
+    """
     weights, (history, depth) = np.ones(len(is_cut)), _call_histories(calls)
-    fatal = np.flatnonzero(calls.is_fatal & is_cut[calls.request])
+    is_complete = ~is_cut[calls.request]
+    fatal = np.flatnonzero(calls.is_fatal & ~is_complete)
     fatal = fatal[np.unique(calls.request[fatal], return_index=True)[1]]
-    lost = fatal[np.isin(calls.callee[fatal], calls.callee[~is_cut[calls.request]])]
+    has_match = np.isin(history[fatal], history[is_complete])
+    by_callee = _requests_by_key(calls, calls.callee, is_complete)
+    unmatched = Counter(calls.callee[fatal[~has_match]].tolist())
+    common = [callee for callee, count in unmatched.items() if count <= len(by_callee.get(callee, ()))]
+    lost = fatal[has_match | np.isin(calls.callee[fatal], common)]
     weights[calls.request[lost]] = 0.0
-    by_history, by_callee = (
-        {key: np.unique(calls.request[part]) for (key,), part in group_rows(keys, among=is_donor)}
-        for keys in (history, calls.callee)
-        for is_donor in [(weights[calls.request] > 0.0) & np.isin(keys, keys[lost])]
-    )
+    by_history = _requests_by_key(calls, history, (weights[calls.request] > 0.0) & np.isin(history, history[lost]))
     # The latest failures come first, so that earlier ones are shared out by corrected weights.
     for _, part in sorted(group_rows(history[lost]), key=lambda group: -depth[lost[group[1][0]]]):
         call = lost[part[0]]
-        donors = by_history.get(history[call], by_callee[calls.callee[call]])
-        weights[donors] *= 1.0 + len(part) / weights[donors].sum()
+        similar = by_history.get(history[call], by_callee[calls.callee[call]])
+        weights[similar] *= 1.0 + len(part) / weights[similar].sum()
     return weights
 
 
+def _requests_by_key(calls: RequestCalls, keys: np.ndarray, among: np.ndarray) -> dict[int, np.ndarray]:
+    """Return the requests that make a call with each key. `among` masks the calls."""
+    return {key: np.unique(calls.request[part]) for (key,), part in group_rows(keys, among=among)}
+
+
 def _call_histories(calls: RequestCalls) -> tuple[np.ndarray, np.ndarray]:
-    """Return a number for each call's callee and for all calls that had begun when it ended, and their count."""
+    """Return the id and the length of each call's history: its callee, and the calls that had begun when it ended."""
     offset_s = calls.request * (calls.end_s.max() + 1.0)
     first = np.searchsorted(calls.request, calls.request)
     last = np.searchsorted(offset_s + calls.start_s, offset_s + calls.end_s - TOUCH_S)
     last = np.maximum(last, np.arange(len(last)) + 1)
     hashes = (calls.callee.astype(np.uint64) * np.uint64(2) + np.uint64(3)) ** np.uint64(61)  # modulo 2**64
     sums = np.append(np.uint64(0), np.cumsum(hashes))
-    return np.unique(sums[last] - sums[first] + hashes * hashes * np.uint64(2**20 + 7), return_inverse=True)[
-        1
-    ], last - first
+    # A sum of hashes ignores the order of parallel calls. The second term marks the call itself.
+    keys = sums[last] - sums[first] + hashes * hashes * np.uint64(2**20 + 7)
+    return np.unique(keys, return_inverse=True)[1], last - first
 
 
 def resampled(rows: np.ndarray, weights: np.ndarray) -> np.ndarray:
