@@ -12,7 +12,10 @@ Hypercorn 0.18 (`hypercorn/config.py`), Spring Boot's configuration metadata (`s
 from __future__ import annotations
 
 import re
+import shlex
+from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
+from itertools import pairwise
 from typing import NamedTuple
 
 from sim.importers.gunicorn_file import parse_gunicorn_file
@@ -21,7 +24,8 @@ from sim.importers.products import PRODUCTS
 
 _BARE_IMAGE = re.compile(rf"(^|/)({PRODUCTS['languages']['bare_images']})([:@]|$)")
 _PROGRAMS, _IMAGES, _VARIABLES = (PRODUCTS["languages"][key] for key in ("commands", "images", "variables"))
-_SERVER_STEP = re.compile(r"(?<![^\s/\"'])(?:gunicorn|uwsgi|puma|uvicorn|hypercorn)(?:\s[^&;|]*|$)")
+_QUOTED = r"""(?<=[ =])(?:"[^"]*"|'[^']*')"""
+_SERVER_STEP = re.compile(rf"(?<![^\s/\"'])(?:gunicorn|uwsgi|puma|uvicorn|hypercorn)(?:\s(?:{_QUOTED}|[^&;|])*|$)")
 _WORKER_CLASS = re.compile(r"(?<!\S)(?:-k|--worker-class)[ =]*\S+")
 GUNICORN_FILE = "gunicorn.conf.py"
 _ASYNC_PYTHON = re.compile(
@@ -87,7 +91,9 @@ class CommandLine:
         if self.runs_program("uvicorn|hypercorn|uwsgi|celery|dramatiq") and not self.runs_program("gunicorn"):
             more = Variable("", "")
         for text, where in ((self.command, self.where), (more.value or "", more.where)):
-            if found := re.findall(rf"(?<!\S)({'|'.join(names)})[ =]*[\"']?(?:[0-9]+:)?([1-9][0-9]{{0,5}})\b", text):
+            if found := re.findall(
+                rf"(?<!\S)({'|'.join(names)})[ =]*[\"']?(?:[\w${{}}?]+:)?([1-9][0-9]{{0,5}})\b", text
+            ):
                 return Fact(int(found[-1][1]), f"{where} {found[-1][0]}")
         return None
 
@@ -95,6 +101,16 @@ class CommandLine:
 def short_image_name(image: str) -> str:
     """Return an image's name without its registry, folder and tag."""
     return re.sub(r":[^/]*$", "", image.partition("@")[0]).removesuffix("/server").rpartition("/")[2].lower()
+
+
+def _join_arguments(words: Iterable[str]) -> str:
+    """Join a list of arguments. The value of a long option is quoted if a shell would split the command at it."""
+    return " ".join(
+        shlex.quote(word)
+        if re.search("[;&|]", word) and re.match(r"--\w[\w-]*(=|$)", word if word[:2] == "--" else before)
+        else word
+        for before, word in pairwise(["", *words])
+    )
 
 
 def one_line_command(text: str) -> str:

@@ -12,7 +12,7 @@ from pathlib import Path
 
 from sim.core.errors import DsimError
 from sim.core.words import listed
-from sim.importers.command_lines import Variable, one_line_command
+from sim.importers.command_lines import Variable, _join_arguments, one_line_command
 from sim.importers.known import Fact, SystemFacts, SystemPart
 from sim.importers.manifests._dependencies import add_expected_addresses
 from sim.importers.manifests._ecs_scaling import add_autoscaler
@@ -182,7 +182,7 @@ def _add_container(workloads: Workloads, name: str, entry: ManifestMap, instance
 def _serves_only_files(container: Container) -> bool:
     """Return whether a container is a front end whose nginx passes no requests on."""
     has_routes = any(directive in text for text, _ in container.files for directive in PASSES)
-    return bool(container.base_image) and "nginx" not in container.image and not has_routes
+    return "nginx" in container.base_image and "nginx" not in container.image and not has_routes
 
 
 def _container(entry: ManifestMap) -> Container:
@@ -192,8 +192,10 @@ def _container(entry: ManifestMap) -> Container:
         )
         for item in (*entry.maps("environment"), *entry.maps("secrets"))
     }
-    command = one_line_command(" ".join((*entry.texts("entryPoint"), *entry.texts("command"))))
-    return Container(entry.text("image"), command, entry.where("name"), variables)
+    command = one_line_command(_join_arguments((*entry.texts("entryPoint"), *entry.texts("command"))))
+    container = Container(entry.text("image"), command, entry.where("name"), variables)
+    container.has_entrypoint, container.has_arguments = bool(entry.texts("entryPoint")), bool(entry.texts("command"))
+    return container
 
 
 def _add_resources(part: SystemPart, entry: ManifestMap, task: ManifestMap, *, is_shared: bool) -> None:

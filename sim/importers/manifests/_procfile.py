@@ -25,7 +25,7 @@ from sim.importers.manifests._dependencies import (
 )
 from sim.importers.manifests._source_code import search_source_code
 from sim.importers.manifests._workloads import Workloads, positive_integer, present_keys
-from sim.importers.manifests.compose_builds import add_settings_files
+from sim.importers.manifests.compose_builds import _apply_start_script, add_settings_files
 from sim.importers.manifests.containers import Container
 from sim.importers.manifests.documents import ManifestMap, file_label, parse_documents, read_manifest_text
 from sim.importers.manifests.store_addresses import (
@@ -88,6 +88,7 @@ def _add_application(file: Path, workloads: Workloads) -> None:
         inline = {key: Variable(value, where) for key, value in re.findall(r"(?<!\S)([A-Z_]+)=([^\s$]+)", command)}
         container, formation = Container("", command, where, variables | inline), app.map("formation", name)
         container.template_variables = template
+        _apply_start_script(container, None, {"/app": file.parent})
         add_settings_files(container, None, {"/app": file.parent})
         count = positive_integer(formation, "quantity", formation.where())
         part = workloads.add_container(name, container, count)

@@ -17,8 +17,10 @@ from sim.importers.manifests._dependencies import (
     is_application_folder,
     store_drivers,
 )
+from sim.importers.manifests._guessed_builds import apply_guessed_build, guess_build
 from sim.importers.manifests._image_builds import add_nginx_build, add_usual_nginx_file, build_folders
 from sim.importers.manifests._source_code import search_source_code
+from sim.importers.manifests.compose_builds import _apply_start_script
 from sim.importers.manifests.containers import _WORKLOAD_SUFFIX, Container, _is_application
 from sim.importers.manifests.dockerfiles import default_dockerfile
 from sim.importers.manifests.documents import file_label
@@ -166,11 +168,12 @@ class ProjectFolders:
         return [*filter(None, map(self._folders.get, tier)), *(longer if len(longer) == 1 else ())]
 
     def complete(self, name: str, container: Container) -> None:
-        """Add the addresses and routes in a service's sources to a container whose manifest has no build."""
+        """Add the command, addresses and routes in a service's sources to a container whose manifest has no build."""
         folders = self.image_sources(name, container, self._tier_folders(name))
         try:
             read_application_files(container, folders, {}, self.served_files(name))
             read_env_files(container, folders)
+            self._add_command(name, container, folders)
             for file in self._named_dockerfiles(name):
                 add_nginx_build(container, file, [*self.roots, *folders])
             for folder in folders:
@@ -183,6 +186,13 @@ class ProjectFolders:
             add_database_engine(container, container.drivers or self._root_drivers)
         except DsimError:  # The user did not name these files, so they must not stop the fit.
             self.unreadable.append(name)
+
+    def _add_command(self, name: str, container: Container, folders: list[Path]) -> None:
+        folders = [*(file.parent for file in self._named_dockerfiles(name)), *folders]
+        if folders and (build := guess_build(name, container, folders[0], self.roots)):
+            apply_guessed_build(container, build)
+        else:
+            _apply_start_script(container, None, {})
 
     def _named_dockerfiles(self, name: str) -> list[Path]:
         stems = dict.fromkeys([_stem(name), _stem(re.sub(_AFFIXES[0], "", name))])

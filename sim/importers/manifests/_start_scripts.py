@@ -1,86 +1,148 @@
-"""Follow the variables that a shell script assigns before it starts its server. Nothing is run."""
+"""Replace a container's start script by the server or the workers that it starts."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator
-from itertools import groupby
+from collections.abc import Sequence
+from dataclasses import replace
+from functools import cache
 
-from sim.importers.command_lines import CommandLine, Variable
-from sim.importers.manifests._unknown_numbers import ARGUMENTS_VARIABLE, COUNT_VARIABLE, UNKNOWN
-from sim.importers.manifests.variables import interpolate
+from sim.importers.command_lines import CommandLine, Variable, infer_server
+from sim.importers.manifests._container_files import ContainerFiles
+from sim.importers.manifests._shell.interpreter import SHELL, Script, ShellInterpreter
+from sim.importers.manifests._shell.state import StartedProgram, UnsupportedScriptError
+from sim.importers.manifests._source_code import _read_small_file
+from sim.importers.manifests._unknown_numbers import (
+    ARGUMENTS_VARIABLE,
+    COUNT_VARIABLE,
+    UNKNOWN,
+    UNSET,
+    keep_unset_options,
+    with_counts,
+)
+from sim.importers.manifests.containers import Container
+from sim.importers.manifests.documents import file_label
+from sim.importers.manifests.workers import infer_background, infer_consumer, runs_server
+from sim.importers.products import PRODUCTS, product_pattern
 
-MAX_LENGTH = 1000
-_TOKEN = re.compile(r"""#.*|[;&|]+|(?:"[^"]*"|'[^']*'|`[^`]*`|\$\{[^{}]*\}|\$\([^;]*\)|[^\s;&|])+""")
-_ASSIGNMENT = re.compile(r"\w+=")
-_COMPUTED = re.compile(r"\$\(.*\)|`.*`|[;&|]")
-_HERE_DOCUMENT = re.compile(r"(?<!<)<<-? *[\"']?([A-Za-z]\w*)")
-_IS_EMPTY = re.compile(r"(?<!! )-(?:z(?!.*\|\|$)|n(?=.*\|\|$)) \$\{?(\w+)")
-_NESTING = dict.fromkeys(("if", "case", "for", "while", "until"), 1) | dict.fromkeys(("fi", "esac", "done", "}"), -1)
+_SERVICE = re.compile(
+    "|".join(
+        [
+            *(product_pattern("commands", kind).pattern for kind in ("servers", "schedulers", "dashboards")),
+            *(worker["command"] for worker in PRODUCTS["workers"]),
+            r"\bpm2(-runtime| start)\b",
+        ]
+    )
+)
+_LAUNCHER = re.compile("|".join([*PRODUCTS["languages"]["commands"].values(), *PRODUCTS["commands"]["launchers"]]))
+_NOT_A_START = re.compile(r" (install|--version|--check-config|--print-config|--stop)\b|fpm\S* -t|^\S*python\S* -c ")
 
 
-def apply_assignments(server: CommandLine, lines: Iterable[str]) -> None:
-    """Substitute the script's variables in the server's command, and export those that set its concurrency."""
-    given = {name: UNKNOWN if value is None else value for name, (value, _) in server.variables.items()}
-    values, exported, exports_all = dict(given), set(given), False
-    for words, conditions in _statements(lines):
-        if words[0] == ":":  # as in `: ${WORKERS:=4}`
-            words = [f"{found[1]}={word}" for word in words if (found := re.match(r"\$\{(\w+):=", word))]
-        elif words[0] == "set" and (option := re.match(r"([-+])\w*a", "".join(words[1:2]))):
-            exports_all = option[1] == "-"
-        elif words[0] == "export" or (exports_all and all(map(_ASSIGNMENT.match, words))):
-            exported.update(word.partition("=")[0] for word in words)
-        elif words[0] not in ("readonly", "declare") and not all(map(_ASSIGNMENT.match, words)):
-            continue  # Assignments before a command apply only to that command.
-        for word in filter(_ASSIGNMENT.match, words):
-            _assign(values, word, conditions)
-    server.command = re.sub("[\"']", "", _expanded(server.command, values))
-    server.variables |= {
-        name: Variable(value, server.where)
-        for name, value in values.items()
-        if name in exported and value != given.get(name) and (COUNT_VARIABLE.search(name) or name == ARGUMENTS_VARIABLE)
+def follow_start_script(container: Container, files: ContainerFiles) -> None:
+    """Give a container the command that its scripts run.
+
+    If the scripts name a server or worker but their outcome is open, that becomes the container's `unknown_start`.
+    """
+    scripts = list[Script]()
+
+    @cache
+    def load(path: str, needs_shebang: bool) -> Script | None:
+        script = _read_script(path, container, files)
+        if not script or (needs_shebang and not _is_shell_script(path, script.text)):
+            return None
+        scripts.append(script)
+        return script
+
+    given = {name: UNKNOWN if value is None else value for name, (value, _) in container.variables.items()}
+    command = re.sub(
+        r"(&&|\|\||-c|[\"']) ; ", r"\1 ", container.command
+    )  # line breaks, as `one_line_command` joins them
+    try:
+        paths = ShellInterpreter(load, _is_service).started_programs(Script(command, container.where), given)
+    except UnsupportedScriptError:
+        paths = []
+    if not scripts:
+        return
+    if line := _common_command([_command_of(programs, container, given) for programs in paths]):
+        container.variables = line.variables
+        if not container.command.endswith(line.command):  # An entry point's own arguments may name other services.
+            container.command, container.where = line.command, line.where
+    elif not _SERVICE.search(container.command) and (not paths or any(map(_starts_service, paths)) or not any(paths)):
+        naming = (script.where for script in scripts if _SERVICE.search(re.sub("#.*", "", script.text)))
+        container.unknown_start = next(naming, "")
+
+
+def _read_script(path: str, container: Container, files: ContainerFiles) -> Script | None:
+    """Return a file from a ConfigMap or from the project."""
+    for text, where in container.files:
+        if container.file_targets.get(where) == path:
+            return Script(text, where)
+    file = files.find(path)
+    content = _read_small_file(file) if file else None
+    return Script(content, file_label(file)) if file and content is not None else None
+
+
+def _is_shell_script(path: str, text: str) -> bool:
+    words = text.partition("\n")[0].removeprefix("#!").split()
+    return any(map(SHELL.fullmatch, words[:2])) if text.startswith("#!") else path.endswith(".sh")
+
+
+def _is_service(words: Sequence[str]) -> bool:
+    """Return whether a command starts a server or worker, unlike `mkdir /run/uwsgi` or `pip install celery`."""
+    program = words[0].rpartition("/")[2]
+    command = " ".join([program, *words[1:]])
+    is_named = _SERVICE.search(command) if _LAUNCHER.fullmatch(program) else _SERVICE.match(command)
+    return bool(is_named) and not _NOT_A_START.search(command)
+
+
+def _starts_service(programs: Sequence[StartedProgram]) -> bool:
+    return any(_SERVICE.search(" ".join(program.words)) for program in programs)
+
+
+def _command_of(programs: Sequence[StartedProgram], container: Container, given: dict[str, str]) -> CommandLine | None:
+    """Return the command for one path, if that starts either one server or only workers and schedulers."""
+    services = [one for at, one in enumerate(programs) if (_is_service(one.words) if at else _starts_service([one]))]
+    if not services:
+        return None
+    first = services[0]
+    commands = (" ".join(re.sub(r"[;&|\"']", " ", " ".join(one.words)).split()) for one in services)
+    kept = {name: variable for name, variable in container.variables.items() if not sets_count(name)}
+    counts = {
+        name: container.variables[name]
+        if value == given.get(name)
+        else Variable(UNKNOWN if value == UNSET else keep_unset_options(value), first.where)
+        for name, value in first.environment.items()
+        if sets_count(name)
     }
+    line = CommandLine("", keep_unset_options(" & ".join(commands)), first.where, kept | counts)
+    return line if len(services) == (1 if runs_server(line) else len(programs)) else None
 
 
-def _assign(values: dict[str, str], assignment: str, conditions: list[str]) -> None:
-    """Apply an assignment. Under a condition other than "if it is empty", a number becomes unknown, and text stays."""
-    name, _, text = assignment.partition("=")
-    old, new = values.get(name, ""), _COMPUTED.sub(UNKNOWN, _expanded(text, values)[:MAX_LENGTH])
-    if not conditions:
-        values[name] = new
-    elif len(conditions) == 1 and _IS_EMPTY.findall(conditions[0]) == [name]:
-        values[name] = old or new
-    elif new != old and (not old or old.isdigit()):
-        values[name] = UNKNOWN
+def sets_count(variable: str) -> bool:
+    return bool(COUNT_VARIABLE.search(variable)) or variable == ARGUMENTS_VARIABLE
 
 
-def _expanded(text: str, values: dict[str, str]) -> str:
-    return interpolate(text.replace(":=", ":-"), values, [], unset=UNKNOWN)
+def _common_command(alternatives: list[CommandLine | None]) -> CommandLine | None:
+    """Return one command for all paths: the numbers in which they differ are unknown, and nothing else may matter."""
+    lines = [line for line in alternatives if line]
+    if not lines or len(lines) < len(alternatives):
+        return None
+    names = dict.fromkeys(name for line in lines for name in line.variables if COUNT_VARIABLE.search(name))
+    unknown = {
+        name: Variable(None, lines[0].where)
+        for name in names
+        if len({line.variables.get(name, Variable("", "")).value for line in lines}) > 1
+    }
+    lines = [replace(line, variables=line.variables | unknown) for line in lines]
+    pieces = [re.split(rf"([0-9]+|{re.escape(UNKNOWN)})", line.command) for line in lines]
+    if all(one[::2] == pieces[0][::2] for one in pieces):
+        command = "".join(texts[0] if len(set(texts)) == 1 else UNKNOWN for texts in zip(*pieces, strict=True))
+        lines = [replace(line, command=command) for line in lines]
+    return lines[0] if all(_effect(line) == _effect(lines[0]) for line in lines) else None
 
 
-def _statements(lines: Iterable[str]) -> Iterator[tuple[list[str], list[str]]]:
-    """Yield the unquoted words of each statement, with the conditions of the blocks and lists around it."""
-    blocks = list[str]()
-    for line in _without_here_documents(lines):
-        tokens = [re.sub("[\"']", "", token) for token in _TOKEN.findall(line[:MAX_LENGTH]) if token[0] != "#"]
-        previous, guards = "", list[str]()
-        for is_separator, group in groupby(tokens, lambda token: bool(re.fullmatch("[;&|]+", token))):
-            words = [
-                word for word in group if word not in ("then", "do", "else") and not re.fullmatch(r"[\w*]+\)", word)
-            ]
-            if is_separator:
-                guards = [*guards, f"{previous} {words[0]}"] if words[0] in ("&&", "||") else []
-            elif words:
-                previous, nesting = " ".join(words), 1 if "{" in words else _NESTING.get(words[0], 0)
-                blocks = [*blocks, previous] if nesting > 0 else blocks[: len(blocks) + nesting]
-                yield words, [*blocks[:2], *guards]
-
-
-def _without_here_documents(lines: Iterable[str]) -> Iterator[str]:
-    delimiter = ""
-    for line in lines:
-        if delimiter:
-            delimiter = "" if line.strip() == delimiter else delimiter
-        else:
-            yield line
-            delimiter = "".join(_HERE_DOCUMENT.findall(line.partition("#")[0])[:1])
+def _effect(line: CommandLine) -> tuple[object, ...]:
+    """Return what a command means for the model. Unknown counts get a value that no default has."""
+    line = with_counts(replace(line, where=""), 9973)
+    files = re.findall(r"\S+\.(?:py|ini|rb|yml|conf|cfg)\b", line.command)
+    return infer_server(line), infer_consumer("", line), infer_background("", line), files

@@ -24,7 +24,7 @@ UNKNOWN = "$?"
 """A placeholder in a command that no later substitution replaces."""
 MAX_CANDIDATES = 50
 _OPTION = r"(?<!\S)(?<!sh )(--?[A-Za-z][\w.-]{0,40})[ =]?[\"']?(?:[0-9]+:)?"
-_UNKNOWN_OPTION = re.compile(rf"{_OPTION}(?=[$`<]|\{{\{{|(?<=[ =\"'])(?:auto|max|%k)\b)")
+_UNKNOWN_OPTION = re.compile(rf"{_OPTION}(?![\w${{}}?]+:[1-9])(?=[$`<]|\{{\{{|(?<=[ =\"'])(?:auto|max|%k)\b)")
 COUNT_VARIABLE = re.compile(r"WORKER|THREAD|CONCURRENCY|PROCS|PROCESSES|CHILDREN|PREFETCH")
 ARGUMENTS_VARIABLE = "GUNICORN_CMD_ARGS"
 

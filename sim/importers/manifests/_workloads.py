@@ -50,7 +50,7 @@ class Workloads:
         return part
 
     def add_container(self, name: str, container: Container, instances: Fact | None) -> SystemPart:
-        part = self.add_part(name, container.where)
+        part = self.add_part(name, (container.as_declared or container).where)
         part.keys["instances"] = instances or Fact(1, "assumed: the files do not give the number", Basis.ASSUMED)
         expand_shell_variables(container)
         describe_container(part, container)

@@ -10,7 +10,7 @@ from pathlib import Path
 
 from sim.core.errors import DsimError
 from sim.core.words import listed, truncate_names
-from sim.importers.command_lines import expand_shell_variables, one_line_command, short_image_name
+from sim.importers.command_lines import _join_arguments, expand_shell_variables, one_line_command, short_image_name
 from sim.importers.known import SystemFacts, SystemPart
 from sim.importers.manifests._address_origins import AddressOrigin
 from sim.importers.manifests._application_files import read_application_files, read_env_files
@@ -33,7 +33,7 @@ from sim.importers.manifests._limit_files import add_limit_files
 from sim.importers.manifests._project_folders import ProjectFolders
 from sim.importers.manifests._store_usage import StoreUsage
 from sim.importers.manifests._unknown_numbers import UNSET, keep_unset_options
-from sim.importers.manifests.compose_builds import BuildReader, add_settings_files, apply_build
+from sim.importers.manifests.compose_builds import BuildReader, _apply_start_script, add_settings_files, apply_build
 from sim.importers.manifests.compose_files import ComposeFiles, unread_override_notes
 from sim.importers.manifests.compose_keys import unread_keys_note
 from sim.importers.manifests.compose_settings import ServiceSettingsReader
@@ -129,14 +129,16 @@ class _ComposeReader:
             for key in ("entrypoint", "command")
             for text in service.texts(key)
         )
-        command = one_line_command(keep_unset_options(" ".join(words)))
+        command = one_line_command(keep_unset_options(_join_arguments(words)))
         where = service.where(next((key for key in ("command", "entrypoint") if key in service), "image"))
         imported = dict(self._imported_variables(name))
         container = Container(self.files.text(service, "image"), command, where, imported | dict(self._variables(name)))
         container.origins = {variable.where: AddressOrigin.IMPORTED for variable in imported.values()}
         container.is_on_host_network = self.files.text(service, "network_mode") == "host"
         if build:
-            apply_build(container, service, build)
+            apply_build(container, service, build, self.mounts[name])
+        else:
+            _apply_start_script(container, None, self.mounts[name])
         expand_shell_variables(container)
         add_settings_files(container, build, self.mounts[name])
         if is_store_image(container):

@@ -12,12 +12,12 @@ from pathlib import Path
 from typing import NamedTuple
 
 from sim.importers.command_lines import GUNICORN_FILE
-from sim.importers.manifests._start_scripts import apply_assignments
+from sim.importers.manifests._container_files import ContainerFiles
+from sim.importers.manifests._start_scripts import follow_start_script
 from sim.importers.manifests.compose_files import ComposeFiles
 from sim.importers.manifests.containers import Container
 from sim.importers.manifests.dockerfiles import BuildStage, default_dockerfile, parse_dockerfile
 from sim.importers.manifests.documents import ManifestMap, file_label, read_manifest_text
-from sim.importers.products import PRODUCTS, product_pattern
 
 _CONFIG_OPTION = re.compile(r"(?<!\S)(?:-c|-C|--config)[ =](?:file:)?(\S+\.(?:py|yml|rb|conf|cfg))")
 SETTINGS_FILES = {
@@ -64,47 +64,42 @@ class BuildReader:
         return ImageBuild(folder, identity, self._stages[identity], Path(os.path.normpath(file.parent)))
 
 
-def apply_build(container: Container, service: ManifestMap, build: ImageBuild) -> None:
+def apply_build(
+    container: Container, service: ManifestMap, build: ImageBuild, mounts: Mapping[str, Path] | None = None
+) -> None:
     """Add the image's command and variables to a container. Compose's `entrypoint` also discards the image's `CMD`."""
+    container.base_image, container.variables = build.stage.base_image, build.stage.variables | container.variables
+    container.has_entrypoint, container.has_arguments = (
+        service.get(key) is not None for key in ("entrypoint", "command")
+    )
+    _apply_image_command(container, build, mounts or {})
+
+
+def _apply_image_command(container: Container, build: ImageBuild, mounts: Mapping[str, Path]) -> None:
     stage = build.stage
-    container.base_image, container.variables = stage.base_image, stage.variables | container.variables
-    if service.get("entrypoint") is None:
-        arguments = (
-            "" if stage.ignores_command else container.command if service.get("command") is not None else stage.command
-        )
+    if not container.has_entrypoint:
+        arguments = "" if stage.ignores_command else container.command if container.has_arguments else stage.command
+        container.where = container.where if container.command else stage.where or container.where
         container.command = " ".join(f"{stage.entrypoint} {arguments}".split())
-        container.where = container.where if service.get("command") else stage.where or container.where
-    _follow_start_script(container, build)
+    _apply_start_script(container, build, mounts)
     container.builder_images = stage.builder_images if stage._runs_built_file(container.command) else ()
 
 
-def _follow_start_script(container: Container, build: ImageBuild) -> None:
-    """Replace a command that is only a shell script by the script's server, if it always starts exactly one."""
-    script = re.fullmatch(r"(?:\S*sh (?:-c )?)?(\S+\.sh)", container.command)
-    if not script:
-        return
-    pieces = [piece for piece in script[1].split("/") if piece not in ("", ".", "..")]
-    files = [
-        build.context / source
-        for source, _ in build.stage.copies
-        if source.rpartition("/")[2] == pieces[-1] and source[0] != "/"
-    ]
-    files += [build.context.joinpath(*pieces[first:]) for first in range(len(pieces))]
-    if file := next(filter(os.path.isfile, files), None):
-        lines = re.sub(r"\\\r?\n", " ", read_manifest_text(file)).splitlines()
-        commands = [line for line in lines if not re.match(r"\s*(#|echo|pip|mkdir|touch)", line)]
-        servers = list(filter(product_pattern("commands", "servers").search, commands))
-        has_worker = any(re.search(worker["command"], line) for worker in PRODUCTS["workers"] for line in commands)
-        if len(servers) == 1 and not servers[0][0].isspace() and not has_worker:
-            container.command, container.where = " ".join(servers[0].split()), file_label(file)
-            apply_assignments(container, lines[: lines.index(servers[0])])
+def _apply_start_script(container: Container, build: ImageBuild | None, mounts: Mapping[str, Path]) -> None:
+    follow_start_script(container, _container_files(build, mounts))
+
+
+def _container_files(build: ImageBuild | None, mounts: Mapping[str, Path]) -> ContainerFiles:
+    if not build:
+        return ContainerFiles(sorted(mounts.items()))
+    copies = [(target, build.context / source.lstrip("/")) for source, target in build.stage.copies]
+    return ContainerFiles([("/", build.context), *copies, *sorted(mounts.items())], build.stage.working_folder)
 
 
 def add_settings_files(container: Container, build: ImageBuild | None, mounts: Mapping[str, Path]) -> None:
     """Add the configuration file of gunicorn, Puma or Sidekiq, from a mount or from the build context.
 
-    `mounts` has the source of each bind mount by its target. The working directory is not known, so ever shorter
-    endings of the file's path are tried.
+    `mounts` has the source of each bind mount by its target.
     """
     for program, usual in SETTINGS_FILES.items():
         if not container.runs_program(program):
@@ -112,13 +107,5 @@ def add_settings_files(container: Container, build: ImageBuild | None, mounts: M
         named = _CONFIG_OPTION.search(re.split(program, container.command, maxsplit=1)[1])
         if program == "gunicorn" and (arguments := container.variables.get("GUNICORN_CMD_ARGS")):
             named = named or _CONFIG_OPTION.search(arguments.value or "")
-        pieces = [piece for piece in (named[1] if named else usual).split("/") if piece not in ("", ".", "..")]
-        folders = [*mounts.values(), *([build.context] if build else [])]
-        copied = [build.context / source for source, _ in build.stage.copies if source[:1] != "/"] if build else []
-        candidates = [
-            *(source for target, source in mounts.items() if target.rpartition("/")[2] == pieces[-1]),
-            *(folder.joinpath(*pieces[first:]) for first in range(len(pieces)) for folder in (*folders, *copied)),
-            *(source for source in copied if source.name == pieces[-1]),
-        ]
-        if file := next(filter(os.path.isfile, candidates), None):
+        if file := _container_files(build, mounts).find(named[1] if named else usual):
             container.settings_files[usual.rpartition("/")[2]] = read_manifest_text(file), file_label(file)

@@ -15,7 +15,7 @@ from sim.importers.command_lines import (
 from sim.importers.command_lines import Variable as Variable
 from sim.importers.known import Basis, Fact, QueueConsumer, SystemPart
 from sim.importers.manifests._address_origins import AddressOrigin
-from sim.importers.manifests._concurrency import add_concurrency
+from sim.importers.manifests._concurrency import add_concurrency, mark_guessed_limits
 from sim.importers.manifests._limits import ConfigFile, read_limits
 from sim.importers.manifests._messaging import read_messaging, with_code_evidence
 from sim.importers.manifests._source_code import SourceCode
@@ -53,6 +53,14 @@ class Container(CommandLine):
     """The origin of each variable or setting that is not explicit, by its location."""
     dropped_variables: set[str] = field(default_factory=set, kw_only=True)
     """The variables that were removed because the service does not seem to use them."""
+    has_entrypoint: bool = field(default=False, kw_only=True)
+    """Whether the manifest replaces the image's `ENTRYPOINT`, which also discards its `CMD`."""
+    has_arguments: bool = field(default=False, kw_only=True)
+    """Whether the manifest replaces the image's `CMD`."""
+    as_declared: CommandLine | None = field(default=None, kw_only=True)
+    """The container before it was completed from a Dockerfile that its manifest does not name."""
+    unknown_start: str = field(default="", kw_only=True)
+    """The location of a start script whose server or worker could not be determined."""
 
     def origin_of(self, where: str) -> AddressOrigin:
         """Return the origin of the variable or setting at a location."""
@@ -224,6 +232,10 @@ def _describe_application(part: SystemPart, container: Container) -> None:
         evidence = Fact("", f"{container.code.takes_jobs} its code", Basis.GUESSED)
         part.consumer = QueueConsumer(evidence, keeps_jobs_in=PRODUCTS["assumed"]["job_lists"])
     add_concurrency(part, container, settings)
+    if container.as_declared:
+        mark_guessed_limits(part, container.as_declared, settings)
+    if container.unknown_start:
+        part.unknown_settings.append(f"the command at {container.unknown_start}")
 
 
 def runs_nginx(part: SystemPart) -> bool:

@@ -14,7 +14,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from pathlib import Path, PurePosixPath
 
-from sim.importers.command_lines import Variable
+from sim.importers.command_lines import Variable, _join_arguments
 from sim.importers.manifests.variables import interpolate
 
 _MAX_TRACED_COPIES = 50
@@ -146,7 +146,7 @@ def _command_text(text: str) -> str:
         words = json.loads(text) if text.startswith("[") else None
     except (ValueError, RecursionError):
         words = None
-    return " ".join(map(str, words)) if isinstance(words, list) else text
+    return _join_arguments(map(str, words)) if isinstance(words, list) else text
 
 
 def default_dockerfile(folder: Path) -> Path:

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+import math
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import Any
 
 from sim.core.units import format_duration
-from sim.importers.command_lines import GUNICORN_FILE, expand_shell_variables, one_line_command
+from sim.importers.command_lines import GUNICORN_FILE, _join_arguments, expand_shell_variables, one_line_command
 from sim.importers.input_limits import check_service_count
 from sim.importers.known import Basis, Fact, Role, SystemPart
 from sim.importers.manifests._address_origins import AddressOrigin
@@ -253,15 +254,16 @@ def _read_container(
     for entry in body.maps("env"):
         value: str | None
         value, where = _expand_variables(entry.text("value"), variables), entry.where("name")
-        value = None if "valueFrom" in entry else value
+        value = _cpu_field(entry.map("valueFrom", "resourceFieldRef"), body, objects) if "valueFrom" in entry else value
         source = entry.map("valueFrom", "configMapKeyRef")
         if source and (found := objects.named("ConfigMap", manifest.namespace, source.text("name"))):
             data, key = found.body.map("data"), source.text("key")
             value, where = data.text(key) if key in data else None, data.where(key)
         variables[entry.text("name")] = Variable(value, where)
-    command = _expand_variables(" ".join((*body.texts("command"), *body.texts("args"))), variables)
+    command = _expand_variables(_join_arguments((*body.texts("command"), *body.texts("args"))), variables)
     where = body.where(next((key for key in ("args", "command") if key in body), "image"))
     container = Container(body.text("image"), one_line_command(command), where, variables)
+    container.has_entrypoint, container.has_arguments = bool(body.texts("command")), bool(body.texts("args"))
     for target, text, place in _mounted_files(body, pod, manifest, objects):
         container.files.append((text, place))
         container.file_targets[place] = target
@@ -270,6 +272,18 @@ def _read_container(
     expand_shell_variables(container)
     add_database_engine(container, products_of_secrets(body))
     return container
+
+
+def _cpu_field(selector: ManifestMap, body: ManifestMap, objects: ObjectIndex) -> str | None:
+    """Return the container's own CPU limit or request as a `resourceFieldRef` gives it, rounded up.
+
+    Source: Kubernetes at commit 02db1ef2, `convertResourceCPUToString`.
+    """
+    kind, _, resource = selector.text("resource").partition(".")
+    if resource != "cpu" or selector.text("containerName") not in ("", body.text("name")):
+        return None
+    cores, divisor = objects.quantity(body.map("resources", kind), "cpu"), objects.quantity(selector, "divisor")
+    return str(math.ceil(round(cores / (divisor or 1.0), 6))) if cores else None
 
 
 def _mounted_files(

@@ -1,0 +1,62 @@
+"""Take the command of an image from the Dockerfile in its source folder, for manifests that name only the image.
+
+Sources: `command` and `args` in the Kubernetes API (Python client 37.0); `entryPoint` and `command` in the ECS API
+(botocore 1.45).
+"""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Sequence
+from dataclasses import replace
+from pathlib import Path
+
+from sim.importers.command_lines import CommandLine, expand_shell_variables, infer_server
+from sim.importers.manifests._source_code import _read_small_file
+from sim.importers.manifests._start_scripts import sets_count
+from sim.importers.manifests.compose_builds import ImageBuild, _apply_image_command, add_settings_files
+from sim.importers.manifests.containers import Container, _is_application
+from sim.importers.manifests.dockerfiles import default_dockerfile, parse_dockerfile
+from sim.importers.manifests.documents import file_label
+from sim.importers.products import name_words
+
+_PRODUCTION = ("prod", "production")
+_STAGE_NAME = re.compile(r"(?im)^FROM .* AS +(\S+)")
+
+
+def guess_build(name: str, container: Container, folder: Path, roots: Sequence[Path]) -> ImageBuild | None:
+    """Return the likely build of an application's own image.
+
+    Among Dockerfiles and their stages, one named after the workload comes first, and then one for production.
+    """
+    is_stock = "/" not in container.image and infer_server(CommandLine(container.image, "", "")).language
+    if is_stock or not _is_application("", container.image):
+        return None
+    tags = [*name_words(container.image_short_name)[::-1], *name_words(name)[::-1], *_PRODUCTION]
+    variants = {
+        re.sub("(?i)[-_.]?dockerfile[-_.]?", "", file.name).lower(): file
+        for file in sorted(folder.glob("*[Dd]ockerfile*"))
+    }
+    file = next(filter(None, map(variants.get, tags)), default_dockerfile(folder))
+    text = _read_small_file(file) or ""
+    targets = [*(tag for tag in tags if tag in _STAGE_NAME.findall(text.lower())), ""]
+    stages = [parse_dockerfile(text, file_label(file), target, {}) for target in targets]
+    stage = next((one for one in stages if one.where), stages[-1])
+    if not stage.base_image or not _is_application("", stage.base_image):
+        return None
+    context = max([folder, *roots], key=lambda root: sum(os.path.exists(root / path) for path, _ in stage.copies))
+    return ImageBuild(context, str(file), stage)
+
+
+def apply_guessed_build(container: Container, build: ImageBuild) -> None:
+    """Add the image's command and counts. Its other variables are left out, since their addresses are local ones."""
+    image = replace(container, variables=build.stage.variables | container.variables, settings_files={})
+    _apply_image_command(image, build, {})
+    expand_shell_variables(image)
+    add_settings_files(image, build, {})
+    container.as_declared = replace(container)
+    container.command, container.where, container.unknown_start = image.command, image.where, image.unknown_start
+    container.variables = container.variables | {name: one for name, one in image.variables.items() if sets_count(name)}
+    container.settings_files = image.settings_files | container.settings_files
+    container.base_image, container.builder_images = build.stage.base_image, image.builder_images
