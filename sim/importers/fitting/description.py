@@ -35,6 +35,7 @@ from sim.importers.fitting._spans.detached_roots import with_detached_roots_atta
 from sim.importers.fitting._spans.periods import MIN_RATE_RATIO, Period, steady_periods
 from sim.importers.fitting._spans.probes import only_probes_warning
 from sim.importers.fitting._spans.recording import Recording
+from sim.importers.fitting._spans.shared_sidecars import without_shared_sidecars
 from sim.importers.fitting._spans.trace_supplements import (
     apply_route_mix_from_counters,
     disagreement_warnings,
@@ -219,6 +220,7 @@ def describe_traces(
 ) -> SystemDescription:
     """Describe a system from its traces. `named` are the services that the other inputs (manifests, metrics, logs)
     mention."""
+    spans = without_shared_sidecars(spans)
     written = {label.service for label in spans.labels}
     recording = build_recording(
         with_store_calls(with_detached_roots_attached(spans), sources),

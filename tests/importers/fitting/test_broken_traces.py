@@ -9,7 +9,7 @@ import pytest
 
 import sim
 from sim.importers.fitting._from_traces.survivors import RequestCalls, request_weights
-from tests.importers.fitting.recorded import SERVER, otlp, simulated
+from tests.importers.fitting.recorded import CLIENT, SERVER, otlp, simulated
 
 SYSTEM = """
 services:
@@ -45,8 +45,9 @@ def simulated_fit(fit):
     return simulated("services:" + fit.text.partition("\nservices:")[2].partition("\nplay:")[0], "60s", 1)
 
 
-def test_a_request_that_starts_a_second_trace_counts_once(tmp_path) -> None:
-    spans = list(simulated(SYSTEM, "60s", 1))
+@pytest.mark.parametrize("work", ["exponential(5ms)", "exponential(300ms)"])
+def test_a_request_that_starts_a_second_trace_counts_once(tmp_path, work) -> None:
+    spans = list(simulated(SYSTEM.replace("exponential(5ms)", work), "60s", 1))
     inner = [
         replace(span, trace=span.trace[::-1], parent="", start_us=span.start_us + 1)
         for span in spans
@@ -97,3 +98,39 @@ def weights_of(*requests):
 )
 def test_a_failed_request_passes_its_weight_to_those_with_the_same_calls(requests, weights) -> None:
     assert weights_of(*requests) == pytest.approx(weights)
+
+
+def test_errors_that_take_as_long_as_responses_are_not_timeouts(tmp_path) -> None:
+    text = """
+    services: {shop: {steps: [{call: psp}]}, psp: {steps: [{io: 20ms}, {fail: 10%}]}}
+    traffic: {users: {to: shop, arrivals: poisson(10/s)}}
+    """
+    fit = fitted(tmp_path, simulated(text, "20s", 1))
+    assert "failed here" in fit.text and "failed after that time" not in fit.text
+
+
+def through_proxies(kinds):
+    """Return the spans of a system in which each call passes spans of the service `proxy` with these kinds."""
+    text = """
+    services: {edge: {steps: [{call: shop}]}, shop: {steps: [{io: exponential(5ms)}, {call: tax}]}, tax: {io: 1ms}}
+    traffic: {users: {to: edge, arrivals: poisson(10/s)}}
+    """
+    for span in simulated(text, "20s", 1):
+        parent = span.parent
+        for number, kind in enumerate(kinds if span.kind == SERVER and span.service != "edge" else ()):
+            own = f"{int(span.id, 16) ^ (number + 1 << 56):016x}"
+            yield replace(span, id=own, parent=parent, service="proxy", instance="p", name=span.service, kind=kind)
+            parent = own
+        yield replace(span, parent=parent)
+
+
+@pytest.mark.parametrize("kinds", [(CLIENT, SERVER), (SERVER, CLIENT, SERVER, CLIENT)])
+def test_sidecars_with_one_name_are_not_a_service(tmp_path, kinds) -> None:
+    fit = fitted(tmp_path, list(through_proxies(kinds)))
+    assert {one.name: list(one.calls) for one in fit.services} == {"edge": ["shop"], "shop": ["tax"], "tax": []}
+    assert "taken as sidecars" in " ".join(fit.notes)
+
+
+def test_a_central_proxy_stays_a_service(tmp_path) -> None:
+    found = rates(fitted(tmp_path, list(through_proxies((SERVER, CLIENT)))))
+    assert found["proxy"] == pytest.approx(2.0 * found["edge"], rel=0.02)

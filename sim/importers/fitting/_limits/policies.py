@@ -11,6 +11,7 @@ from scipy import special
 
 from sim.importers.fitting._limits.limits import MAX_P_VALUE
 from sim.importers.fitting._spans.recording import Recording, group_rows
+from sim.importers.fitting._spans.roles import ROUNDING_S
 from sim.importers.fitting._writing.distributions import format_duration
 from sim.importers.fitting._writing.yaml_text import count_with_noun
 
@@ -87,6 +88,8 @@ def _infer_timeout(recording: Recording, rows: np.ndarray, policy: InferredPolic
     if not went_on.any() and special.bdtrc(late.sum() - 1, max(is_long.sum(), late.sum()), errors) > MAX_P_VALUE:
         return  # errors that happened to be slow
     least_s = float(length_s[late].min())
+    if not went_on.any() and len(answers_s) and np.median(answers_s) >= least_s - ROUNDING_S:
+        return  # Most responses would have timed out too.
     rounded = (float(f"{least_s:.{digits}g}") for digits in (1, 2, 3))
     policy.timeout_s = next(
         (time_s for time_s in rounded if 0.97 * least_s - 0.002 <= time_s <= 1.003 * least_s), least_s

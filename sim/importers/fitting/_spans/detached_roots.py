@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 import numpy as np
+from scipy.spatial import KDTree
 
 from sim.core.words import listed, truncate_names
 from sim.importers.fitting._spans.recording import group_rows
@@ -12,8 +13,9 @@ from sim.importers.telemetry.labels import SERVER
 from sim.importers.telemetry.spans import NONE, SpanTable
 
 MIN_ROOTS = 20
-MIN_ENCLOSED, MAX_BY_CHANCE = 0.9, 0.3
-"""The share of a service's root spans that others must enclose, and the most that they may enclose at other times."""
+MIN_ENCLOSED, MAX_BY_CHANCE = 0.9, 0.2
+"""The share of a service's root spans that others must enclose, and the most that may fit as closely by chance."""
+CANDIDATES = 8
 MIN_CORRELATION = 0.7
 SLACK_S = 0.001
 """Some SDKs record the start of a span in whole milliseconds."""
@@ -34,8 +36,8 @@ def with_detached_roots_attached(spans: SpanTable) -> SpanTable:
         if min(len(roots), len(called)) < MIN_ROOTS:
             continue
         shift_s = 3.0 * float(np.median(spans.end_s[called] - spans.start_s[called])) + 2.0 * SLACK_S
-        outer, by_chance = (_enclosing(spans, route, roots, called, offset_s) for offset_s in (0.0, shift_s))
-        if np.mean(by_chance >= 0) <= MAX_BY_CHANCE and _are_pairs(spans, roots, outer):
+        (outer, gap_s), (_, chance_gap_s) = (_enclosing(spans, route, roots, called, by_s) for by_s in (0.0, shift_s))
+        if _are_pairs(spans, roots, outer) and np.mean(chance_gap_s <= np.median(gap_s)) <= MAX_BY_CHANCE:
             parent[roots] = outer
             names.append(spans.labels[spans.label[rows[0]]].service)
     if not names:
@@ -61,16 +63,21 @@ def _are_pairs(spans: SpanTable, roots: np.ndarray, outer: np.ndarray) -> bool:
 
 def _enclosing(
     spans: SpanTable, route: np.ndarray, roots: np.ndarray, called: np.ndarray, shift_s: float
-) -> np.ndarray:
-    """Return for each root the latest called span of its route, if that encloses it after a shift, or else NONE."""
-    found, candidates = np.full(len(roots), NONE), {key: called[part] for key, part in group_rows(route[called])}
+) -> tuple[np.ndarray, np.ndarray]:
+    """Return for each root the called span of its route that encloses it most closely after a shift, or else NONE.
+
+    Also return the sum of the gaps at both ends, which is infinite without such a span.
+    """
+    found, gap_s = np.full(len(roots), NONE), np.full(len(roots), np.inf)
+    candidates = {key: called[part] for key, part in group_rows(route[called])}
     for key, part in group_rows(route[roots]):
         if (rows := candidates.get(key)) is not None:
-            rows = rows[np.argsort(spans.start_s[rows], kind="stable")]
-            own = roots[part]
-            for slack_s in (SLACK_S, 0.0):  # An exact match wins.
-                latest = np.searchsorted(spans.start_s[rows], spans.start_s[own] + shift_s + slack_s, "right") - 1
-                encloses = (latest >= 0) & (spans.end_s[own] + shift_s <= spans.end_s[rows[latest]] + SLACK_S)
-                encloses &= spans.trace[own] != spans.trace[rows[latest]]
-                found[part[encloses]] = rows[latest[encloses]]
-    return found
+            own = roots[part, None]
+            start_s, end_s = spans.start_s[own] + shift_s, spans.end_s[own] + shift_s
+            tree = KDTree(np.column_stack([spans.start_s[rows], spans.end_s[rows]]))
+            gaps_s, nearest = tree.query(np.hstack([start_s, end_s]), range(1, min(CANDIDATES, len(rows)) + 1), p=1)
+            outer = rows[nearest]
+            encloses = (spans.start_s[outer] <= start_s + SLACK_S) & (end_s <= spans.end_s[outer] + SLACK_S)
+            gaps_s[~encloses | (spans.trace[own] == spans.trace[outer])] = np.inf
+            found[part], gap_s[part] = outer[np.arange(len(part)), gaps_s.argmin(axis=1)], gaps_s.min(axis=1)
+    return np.where(np.isfinite(gap_s), found, NONE), gap_s
