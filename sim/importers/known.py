@@ -309,6 +309,8 @@ class SystemPart:
     """Whether nothing but a published port makes it an entry point. Behind a gateway, that port is for debugging."""
     unknown_settings: list[str] = field(default_factory=list, kw_only=True)
     """The settings whose value is hidden, a placeholder or invalid, such as `--workers at Procfile:1`."""
+    as_declared: SystemPart | None = field(default=None, kw_only=True)
+    """Its limits according to the manifest alone, if a guessed Dockerfile has added to them."""
 
     @property
     def cpu_limit(self) -> Fact | None:

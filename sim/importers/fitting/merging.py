@@ -43,9 +43,9 @@ class SettingsMerger:
         for name, service in described.parts.items():
             configured = known.parts.get(name, SystemPart(name, ""))
             service.origin, service.remarks = configured.origin, [*configured.remarks, *service.remarks]
+            self._merge_service_keys(service, configured)
             if not service.observed and not configured.routes:  # A recorded rate may refute a manifest's range.
                 service.unknowns |= configured.unknowns
-            self._merge_service_keys(service, configured)
             self._merge_call_policies(service, configured)
         self._merge_traffic_policy()
         self._merge_sections()

@@ -33,28 +33,6 @@ def add_concurrency(part: SystemPart, line: CommandLine, settings: Mapping[str, 
     _add_job_limit(part, line)
 
 
-def mark_guessed_limits(part: SystemPart, declared: CommandLine, settings: Mapping[str, Variable]) -> None:
-    """Mark the limits of a part as guesses where the manifest alone gives others."""
-    alone = SystemPart(part.name, "", consumer=infer_consumer(part.name, declared))
-    add_concurrency(alone, declared, settings)
-
-    def marked(fact: Fact, certain: Fact | None) -> Fact:
-        if certain and certain.value == fact.value:
-            return fact
-        return Fact(fact.value, f"{fact.why}, if its image is built from there", min(fact.basis, Basis.GUESSED))
-
-    for key in part.keys.keys() & {"concurrency", "scheduler"}:
-        part.keys[key] = marked(part.keys[key], alone.keys.get(key))
-    part.server = replace(
-        part.server,
-        processes=part.server.processes and marked(part.server.processes, alone.server.processes),
-        threads=part.server.threads and marked(part.server.threads, alone.server.threads),
-    )
-    if part.consumer and (jobs := part.consumer.concurrency):
-        certain = alone.consumer.concurrency if alone.consumer else None
-        part.consumer = replace(part.consumer, concurrency=marked(jobs, certain))
-
-
 def _add_request_limit(part: SystemPart, line: CommandLine) -> None:
     server, unknown = part.server, unknown_counts(line, infer_server)
     if has_unread_worker_count(line) and not unknown:

@@ -195,6 +195,7 @@ def _container(entry: ManifestMap) -> Container:
     command = one_line_command(_join_arguments((*entry.texts("entryPoint"), *entry.texts("command"))))
     container = Container(entry.text("image"), command, entry.where("name"), variables)
     container.has_entrypoint, container.has_arguments = bool(entry.texts("entryPoint")), bool(entry.texts("command"))
+    container.lacks_variables = bool(entry.list("environmentFiles"))
     return container
 
 

@@ -8,10 +8,11 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
 
+from sim.core.errors import DsimError
 from sim.importers.command_lines import CommandLine, expand_shell_variables, infer_server
 from sim.importers.manifests._source_code import _read_small_file
 from sim.importers.manifests._start_scripts import sets_count
@@ -19,10 +20,13 @@ from sim.importers.manifests.compose_builds import ImageBuild, _apply_image_comm
 from sim.importers.manifests.containers import Container, _is_application
 from sim.importers.manifests.dockerfiles import default_dockerfile, parse_dockerfile
 from sim.importers.manifests.documents import file_label
-from sim.importers.products import name_words
+from sim.importers.manifests.workers import runs_server
+from sim.importers.products import name_suggests, name_words
 
 _PRODUCTION = ("prod", "production")
-_STAGE_NAME = re.compile(r"(?im)^FROM .* AS +(\S+)")
+_STAGE_NAME = re.compile(r"(?m)^from +(?:--\S+ +)?\S+(?: +as +(\S+))?")
+_DEVELOPMENT = re.compile("dev|test|debug|local")
+MAX_STAGES = 50
 
 
 def guess_build(name: str, container: Container, folder: Path, roots: Sequence[Path]) -> ImageBuild | None:
@@ -33,30 +37,47 @@ def guess_build(name: str, container: Container, folder: Path, roots: Sequence[P
     is_stock = "/" not in container.image and infer_server(CommandLine(container.image, "", "")).language
     if is_stock or not _is_application("", container.image):
         return None
-    tags = [*name_words(container.image_short_name)[::-1], *name_words(name)[::-1], *_PRODUCTION]
+    tags = [
+        name,
+        container.image_short_name,
+        *name_words(container.image.rpartition("/")[2])[::-1],
+        *name_words(name)[::-1],
+        *_PRODUCTION,
+    ]
     variants = {
         re.sub("(?i)[-_.]?dockerfile[-_.]?", "", file.name).lower(): file
         for file in sorted(folder.glob("*[Dd]ockerfile*"))
     }
-    file = next(filter(None, map(variants.get, tags)), default_dockerfile(folder))
+    file = next((variants[tag] for tag in tags if tag and tag in variants), default_dockerfile(folder))
     text = _read_small_file(file) or ""
-    targets = [*(tag for tag in tags if tag in _STAGE_NAME.findall(text.lower())), ""]
-    stages = [parse_dockerfile(text, file_label(file), target, {}) for target in targets]
-    stage = next((one for one in stages if one.where), stages[-1])
+    names = _STAGE_NAME.findall(text.lower())[-MAX_STAGES:]
+    final = [one for one in reversed(names) if not _DEVELOPMENT.search(one)]
+    targets = dict.fromkeys([*(tag for tag in tags if tag and tag in names), *final[:1], ""])
+    stages = {target: parse_dockerfile(text, file_label(file), target, {}) for target in targets}
+    stage = next((one for one in stages.values() if one.where), stages[""])
     if not stage.base_image or not _is_application("", stage.base_image):
         return None
     context = max([folder, *roots], key=lambda root: sum(os.path.exists(root / path) for path, _ in stage.copies))
     return ImageBuild(context, str(file), stage)
 
 
-def apply_guessed_build(container: Container, build: ImageBuild) -> None:
-    """Add the image's command and counts. Its other variables are left out, since their addresses are local ones."""
+def apply_guessed_build(name: str, container: Container, build: ImageBuild, mounts: Mapping[str, Path]) -> bool:
+    """Add the image's command and counts. Its other variables are left out, since their addresses are local ones.
+
+    Return False, and change nothing, if that would make a worker a server, or if the files cannot be read.
+    """
     image = replace(container, variables=build.stage.variables | container.variables, settings_files={})
-    _apply_image_command(image, build, {})
+    _apply_image_command(image, build, mounts)
     expand_shell_variables(image)
-    add_settings_files(image, build, {})
+    if name_suggests(name, "workers") and runs_server(image):
+        return False
+    try:
+        add_settings_files(image, build, mounts)
+    except DsimError:
+        return False
     container.as_declared = replace(container)
     container.command, container.where, container.unknown_start = image.command, image.where, image.unknown_start
     container.variables = container.variables | {name: one for name, one in image.variables.items() if sets_count(name)}
     container.settings_files = image.settings_files | container.settings_files
     container.base_image, container.builder_images = build.stage.base_image, image.builder_images
+    return True

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from functools import cached_property
 from pathlib import Path
 
@@ -173,7 +173,7 @@ class ProjectFolders:
         try:
             read_application_files(container, folders, {}, self.served_files(name))
             read_env_files(container, folders)
-            self._add_command(name, container, folders)
+            self.add_command(name, container, {})
             for file in self._named_dockerfiles(name):
                 add_nginx_build(container, file, [*self.roots, *folders])
             for folder in folders:
@@ -187,15 +187,20 @@ class ProjectFolders:
         except DsimError:  # The user did not name these files, so they must not stop the fit.
             self.unreadable.append(name)
 
-    def _add_command(self, name: str, container: Container, folders: list[Path]) -> None:
-        folders = [*(file.parent for file in self._named_dockerfiles(name)), *folders]
-        if folders and (build := guess_build(name, container, folders[0], self.roots)):
-            apply_guessed_build(container, build)
+    def add_command(self, name: str, container: Container, mounts: Mapping[str, Path]) -> None:
+        """Complete the command of a container without a build, from its likely Dockerfile and its start script."""
+        folders = [file.parent for file in self._named_dockerfiles(name)]
+        folders += self.image_sources(name, container, self._tier_folders(name))
+        scripts = re.findall(r"[\w.-]+/[\w./-]+|[\w.-]+\.sh\b", container.command[:200])[:2]
+        folders += [root for root in self.roots if any(os.path.isfile(root / script) for script in scripts)]
+        build = guess_build(name, container, folders[0], self.roots) if folders else None
+        if build and apply_guessed_build(name, container, build, mounts):
+            self.used.append(file_label(folders[0]))
         else:
-            _apply_start_script(container, None, {})
+            _apply_start_script(container, None, mounts)
 
     def _named_dockerfiles(self, name: str) -> list[Path]:
-        stems = dict.fromkeys([_stem(name), _stem(re.sub(_AFFIXES[0], "", name))])
+        stems = dict.fromkeys([name, _stem(name), _stem(re.sub(_AFFIXES[0], "", name))])
         names = [file for stem in stems for file in (f"Dockerfile.{stem}", f"{stem}.Dockerfile")]
         files = (root / folder / file for root in self.roots for folder in (".", "docker") for file in names)
         return list(filter(os.path.isfile, files))

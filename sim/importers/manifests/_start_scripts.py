@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import re
+import shlex
 from collections.abc import Sequence
 from dataclasses import replace
 from functools import cache
+from itertools import pairwise
 
 from sim.importers.command_lines import CommandLine, Variable, infer_server
 from sim.importers.manifests._container_files import ContainerFiles
@@ -35,6 +37,7 @@ _SERVICE = re.compile(
     )
 )
 _LAUNCHER = re.compile("|".join([*PRODUCTS["languages"]["commands"].values(), *PRODUCTS["commands"]["launchers"]]))
+_SUPERVISOR = re.compile(r"\b(supervisord|(honcho|foreman) start)\b")
 _NOT_A_START = re.compile(r" (install|--version|--check-config|--print-config|--stop)\b|fpm\S* -t|^\S*python\S* -c ")
 
 
@@ -54,22 +57,40 @@ def follow_start_script(container: Container, files: ContainerFiles) -> None:
         return script
 
     given = {name: UNKNOWN if value is None else value for name, (value, _) in container.variables.items()}
-    command = re.sub(
-        r"(&&|\|\||-c|[\"']) ; ", r"\1 ", container.command
-    )  # line breaks, as `one_line_command` joins them
+    command = Script(_with_quotes(container.command), container.where)
     try:
-        paths = ShellInterpreter(load, _is_service).started_programs(Script(command, container.where), given)
+        shell = ShellInterpreter(load, _is_service)
+        paths = shell.started_programs(command, given, lacks_variables=container.lacks_variables)
     except UnsupportedScriptError:
         paths = []
-    if not scripts:
-        return
-    if line := _common_command([_command_of(programs, container, given) for programs in paths]):
-        container.variables = line.variables
+    if scripts and (line := _common_command([_command_of(programs, container, given) for programs in paths])):
+        container.variables, container.start_folder = line.variables, _services(paths[0])[0].folder
+        container.unknown_start = line.where if _has_unknown_options(line.command) else ""
         if not container.command.endswith(line.command):  # An entry point's own arguments may name other services.
             container.command, container.where = line.command, line.where
-    elif not _SERVICE.search(container.command) and (not paths or any(map(_starts_service, paths)) or not any(paths)):
-        naming = (script.where for script in scripts if _SERVICE.search(re.sub("#.*", "", script.text)))
-        container.unknown_start = next(naming, "")
+    else:
+        container.unknown_start = _open_script(container, [*scripts, command], paths)
+
+
+def _with_quotes(command: str) -> str:
+    """Restore the quotes around the text of `sh -c`, and remove the `;` that `one_line_command` put after `&&`."""
+    command = re.sub(r"(&&|\|\||-c|[\"']) ; ", r"\1 ", command)
+    return re.sub(r"(\b(?:ba|da|a)?sh -\w*c\w* )([^\"'].*)", lambda found: found[1] + shlex.quote(found[2]), command)
+
+
+def _has_unknown_options(command: str) -> bool:
+    return any(word == UNKNOWN and not re.fullmatch(r"-[\w-]+", before) for before, word in pairwise(command.split()))
+
+
+def _open_script(container: Container, scripts: list[Script], paths: list[tuple[StartedProgram, ...]]) -> str:
+    """Return the location of a script that may decide the concurrency of a container whose command stays, or ""."""
+    if _SERVICE.search(container.command):
+        evidence, scripts = COUNT_VARIABLE, scripts[:-1]
+    elif any(paths) and not any(map(_services, paths)):  # They start some other program.
+        evidence = _SUPERVISOR
+    else:
+        evidence = re.compile(f"{_SERVICE.pattern}|{_SUPERVISOR.pattern}")
+    return next((script.where for script in scripts if evidence.search(re.sub("#.*", "", script.text))), "")
 
 
 def _read_script(path: str, container: Container, files: ContainerFiles) -> Script | None:
@@ -95,13 +116,15 @@ def _is_service(words: Sequence[str]) -> bool:
     return bool(is_named) and not _NOT_A_START.search(command)
 
 
-def _starts_service(programs: Sequence[StartedProgram]) -> bool:
-    return any(_SERVICE.search(" ".join(program.words)) for program in programs)
+def _services(programs: Sequence[StartedProgram]) -> list[StartedProgram]:
+    """Return the servers and workers. The only program of a script may be an unknown wrapper around one."""
+    is_wrapped = len(programs) == 1 and _SERVICE.search(" ".join(programs[0].words))
+    return [program for program in programs if is_wrapped or _is_service(program.words)]
 
 
 def _command_of(programs: Sequence[StartedProgram], container: Container, given: dict[str, str]) -> CommandLine | None:
     """Return the command for one path, if that starts either one server or only workers and schedulers."""
-    services = [one for at, one in enumerate(programs) if (_is_service(one.words) if at else _starts_service([one]))]
+    services = _services(programs)
     if not services:
         return None
     first = services[0]
@@ -115,7 +138,11 @@ def _command_of(programs: Sequence[StartedProgram], container: Container, given:
         if sets_count(name)
     }
     line = CommandLine("", keep_unset_options(" & ".join(commands)), first.where, kept | counts)
-    return line if len(services) == (1 if runs_server(line) else len(programs)) else None
+    if not runs_server(line):
+        return line if len(services) == len(programs) else None
+    if first.has_hidden_values or _has_unknown_options(line.command):  # The server's default may not apply.
+        line.variables.setdefault("WEB_CONCURRENCY", Variable(None, first.where))
+    return line if len(services) == 1 else None
 
 
 def sets_count(variable: str) -> bool:

@@ -33,7 +33,7 @@ from sim.importers.manifests._limit_files import add_limit_files
 from sim.importers.manifests._project_folders import ProjectFolders
 from sim.importers.manifests._store_usage import StoreUsage
 from sim.importers.manifests._unknown_numbers import UNSET, keep_unset_options
-from sim.importers.manifests.compose_builds import BuildReader, _apply_start_script, add_settings_files, apply_build
+from sim.importers.manifests.compose_builds import BuildReader, add_settings_files, apply_build
 from sim.importers.manifests.compose_files import ComposeFiles, unread_override_notes
 from sim.importers.manifests.compose_keys import unread_keys_note
 from sim.importers.manifests.compose_settings import ServiceSettingsReader
@@ -135,10 +135,14 @@ class _ComposeReader:
         container = Container(self.files.text(service, "image"), command, where, imported | dict(self._variables(name)))
         container.origins = {variable.where: AddressOrigin.IMPORTED for variable in imported.values()}
         container.is_on_host_network = self.files.text(service, "network_mode") == "host"
+        container.lacks_variables = name in self.missing_env_files
         if build:
             apply_build(container, service, build, self.mounts[name])
         else:
-            _apply_start_script(container, None, self.mounts[name])
+            container.has_entrypoint, container.has_arguments = (
+                service.get(key) is not None for key in ("entrypoint", "command")
+            )
+            self.project_folders.add_command(name, container, self.mounts[name])
         expand_shell_variables(container)
         add_settings_files(container, build, self.mounts[name])
         if is_store_image(container):

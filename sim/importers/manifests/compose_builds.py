@@ -6,6 +6,7 @@ Source: the Compose specification (2025), "build", "command" and "entrypoint".
 from __future__ import annotations
 
 import os
+import posixpath
 import re
 from collections.abc import Mapping
 from pathlib import Path
@@ -13,6 +14,7 @@ from typing import NamedTuple
 
 from sim.importers.command_lines import GUNICORN_FILE
 from sim.importers.manifests._container_files import ContainerFiles
+from sim.importers.manifests._source_code import _read_small_file
 from sim.importers.manifests._start_scripts import follow_start_script
 from sim.importers.manifests.compose_files import ComposeFiles
 from sim.importers.manifests.containers import Container
@@ -79,6 +81,8 @@ def _apply_image_command(container: Container, build: ImageBuild, mounts: Mappin
     stage = build.stage
     if not container.has_entrypoint:
         arguments = "" if stage.ignores_command else container.command if container.has_arguments else stage.command
+        if stage.entrypoint and arguments and stage.has_shell_command and not container.has_arguments:
+            arguments = f"sh -c {arguments}"
         container.where = container.where if container.command else stage.where or container.where
         container.command = " ".join(f"{stage.entrypoint} {arguments}".split())
     _apply_start_script(container, build, mounts)
@@ -107,5 +111,8 @@ def add_settings_files(container: Container, build: ImageBuild | None, mounts: M
         named = _CONFIG_OPTION.search(re.split(program, container.command, maxsplit=1)[1])
         if program == "gunicorn" and (arguments := container.variables.get("GUNICORN_CMD_ARGS")):
             named = named or _CONFIG_OPTION.search(arguments.value or "")
-        if file := _container_files(build, mounts).find(named[1] if named else usual):
+        files = _container_files(build, mounts)
+        if program == "sidekiq" and (lock := files.find("Gemfile.lock")):
+            container.settings_files[lock.name] = _read_small_file(lock) or "", file_label(lock)
+        if file := files.find(posixpath.join(container.start_folder, named[1] if named else usual)):
             container.settings_files[usual.rpartition("/")[2]] = read_manifest_text(file), file_label(file)

@@ -15,7 +15,8 @@ from sim.importers.command_lines import (
 from sim.importers.command_lines import Variable as Variable
 from sim.importers.known import Basis, Fact, QueueConsumer, SystemPart
 from sim.importers.manifests._address_origins import AddressOrigin
-from sim.importers.manifests._concurrency import add_concurrency, mark_guessed_limits
+from sim.importers.manifests._concurrency import add_concurrency
+from sim.importers.manifests._guessed_limits import mark_guessed_limits
 from sim.importers.manifests._limits import ConfigFile, read_limits
 from sim.importers.manifests._messaging import read_messaging, with_code_evidence
 from sim.importers.manifests._source_code import SourceCode
@@ -59,6 +60,10 @@ class Container(CommandLine):
     """Whether the manifest replaces the image's `CMD`."""
     as_declared: CommandLine | None = field(default=None, kw_only=True)
     """The container before it was completed from a Dockerfile that its manifest does not name."""
+    lacks_variables: bool = field(default=False, kw_only=True)
+    """Whether an env file, ConfigMap or Secret with some of its variables is missing."""
+    start_folder: str = field(default="", kw_only=True)
+    """The folder to which its start script changes."""
     unknown_start: str = field(default="", kw_only=True)
     """The location of a start script whose server or worker could not be determined."""
 
@@ -235,7 +240,7 @@ def _describe_application(part: SystemPart, container: Container) -> None:
     if container.as_declared:
         mark_guessed_limits(part, container.as_declared, settings)
     if container.unknown_start:
-        part.unknown_settings.append(f"the command at {container.unknown_start}")
+        part.unknown_settings.append(f"parts of the command at {container.unknown_start}")
 
 
 def runs_nginx(part: SystemPart) -> bool:

@@ -42,6 +42,8 @@ class BuildStage:
     """The base images of the stages from which files are copied."""
     built_paths: tuple[str, ...] = ()
     """The sources and targets of those copies."""
+    has_shell_command: bool = False
+    """Whether `CMD` has the shell form."""
 
     def _runs_built_file(self, command: str) -> bool:
         """Return whether a command starts a file from another stage, rather than an installed server."""
@@ -82,6 +84,7 @@ def parse_dockerfile(text: str, file: str, target: str, arguments: Mapping[str, 
                 stage.variables[name] = Variable(values[name], where)
         elif instruction == "CMD":
             stage.command, stage.where, has_own_command = _command_text(rest), where, True
+            stage.has_shell_command = stage.command == rest
         elif instruction == "ENTRYPOINT":
             stage.entrypoint, stage.where = _command_text(rest), stage.where or where
             stage.command, stage.ignores_command = stage.command if has_own_command else "", stage.entrypoint == rest

@@ -139,10 +139,22 @@ def _worker_setting(program: Mapping[str, Any], key: str, step: CommandLine) -> 
     in_file = _concurrency_in_file(step, setting["file"]) if "file" in setting else None
     if found := next(filter(None, options), None) or in_file or step.integer_variable(*setting.get("variables", ())):
         return found
+    if older := _older_default(program, step):
+        return older
     if setting["default"] == "cpus":
         cpus = PRODUCTS["assumed"]["cpus"]
         return Fact(cpus, f"{program['name']} starts a process for each CPU; {cpus} were assumed", Basis.ASSUMED)
     return Fact(setting["default"], f"the default of {program['name']}", Basis.GUESSED) if setting["default"] else None
+
+
+def _older_default(program: Mapping[str, Any], step: CommandLine) -> Fact | None:
+    """Return the default of the locked version of a gem, if that differs from today's."""
+    text, where = step.settings_files.get("Gemfile.lock", ("", ""))
+    if found := re.search(rf"(?m)^    {re.escape(program['name'].lower())} \(([0-9]{{1,3}})\.([0-9]{{1,3}})", text):
+        for before, count in program.get("older_defaults", ()):
+            if [int(found[1]), int(found[2])] < before:
+                return Fact(count, f"{where} the default of {program['name']} {found[1]}.{found[2]}", Basis.GUESSED)
+    return None
 
 
 def _concurrency_in_file(step: CommandLine, name: str) -> Fact | None:

@@ -49,7 +49,7 @@ def test_a_pod_overrides_its_dockerfile(tmp_path, container, expected) -> None:
     "files",
     [
         {"Dockerfile": DOCKERFILE, "Dockerfile.prod": "FROM python\nCMD gunicorn -w 8"},
-        {"Dockerfile": "FROM python AS prod\nCMD gunicorn -w 8\nFROM prod AS dev\nCMD flask run"},
+        {"Dockerfile": "FROM python AS run\nCMD gunicorn -w 8\nFROM run AS dev\nCMD flask run"},
         {"Dockerfile": "FROM python\nCMD gunicorn app", "gunicorn.conf.py": "workers = 8"},
         {"Dockerfile": "FROM python\nENV N=8\nCOPY bin/run /up\nCMD /up", "bin/run": "#!/bin/sh\ngunicorn -w $N"},
     ],
@@ -93,3 +93,50 @@ def test_one_entry_point_starts_each_role(tmp_path) -> None:
 def test_a_procfile_runs_a_script(tmp_path) -> None:
     write_files(tmp_path, {"Procfile": "web: bin/start web", "bin/start": ROLES})
     assert Fitted(tmp_path / "Procfile").services["web"]["concurrency"] == {"threads": {"workers": 3}}
+
+
+def test_a_guessed_limit_has_a_range_and_yields_to_measurements(tmp_path) -> None:
+    workload(tmp_path, {"Dockerfile": DOCKERFILE, "load.csv": "rate,p50_ms\n50,100\n200,104\n"})
+    unknown = Fitted(tmp_path / "k8s/app.yaml").tree["unknowns"]["services.cart.concurrency"]
+    assert unknown["optimistic"] == {"threads": {"workers": 48}}
+    (known,) = read_sources([tmp_path / "k8s/app.yaml", tmp_path / "cart/load.csv"]).known
+    assert workers(known.parts["cart"]) is None and known.parts["cart"].server.processes is None
+    assert "in favour of the measurements" in " ".join(known.notes)
+
+
+def test_an_image_tag_selects_the_dockerfile(tmp_path) -> None:
+    files = {"Dockerfile": DOCKERFILE, "Dockerfile.jobs": "FROM python\nCMD celery worker -c 8"}
+    part = workload(tmp_path, files, image="shop/cart:jobs")
+    assert workers(part) == (8, Basis.GUESSED) and part.consumer.program.basis == Basis.GUESSED
+
+
+def test_a_compose_image_gets_its_dockerfile_unless_it_is_a_worker(tmp_path) -> None:
+    project(tmp_path, "cart: {image: shop/cart}, worker: {image: shop/cart}", {"cart/Dockerfile": DOCKERFILE})
+    parts = read_sources([tmp_path / "compose.yaml"]).known[0].parts
+    assert workers(parts["cart"]) == (3, Basis.GUESSED) and parts["worker"].consumer
+
+
+@pytest.mark.parametrize(
+    "keys, script, expected",
+    [
+        ("", 'export N=8\nexec "$@"', 8),
+        ("command: [sh, -c, 'migrate && gunicorn app']", 'export WEB_CONCURRENCY=8\nexec "$@"', 8),
+        ("", '. "$(dirname "$0")/sizes"\ngunicorn -w $N', 8),
+        ("", "cd bin\ngunicorn app", 8),
+        ("", 'N=8\n[ "${MODE:-dev}" = dev ] && N=2\ngunicorn -w $N', 2),
+        ("env_file: missing", 'N=8\n[ "${MODE:-dev}" = dev ] && N=2\ngunicorn -w $N', None),
+    ],
+)
+def test_an_entry_point_prepares_its_command(tmp_path, keys, script, expected) -> None:
+    files = {"Dockerfile": 'FROM python\nENTRYPOINT ["bin/up.sh"]\nCMD gunicorn -w ${N:-2}', "bin/up.sh": script}
+    files |= {"sizes": "N=1", "bin/sizes": "N=8", "bin/gunicorn.conf.py": "workers = 8"}
+    web = project(tmp_path, f"web: {{build: ., {keys}}}", files).services["web"]
+    assert web.get("concurrency") == (expected and {"threads": {"workers": expected}})
+
+
+@pytest.mark.parametrize("version, threads", [("5.1.3", 25), ("5.2.0", 10), ("6.5.12", 10), ("7.0.0", 5)])
+def test_sidekiq_has_the_default_of_its_version(tmp_path, version, threads) -> None:
+    write_files(
+        tmp_path, {"Procfile": "web: puma\njobs: sidekiq", "Gemfile.lock": f"  specs:\n    sidekiq ({version})"}
+    )
+    assert Fitted(tmp_path / "Procfile").services["jobs"]["concurrency"] == {"threads": {"workers": threads}}

@@ -93,7 +93,7 @@ def test_bash_takes_one_of_the_paths(tmp_path, count) -> None:
     [
         "f() { f; }; f",
         "if true; then",
-        "".join(f"[ -f x ] && V{number}=1\n" for number in range(20)),
+        "".join(f'[ -f x ] && set -- {number} "$@"\n' for number in range(20)),
         'set -- a "$@" "$@"\n' * 40,
         "for a in 1 2 3 4 5 6; do " * 9 + "true" + "; done" * 9,
         "exec ./server >log -w 4",

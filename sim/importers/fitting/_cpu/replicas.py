@@ -78,13 +78,10 @@ def group_processes(
 
 
 def _merge_runtimes(configured: ServerRuntime, traced: ServerRuntime) -> ServerRuntime:
-    """Combine the runtimes in manifests and traces. A manifest's count wins unless it is less certain."""
-    if traced.language and configured.language not in ("", traced.language) and configured.is_event_loop:
-        return traced
     return ServerRuntime(
         traced.language or configured.language,
-        max(filter(None, (configured.processes, traced.processes)), key=lambda fact: fact.basis, default=None),
-        max(filter(None, (configured.threads, traced.threads)), key=lambda fact: fact.basis, default=None),
+        configured.processes or traced.processes,
+        configured.threads or traced.threads,
         configured.is_event_loop or traced.is_event_loop,
     )
 

@@ -25,6 +25,7 @@ from sim.importers.known import SystemFacts
 from sim.importers.loadtests.reading import NEEDED as LOAD_TESTS
 from sim.importers.loadtests.reading import detect_load_test_format, distinct_stages, read_load_test
 from sim.importers.loadtests.stage import Stage
+from sim.importers.manifests._guessed_limits import discard_guessed_limits
 from sim.importers.manifests._limit_files import is_limit_file
 from sim.importers.manifests._unknown_numbers import unknown_setting_warnings
 from sim.importers.manifests.compose import read_compose
@@ -333,6 +334,8 @@ class _SourceClassifier:
         ]
         for manifests in known:
             manifests.warnings += unknown_setting_warnings(manifests.parts.values())
+            if self.traces or stages or self.monitoring.has_read:
+                manifests.notes += discard_guessed_limits(manifests.parts.values())
         configured = [part for manifests in known for part in manifests.parts.values()]
         known += self.monitoring.known(group_paths_into_routes, self.left_out, bool(known or self.traces), configured)
         skipped = truncate_names([text.replace(f"; {NEEDED}", "") for text in self.left_out], 3)

@@ -17,7 +17,7 @@ from sim.importers.fitting._writing.yaml_text import (
     make_printable,
     without_own_comment,
 )
-from sim.importers.known import Fact, SystemFacts, SystemPart, UncertainRange
+from sim.importers.known import Basis, Fact, SystemFacts, SystemPart, UncertainRange
 from sim.scenario import Scenario, load_text
 from sim.scenario._yaml.files import MAX_FILE_BYTES
 
@@ -182,7 +182,8 @@ class ScenarioWriter:
             else []
         )
         if serving and isinstance(serving.value, dict):
-            limits.append(count_with_noun(serving.value["threads"]["workers"], "thread"))
+            mark = "?" if serving.basis < Basis.CONFIGURED else ""
+            limits.append(count_with_noun(serving.value["threads"]["workers"], "thread") + mark)
         limit, pools = ", ".join([*limits, *(["autoscaled"] if scaler else [])]), dict[str, str]()
         callees = [callee for callee in part.calls if "." not in callee]
         if observed := part.observed:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import posixpath
 import re
 
 from tree_sitter import Node
@@ -53,8 +54,10 @@ def apply_builtin(words: list[str], state: ShellState) -> bool:
     """Apply a built-in command. Return False if the command is not one."""
     previous, state.succeeded = state.succeeded, True
     match words:
-        case [] | [":" | "true" | "echo" | "cd" | "trap" | "sleep" | "wait", *_]:
+        case [] | [":" | "true" | "echo" | "trap" | "sleep" | "wait", *_]:
             pass
+        case ["cd", *_, folder]:
+            state.folder = posixpath.normpath(posixpath.join(state.folder, folder))
         case ["false"]:
             state.succeeded = False
         case ["test", *operands]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import posixpath
 import re
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
@@ -12,19 +13,18 @@ from tree_sitter import Node
 from sim.importers.manifests._shell.builtins import apply_assignment, apply_builtin, apply_declaration
 from sim.importers.manifests._shell.conditions import any_of, evaluate_brackets, matches, negated
 from sim.importers.manifests._shell.parsing import parse_script
+from sim.importers.manifests._shell.paths import Paths, after_jump, branches, distinct, in_parent, restored
 from sim.importers.manifests._shell.state import ShellState, StartedProgram, UnsupportedScriptError
 from sim.importers.manifests._shell.words import assigned_names, descendants, expand, expand_words, source_of
 from sim.importers.manifests._unknown_numbers import UNKNOWN, UNSET
 
-MAX_PATHS, MAX_STEPS, MAX_ITERATIONS = 64, 10_000, 30
+MAX_STEPS, MAX_ITERATIONS = 10_000, 30
 SHELL = re.compile(r"(?:\S*/)?(?:ba|da|a)?sh")
 _PROFILE = re.compile(r"(activate|bashrc|profile|conda\.sh|nvm\.sh)$")
 """Files that only set up the search path."""
 _WRAPPERS = {"env": 0, "nohup": 0, "tini": 0, "dumb-init": 0, "gosu": 1, "su-exec": 1}
 """Programs that run the rest of their command, with the number of their own operands."""
 _BLOCKS = ("program", "compound_statement", "do_group", "else_clause", "variable_assignments")
-
-Paths = list[ShellState]
 
 
 class Script(NamedTuple):
@@ -41,10 +41,14 @@ class ShellInterpreter:
     def __init__(self, load: Callable[[str, bool], Script | None], is_service: Callable[[Sequence[str]], bool]) -> None:
         self._load, self._is_service, self._where, self._steps = load, is_service, "", 0
 
-    def started_programs(self, script: Script, environment: dict[str, str]) -> list[tuple[StartedProgram, ...]]:
+    def started_programs(
+        self, script: Script, environment: dict[str, str], *, lacks_variables: bool = False
+    ) -> list[tuple[StartedProgram, ...]]:
         """Return the programs of each path on which the script does not fail. Raises: UnsupportedScriptError."""
         try:
-            paths = self._script(script, ShellState(dict(environment), frozenset(environment)))
+            paths = self._script(
+                script, ShellState(dict(environment), frozenset(environment), lacks_variables=lacks_variables)
+            )
         except RecursionError:
             raise UnsupportedScriptError from None
         paths = [path for path in paths if path.started or path.succeeded is not False]
@@ -55,7 +59,7 @@ class ShellInterpreter:
 
     def _body(self, node: Node, where: str, state: ShellState) -> Paths:
         outer, self._where = self._where, where
-        paths = _after_jump(self._run([node], [state]), "return")
+        paths = after_jump(self._run([node], [state]), "return")
         self._where = outer
         return paths
 
@@ -63,8 +67,8 @@ class ShellInterpreter:
         for node in nodes:
             if node.is_named and node.type != "comment":
                 is_background = node.next_sibling is not None and node.next_sibling.type == "&"
-                run = self._in_subshell if is_background else self._statement
-                paths = _distinct(new for path in paths for new in ([path] if path.jump else run(node, path.copy())))
+                run = self._in_background if is_background else self._statement
+                paths = distinct(new for path in paths for new in ([path] if path.jump else run(node, path.copy())))
         return paths
 
     def _statement(self, node: Node, state: ShellState) -> Paths:
@@ -77,13 +81,13 @@ class ShellInterpreter:
             case "redirected_statement":
                 return self._redirected(node, state)
             case "list":
-                yes, no = _branches(self._run(node.children[:1], [state]))
+                yes, no = branches(self._run(node.children[:1], [state]))
                 going, done = (yes, no) if node.children[1].type == "&&" else (no, yes)
                 return self._run(node.children[2:], going) + done
             case "negated_command":
                 return [replace(one, succeeded=negated(one.succeeded)) for one in self._run(node.children, [state])]
             case "subshell":
-                return _in_parent(state, self._run(node.children, [state]))
+                return in_parent(state, self._run(node.children, [state]))
             case "pipeline":
                 return self._pipeline(node, state)
             case "if_statement":
@@ -91,7 +95,7 @@ class ShellInterpreter:
             case "case_statement":
                 return self._case(node, state)
             case "for_statement" | "while_statement" | "c_style_for_statement":
-                return _after_jump(self._loop(node, state), "break")
+                return after_jump(self._loop(node, state), "break")
             case kind if kind in _BLOCKS and (kind == "program" or node.children[0].type != "(("):
                 return self._run(node.children, [state])
         self._apply_simple_statement(node, state)
@@ -111,7 +115,14 @@ class ShellInterpreter:
             state.succeeded = None
 
     def _in_subshell(self, node: Node, state: ShellState) -> Paths:
-        return _in_parent(state, self._statement(node, state.copy()))
+        return in_parent(state, self._statement(node, state.copy()))
+
+    def _in_background(self, node: Node, state: ShellState) -> Paths:
+        """Record any program, since it runs beside the later ones."""
+        outer, self._is_service = self._is_service, lambda _: True
+        paths = self._in_subshell(node, state)
+        self._is_service = outer
+        return paths
 
     def _pipeline(self, node: Node, state: ShellState) -> Paths:
         """Follow the first command of a pipeline. The parser reads `a && b >f | c` as if `a` were part of it."""
@@ -132,7 +143,7 @@ class ShellInterpreter:
     def _if(self, nodes: list[Node], paths: Paths) -> Paths:
         kinds = [node.type for node in nodes]
         end = next(at for at, kind in enumerate(kinds) if kind in ("elif_clause", "else_clause", "fi"))
-        yes, no = _branches(self._run(nodes[: kinds.index("then")], paths))
+        yes, no = branches(self._run(nodes[: kinds.index("then")], paths))
         if kinds[end] == "elif_clause":
             no = self._if([*nodes[end].children, *nodes[end + 1 :]], no)
         else:
@@ -159,7 +170,7 @@ class ShellInterpreter:
         if 0 < len(values) <= MAX_ITERATIONS and not re.search(f"[$*{{{UNSET}]", "".join(values)):
             for value in values:
                 paths = [one if one.jump else one.with_value(variable, value) for one in paths]
-                paths = _after_jump(self._run([body], paths), "continue")
+                paths = after_jump(self._run([body], paths), "continue")
             return paths
         if node.type == "while_statement" and re.search(r"\bshift\b", source_of(body)):
             return self._argument_loop(node, state)
@@ -167,20 +178,20 @@ class ShellInterpreter:
             return [state]
         state.forget([variable, *assigned_names(node)])
         going, done = self._loop_branches(node, paths)
-        return _after_jump(self._run([body], going), "continue") + done
+        return after_jump(self._run([body], going), "continue") + done
 
     def _argument_loop(self, node: Node, state: ShellState) -> Paths:
         paths, finished = [state], Paths()
         for _ in range(MAX_ITERATIONS):
             going, done = self._loop_branches(node, paths)
-            paths, finished = _after_jump(self._run(node.children[-1:], going), "continue"), finished + done
+            paths, finished = after_jump(self._run(node.children[-1:], going), "continue"), finished + done
         return finished
 
     def _loop_branches(self, node: Node, paths: Paths) -> tuple[Paths, Paths]:
         """Return the paths that enter a loop's body, and those that leave the loop."""
         if node.type != "while_statement":
             return paths, paths
-        yes, no = _branches(self._run(node.children[:-1], paths))
+        yes, no = branches(self._run(node.children[:-1], paths))
         going, done = (no, yes) if node.children[0].type == "until" else (yes, no)
         return going, [replace(path, succeeded=True) for path in done]
 
@@ -190,18 +201,18 @@ class ShellInterpreter:
         inner = state.copy()  # Assignments before a command apply only to that command.
         names = {apply_assignment(child, inner) for child in node.children if child.type == "variable_assignment"}
         inner.exported |= names
-        return _restored(self._dispatch(words, inner), state, names)
+        return restored(self._dispatch(words, inner), state, names)
 
     def _dispatch(self, words: list[str], state: ShellState) -> Paths:
         match words:
             case [name, *arguments] if name in state.functions:
                 body, where = state.functions[name]
                 paths = self._body(body, where, replace(state, arguments=tuple(arguments)))
-                return [replace(one, arguments=state.arguments) for one in _restored(paths, state, _local_names(body))]
-            case ["." | "source", path, *_]:
-                if script := self._load(path, False):
+                return [replace(one, arguments=state.arguments) for one in restored(paths, state, _local_names(body))]
+            case ["." | "source", file, *_]:
+                if script := self._load(posixpath.join(state.folder, file), False):
                     return self._script(script, state)
-                if not _PROFILE.search(path):
+                if not _PROFILE.search(file):
                     state.load_hidden_values()
                 return [replace(state, succeeded=None)]
             case ["eval", *rest] if rest and UNKNOWN in rest[0].partition(" ")[0]:
@@ -209,25 +220,28 @@ class ShellInterpreter:
                 return [replace(state, succeeded=None)]
             case ["eval", *rest]:
                 return self._script(Script(" ".join(rest), self._where), state)
+            case ["exec"]:
+                return [state]
             case ["exec", *rest]:
-                paths = _in_parent(state, self._program(rest, state, replaces_shell=True)) if rest else []
-                return [replace(path, jump="exit") for path in paths] or [state]
-        return [state] if apply_builtin(words, state) else _in_parent(state, self._program(words, state))
+                paths = in_parent(state, self._program(rest, state, replaces_shell=True))
+                return [replace(path, jump="exit") for path in paths]
+        return [state] if apply_builtin(words, state) else in_parent(state, self._program(words, state))
 
     def _program(self, words: list[str], parent: ShellState, *, replaces_shell: bool = False) -> Paths:
         words, environment = _unwrapped(words, parent.environment())
-        state = ShellState(environment, frozenset(environment), started=parent.started, succeeded=None)
-        state.has_hidden_values = parent.has_hidden_values
+        state = parent.child_process(environment)
         is_shell = bool(SHELL.fullmatch(words[0]))
         first = next((at for at, word in enumerate(words) if at and word[:1] != "-"), 0) if is_shell else 0
         if first and any(re.fullmatch(r"-\w*c\w*", option) for option in words[1:first]):
-            # Commands from manifests have lost their quotes, so a single word is followed by the rest of the text.
-            text = words[first] if " " in words[first] else " ".join(words[first:])
-            return self._script(Script(text, self._where), replace(state, arguments=tuple(words[first + 2 :])))
-        if script := self._load(words[first], not is_shell):
-            return self._script(script, replace(state, arguments=tuple(words[first + 1 :])))
+            return self._script(Script(words[first], self._where), replace(state, arguments=tuple(words[first + 2 :])))
+        if replaces_shell and words[first:] == [parent.script, *parent.arguments] and parent.script != UNKNOWN:
+            return []  # The script restarts itself, as another user, and then takes one of the other paths.
+        if script := self._load(posixpath.join(state.folder, words[first]), not is_shell):
+            return self._script(script, replace(state, script=words[first], arguments=tuple(words[first + 1 :])))
         if replaces_shell or state.started or self._is_service(words):
-            state.started += (StartedProgram(tuple(words), environment, self._where),)
+            state.started += (
+                StartedProgram(tuple(words), environment, self._where, state.folder, state.has_hidden_values),
+            )
         return [state]
 
 
@@ -241,54 +255,6 @@ def _unwrapped(words: list[str], environment: dict[str, str]) -> tuple[list[str]
         name, has_value, value = rest.pop(0).partition("=")
         environment = environment | ({name: value} if has_value else {})
     return _unwrapped(rest, environment) if rest else (words, environment)
-
-
-def _distinct(paths: Iterable[ShellState]) -> Paths:
-    found = Paths()
-    for path in paths:
-        if path not in found:
-            found.append(path)
-        if len(found) > MAX_PATHS:
-            raise UnsupportedScriptError
-    return found
-
-
-def _branches(paths: Paths) -> tuple[Paths, Paths]:
-    """Return the paths on which a condition holds, and those on which it does not. One that jumps is in both."""
-    yes, no = (
-        [one if one.jump else replace(one, succeeded=result) for one in paths if one.jump or one.succeeded in options]
-        for result, options in ((True, (True, None)), (False, (False, None)))
-    )
-    return yes, no
-
-
-def _after_jump(paths: Paths, jump: str) -> Paths:
-    return [replace(path, jump="") if path.jump == jump else path for path in paths]
-
-
-def _in_parent(parent: ShellState, children: Paths) -> Paths:
-    """Return the parent shell after each path of a child process. A child's `exit 1` is only its status."""
-    return [
-        replace(
-            parent, started=child.started, succeeded=child.succeeded, is_aborted=parent.is_aborted or child.is_aborted
-        )
-        if child.started != parent.started or child.is_aborted <= parent.is_aborted
-        else replace(parent, succeeded=False)
-        for child in children
-    ]
-
-
-def _restored(paths: Paths, outer: ShellState, names: set[str]) -> Paths:
-    """Return the paths with these variables as they were before a command."""
-    earlier = {name: outer.values[name] for name in sorted(names) if name in outer.values}
-    return [
-        replace(
-            path,
-            values={name: value for name, value in path.values.items() if name not in names} | earlier,
-            exported=(path.exported - names) | (outer.exported & names),
-        )
-        for path in paths
-    ]
 
 
 def _local_names(function: Node) -> set[str]:

@@ -23,7 +23,7 @@ def parse_script(text: str) -> Node:
     """Return the syntax tree, with `?` for each character outside ASCII. Raises: UnsupportedScriptError."""
     if len(text) > MAX_LENGTH or len(re.findall(r"[|(){}\[\]<>;&]", text)) > MAX_OPERATORS:
         raise UnsupportedScriptError
-    text = _CONTINUATION.sub("", text.replace("\r\n", "\n").replace(UNSET, "${__unset}"))
+    text = _CONTINUATION.sub("", text.replace("\r\n", "\n").replace("<>", ">").replace(UNSET, "${__unset}"))
     source = (_ARITHMETIC_DEFAULT.sub(r'"\g<0>"', text) + "\n").encode("ascii", "replace")
     root = Parser(Language(tree_sitter_bash.language())).parse(source).root_node
     if root.has_error:

@@ -11,7 +11,8 @@ from tree_sitter import Node
 
 from sim.importers.manifests._unknown_numbers import UNKNOWN
 
-MAX_LENGTH = 4000
+MAX_VALUE_LENGTH = 4000
+_FROM_PLATFORM = re.compile(r"BASH\w*|E?UID|HOME|HOSTNAME|PWD|DYNO|KUBERNETES_\w+|ECS_\w+")
 
 
 class UnsupportedScriptError(Exception):
@@ -22,6 +23,8 @@ class StartedProgram(NamedTuple):
     words: tuple[str, ...]
     environment: dict[str, str]
     where: str
+    folder: str
+    has_hidden_values: bool
 
 
 @dataclass
@@ -33,6 +36,10 @@ class ShellState:
     arguments: tuple[str, ...] = ()
     functions: dict[str, tuple[Node, str]] = field(default_factory=dict)
     """The body and the file of each function."""
+    script: str = UNKNOWN
+    """The value of `$0`."""
+    folder: str = ""
+    """The working directory, relative to the first one."""
     started: tuple[StartedProgram, ...] = ()
     succeeded: bool | None = True
     """Whether the last command succeeded; None if that is not known."""
@@ -41,6 +48,8 @@ class ShellState:
     exports_all: bool = False
     has_hidden_values: bool = False
     """Whether code that could not be read may have set any variable."""
+    lacks_variables: bool = False
+    """Whether a file of variables is missing, so that `${MODE:-dev}` decides no condition."""
     is_aborted: bool = False
     """Whether the path passed an `exit 1`. It continues, because the files often lack a required variable."""
 
@@ -53,10 +62,11 @@ class ShellState:
             return next(iter(self.arguments[int(name) - 1 :]), None)
         if name in ("@", "*", "#"):
             return str(len(self.arguments)) if name == "#" else " ".join(self.arguments)
-        return self.values.get(name, UNKNOWN if self.has_hidden_values or not name.isidentifier() else None)
+        is_open = self.has_hidden_values or _FROM_PLATFORM.fullmatch(name) or not name.isidentifier()
+        return self.script if name == "0" else self.values.get(name, UNKNOWN if is_open else None)
 
     def assign(self, name: str, value: str) -> None:
-        self.values[name] = value if len(value) <= MAX_LENGTH else UNKNOWN
+        self.values[name] = value if len(value) <= MAX_VALUE_LENGTH else UNKNOWN
         if self.exports_all:
             self.exported |= {name}
 
@@ -70,9 +80,16 @@ class ShellState:
             self.assign(name, UNKNOWN)
 
     def load_hidden_values(self) -> None:
-        """Account for an `eval` or a missing file of variables: it may change any number, and set anything unset."""
-        self.forget([name for name, value in self.values.items() if value.isdigit()])
+        """Account for an `eval` or a missing file of variables: it may set new ones and change local numbers."""
+        self.forget([name for name, value in self.values.items() if value.isdigit() and name not in self.exported])
         self.has_hidden_values = True
 
     def environment(self) -> dict[str, str]:
         return {name: value for name, value in self.values.items() if name in self.exported}
+
+    def child_process(self, environment: dict[str, str]) -> ShellState:
+        state = ShellState(
+            environment, frozenset(environment), folder=self.folder, started=self.started, succeeded=None
+        )
+        state.has_hidden_values, state.lacks_variables = self.has_hidden_values, self.lacks_variables
+        return state

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import operator
+import posixpath
 import re
 from collections.abc import Callable, Iterable, Iterator
 
 from tree_sitter import Node
 
-from sim.importers.manifests._shell.state import MAX_LENGTH, ShellState, UnsupportedScriptError
+from sim.importers.manifests._shell.state import MAX_VALUE_LENGTH, ShellState, UnsupportedScriptError
 from sim.importers.manifests._unknown_numbers import UNKNOWN, UNSET
 
 INTEGER = re.compile("0|-?[1-9][0-9]{0,11}")
@@ -42,7 +43,7 @@ def expand_words(nodes: Iterable[Node], state: ShellState) -> list[str]:
             words += expand(node, state).split()
         else:
             words.append(expand(node, state))
-        if sum(map(len, words)) + len(words) > 10 * MAX_LENGTH:
+        if sum(map(len, words)) + len(words) > 10 * MAX_VALUE_LENGTH:
             raise UnsupportedScriptError
     return words
 
@@ -61,6 +62,8 @@ def expand(node: Node, state: ShellState) -> str:
             return " ".join(expand(child, state) for child in node.named_children if child.type != "comment")
         case "simple_expansion" | "expansion":
             return _parameter(node, state)
+        case "command_substitution" if re.search(r"dirname .{0,20}\$\{?(0|BASH_SOURCE)", source):
+            return posixpath.dirname(state.script) or "."
         case "arithmetic_expansion":
             number = _arithmetic(node, state)
             return UNKNOWN if number is None else str(number)
@@ -92,6 +95,7 @@ def _parameter(node: Node, state: ShellState) -> str:
         return UNKNOWN
     if (action in ("-", "=") and not is_set) or (action == "+" and is_set):
         other = "".join(expand(child, state) for child in node.named_children[1:])
+        other += UNSET if state.lacks_variables and other.isalpha() and name.isidentifier() else ""
         if action == "=":
             state.assign(name, other)
         return other

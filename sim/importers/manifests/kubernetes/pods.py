@@ -225,6 +225,7 @@ def _complete_from_project(workload: KubernetesWorkload, objects: ObjectIndex, p
     """Add what the sources tell. A missing ConfigMap or Secret such as `mysql-env` stands for that store's address."""
     name, container, missing = workload.manifest.name, workload.containers[0], list[str]()
     shared = dict(_env_from_config_maps(workload.main, workload.manifest, objects, missing))
+    container.lacks_variables = bool(missing)
     project.complete(name, container)
     imported = shared.keys() - {item.text("name") for item in workload.main.maps("env")}
     container.origins |= {shared[variable].where: AddressOrigin.IMPORTED for variable in imported}
