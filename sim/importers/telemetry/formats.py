@@ -50,7 +50,7 @@ def read_document(document: Any, to: SpanCollector) -> str:
         return "JSON without spans"
     elif read := next((read for matches, read in detectors_and_readers(TRACE) if matches(document)), None):
         read(document, to)
-    elif inner := next((key for key in ("data", "result", "trace") if isinstance(document.get(key), dict | list)), ""):
+    elif inner := _wrapper_key(document):
         return read_document(document[inner], to)
     elif document:
         to.other_objects += 1
@@ -59,12 +59,16 @@ def read_document(document: Any, to: SpanCollector) -> str:
     return ""
 
 
+def _wrapper_key(document: Mapping[str, Any]) -> str:
+    return next((key for key in ("data", "result", "trace") if isinstance(document.get(key), dict | list)), "")
+
+
 def _is_otlp(document: Mapping[str, Any]) -> bool:
     return not document.keys().isdisjoint(otlp.KEYS)
 
 
 def _is_jaeger(document: Mapping[str, Any]) -> bool:
-    return "traceID" in document
+    return "traceID" in document and ("spans" in document or not _wrapper_key(document))
 
 
 def _is_zipkin(document: Mapping[str, Any]) -> bool:

@@ -9,6 +9,8 @@ import pytest
 
 import sim
 from sim.importers.fitting._from_traces.survivors import RequestCalls, request_weights
+from sim.importers.telemetry.formats import read_document
+from sim.importers.telemetry.spans import SpanCollector
 from tests.importers.fitting.recorded import CLIENT, SERVER, otlp, simulated
 
 SYSTEM = """
@@ -70,7 +72,8 @@ def test_direct_users_beside_a_caller_are_not_duplicates(tmp_path, work) -> None
 def test_clients_on_one_timer_are_not_duplicates(tmp_path) -> None:
     spans = simulated(SYSTEM.replace("exponential(5ms)", "5ms").replace("poisson", "constant"), "60s", 1)
     direct = [replace(span, trace=span.trace[::-1], parent="") for span in spans if span.service == "shop"]
-    assert rates(fitted(tmp_path, [*spans, *direct]))["shop"] == pytest.approx(20.0, rel=0.05)
+    fit = fitted(tmp_path, [*spans, *direct])
+    assert rates(fit)["shop"] == pytest.approx(20.0, rel=0.05) and "Both were counted" in " ".join(fit.notes)
 
 
 def weights_of(*requests):
@@ -134,3 +137,21 @@ def test_sidecars_with_one_name_are_not_a_service(tmp_path, kinds) -> None:
 def test_a_central_proxy_stays_a_service(tmp_path) -> None:
     found = rates(fitted(tmp_path, list(through_proxies((SERVER, CLIENT)))))
     assert found["proxy"] == pytest.approx(2.0 * found["edge"], rel=0.02)
+
+
+@pytest.mark.parametrize("share, is_reported", [(0.6, True), (0.05, False)])
+def test_a_long_wait_for_a_connection_is_reported(tmp_path, share, is_reported) -> None:
+    spans, connect = simulated(SYSTEM, "60s", 1), {"name": "connect", "kind": CLIENT, "about": {"db.system": "mysql"}}
+    waits = [
+        replace(s, id=s.id[::-1], parent=s.id, end_us=s.start_us + int(share * (s.end_us - s.start_us)), **connect)
+        for s in spans
+        if s.service == "shop"
+    ]
+    assert ("Getting database connections" in " ".join(fitted(tmp_path, [*spans, *waits]).notes)) == is_reported
+
+
+@pytest.mark.parametrize("key", ["traceID", "traceId"])
+def test_a_trace_in_a_wrapper_with_its_id_is_read(key) -> None:
+    spans, collector = simulated(SYSTEM, "60s", 1)[:10], SpanCollector()
+    read_document({key: spans[0].trace, "trace": otlp(spans)}, collector)
+    assert len(collector) == 10

@@ -94,3 +94,8 @@ def test_localhost_leads_to_other_services_only_on_the_host_network(tmp_path, mo
     ).replace("MODE", f"network_mode: {mode}")
     files = {"site.conf": "server { location / { proxy_pass http://127.0.0.1:5001; } }"}
     assert project(tmp_path, services, files).calls == calls
+
+
+def test_a_front_end_without_calls_does_not_leave_the_back_end_idle(tmp_path) -> None:
+    services = "frontend: {image: ui, depends_on: [shop]}, shop: {image: shop, links: [db]}, db: {image: postgres}"
+    assert set(project(tmp_path, services).entries) == {"frontend", "shop"}

@@ -180,4 +180,9 @@ def _likely_entries(known: SystemFacts, active: Mapping[str, SystemPart], called
         ],
         [name for name in names if active[name].listens],
     )
-    return next(filter(None, tiers), names)
+    chosen = next(filter(None, tiers), names)
+    callers = {link.caller for link in known.links if not link.is_doubtful}
+    if all(name not in callers and name_suggests(name, "user_interfaces") for name in chosen):
+        # A user interface that calls nothing leaves the work to back ends, which the browser calls.
+        return [*chosen, *(name for name in uncalled if name in callers and not active[name].is_internal)]
+    return chosen

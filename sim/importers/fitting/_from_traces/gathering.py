@@ -18,7 +18,7 @@ from sim.importers.fitting._spans.probes import find_probes
 from sim.importers.fitting._spans.recording import Attempts, RecordedEndpoint, Recording, Role, Visits, group_rows
 from sim.importers.fitting._spans.roles import classify_spans
 from sim.importers.fitting._spans.splitting import split_by_shape
-from sim.importers.fitting._spans.untagged_stores import untagged_store_notes
+from sim.importers.fitting._spans.untagged_stores import connection_wait_notes, untagged_store_notes
 from sim.importers.fitting._writing import names
 from sim.importers.fitting._writing.yaml_text import count_with_noun
 from sim.importers.telemetry.labels import CLIENT, CONSUMER, PRODUCER, SERVER, SpanLabel
@@ -54,7 +54,7 @@ class _RecordingBuilder:
         self.consistency_levels: dict[tuple[str, str], Counter[str]] = defaultdict(Counter)
         probes = find_probes(spans, roles.is_handler & (roles.owner == NONE), roles.kind)
         self.wanted, self.warnings = ~probes.is_left_out, probes.warnings
-        self.notes += [*probes.notes, *untagged_store_notes(spans, roles)]
+        self.notes += [*probes.notes, *untagged_store_notes(spans, roles), *connection_wait_notes(spans, roles)]
         self.handlers = np.flatnonzero(roles.is_handler & self.wanted)
         if not len(self.handlers):
             raise DsimError(self._no_handlers_message())

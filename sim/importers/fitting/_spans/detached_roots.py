@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from dataclasses import replace
 
 import numpy as np
@@ -29,7 +30,7 @@ def with_detached_roots_attached(spans: SpanTable) -> SpanTable:
     service = np.unique([label.service for label in spans.labels], return_inverse=True)[1][spans.label]
     routes = [f"{label.instance} {label.method} {label.operation}" for label in spans.labels]
     route = np.unique(routes, return_inverse=True)[1][spans.label]
-    parent, names = spans.parent.copy(), list[str]()
+    parent, names, doubtful = spans.parent.copy(), list[str](), list[str]()
     for _, rows in group_rows(service, among=(spans.column("kind") == SERVER) & ~spans.column("is_probe")):
         above = spans.parent[rows]
         roots, called = rows[above == NONE], rows[(above >= 0) & (service[np.maximum(above, 0)] != service[rows])]
@@ -37,26 +38,36 @@ def with_detached_roots_attached(spans: SpanTable) -> SpanTable:
             continue
         shift_s = 3.0 * float(np.median(spans.end_s[called] - spans.start_s[called])) + 2.0 * SLACK_S
         (outer, gap_s), (_, chance_gap_s) = (_enclosing(spans, route, roots, called, by_s) for by_s in (0.0, shift_s))
-        if _are_pairs(spans, roots, outer) and np.mean(chance_gap_s <= np.median(gap_s)) <= MAX_BY_CHANCE:
-            parent[roots] = outer
-            names.append(spans.labels[spans.label[rows[0]]].service)
-    if not names:
-        return spans
-    note = (
-        f"The requests of {listed(truncate_names(names, 3))} seem to be traced twice, once without their trace "
-        f"context. {np.sum(parent != spans.parent):,} root spans were attached to the spans that enclose them."
-    )
-    return replace(spans, parent=parent, notes=[*spans.notes, note])
+        is_paired = len(np.unique(outer[outer >= 0])) >= MIN_ENCLOSED * len(roots)
+        if is_paired and np.mean(chance_gap_s <= np.median(gap_s)) <= MAX_BY_CHANCE:
+            name = spans.labels[spans.label[rows[0]]].service
+            if _vary_together(spans, roots, outer):
+                parent[roots] = outer
+                names.append(name)
+            else:
+                doubtful.append(name)
+    return replace(spans, parent=parent, notes=[*spans.notes, *_notes(names, doubtful, np.sum(parent != spans.parent))])
 
 
-def _are_pairs(spans: SpanTable, roots: np.ndarray, outer: np.ndarray) -> bool:
-    """Return whether nearly every root has its own outer span, and their durations vary together.
+def _notes(attached: list[str], doubtful: list[str], count: int) -> Iterator[str]:
+    if attached:
+        yield (
+            f"The requests of {listed(truncate_names(attached, 3))} seem to be traced twice, once without their trace "
+            f"context. {count:,} root spans were attached to the spans that enclose them."
+        )
+    if doubtful:
+        yield (
+            f"Nearly every root span of {listed(truncate_names(doubtful, 3))} lies within another of its requests. "
+            "Both were counted; if they are the same request, the rate is too high."
+        )
+
+
+def _vary_together(spans: SpanTable, roots: np.ndarray, outer: np.ndarray) -> bool:
+    """Return whether the durations of roots and their outer spans are correlated.
 
     Requests of clients on the same timer also enclose each other, but have independent durations.
     """
     pairs = np.array([roots, outer])[:, outer >= 0]
-    if len(np.unique(pairs[1])) < MIN_ENCLOSED * len(roots):
-        return False
     logs = np.log(spans.end_s[pairs] - spans.start_s[pairs] + 1e-6)
     return bool(logs.std(axis=1).min() > 0.1 and np.corrcoef(logs)[0, 1] > MIN_CORRELATION)
 

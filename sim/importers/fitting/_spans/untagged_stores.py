@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from functools import cache, partial
@@ -17,6 +18,7 @@ from sim.importers.products import PRODUCTS, name_words, product_pattern
 from sim.importers.telemetry.labels import CLIENT, INTERNAL, SENDERS, SpanLabel
 from sim.importers.telemetry.spans import SpanTable
 
+NOTABLE_WAIT_SHARE = 0.2
 _VERB = f"(?:{product_pattern('spans', 'queries').pattern})"
 _QUERY_NAME = re.compile(rf"({'|'.join(PRODUCTS['addresses'])})(?:db|ql)?(?:{_VERB}|[\W_]+{_VERB}(?![a-z]))")
 """A product and a verb. Labels are in lower case, so `MongoFindUser` has no word boundaries."""
@@ -119,4 +121,24 @@ def untagged_store_notes(spans: SpanTable, roles: SpanRoles) -> Iterator[str]:
         yield (
             f"These spans may be calls to stores, but count as self time: {listed(truncate_names(sorted(names), 3))}. "
             "To model the stores, record them as client spans with db.system.name."
+        )
+
+
+def connection_wait_notes(spans: SpanTable, roles: SpanRoles) -> Iterator[str]:
+    """Yield a note on the services that spend much of their time getting database connections."""
+    length_s, waits, totals = (
+        spans.end_s - spans.start_s,
+        defaultdict[str, float](float),
+        defaultdict[str, float](float),
+    )
+    is_connect = spans.column("is_connect")
+    is_wait = is_connect & (roles.owner >= 0) & ~is_connect[np.maximum(spans.parent, 0)]
+    sums_s = (np.bincount(spans.label, length_s * mask, len(spans.labels)) for mask in (is_wait, roles.is_handler))
+    for label, wait_s, total_s in zip(spans.labels, *sums_s, strict=True):
+        waits[label.service] += wait_s if label.store else 0.0
+        totals[label.service] += total_s
+    if names := [name for name in waits if waits[name] > NOTABLE_WAIT_SHARE * totals[name]]:
+        yield (
+            f"Getting database connections takes over {NOTABLE_WAIT_SHARE * 100:.0f} % of the time in "
+            f"{listed(truncate_names(names, 3))}. Unless the scenario has a pool for them, that counts as self time."
         )
