@@ -15,7 +15,7 @@ from sim.importers.command_lines import (
     infer_server,
 )
 from sim.importers.known import Basis, Fact, SystemPart, UncertainRange
-from sim.importers.manifests._unknown_numbers import unknown_counts, with_counts
+from sim.importers.manifests._unknown_numbers import unknown_choices, unknown_counts, with_counts
 from sim.importers.manifests.workers import infer_consumer
 
 
@@ -30,6 +30,7 @@ def add_concurrency(part: SystemPart, line: CommandLine, settings: Mapping[str, 
     if procs := line.integer_variable("GOMAXPROCS"):
         part.keys["scheduler"] = Fact({"go": {"gomaxprocs": procs.value}}, procs.why)
     part.unknown_settings += unknown_counts(line, lambda filled: filled.integer_variable("GOMAXPROCS"))
+    part.unknown_settings += unknown_choices(line, lambda one: (infer_server(one), _job_count(part.name, one)))
     _add_job_limit(part, line)
 
 

@@ -27,6 +27,8 @@ _OPTION = r"(?<!\S)(?<!sh )(--?[A-Za-z][\w.-]{0,40})[ =]?[\"']?(?:[0-9]+:)?"
 _UNKNOWN_OPTION = re.compile(rf"{_OPTION}(?![\w${{}}?]+:[1-9])(?=[$`<]|\{{\{{|(?<=[ =\"'])(?:auto|max|%k)\b)")
 COUNT_VARIABLE = re.compile(r"WORKER|THREAD|CONCURRENCY|PROCS|PROCESSES|CHILDREN|PREFETCH")
 ARGUMENTS_VARIABLE = "GUNICORN_CMD_ARGS"
+_CHOICES = {"-k|--worker-class": "gevent", "-P|--pool": "solo", "-c|--config": "settings.py"}
+"""Options that change what the counts mean, each with a value that does so."""
 
 
 def keep_unset_options(command: str) -> str:
@@ -67,6 +69,16 @@ def unknown_counts(line: Line, infer: Callable[[Line], object]) -> list[str]:
         f"{name} at {where}"
         for name, where in islice(candidates.items(), MAX_CANDIDATES)
         if infer(with_counts(line, 2, name)) != infer(with_counts(line, 3, name))
+    ]
+
+
+def unknown_choices(line: Line, infer: Callable[[Line], object]) -> list[str]:
+    """Return the options such as `--worker-class $CLASS` on whose unknown value the result of `infer` depends."""
+    return [
+        f"{found[1]} at {line.where}"
+        for options, value in _CHOICES.items()
+        if (found := re.search(rf"(?<!\S)(?<!sh )({options})[ =][\"']?[$`]\S*", line.command))
+        and infer(replace(line, command=line.command.replace(found[0], f"{found[1]} {value}"))) != infer(line)
     ]
 
 

@@ -162,3 +162,58 @@ def test_a_start_script_sets_its_own_variables(tmp_path, script, workers) -> Non
     web = project(tmp_path, "web: {build: ., ports: [80]}", files).services["web"]
     assert web.get("concurrency") == (workers and {"threads": {"workers": workers}})
     assert bool(warnings_of(tmp_path / "compose.yaml")) == (workers is None)
+
+
+def started_by(folder: Path, script: str) -> tuple[int | None, bool]:
+    """Return the limit of a service with this start script, and whether there is a warning."""
+    files = {"Dockerfile": 'FROM python\nCMD ["./start.sh"]', "start.sh": script}
+    limit = project(folder, "web: {build: ., ports: [80]}", files).services["web"].get("concurrency")
+    return limit and limit["threads"]["workers"], bool(warnings_of(folder / "compose.yaml"))
+
+
+@pytest.mark.parametrize(
+    "script",
+    [
+        '[ -n "$KEY" ] || exit 1\nSERVER',
+        'if [ -z "$KEY" ]; then exit 1; else SERVER; fi',
+        'if [ -n "$KEY" ]; then SERVER; else cat usage; exit 2; fi',
+        'die() { exit 1; }\nfor name in a b; do [ "$KEY" ] || die; done\nSERVER',
+        'case "${KEY:-change}" in change) exit 1;; esac\nSERVER',
+        "SERVER &\nwait -n\nexit 1",
+        "SERVER\nexit $?",
+        "nginx &\n[ -f key ] || exit 1\nSERVER",
+        '[ -z "$READY" ] && READY=1 exec "$0" "$@"\nSERVER',
+    ],
+)
+def test_an_exit_does_not_hide_the_server(tmp_path, script) -> None:
+    assert started_by(tmp_path, script.replace("SERVER", "gunicorn -w 4 app")) == (4, False)
+    for command in ("gunicorn -w 4 app", "python app.py"):
+        either = '[ "$ROLE" = jobs ] && exec celery worker -c 7\n' + script.replace("SERVER", command)
+        assert started_by(tmp_path, either) == (None, True)
+
+
+@pytest.mark.parametrize(
+    "script, expected",
+    [
+        ('if [ "$A" ]; then gunicorn -w 4; elif [ "$B" ]; then celery worker; else exit 1; fi', (None, True)),
+        ('if [ -f a ]; then exec celery worker; elif [ -z "$KEY" ]; then exit 1; fi; gunicorn', (None, True)),
+        ("if [ -f a ]; then N=4; else exit 1; fi; gunicorn -w $N", (4, False)),
+        ('N=2; ([ "$LARGE" ] || exit 1) && N=8; gunicorn -w $N', (2, False)),
+        ("".join(f"V={number}; check || exit 1\n" for number in range(80)) + "gunicorn -w 4", (4, False)),
+        ("nginx &\n" + "".join(f"[ -f a ] && step{number}\n" for number in range(9)) + "gunicorn -w 4", (4, False)),
+        (
+            "[ -f a ] && O=--threads=8; [ -f b ] && B=1; [ -f c ] && C=1; [ -f d ] && D=1; gunicorn -w 4 --preload $O",
+            (4, True),
+        ),
+    ],
+    ids=["roles", "later check", "only branch", "status", "many checks", "optional steps", "merged options"],
+)
+def test_only_open_branches_give_a_warning(tmp_path, script, expected) -> None:
+    assert started_by(tmp_path, script) == expected
+
+
+@pytest.mark.parametrize(
+    "command", ["gunicorn -w 4 -k", "gunicorn --worker-class", "gunicorn --config", "celery worker -c 4 --pool"]
+)
+def test_an_unknown_kind_of_worker_is_reported(tmp_path, command) -> None:
+    assert f"left out: {command.split()[-1]} at " in server(tmp_path, f"{command} $KIND")[1]

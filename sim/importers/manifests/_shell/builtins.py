@@ -69,10 +69,12 @@ def apply_builtin(words: list[str], state: ShellState) -> bool:
         case ["read" | "let" | "getopts", *names] | ["printf", "-v", *names]:
             state.forget([*re.findall(r"\w+", " ".join(names)), "OPTARG"])
             state.succeeded = None
-        case ["exit", status] if status.isdigit() and status != "0":
-            state.is_aborted = True
+        case ["printf", *_]:
+            pass
         case ["exit" | "return" | "break" | "continue" as jump, *rest]:
             state.jump, state.succeeded = jump, evaluate_test([rest[0], "-eq", "0"]) if rest else previous
+            if jump == "exit":  # Ended paths then compare equal, and count only once towards the limit.
+                state.values, state.exported, state.functions, state.folder = {}, frozenset(), {}, ""
         case _:
             state.succeeded = None
             return False

@@ -6,6 +6,7 @@ import posixpath
 import re
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
+from functools import partial
 from typing import NamedTuple
 
 from tree_sitter import Node
@@ -13,8 +14,16 @@ from tree_sitter import Node
 from sim.importers.manifests._shell.builtins import apply_assignment, apply_builtin, apply_declaration
 from sim.importers.manifests._shell.conditions import any_of, evaluate_brackets, matches, negated
 from sim.importers.manifests._shell.parsing import parse_script
-from sim.importers.manifests._shell.paths import Paths, after_jump, branches, distinct, in_parent, restored
-from sim.importers.manifests._shell.state import ShellState, StartedProgram, UnsupportedScriptError
+from sim.importers.manifests._shell.paths import (
+    Paths,
+    after_jump,
+    branches,
+    distinct,
+    in_parent,
+    passing_checks,
+    restored,
+)
+from sim.importers.manifests._shell.state import OTHER_PROGRAMS, ShellState, StartedProgram, UnsupportedScriptError
 from sim.importers.manifests._shell.words import assigned_names, descendants, expand, expand_words, source_of
 from sim.importers.manifests._unknown_numbers import UNKNOWN, UNSET
 
@@ -33,7 +42,7 @@ class Script(NamedTuple):
 
 
 class ShellInterpreter:
-    """Records each program that `is_service` accepts or that replaces the shell, and all programs after it.
+    """Records each program that `is_service` accepts or that replaces the shell, and whether others follow.
 
     `load` returns the script at a path, if there is one. Its second argument says whether the file needs a shebang.
     """
@@ -51,8 +60,7 @@ class ShellInterpreter:
             )
         except RecursionError:
             raise UnsupportedScriptError from None
-        paths = [path for path in paths if path.started or path.succeeded is not False]
-        return [path.started for path in [path for path in paths if not path.is_aborted] or paths]
+        return [path.started for path in paths if path.started or path.succeeded is not False]
 
     def _script(self, script: Script, state: ShellState) -> Paths:
         return self._body(parse_script(script.text), script.where, state)
@@ -81,9 +89,7 @@ class ShellInterpreter:
             case "redirected_statement":
                 return self._redirected(node, state)
             case "list":
-                yes, no = branches(self._run(node.children[:1], [state]))
-                going, done = (yes, no) if node.children[1].type == "&&" else (no, yes)
-                return self._run(node.children[2:], going) + done
+                return passing_checks(partial(self._list, node), [state])
             case "negated_command":
                 return [replace(one, succeeded=negated(one.succeeded)) for one in self._run(node.children, [state])]
             case "subshell":
@@ -91,9 +97,9 @@ class ShellInterpreter:
             case "pipeline":
                 return self._pipeline(node, state)
             case "if_statement":
-                return self._if(node.children, [state])
+                return passing_checks(partial(self._if, node.children), [state])
             case "case_statement":
-                return self._case(node, state)
+                return passing_checks(partial(self._case, node), [state])
             case "for_statement" | "while_statement" | "c_style_for_statement":
                 return after_jump(self._loop(node, state), "break")
             case kind if kind in _BLOCKS and (kind == "program" or node.children[0].type != "(("):
@@ -140,18 +146,29 @@ class ShellInterpreter:
             raise UnsupportedScriptError
         return paths + self._run(filter(None, (one.child_by_field_name("right") for one in redirections)), paths)
 
-    def _if(self, nodes: list[Node], paths: Paths) -> Paths:
+    def _condition(self, nodes: list[Node], paths: Paths, takes_all: bool) -> tuple[Paths, Paths]:
+        paths = self._run(nodes, paths)
+        return branches([replace(path, succeeded=None) if takes_all and not path.jump else path for path in paths])
+
+    def _list(self, node: Node, paths: Paths, takes_all: bool) -> Paths:
+        yes, no = self._condition(node.children[:1], paths, takes_all)
+        going, done = (yes, no) if node.children[1].type == "&&" else (no, yes)
+        return self._run(node.children[2:], going) + done
+
+    def _if(self, nodes: list[Node], paths: Paths, takes_all: bool) -> Paths:
         kinds = [node.type for node in nodes]
         end = next(at for at, kind in enumerate(kinds) if kind in ("elif_clause", "else_clause", "fi"))
-        yes, no = branches(self._run(nodes[: kinds.index("then")], paths))
+        yes, no = self._condition(nodes[: kinds.index("then")], paths, takes_all)
         if kinds[end] == "elif_clause":
-            no = self._if([*nodes[end].children, *nodes[end + 1 :]], no)
+            rest = partial(self._if, [*nodes[end].children, *nodes[end + 1 :]])
+            no = passing_checks(rest, no) if yes and no and not takes_all else rest(no, takes_all)
         else:
-            no = self._run(nodes[end:], [replace(path, succeeded=True) for path in no])
+            no = self._run(nodes[end:], [path if path.jump else replace(path, succeeded=True) for path in no])
         return self._run(nodes[kinds.index("then") : end], yes) + no
 
-    def _case(self, node: Node, state: ShellState) -> Paths:
-        value, paths, state.succeeded = expand(node.named_children[0], state), Paths(), True
+    def _case(self, node: Node, before: Paths, takes_all: bool) -> Paths:
+        state = replace(before[0].copy(), succeeded=True, has_run_program=False)
+        value, paths = UNKNOWN if takes_all else expand(node.named_children[0], state), Paths()
         for item in (child for child in node.children if child.type == "case_item"):
             if item.children[-1].type in (";&", ";;&"):
                 raise UnsupportedScriptError
@@ -234,15 +251,18 @@ class ShellInterpreter:
         first = next((at for at, word in enumerate(words) if at and word[:1] != "-"), 0) if is_shell else 0
         if first and any(re.fullmatch(r"-\w*c\w*", option) for option in words[1:first]):
             return self._script(Script(words[first], self._where), replace(state, arguments=tuple(words[first + 2 :])))
-        if replaces_shell and words[first:] == [parent.script, *parent.arguments] and parent.script != UNKNOWN:
-            return []  # The script restarts itself, as another user, and then takes one of the other paths.
+        state.is_restarted = replaces_shell and words[first:] == [parent.script, *parent.arguments]
+        if state.is_restarted and parent.is_restarted:
+            return []  # A script restarts itself only once, for example as another user.
         if script := self._load(posixpath.join(state.folder, words[first]), not is_shell):
             return self._script(script, replace(state, script=words[first], arguments=tuple(words[first + 1 :])))
-        if replaces_shell or state.started or self._is_service(words):
+        if replaces_shell or self._is_service(words):
             state.started += (
                 StartedProgram(tuple(words), environment, self._where, state.folder, state.has_hidden_values),
             )
-        return [state]
+        elif state.started and OTHER_PROGRAMS not in state.started:
+            state.started += (OTHER_PROGRAMS,)
+        return [replace(state, has_run_program=True)]
 
 
 def _unwrapped(words: list[str], environment: dict[str, str]) -> tuple[list[str], dict[str, str]]:

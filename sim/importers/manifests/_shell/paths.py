@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from dataclasses import replace
 
 from sim.importers.manifests._shell.state import ShellState, UnsupportedScriptError
-from sim.importers.manifests._unknown_numbers import UNKNOWN
+from sim.importers.manifests._unknown_numbers import UNKNOWN, UNSET
 
 MAX_EXACT_PATHS, MAX_PATHS = 8, 64
+_OPTIONS = f"{UNKNOWN} {UNKNOWN}"
+"""Unknown options are several words, so that they do not pass for the value of the option before them."""
 
 Paths = list[ShellState]
 
@@ -34,13 +36,20 @@ def _merged(paths: Paths) -> ShellState:
     values = {name: value for path in paths for name, value in path.values.items()}
     differing = [name for name in values if len({(one.values.get(name), name in one.exported) for one in paths}) > 1]
     exported = frozenset(name for path in paths for name in path.exported)
-    return replace(paths[0], values=values | dict.fromkeys(differing, UNKNOWN), exported=exported)
+    for name in differing:
+        has_options = any(path.values.get(name, "").strip(f" {UNSET}").startswith(("-", _OPTIONS)) for path in paths)
+        values[name] = _OPTIONS if has_options else UNKNOWN
+    return replace(paths[0], values=values, exported=exported)
 
 
 def branches(paths: Paths) -> tuple[Paths, Paths]:
     """Return the paths on which a condition holds, and those on which it does not. One that jumps is in both."""
     yes, no = (
-        [one if one.jump else replace(one, succeeded=result) for one in paths if one.jump or one.succeeded in options]
+        [
+            one if one.jump else replace(one, succeeded=result, has_run_program=False)
+            for one in paths
+            if one.jump or one.succeeded in options
+        ]
         for result, options in ((True, (True, None)), (False, (False, None)))
     )
     return yes, no
@@ -50,21 +59,43 @@ def after_jump(paths: Paths, jump: str) -> Paths:
     return [replace(path, jump="") if path.jump == jump else path for path in paths]
 
 
+def passing_checks(follow: Callable[[Paths, bool], Paths], paths: Paths) -> Paths:
+    """Follow a conditional statement. If it is certain to fail the script, follow all of its branches instead.
+
+    The deployed script does start, but the files often lack a variable that it requires, such as a secret. The second
+    argument of `follow` says whether to take every branch.
+    """
+    found, before = follow(paths, False), [path.started for path in paths]
+    if all(path.has_failed and path.started in before for path in found):
+        return follow([replace(path, has_skipped_check=True) for path in paths], True)
+    return found
+
+
 def in_parent(parent: ShellState, children: Paths) -> Paths:
     """Return the parent shell after each path of a child process.
 
-    If the child can start a service, it is assumed not to exit before that. Otherwise its `exit 1` is only its status.
+    If the child can start a service, it is assumed not to exit before that. Otherwise only its status counts.
     """
     if all(child.started == parent.started for child in children):
         return [
-            replace(parent, succeeded=False if child.is_aborted and not parent.is_aborted else child.succeeded)
+            replace(
+                parent,
+                succeeded=False if child.has_skipped_check and not parent.has_skipped_check else child.succeeded,
+                has_run_program=parent.has_run_program or child.has_run_program,
+            )
             for child in children
         ]
+    complete = [child.started for child in children if not _may_end_early(child)]
+    unfinished = [parent.started, *(started[:count] for started in complete for count in range(len(started)))]
     return [
-        replace(parent, started=one.started, succeeded=one.succeeded, is_aborted=parent.is_aborted or one.is_aborted)
-        for one in children
-        if one.started != parent.started or one.jump != "exit"
+        replace(parent, started=child.started, succeeded=child.succeeded, has_run_program=True)
+        for child in children
+        if not (_may_end_early(child) and child.started in unfinished)
     ]
+
+
+def _may_end_early(path: ShellState) -> bool:
+    return path.has_failed or (not path.has_run_program and (path.jump == "exit" or path.has_skipped_check))
 
 
 def restored(paths: Paths, outer: ShellState, names: set[str]) -> Paths:

@@ -27,6 +27,10 @@ class StartedProgram(NamedTuple):
     has_hidden_values: bool
 
 
+OTHER_PROGRAMS = StartedProgram((UNKNOWN,), {}, "", "", False)
+"""Stands for the foreground programs that are not recognized as services."""
+
+
 @dataclass
 class ShellState:
     """Values contain `UNKNOWN` where the files do not determine them, and `UNSET` for a variable without a value."""
@@ -50,8 +54,15 @@ class ShellState:
     """Whether code that could not be read may have set any variable."""
     lacks_variables: bool = False
     """Whether a file of variables is missing, so that `${MODE:-dev}` decides no condition."""
-    is_aborted: bool = False
-    """Whether the path passed an `exit 1`. It continues, because the files often lack a required variable."""
+    has_skipped_check: bool = False
+    """Whether the path assumes that a check passes, although the variables in the files would fail it."""
+    has_run_program: bool = False
+    """Whether a program has run since the last condition. It may be a server that is not recognized."""
+    is_restarted: bool = False
+
+    @property
+    def has_failed(self) -> bool:
+        return self.jump == "exit" and self.succeeded is False
 
     def copy(self) -> ShellState:
         return replace(self, values=dict(self.values), functions=dict(self.functions))
