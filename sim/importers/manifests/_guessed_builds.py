@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
 
@@ -16,11 +16,16 @@ from sim.core.errors import DsimError
 from sim.importers.command_lines import CommandLine, expand_shell_variables, infer_server
 from sim.importers.manifests._source_code import _read_small_file
 from sim.importers.manifests._start_scripts import sets_count
-from sim.importers.manifests.compose_builds import ImageBuild, _apply_image_command, add_settings_files
+from sim.importers.manifests.compose_builds import (
+    ImageBuild,
+    _apply_image_command,
+    _apply_start_script,
+    add_settings_files,
+)
 from sim.importers.manifests.containers import Container, _is_application
-from sim.importers.manifests.dockerfiles import default_dockerfile, parse_dockerfile
+from sim.importers.manifests.dockerfiles import BuildStage, default_dockerfile, parse_dockerfile
 from sim.importers.manifests.documents import file_label
-from sim.importers.manifests.workers import runs_server
+from sim.importers.manifests.workers import infer_background, infer_consumer, runs_server
 from sim.importers.products import name_suggests, name_words
 
 _PRODUCTION = ("prod", "production")
@@ -49,16 +54,46 @@ def guess_build(name: str, container: Container, folder: Path, roots: Sequence[P
         for file in sorted(folder.glob("*[Dd]ockerfile*"))
     }
     file = next((variants[tag] for tag in tags if tag and tag in variants), default_dockerfile(folder))
-    text = _read_small_file(file) or ""
-    names = _STAGE_NAME.findall(text.lower())[-MAX_STAGES:]
-    final = [one for one in reversed(names) if not _DEVELOPMENT.search(one)]
-    targets = dict.fromkeys([*(tag for tag in tags if tag and tag in names), *final[:1], ""])
-    stages = {target: parse_dockerfile(text, file_label(file), target, {}) for target in targets}
-    stage = next((one for one in stages.values() if one.where), stages[""])
+    stage = _likely_stage(name, file, tags)
     if not stage.base_image or not _is_application("", stage.base_image):
         return None
     context = max([folder, *roots], key=lambda root: sum(os.path.exists(root / path) for path, _ in stage.copies))
     return ImageBuild(context, str(file), stage)
+
+
+def _likely_stage(name: str, file: Path, tags: Sequence[str]) -> BuildStage:
+    """Return a stage that a tag names, or else the last one. A server takes precedence over later background jobs."""
+    text = _read_small_file(file) or ""
+    names = _STAGE_NAME.findall(text.lower())[-MAX_STAGES:]
+    final = [one for one in reversed(names) if not _DEVELOPMENT.search(one)]
+
+    def stages(targets: Iterable[str]) -> Iterator[BuildStage]:
+        return (parse_dockerfile(text, file_label(file), target, {}) for target in dict.fromkeys(targets))
+
+    if named := next((one for one in stages(tag for tag in tags if tag and tag in names) if one.where), None):
+        return named
+    last = next((one for one in stages(final[:1]) if one.where), None) or next(stages([""]))
+    if _is_background(name, BuildStage()) or not _is_background("", last):
+        return last
+    others = (one for one in stages(final) if one.where and not _is_background("", one))
+    return next((one for one in others if one.has_ports or runs_server(_command_line(one))), last)
+
+
+def _command_line(stage: BuildStage) -> CommandLine:
+    return CommandLine("", f"{stage.entrypoint} {stage.command}", stage.where)
+
+
+def _is_background(name: str, stage: BuildStage) -> bool:
+    return bool(infer_consumer(name, _command_line(stage)) or infer_background(name, _command_line(stage)))
+
+
+def _without_build(container: Container, mounts: Mapping[str, Path]) -> Container:
+    """Return a copy of a container with all that its manifest and its mounted files tell."""
+    declared = replace(container, settings_files=dict(container.settings_files))
+    _apply_start_script(declared, None, mounts)
+    expand_shell_variables(declared)
+    add_settings_files(declared, None, mounts)
+    return declared
 
 
 def apply_guessed_build(name: str, container: Container, build: ImageBuild, mounts: Mapping[str, Path]) -> bool:
@@ -73,9 +108,9 @@ def apply_guessed_build(name: str, container: Container, build: ImageBuild, moun
         return False
     try:
         add_settings_files(image, build, mounts)
+        container.as_declared = _without_build(container, mounts)
     except DsimError:
         return False
-    container.as_declared = replace(container)
     container.command, container.where, container.unknown_start = image.command, image.where, image.unknown_start
     container.variables = container.variables | {name: one for name, one in image.variables.items() if sets_count(name)}
     container.settings_files = image.settings_files | container.settings_files

@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from sim.core.words import listed, truncate_names
 from sim.importers.command_lines import CommandLine, Variable
-from sim.importers.known import Basis, Fact, SystemPart, UncertainRange
+from sim.importers.known import Basis, Fact, ServerRuntime, SystemPart, UncertainRange
 from sim.importers.manifests._concurrency import add_concurrency
 from sim.importers.manifests.workers import infer_consumer
 
@@ -40,8 +40,21 @@ def mark_guessed_limits(part: SystemPart, declared: CommandLine, settings: Mappi
         program = marked(part.consumer.program, alone.consumer.program if alone.consumer else None)
         part.consumer = replace(part.consumer, program=program)
     else:
+        _drop_contradicted_defaults(alone, part.server)
         part.as_declared = alone
         _add_range(part)
+
+
+def _drop_contradicted_defaults(part: SystemPart, image: ServerRuntime) -> None:
+    """Leave a count open if it is only the server's default, and the image seems to override it."""
+
+    def kept(own: Fact | None, other: Fact | None) -> Fact | None:
+        return own if own and (own.basis > Basis.GUESSED or (other and other.value == own.value)) else None
+
+    processes, threads = kept(part.server.processes, image.processes), kept(part.server.threads, image.threads)
+    if (server := replace(part.server, processes=processes, threads=threads)) != part.server:
+        part.server = server
+        part.keys.pop("concurrency", None)
 
 
 def _add_range(part: SystemPart) -> None:

@@ -11,6 +11,7 @@ from pathlib import Path
 from sim.core._confinement import is_readable
 from sim.core.errors import DsimError
 from sim.core.words import listed, service_name_stem, truncate_names
+from sim.importers.command_lines import short_image_name
 from sim.importers.manifests._application_files import read_application_files, read_env_files
 from sim.importers.manifests._dependencies import (
     add_database_engine,
@@ -78,6 +79,7 @@ class ProjectFolders:
         parents = dict.fromkeys(Path(os.path.abspath(file)).parent for file in manifests if os.path.isfile(file))
         roots = dict.fromkeys(root for folder in parents for root in _project_roots(folder))
         self.roots, self._parents, self._sole_application = list(roots), parents, ""
+        self._images = dict[str, str]()
         near = [folder for root in roots for folder in _subfolders(root)]
         nested = [inner for folder in near if _SOURCE_PARENTS.fullmatch(folder.name) for inner in _subfolders(folder)]
         nested[:0] = [
@@ -106,8 +108,9 @@ class ProjectFolders:
 
     def set_workloads(self, images: Iterable[tuple[str, str]]) -> None:
         """Take note of each workload's name and image. A sole application needs no matching name for its folder."""
-        names = [name for name, image in images if _is_application(name, image)]
-        self._sole_application = names[0] if len(names) == 1 else ""
+        applications = [(name, image) for name, image in images if _is_application(name, image)]
+        self._sole_application = applications[0][0] if len(applications) == 1 else ""
+        self._images = {_stem(name): short_image_name(image) for name, image in applications}
 
     def _sole_project(self) -> list[Path]:
         """Return the only folder with a package file and a Dockerfile, if it belongs with the manifests."""
@@ -169,11 +172,13 @@ class ProjectFolders:
 
     def complete(self, name: str, container: Container) -> None:
         """Add the command, addresses and routes in a service's sources to a container whose manifest has no build."""
-        folders = self.image_sources(name, container, self._tier_folders(name))
+        image = container.image_short_name
+        tiers = [path for path in self._tier_folders(name) if self._images.get(_stem(path.name), image) == image]
+        folders = self.image_sources(name, container, tiers)
         try:
             read_application_files(container, folders, {}, self.served_files(name))
             read_env_files(container, folders)
-            self.add_command(name, container, {})
+            self.add_command(name, container, {}, tiers)
             for file in self._named_dockerfiles(name):
                 add_nginx_build(container, file, [*self.roots, *folders])
             for folder in folders:
@@ -187,10 +192,12 @@ class ProjectFolders:
         except DsimError:  # The user did not name these files, so they must not stop the fit.
             self.unreadable.append(name)
 
-    def add_command(self, name: str, container: Container, mounts: Mapping[str, Path]) -> None:
+    def add_command(
+        self, name: str, container: Container, mounts: Mapping[str, Path], fallbacks: Iterable[Path] = ()
+    ) -> None:
         """Complete the command of a container without a build, from its likely Dockerfile and its start script."""
         folders = [file.parent for file in self._named_dockerfiles(name)]
-        folders += self.image_sources(name, container, self._tier_folders(name))
+        folders += self.image_sources(name, container, fallbacks)
         scripts = re.findall(r"[\w.-]+/[\w./-]+|[\w.-]+\.sh\b", container.command[:200])[:2]
         folders += [root for root in self.roots if any(os.path.isfile(root / script) for script in scripts)]
         build = guess_build(name, container, folders[0], self.roots) if folders else None

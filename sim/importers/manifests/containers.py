@@ -130,6 +130,8 @@ def describe_container(part: SystemPart, container: Container, *, needs_others: 
     part.program = part.program or container.image
     mounted = [ConfigFile(container.file_targets.get(where, ""), text, where) for text, where in container.files]
     container.limits = read_limits(container, [*mounted, *container.limit_files], part.remarks)
+    if declared := container.as_declared:
+        declared.limits = read_limits(declared, [*mounted, *container.limit_files], [])
     if is_tool(container, part.name) or (container.code.role == "tool" and not container.code.serves):
         part.role = "tool"
     elif LOADS.fullmatch(product) or LOADS.fullmatch(part.name.lower()):

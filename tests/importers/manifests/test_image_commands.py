@@ -140,3 +140,53 @@ def test_sidekiq_has_the_default_of_its_version(tmp_path, version, threads) -> N
         tmp_path, {"Procfile": "web: puma\njobs: sidekiq", "Gemfile.lock": f"  specs:\n    sidekiq ({version})"}
     )
     assert Fitted(tmp_path / "Procfile").services["jobs"]["concurrency"] == {"threads": {"workers": threads}}
+
+
+def measured_cart(folder: Path, keys: str, files: dict[str, str]) -> SystemPart:
+    project(folder, f"cart: {{image: shop/cart, {keys}}}", files | {"load.csv": "rate,p50_ms\n50,100\n200,104\n"})
+    return read_sources([folder / "compose.yaml", folder / "load.csv"]).known[0].parts["cart"]
+
+
+@pytest.mark.parametrize(
+    "keys, files",
+    [
+        ("command: sh -c 'gunicorn -w $$N', environment: {N: 6}", {}),
+        ("command: gunicorn -c /g.py, volumes: ['./g.py:/g.py']", {"g.py": "workers = 6"}),
+        ("command: /up.sh, volumes: ['./up.sh:/up.sh']", {"up.sh": "gunicorn -w 6"}),
+        ("volumes: ['./www.conf:/usr/local/etc/php-fpm.d/www.conf']", {"www.conf": "[www]\npm.max_children = 6"}),
+    ],
+)
+def test_a_nearby_dockerfile_does_not_make_declared_limits_guesses(tmp_path, keys, files) -> None:
+    part = measured_cart(tmp_path, keys, files | {"cart/Dockerfile": "FROM debian"})
+    assert workers(part) == (6, Basis.CONFIGURED)
+
+
+@pytest.mark.parametrize(
+    "command, settings, processes",
+    [
+        ("gunicorn app", "workers = 8", None),
+        ("gunicorn app", "workers = cpu_count()", None),
+        ("gunicorn -w 2 app", "threads = 8", 2),
+        ("gunicorn -w 2 app", "worker_class = 'gevent'", 2),
+    ],
+)
+def test_a_default_that_the_image_contradicts_is_not_restored(tmp_path, command, settings, processes) -> None:
+    files = {"cart/Dockerfile": "FROM python", "cart/gunicorn.conf.py": settings}
+    part = measured_cart(tmp_path, f"command: {command}", files)
+    assert workers(part) is None and (part.server.processes and part.server.processes.value) == processes
+
+
+@pytest.mark.parametrize("last", ["celery worker -c 7", "celery beat", "python manage.py migrate"])
+def test_a_later_stage_does_not_make_a_server_a_background_job(tmp_path, last) -> None:
+    part = workload(tmp_path, {"Dockerfile": f"FROM python AS a\nCMD gunicorn -w 8\nFROM a AS b\nCMD {last}"})
+    assert workers(part) == (8, Basis.GUESSED) and not part.consumer and not part.background
+
+
+def test_an_image_does_not_get_the_dockerfile_of_another_service(tmp_path) -> None:
+    services = "backend: {build: backend, ports: [80]}, server: {image: vendor/login, ports: [81]}"
+    assert "concurrency" not in project(tmp_path, services, {"backend/Dockerfile": DOCKERFILE}).services["server"]
+    images = {"backend": "shop/main", "api": "shop/main", "server": "vendor/login"}
+    task = {"family": "shop", "containerDefinitions": [{"name": name, "image": images[name]} for name in images]}
+    write_files(tmp_path, {"ecs/task.json": json.dumps(task)})
+    parts = read_sources([tmp_path / "ecs/task.json"]).known[0].parts
+    assert [name for name in images if workers(parts[name])] == ["backend", "api"]
