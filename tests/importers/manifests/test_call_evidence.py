@@ -99,3 +99,11 @@ def test_localhost_leads_to_other_services_only_on_the_host_network(tmp_path, mo
 def test_a_front_end_without_calls_does_not_leave_the_back_end_idle(tmp_path) -> None:
     services = "frontend: {image: ui, depends_on: [shop]}, shop: {image: shop, links: [db]}, db: {image: postgres}"
     assert set(project(tmp_path, services).entries) == {"frontend", "shop"}
+
+
+def test_a_front_end_without_calls_sends_no_users_to_background_jobs(tmp_path) -> None:
+    services = (
+        "frontend: {image: ui}, shop: {image: shop, expose: [80], links: [db]}, db: {image: postgres}, "
+        "reports: {image: reports, links: [db]}"
+    )
+    assert set(project(tmp_path, services).entries) == {"frontend", "shop"}

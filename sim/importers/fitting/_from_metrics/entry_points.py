@@ -184,5 +184,7 @@ def _likely_entries(known: SystemFacts, active: Mapping[str, SystemPart], called
     callers = {link.caller for link in known.links if not link.is_doubtful}
     if all(name not in callers and name_suggests(name, "user_interfaces") for name in chosen):
         # A user interface that calls nothing leaves the work to back ends, which the browser calls.
-        return [*chosen, *(name for name in uncalled if name in callers and not active[name].is_internal)]
+        needed = {link.callee for link in known.links if link.caller in chosen}
+        servers = (name for name in uncalled if active[name].listens or name in needed)
+        return [*chosen, *(name for name in servers if name in callers and not active[name].is_internal)]
     return chosen
