@@ -48,6 +48,7 @@ GRPC_FAILURES = (
     "data_loss",
 )
 """The codes that the conventions count as errors of a server, and the equivalent of HTTP's 429."""
+_ERROR_RESPONSES = frozenset({"429", "500", "501", "resource_exhausted", "unimplemented", "internal", "data_loss"})
 _NOT_HANDLING = ("receive", "poll", "settle", "ack", "nack", "reject", "commit")
 """Messaging operations that neither send nor process a message."""
 _QUEUE_TAGS = [kind.queue_tag for kind in STORES.values() if issubclass(kind, Store) and kind.queue_tag]
@@ -170,6 +171,8 @@ class SpanLabel(NamedTuple):
     is_cold_start: bool = False
     has_inferred_kind: bool = False
     """Whether the span was recorded as internal, and is taken as a call."""
+    has_error_response: bool = False
+    """Whether a call got an error status that does not suggest a timeout, unlike HTTP's 502 to 504."""
 
 
 def instance_of(resource: Mapping[str, Any]) -> str:
@@ -218,6 +221,7 @@ def make_label(
         "quorum" if _is_true(fields["consistent_read"]) else fields["consistency"].lower()[:20],
         not is_client and bool(fields["trigger"] or _is_true(fields["cold_start"])),
         _is_true(fields["cold_start"]),
+        has_error_response=is_client and not _ERROR_RESPONSES.isdisjoint((fields["status"], _grpc_code(fields))),
     )
 
 
@@ -225,11 +229,14 @@ def _is_true(value: str) -> bool:
     return value.lower() in ("true", "1")
 
 
+def _grpc_code(fields: Mapping[str, str]) -> str:
+    code = fields["rpc_status"].lower()
+    return GRPC_CODES[int(code)] if code.isdecimal() and int(code[:9]) < len(GRPC_CODES) else code
+
+
 def _has_failed(fields: Mapping[str, str], is_marked: bool) -> bool:
     """Return whether a span is a failure. A 404 or a `NOT_FOUND` is a response, though clients mark it as an error."""
-    code = fields["rpc_status"].lower()
-    code = GRPC_CODES[int(code)] if code.isdecimal() and int(code[:9]) < len(GRPC_CODES) else code
-    if code in GRPC_CODES[2:]:
+    if (code := _grpc_code(fields)) in GRPC_CODES[2:]:
         return code in GRPC_FAILURES
     status = int(fields["status"][:9]) if fields["status"].isdecimal() else 0
     return status >= 500 or status in (408, 429) or (status < 400 and is_marked)

@@ -155,3 +155,40 @@ def test_a_trace_in_a_wrapper_with_its_id_is_read(key) -> None:
     spans, collector = simulated(SYSTEM, "60s", 1)[:10], SpanCollector()
     read_document({key: spans[0].trace, "trace": otlp(spans)}, collector)
     assert len(collector) == 10
+
+
+def test_two_proxies_in_a_row_are_not_sidecars(tmp_path) -> None:
+    spans = list(through_proxies((CLIENT, SERVER)))
+    spans = [replace(one, service="envoy") if (one.service, one.kind) == ("proxy", CLIENT) else one for one in spans]
+    assert "proxy" in rates(fitted(tmp_path, spans))
+
+
+@pytest.mark.parametrize("kinds", [(CLIENT, SERVER), (SERVER, CLIENT, SERVER, CLIENT)])
+def test_sidecars_stay_if_they_hide_an_untraced_service(tmp_path, kinds) -> None:
+    spans = list(through_proxies(kinds))
+    hidden = {(span.trace, span.id): span.parent for span in spans if span.service == "shop"}
+    for _ in range(2):
+        spans = [replace(span, parent=hidden.get((span.trace, span.parent), span.parent)) for span in spans]
+    fit = fitted(tmp_path, [span for span in spans if span.service != "shop"])
+    assert "proxy" in rates(fit) and "proxy may be the sidecars" in " ".join(fit.notes)
+
+
+@pytest.mark.parametrize(
+    "about, is_timeout",
+    [
+        ({"http.status_code": "500"}, False),
+        ({"http.status_code": "429"}, False),
+        ({"rpc.grpc.status_code": "13"}, False),
+        ({"http.status_code": "504"}, True),
+        ({"rpc.grpc.status_code": "4"}, True),
+        ({}, True),
+    ],
+)
+def test_a_slow_error_response_is_not_the_timeout_of_its_caller(tmp_path, about, is_timeout) -> None:
+    text = """
+    services: {shop: {steps: [{call: psp, timeout: 50ms}]}, psp: {steps: [{io: exponential(20ms)}]}}
+    traffic: {users: {to: shop, arrivals: poisson(20/s)}}
+    """
+    spans = [span for span in simulated(text, "20s", 1) if span.service != "psp"]
+    fit = fitted(tmp_path, [replace(span, about=span.about | about) if span.failed else span for span in spans])
+    assert ("failed after that time" in fit.text, "failed here" in fit.text) == (is_timeout, not is_timeout)

@@ -153,6 +153,7 @@ class _RecordingBuilder:
         calls, callee, served = self._resolve_call_targets()
         owner = self.visit[roles.owner[calls]]
         attempts = Attempts(spans.start_s[calls], spans.end_s[calls], failed[calls], owner, callee, served, 0.0 * calls)
+        attempts.has_error_response = spans.column("has_error_response")[calls]
         messages = self._message_attempts()
         clocks.remove_rounding_overlaps(visits, attempts := attempts.concatenated_with(messages))
         entries, headless = self._entry_visits(visits, np.unique(messages.callee))

@@ -74,6 +74,7 @@ def _infer_timeout(recording: Recording, rows: np.ndarray, policy: InferredPolic
     is_traced = recording.endpoints[attempts.callee[rows[0]]].role == "serves"
     was_answered = is_traced & (served >= 0) & (visits.instance[served] >= 0) & visits.failed[served]
     was_answered &= visits.duration_s[served] < length_s
+    was_answered |= attempts.has_error_response[rows] & (not is_traced)
     answers_s = length_s[~failed]
     late = failed & ~was_answered & (length_s > (np.quantile(answers_s, 0.995) if len(answers_s) else 0.0) * 0.98)
     if not late.any():

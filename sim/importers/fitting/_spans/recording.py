@@ -79,6 +79,12 @@ class Attempts(SpanColumns):
     """For each attempt, the index in `Visits` of the request that it became at the server, or -1 if there is none."""
     waited_s: np.ndarray
     """Time spent waiting for a pool slot before the attempt started."""
+    has_error_response: np.ndarray = field(default_factory=lambda: np.zeros(0, bool))
+    """Whether the status of each attempt shows that the server answered with an error."""
+
+    def __post_init__(self) -> None:
+        if not len(self.has_error_response):
+            self.has_error_response = np.zeros(len(self), bool)
 
 
 class RecordedFunction(NamedTuple):

@@ -7,7 +7,6 @@ from dataclasses import replace
 
 import numpy as np
 
-from sim.core.words import listed, truncate_names
 from sim.importers.fitting._spans.roles import nearest_ancestor
 from sim.importers.telemetry.labels import CLIENT, INTERNAL, SERVER, SpanLabel
 from sim.importers.telemetry.spans import SpanTable
@@ -20,26 +19,42 @@ def without_shared_sidecars(spans: SpanTable) -> SpanTable:
 
     A call that reaches no traced service becomes a client span of its caller, unless that has one.
     """
-    names = sorted({label.service for label in spans.labels if _PROXY_NAME.fullmatch(label.service)})
-    if not names:
-        return spans
-    is_proxy = np.array([label.service in names for label in spans.labels])[spans.label]
+    for name in sorted({label.service for label in spans.labels if _PROXY_NAME.fullmatch(label.service)}):
+        spans = _without_proxy(spans, name)
+    return spans
+
+
+def _without_proxy(spans: SpanTable, name: str) -> SpanTable:
+    is_proxy = np.array([label.service == name for label in spans.labels])[spans.label]
     above = np.maximum(spans.parent, 0)
     is_below_proxy = (spans.parent >= 0) & is_proxy[above]
     is_first = is_proxy & ~is_below_proxy
     first = np.where(is_first, np.arange(len(spans)), nearest_ancestor(spans.parent, is_first))
     is_answered = np.isin(first, first[is_below_proxy & ~is_proxy])
-    is_relayed = np.isin(first, first[is_proxy & is_below_proxy & _is_received(spans)])
+    is_received = is_proxy & is_below_proxy & _is_received(spans)
+    is_relayed = np.isin(first, first[is_received])
     calls = is_first & (spans.parent >= 0)
     if 2 * np.sum(calls & is_answered & is_relayed) <= calls.sum():
         return spans
+    if _hides_service(spans, first, is_received, is_below_proxy & ~is_proxy):
+        note = f"{name} may be the sidecars of several services. It stays one service, because some write no spans."
+        return replace(spans, notes=[*spans.notes, note])
     is_client = calls & ~is_answered & (spans.column("kind")[above] != CLIENT)
     is_kept = ~is_proxy | is_client | (~is_answered & ~calls[np.maximum(first, 0)])
     labels = [spans.labels[number] for number in spans.label.tolist()]
     for row in np.flatnonzero(is_client):
         labels[row] = _client_label(labels[row], labels[above[row]])
-    note = f"The spans of {listed(truncate_names(names, 3))} were taken as sidecars; their time counts as the callers'."
+    note = f"The spans of {name} were taken as sidecars; their time counts as the callers'."
     return replace(_subset(spans, is_kept, labels), notes=[*spans.notes, note])
+
+
+def _hides_service(spans: SpanTable, first: np.ndarray, is_received: np.ndarray, is_callee: np.ndarray) -> bool:
+    """Return whether connected proxy spans, which share their `first`, make two hops or reach several services."""
+    earlier = nearest_ancestor(spans.parent, is_received)
+    is_second_hop = is_received & (earlier >= 0) & (first[earlier] == first) & (earlier != spans.parent)
+    service = np.unique([label.service for label in spans.labels], return_inverse=True)[1][spans.label]
+    callers = np.unique([first[is_callee], service[is_callee]], axis=1)[0]
+    return bool(is_second_hop.any()) or len(np.unique(callers)) < len(callers)
 
 
 def _is_received(spans: SpanTable) -> np.ndarray:
