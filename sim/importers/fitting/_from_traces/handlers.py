@@ -9,6 +9,7 @@ import numpy as np
 
 from sim.core.words import listed, truncate_names
 from sim.importers.fitting._cpu.self_time import CpuSplit
+from sim.importers.fitting._from_traces.outages import Outage, find_outage, outage_warning
 from sim.importers.fitting._from_traces.shapes import Calls, ControlFlowMiner, RecordedCall
 from sim.importers.fitting._from_traces.survivors import RequestCalls, request_weights, resampled
 from sim.importers.fitting._limits.capacities import ObservedLimits
@@ -70,6 +71,8 @@ class HandlerFitter:
         self._join_attempts(np.where(attempts.failed & ~visits.failed[attempts.served], attempts.duration_s, spent_s))
         self.analysed_share = min(MAX_CALLS / max(len(self.owner), 1), 1.0)
         self._incomplete: dict[str, None] = {}
+        self.outages: dict[int, Outage] = {}
+        """The fitted endpoints whose own failures were concentrated in one period."""
         self.called: dict[int, set[int]] = {}
         """The endpoints that each endpoint's steps call."""
         self.self_s, self.speed = np.ones(len(visits)), np.ones(len(visits))
@@ -107,6 +110,8 @@ class HandlerFitter:
         optional = self._optional_callees(calls)
         weights, is_cut = self._request_weights(rows, calls, optional)
         self.called[endpoint] = set()
+        if outage := find_outage(visits.start_s[rows], (visits.failed[rows] | self.censored[rows]) & ~is_cut):
+            self.outages[endpoint] = outage
         if is_cut.mean() >= NOTABLE_CUT_SHARE:
             self._incomplete[f"{self.recording.endpoints[endpoint]} ({is_cut.sum():,} of {len(rows):,})"] = None
         if is_cut.all():
@@ -120,13 +125,16 @@ class HandlerFitter:
         return [counts.choose_step(sizes, [steps, failing])]
 
     def warnings(self) -> list[str]:
-        """Return a warning for the fitted endpoints whose later steps many requests never reached."""
-        if not self._incomplete:
-            return []
-        return [
-            f"Failed calls cut short many requests of {listed(truncate_names(list(self._incomplete), 3))}. Their later "
-            "steps are guessed from other requests, or missing. For the capacity, record while these calls succeed."
-        ]
+        """Return warnings for outages, and for the fitted endpoints whose later steps many requests never reached."""
+        outages = {str(self.recording.endpoints[number]): outage for number, outage in self.outages.items()}
+        found = [outage_warning(outages)] if outages else []
+        if self._incomplete:
+            found.append(
+                f"Failed calls cut short many requests of {listed(truncate_names(list(self._incomplete), 3))}. Their "
+                "later steps are guessed from other requests, or missing. For the capacity, record while these calls "
+                "succeed."
+            )
+        return found
 
     def _request_weights(
         self, rows: np.ndarray, calls: np.ndarray, optional: set[int]

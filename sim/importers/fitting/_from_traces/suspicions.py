@@ -6,6 +6,8 @@ import numpy as np
 
 from sim.importers.fitting._cpu.cpu_plan import CpuPlan
 from sim.importers.fitting._from_traces.handlers import HandlerFitter
+from sim.importers.fitting._from_traces.outages import MIN_FAILURES
+from sim.importers.fitting._spans.recording import group_rows
 from sim.importers.fitting._spans.traffic import TracedTraffic
 
 FEW_REQUESTS = 100
@@ -22,6 +24,10 @@ def likely_mismatch_cause(handlers: HandlerFitter, traffic: TracedTraffic, plan:
         return f"The simulation counts the wait for a thread of {service}, which no span shows."
     if failing := _service_with_failing_instance(handlers, number):
         return f"One instance of {failing} failed much more often than the others; in the scenario all fail alike."
+    if outages := sorted(handlers.outages.keys() & {number, *handlers.called.get(number, ())}):
+        return f"Perhaps because of the outage of {handlers.recording.endpoints[outages[0]]}."
+    if callee := _partly_optional_callee(handlers, number):
+        return f"Only some failed calls to {callee} failed the request; the scenario treats them all alike."
     if traffic.swing:
         return f"Perhaps because {traffic.swing}."
     if len(rows) < FEW_REQUESTS:
@@ -48,4 +54,17 @@ def _service_with_failing_instance(handlers: HandlerFitter, number: int) -> str:
         is_one = failures.sum() >= 20 and failures.max() > 0.85 * failures.sum() and at[failures.argmax()] >= 0
         if is_one and np.mean(visits.instance[rows] == at[failures.argmax()]) < 0.6:
             return handlers.recording.endpoints[endpoint].service
+    return ""
+
+
+def _partly_optional_callee(handlers: HandlerFitter, number: int) -> str:
+    """Return an endpoint whose failure neither always fails this one's requests, nor leaves them unaffected."""
+    visits, requests = handlers.recording.visits, handlers.visits_of[number]
+    is_failed_call = handlers.call_failed & (visits.endpoint[handlers.owner] == number)
+    for (callee,), calls in group_rows(handlers.callee, among=is_failed_call):
+        affected = np.unique(handlers.owner[calls])
+        others = np.setdiff1d(requests, affected)
+        usual = visits.failed[others].mean() if len(others) else 1.0
+        if len(affected) >= MIN_FAILURES and usual + 0.2 < visits.failed[affected].mean() < 0.8:
+            return str(handlers.recording.endpoints[callee])
     return ""

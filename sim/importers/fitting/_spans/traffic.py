@@ -92,7 +92,8 @@ def estimate_traffic(
     if rate_per_s is not None:
         length_s = length_s if length_s and len(rows) >= MIN_REQUESTS else len(rows) / rate_per_s
         weight, how = weight * rate_per_s * length_s / weight.sum(), f"by {by}"
-    tail = "they name a tail-sampling policy" if is_tail else _tail_sampling_evidence(visits.duration_s[rows])
+    succeeded = rows[~visits.failed[rows]]  # Timeouts also gather just above a round latency.
+    tail = "they name a tail-sampling policy" if is_tail else _tail_sampling_evidence(visits.duration_s[succeeded])
     entries = []
     for (number,), part in group_rows(endpoint):
         if len(part) < 3 and len(rows) >= MIN_REQUESTS and recording.endpoints[number].role == "job":

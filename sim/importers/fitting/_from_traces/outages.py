@@ -1,0 +1,55 @@
+"""Find a period that has most of an endpoint's failures. A fitted scenario would spread them over the whole run."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+import numpy as np
+from scipy import special
+
+from sim.core.numbers import format_quantity
+from sim.core.words import listed, truncate_names
+from sim.importers.fitting._limits.limits import MAX_P_VALUE
+from sim.importers.fitting._spans.traffic import format_rough_duration
+
+MIN_FAILURES = 20
+MIN_RATE_RATIO = 5.0
+"""How many times higher the error rate must be during an outage than at other times."""
+
+
+class Outage(NamedTuple):
+    failures: int
+    duration_s: float
+    error_rate: float
+    usual_error_rate: float
+
+
+def find_outage(start_s: np.ndarray, failed: np.ndarray) -> Outage | None:
+    """Return the run of requests with the largest excess of failures, if it has most of them and is not chance."""
+    total = int(failed.sum())
+    if total < MIN_FAILURES or failed.all():
+        return None
+    order = np.argsort(start_s, kind="stable")
+    excess = np.append(0.0, np.cumsum(failed[order] - failed.mean()))
+    end = int(np.argmax(excess - np.minimum.accumulate(excess)))
+    inside = order[int(np.argmin(excess[:end])) : end]
+    count = int(failed[inside].sum())
+    rate, usual = count / len(inside), (total - count) / (len(failed) - len(inside))
+    # A period may begin and end at any two failures, so the p-value has a Bonferroni correction.
+    p_value = special.bdtrc(count - 1, total, len(inside) / len(failed)) * total**2 / 2.0
+    if 2 * count < total or rate < MIN_RATE_RATIO * usual or p_value > MAX_P_VALUE:
+        return None
+    return Outage(count, float(np.ptp(start_s[inside])), rate, usual)
+
+
+def outage_warning(outages: dict[str, Outage]) -> str:
+    """Describe the largest of the outages, which are keyed by endpoint."""
+    name, *others = sorted(outages, key=lambda name: -outages[name].failures)
+    outage = outages[name]
+    rate, usual = (format_quantity(share, "share", 2) for share in (outage.error_rate, outage.usual_error_rate))
+    more = f" Failures were also concentrated in {listed(truncate_names(others, 2))}." if others else ""
+    return (
+        f"{name} failed {rate} of its requests for {format_rough_duration(outage.duration_s)}, and {usual} otherwise."
+        f"{more} The scenario spreads failures evenly over time, so retries help too much. Fit a period without this "
+        "outage, and add it under `failures`."
+    )

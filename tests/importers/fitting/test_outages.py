@@ -1,0 +1,50 @@
+"""Failures that a fitted scenario does not reproduce are reported with their cause."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import numpy as np
+import pytest
+
+from sim.importers.fitting._from_traces.outages import find_outage
+from tests.importers.fitting.recorded import simulated
+from tests.importers.fitting.test_broken_traces import fitted
+
+SYSTEM = """
+services: {shop: {steps: [{io: 1ms}, CALLS]}, db: {steps: [{io: exponential(3ms)}, {fail: SHARE}]}}
+traffic: {users: {to: shop, arrivals: poisson(20/s)}}
+"""
+
+
+def recorded(calls, share):
+    return simulated(SYSTEM.replace("CALLS", calls).replace("SHARE", share), "40s", 1)
+
+
+@pytest.mark.parametrize("calls", ["{call: db, retry: {attempts: 3}}", "{parallel: {times: 3, of: [{call: db}]}}"])
+def test_an_outage_is_named_as_the_cause_of_a_wrong_error_rate(tmp_path, calls) -> None:
+    later = [replace(span.moved(38_000_000), trace=span.trace[::-1]) for span in recorded(calls, "100%")]
+    latest = [replace(span.moved(76_000_000), trace=span.trace[9:] + span.trace[:9]) for span in recorded(calls, "0%")]
+    fit = fitted(tmp_path, [*recorded(calls, "0%"), *later, *latest])
+    assert fit.warnings[0].startswith("db.main failed 100 % of its requests for 38 s, and 0 % otherwise. The scenario")
+    assert "the outage of db.main" in fit.agreements[0].difference
+
+
+def test_a_partly_optional_callee_is_named_as_the_cause(tmp_path) -> None:
+    fit = fitted(tmp_path, recorded("{call: db, optional: true}, {call: db}", "20%"))
+    assert "Only some failed calls to db.main" in fit.agreements[0].difference
+    assert "outage" not in " ".join(fit.warnings)
+
+
+@pytest.mark.parametrize("share", [0.0, 0.01, 0.2, 0.99, 1.0])
+def test_independent_failures_are_not_an_outage(share) -> None:
+    random = np.random.default_rng(1)
+    assert not any(find_outage(random.random(3000), random.random(3000) < share) for _ in range(200))
+
+
+@pytest.mark.parametrize("begin_s", [0.0, 100.0, 270.0])
+def test_a_partial_outage_is_found_among_other_failures(begin_s) -> None:
+    random = np.random.default_rng(2)
+    start_s = random.uniform(0.0, 300.0, 30_000)
+    shares = np.where((begin_s < start_s) & (start_s < begin_s + 30.0), 0.3, 0.01)
+    assert find_outage(start_s, random.random(30_000) < shares) == pytest.approx((900, 30.0, 0.3, 0.01), rel=0.2)
