@@ -221,7 +221,7 @@ def make_label(
         "quorum" if _is_true(fields["consistent_read"]) else fields["consistency"].lower()[:20],
         not is_client and bool(fields["trigger"] or _is_true(fields["cold_start"])),
         _is_true(fields["cold_start"]),
-        has_error_response=is_client and not _ERROR_RESPONSES.isdisjoint((fields["status"], _grpc_code(fields))),
+        has_error_response=is_client and (_grpc_code(fields) or fields["status"]) in _ERROR_RESPONSES,
     )
 
 

@@ -163,14 +163,16 @@ def test_two_proxies_in_a_row_are_not_sidecars(tmp_path) -> None:
     assert "proxy" in rates(fitted(tmp_path, spans))
 
 
+@pytest.mark.parametrize("is_untraced", [True, False], ids=["untraced", "lost once"])
 @pytest.mark.parametrize("kinds", [(CLIENT, SERVER), (SERVER, CLIENT, SERVER, CLIENT)])
-def test_sidecars_stay_if_they_hide_an_untraced_service(tmp_path, kinds) -> None:
+def test_sidecars_stay_if_they_hide_an_untraced_service(tmp_path, kinds, is_untraced) -> None:
     spans = list(through_proxies(kinds))
-    hidden = {(span.trace, span.id): span.parent for span in spans if span.service == "shop"}
+    lost = (span for span in spans if span.service == "shop" and (is_untraced or span.trace == spans[99].trace))
+    hidden = {(span.trace, span.id): span.parent for span in lost}
     for _ in range(2):
         spans = [replace(span, parent=hidden.get((span.trace, span.parent), span.parent)) for span in spans]
-    fit = fitted(tmp_path, [span for span in spans if span.service != "shop"])
-    assert "proxy" in rates(fit) and "proxy may be the sidecars" in " ".join(fit.notes)
+    fit = fitted(tmp_path, [span for span in spans if (span.trace, span.id) not in hidden])
+    assert ("proxy" in rates(fit)) == ("may come from several sidecars" in " ".join(fit.notes)) == is_untraced
 
 
 @pytest.mark.parametrize(
@@ -180,7 +182,7 @@ def test_sidecars_stay_if_they_hide_an_untraced_service(tmp_path, kinds) -> None
         ({"http.status_code": "429"}, False),
         ({"rpc.grpc.status_code": "13"}, False),
         ({"http.status_code": "504"}, True),
-        ({"rpc.grpc.status_code": "4"}, True),
+        ({"rpc.grpc.status_code": "4", "http.status_code": "500"}, True),
         ({}, True),
     ],
 )

@@ -80,7 +80,7 @@ class Attempts(SpanColumns):
     waited_s: np.ndarray
     """Time spent waiting for a pool slot before the attempt started."""
     has_error_response: np.ndarray = field(default_factory=lambda: np.zeros(0, bool))
-    """Whether the status of each attempt shows that the server answered with an error."""
+    """Whether each attempt got an error status that does not suggest a timeout."""
 
     def __post_init__(self) -> None:
         if not len(self.has_error_response):

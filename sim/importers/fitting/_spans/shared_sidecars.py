@@ -12,6 +12,8 @@ from sim.importers.telemetry.labels import CLIENT, INTERNAL, SERVER, SpanLabel
 from sim.importers.telemetry.spans import SpanTable
 
 _PROXY_NAME = re.compile(r"((envoy|istio|linkerd|mesh)[-_]?)?(proxy|sidecar)|envoy|linkerd", re.IGNORECASE)
+MAX_HIDDEN_SHARE = 0.05
+"""The share of proxied calls in which the spans of a service may simply have been lost."""
 
 
 def without_shared_sidecars(spans: SpanTable) -> SpanTable:
@@ -36,8 +38,12 @@ def _without_proxy(spans: SpanTable, name: str) -> SpanTable:
     calls = is_first & (spans.parent >= 0)
     if 2 * np.sum(calls & is_answered & is_relayed) <= calls.sum():
         return spans
-    if _hides_service(spans, first, is_received, is_below_proxy & ~is_proxy):
-        note = f"{name} may be the sidecars of several services. It stays one service, because some write no spans."
+    hidden = _groups_around_services(spans, first, is_received & calls[first], is_below_proxy & ~is_proxy)
+    if len(hidden) > MAX_HIDDEN_SHARE * is_first.sum():
+        note = (
+            f"The spans of {name} may come from several sidecars. They are modelled as one service, because calls seem "
+            "to pass through an untraced service between them. Give each sidecar its own service name."
+        )
         return replace(spans, notes=[*spans.notes, note])
     is_client = calls & ~is_answered & (spans.column("kind")[above] != CLIENT)
     is_kept = ~is_proxy | is_client | (~is_answered & ~calls[np.maximum(first, 0)])
@@ -48,13 +54,15 @@ def _without_proxy(spans: SpanTable, name: str) -> SpanTable:
     return replace(_subset(spans, is_kept, labels), notes=[*spans.notes, note])
 
 
-def _hides_service(spans: SpanTable, first: np.ndarray, is_received: np.ndarray, is_callee: np.ndarray) -> bool:
-    """Return whether connected proxy spans, which share their `first`, make two hops or reach several services."""
+def _groups_around_services(
+    spans: SpanTable, group: np.ndarray, is_received: np.ndarray, is_callee: np.ndarray
+) -> np.ndarray:
+    """Return the groups of connected proxy spans that make two hops or reach several services."""
     earlier = nearest_ancestor(spans.parent, is_received)
-    is_second_hop = is_received & (earlier >= 0) & (first[earlier] == first) & (earlier != spans.parent)
+    is_second_hop = is_received & (earlier >= 0) & (group[earlier] == group) & (earlier != spans.parent)
     service = np.unique([label.service for label in spans.labels], return_inverse=True)[1][spans.label]
-    callers = np.unique([first[is_callee], service[is_callee]], axis=1)[0]
-    return bool(is_second_hop.any()) or len(np.unique(callers)) < len(callers)
+    groups, callees = np.unique(np.unique([group[is_callee], service[is_callee]], axis=1)[0], return_counts=True)
+    return np.union1d(group[is_second_hop], groups[callees > 1])
 
 
 def _is_received(spans: SpanTable) -> np.ndarray:
