@@ -162,7 +162,7 @@ def infer_server(line: CommandLine) -> ServerRuntime:
     elif _runs_puma(line) and (processes or language == "ruby"):
         processes = processes or (
             None
-            if "puma.rb" in line.command
+            if "puma.rb" in line.command or _has_puma_worker_per_cpu(line)
             else Fact(1, f"{line.where} Puma has one process by default", Basis.GUESSED)
         )
         default = 5 if language == "ruby" else 16
@@ -249,6 +249,13 @@ def _puma_setting(line: CommandLine, name: str) -> Fact | None:
     numbers = [] if re.search(r"[*/+]", value) else re.findall(r"\b[0-9]{1,5}\b", value)
     default = Fact(max(int(numbers[-1]), 1), f"{where} {name}") if numbers else None
     return line.integer_variable(*re.findall(r"[\"']([A-Z_]+)[\"']", value)[-1:]) or default
+
+
+def _has_puma_worker_per_cpu(line: CommandLine) -> bool:
+    """Return whether Puma's file counts the CPUs for its workers. If it names production, it does so only there."""
+    text = re.sub("#.*", "", line.settings_files.get("puma.rb", ("", ""))[0])
+    is_skipped = "production" in text and line.variables.get("RAILS_ENV", Variable("", "")).value == "development"
+    return bool(re.search("processor_count|nprocessors", text)) and not is_skipped and not _puma_workers(line)[0]
 
 
 def _workers_variable(line: CommandLine) -> Fact | None:

@@ -10,6 +10,7 @@ from sim.importers.command_lines import (
     GUNICORN_FILE,
     CommandLine,
     Variable,
+    _has_puma_worker_per_cpu,
     configured_workers,
     has_unread_worker_count,
     infer_server,
@@ -38,6 +39,8 @@ def _add_request_limit(part: SystemPart, line: CommandLine) -> None:
     server, unknown = part.server, unknown_counts(line, infer_server)
     if has_unread_worker_count(line) and not unknown:
         unknown = [f"workers at {line.settings_files[GUNICORN_FILE][1]}"]
+    if _has_puma_worker_per_cpu(line) and not unknown:
+        unknown = [f"workers at {line.settings_files['puma.rb'][1]}"]
     if unknown:
         part.unknown_settings += unknown
         _leave_limit_open(part, line)

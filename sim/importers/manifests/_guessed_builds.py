@@ -76,7 +76,12 @@ def _likely_stage(name: str, file: Path, tags: Sequence[str]) -> BuildStage:
     if _is_background(name, BuildStage()) or not _is_background("", last):
         return last
     others = (one for one in stages(final) if one.where and not _is_background("", one))
-    return next((one for one in others if one.has_ports or runs_server(_command_line(one))), last)
+    return next((one for one in others if _is_server(one)), last)
+
+
+def _is_server(stage: BuildStage) -> bool:
+    line = _command_line(stage)
+    return runs_server(line) or (stage.has_ports and bool(infer_server(line).language))
 
 
 def _command_line(stage: BuildStage) -> CommandLine:
@@ -88,7 +93,7 @@ def _is_background(name: str, stage: BuildStage) -> bool:
 
 
 def _without_build(container: Container, mounts: Mapping[str, Path]) -> Container:
-    """Return a copy of a container with all that its manifest and its mounted files tell."""
+    """Return a copy of a container with only the settings from its manifest and mounted files."""
     declared = replace(container, settings_files=dict(container.settings_files))
     _apply_start_script(declared, None, mounts)
     expand_shell_variables(declared)

@@ -46,7 +46,7 @@ def mark_guessed_limits(part: SystemPart, declared: CommandLine, settings: Mappi
 
 
 def _drop_contradicted_defaults(part: SystemPart, image: ServerRuntime) -> None:
-    """Leave a count open if it is only the server's default, and the image seems to override it."""
+    """Mark a count as unknown if it is only the server's default, and the image seems to override it."""
 
     def kept(own: Fact | None, other: Fact | None) -> Fact | None:
         return own if own and (own.basis > Basis.GUESSED or (other and other.value == own.value)) else None

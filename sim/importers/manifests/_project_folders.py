@@ -79,7 +79,8 @@ class ProjectFolders:
         parents = dict.fromkeys(Path(os.path.abspath(file)).parent for file in manifests if os.path.isfile(file))
         roots = dict.fromkeys(root for folder in parents for root in _project_roots(folder))
         self.roots, self._parents, self._sole_application = list(roots), parents, ""
-        self._images = dict[str, str]()
+        self._sole_image, self._images = "", dict[Path, set[str]]()
+        """The images of the applications that each folder belongs to."""
         near = [folder for root in roots for folder in _subfolders(root)]
         nested = [inner for folder in near if _SOURCE_PARENTS.fullmatch(folder.name) for inner in _subfolders(folder)]
         nested[:0] = [
@@ -110,8 +111,17 @@ class ProjectFolders:
         """Take note of each workload's name and image. A sole application needs no matching name for its folder."""
         applications = [(name, image) for name, image in images if _is_application(name, image)]
         self._sole_application = applications[0][0] if len(applications) == 1 else ""
-        self._images = {_stem(name): short_image_name(image) for name, image in applications}
+        distinct = {short_image_name(image) for _, image in applications}
+        self._sole_image = distinct.pop() if len(distinct) == 1 else ""
+        for name, image in applications:
+            self.claim_folders(name, image)
 
+    def claim_folders(self, name: str, image: str, built: Iterable[Path] = ()) -> None:
+        """Record that a service's folders belong to its image, so that other images do not fall back to them."""
+        for folder in (*built, *self.sources(name, Container(image, "", ""))):
+            self._images.setdefault(Path(os.path.abspath(folder)), set()).add(short_image_name(image))
+
+    @cached_property
     def _sole_project(self) -> list[Path]:
         """Return the only folder with a package file and a Dockerfile, if it belongs with the manifests."""
         is_project = any(root not in self._parents or os.path.exists(root / ".git") for root in self.roots)
@@ -160,7 +170,7 @@ class ProjectFolders:
         stems = [_stem(name), _stem(container.image_short_name)]
         inner = [path for folder in named for path in _subfolders(folder) if _source_rank(path) == 2]
         candidates = [*named, *map(self._built.get, stems), *(inner if len(inner) == 1 else ()), *fallbacks]
-        candidates += self._sole_project() if name == self._sole_application and not named else []
+        candidates += self._sole_project if name == self._sole_application and not named else []
         return [folder for folder in candidates if folder and _source_rank(folder)][:1] or named
 
     def _tier_folders(self, name: str) -> list[Path]:
@@ -172,13 +182,11 @@ class ProjectFolders:
 
     def complete(self, name: str, container: Container) -> None:
         """Add the command, addresses and routes in a service's sources to a container whose manifest has no build."""
-        image = container.image_short_name
-        tiers = [path for path in self._tier_folders(name) if self._images.get(_stem(path.name), image) == image]
-        folders = self.image_sources(name, container, tiers)
+        folders = self.image_sources(name, container, self._tier_folders(name))
         try:
             read_application_files(container, folders, {}, self.served_files(name))
             read_env_files(container, folders)
-            self.add_command(name, container, {}, tiers)
+            self.add_command(name, container, {})
             for file in self._named_dockerfiles(name):
                 add_nginx_build(container, file, [*self.roots, *folders])
             for folder in folders:
@@ -192,11 +200,12 @@ class ProjectFolders:
         except DsimError:  # The user did not name these files, so they must not stop the fit.
             self.unreadable.append(name)
 
-    def add_command(
-        self, name: str, container: Container, mounts: Mapping[str, Path], fallbacks: Iterable[Path] = ()
-    ) -> None:
+    def add_command(self, name: str, container: Container, mounts: Mapping[str, Path]) -> None:
         """Complete the command of a container without a build, from its likely Dockerfile and its start script."""
         folders = [file.parent for file in self._named_dockerfiles(name)]
+        image = container.image_short_name
+        fallbacks = [path for path in self._tier_folders(name) if image in self._images.get(path, {image})]
+        fallbacks += self._sole_project if image and image == self._sole_image else []
         folders += self.image_sources(name, container, fallbacks)
         scripts = re.findall(r"[\w.-]+/[\w./-]+|[\w.-]+\.sh\b", container.command[:200])[:2]
         folders += [root for root in self.roots if any(os.path.isfile(root / script) for script in scripts)]

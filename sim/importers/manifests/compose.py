@@ -90,6 +90,9 @@ class _ComposeReader:
             name: bind_mounts(service, self.files.configs, self.files) for name, service in self.services.items()
         }
         self.project_folders = ProjectFolders([files[0][0]])
+        for name, build in self.builds.items():
+            built = [build.dockerfile_folder or build.context] if build else []
+            self.project_folders.claim_folders(name, self.files.text(self.services[name], "image"), built)
         self.missing_env_files = set[str]()
         """The services that have an `env_file` which is not there."""
         self.containers = {name: self._read_container(name) for name in self.services}

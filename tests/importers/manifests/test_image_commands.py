@@ -190,3 +190,22 @@ def test_an_image_does_not_get_the_dockerfile_of_another_service(tmp_path) -> No
     write_files(tmp_path, {"ecs/task.json": json.dumps(task)})
     parts = read_sources([tmp_path / "ecs/task.json"]).known[0].parts
     assert [name for name in images if workers(parts[name])] == ["backend", "api"]
+
+
+def test_a_back_end_gets_the_usual_folder_if_no_other_service_has_it(tmp_path) -> None:
+    api = project(tmp_path, "api: {image: shop/main}", {"backend/Dockerfile": DOCKERFILE}).services["api"]
+    assert api["concurrency"] == {"threads": {"workers": 3}}
+
+
+def test_a_base_stage_with_a_port_is_not_a_server(tmp_path) -> None:
+    text = "FROM python AS a\nEXPOSE 9100\nCMD bash\nFROM a AS b\nCMD celery worker -c 7"
+    assert workers(workload(tmp_path, {"Dockerfile": text})) == (7, Basis.GUESSED)
+
+
+@pytest.mark.parametrize("image, expected", [("shop/main:2", [3, 7]), ("vendor/other", [None, None])])
+def test_the_workloads_of_the_only_image_share_the_only_dockerfile(tmp_path, image, expected) -> None:
+    containers = [{"name": "site", "image": "shop/main"}, {"name": "mail", "image": image, "command": ["jobs"]}]
+    files = {"Dockerfile": 'FROM python\nENTRYPOINT ["/roles"]\nCMD ["web"]', "roles": ROLES, "requirements.txt": ""}
+    write_files(tmp_path, files | {"ecs/task.json": json.dumps({"family": "shop", "containerDefinitions": containers})})
+    parts = read_sources([tmp_path / "ecs/task.json"]).known[0].parts.values()
+    assert [workers(part) for part in parts] == [count and (count, Basis.GUESSED) for count in expected]

@@ -181,6 +181,12 @@ def started_by(folder: Path, script: str) -> tuple[int | None, bool]:
         'case "${KEY:-change}" in change) exit 1;; esac\nSERVER',
         "SERVER &\nwait -n\nexit 1",
         "SERVER\nexit $?",
+        "SERVER\nexit 1",
+        '[ -n "$KEY" ] || exit 1\nSERVER || exit 1',
+        "SERVER\ncode=$?\nif [ $code -ne 0 ]; then echo failed; fi\nexit $code",
+        "python wait.py || { code=$?; cat log; exit $code; }\nSERVER",
+        "if [ -f once ]; then python manage.py migrate; exit 0; fi\nSERVER",
+        "tunnel &\nif [ ! -f key ]; then kill $!; exit 1; fi\nSERVER",
         "nginx &\n[ -f key ] || exit 1\nSERVER",
         '[ -z "$READY" ] && READY=1 exec "$0" "$@"\nSERVER',
     ],
@@ -217,3 +223,22 @@ def test_only_open_branches_give_a_warning(tmp_path, script, expected) -> None:
 )
 def test_an_unknown_kind_of_worker_is_reported(tmp_path, command) -> None:
     assert f"left out: {command.split()[-1]} at " in server(tmp_path, f"{command} $KIND")[1]
+
+
+def test_a_count_that_a_script_requires_is_not_the_default(tmp_path) -> None:
+    assert started_by(tmp_path, '[ -n "$WEB_CONCURRENCY" ] || exit 1\ngunicorn app') == (None, True)
+
+
+def test_an_exit_after_an_unknown_server_is_not_a_failed_check(tmp_path) -> None:
+    assert started_by(tmp_path, "case web in web) node app.js; exit 1;; jobs) celery worker;; esac") == (None, True)
+
+
+@pytest.mark.parametrize(
+    "variables, limit", [("RAILS_ENV: production", None), ("RAILS_ENV: development", 5), ("WEB_CONCURRENCY: 2", 10)]
+)
+def test_puma_with_a_worker_for_each_cpu_is_not_one_process(tmp_path, variables, limit) -> None:
+    settings = 'if ENV["RAILS_ENV"] == "production"\n workers ENV.fetch("WEB_CONCURRENCY") { Etc.nprocessors }\nend'
+    files = {"Dockerfile": "FROM ruby\nCMD puma", "config/puma.rb": settings}
+    web = project(tmp_path, f"web: {{build: ., environment: {{{variables}}}}}", files).services["web"]
+    assert web.get("concurrency") == (limit and {"threads": {"workers": limit}})
+    assert ("workers at " in warnings_of(tmp_path / "compose.yaml")) == (limit is None)
