@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from dataclasses import replace
 
 import numpy as np
@@ -48,3 +49,10 @@ def test_a_partial_outage_is_found_among_other_failures(begin_s) -> None:
     start_s = random.uniform(0.0, 300.0, 30_000)
     shares = np.where((begin_s < start_s) & (start_s < begin_s + 30.0), 0.3, 0.01)
     assert find_outage(start_s, random.random(30_000) < shares) == pytest.approx((900, 30.0, 0.3, 0.01), rel=0.2)
+
+
+def test_a_stall_is_an_outage_although_the_server_answers_later(tmp_path) -> None:
+    text = SYSTEM.replace("CALLS", "{call: db, timeout: 1s}").replace("SHARE", "0%")
+    fit = fitted(tmp_path, simulated(text + "failures: {stall: {at: 20s, pause: db, for: 10s}}", "40s", 1))
+    found = re.match(r"db.main failed 100 % of its requests for (\S+) s", fit.warnings[0])
+    assert float(found[1]) == pytest.approx(9.0, abs=0.5)

@@ -9,7 +9,7 @@ import numpy as np
 
 from sim.core.words import listed, truncate_names
 from sim.importers.fitting._cpu.self_time import CpuSplit
-from sim.importers.fitting._from_traces.outages import Outage, find_outage, outage_warning
+from sim.importers.fitting._from_traces.outages import Outage, find_outage, outage_warning, outcomes_at_callers
 from sim.importers.fitting._from_traces.shapes import Calls, ControlFlowMiner, RecordedCall
 from sim.importers.fitting._from_traces.survivors import RequestCalls, request_weights, resampled
 from sim.importers.fitting._limits.capacities import ObservedLimits
@@ -71,6 +71,7 @@ class HandlerFitter:
         self._join_attempts(np.where(attempts.failed & ~visits.failed[attempts.served], attempts.duration_s, spent_s))
         self.analysed_share = min(MAX_CALLS / max(len(self.owner), 1), 1.0)
         self._incomplete: dict[str, None] = {}
+        self._sent_s, self._failed_for_caller = outcomes_at_callers(recording)
         self.outages: dict[int, Outage] = {}
         """The fitted endpoints whose own failures were concentrated in one period."""
         self.called: dict[int, set[int]] = {}
@@ -110,7 +111,7 @@ class HandlerFitter:
         optional = self._optional_callees(calls)
         weights, is_cut = self._request_weights(rows, calls, optional)
         self.called[endpoint] = set()
-        if outage := find_outage(visits.start_s[rows], (visits.failed[rows] | self.censored[rows]) & ~is_cut):
+        if outage := find_outage(self._sent_s[rows], self._failed_for_caller[rows] & ~is_cut):
             self.outages[endpoint] = outage
         if is_cut.mean() >= NOTABLE_CUT_SHARE:
             self._incomplete[f"{self.recording.endpoints[endpoint]} ({is_cut.sum():,} of {len(rows):,})"] = None

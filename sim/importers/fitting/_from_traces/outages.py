@@ -10,6 +10,7 @@ from scipy import special
 from sim.core.numbers import format_quantity
 from sim.core.words import listed, truncate_names
 from sim.importers.fitting._limits.limits import MAX_P_VALUE
+from sim.importers.fitting._spans.recording import Recording
 from sim.importers.fitting._spans.traffic import format_rough_duration
 
 MIN_FAILURES = 20
@@ -22,6 +23,15 @@ class Outage(NamedTuple):
     duration_s: float
     error_rate: float
     usual_error_rate: float
+
+
+def outcomes_at_callers(recording: Recording) -> tuple[np.ndarray, np.ndarray]:
+    """Return when each served request was sent, and whether it failed. A stalled server's own spans show neither."""
+    attempts, sent_s, failed = recording.attempts, recording.visits.start_s.copy(), recording.visits.failed.copy()
+    rows = np.flatnonzero(attempts.served >= 0)
+    sent_s[attempts.served[rows]] = attempts.start_s[rows]
+    failed[attempts.served[rows]] |= attempts.failed[rows]
+    return sent_s, failed
 
 
 def find_outage(start_s: np.ndarray, failed: np.ndarray) -> Outage | None:
@@ -50,6 +60,6 @@ def outage_warning(outages: dict[str, Outage]) -> str:
     more = f" Failures were also concentrated in {listed(truncate_names(others, 2))}." if others else ""
     return (
         f"{name} failed {rate} of its requests for {format_rough_duration(outage.duration_s)}, and {usual} otherwise."
-        f"{more} The scenario spreads failures evenly over time, so retries help too much. Fit a period without this "
-        "outage, and add it under `failures`."
+        f"{more} The scenario spreads failures evenly over time, so retries may help too much. Fit a period without "
+        "this outage, and add it under `failures`."
     )
