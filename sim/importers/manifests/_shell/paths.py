@@ -69,7 +69,7 @@ def follow_conditional(follow: Callable[[Paths, bool], Paths], paths: Paths) -> 
     argument of `follow` says whether to take every branch.
     """
     found = follow(paths, False)
-    if all(path.has_failed and _is_beginning(path, paths) for path in found):
+    if all(path.has_failed and _is_prefix_of(path, paths) for path in found):
         return follow([replace(path, has_skipped_check=True) for path in paths], True)
     return found
 
@@ -93,14 +93,14 @@ def in_parent(parent: ShellState, children: Paths) -> Paths:
     return [
         replace(parent, started=child.started, succeeded=child.succeeded, possible_servers=child.possible_servers)
         for child in children
-        if child in serving or not _is_beginning(child, serving)
+        if child in serving or not _is_prefix_of(child, serving)
     ]
 
 
 def without_failed_starts(paths: Paths) -> Paths:
     """Remove the paths that fail before they run any service or possible server of their own."""
     good = [path for path in paths if path.started or path.succeeded is not False]
-    return [path for path in paths if path in good or not _is_beginning(path, good)]
+    return [path for path in paths if path in good or not _is_prefix_of(path, good)]
 
 
 def _may_end_early(path: ShellState) -> bool:
@@ -108,7 +108,7 @@ def _may_end_early(path: ShellState) -> bool:
     return (path.jump == "exit" and not path.is_replaced) or (path.has_skipped_check and not path.started)
 
 
-def _is_beginning(path: ShellState, others: Paths) -> bool:
+def _is_prefix_of(path: ShellState, others: Paths) -> bool:
     """Return whether a path runs no service or possible server that the others do not run too."""
     own, *started = ([program for program in one.started if program != OTHER_PROGRAMS] for one in (path, *others))
     return any(one[: len(own)] == own for one in started) and path.possible_servers <= _possible_servers(others)
