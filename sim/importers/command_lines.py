@@ -252,10 +252,11 @@ def _puma_setting(line: CommandLine, name: str) -> Fact | None:
 
 
 def _has_puma_worker_per_cpu(line: CommandLine) -> bool:
-    """Return whether Puma's file counts the CPUs for its workers. If it names production, it does so only there."""
+    """Return whether Puma's file counts the CPUs for its workers. Development skips a production block."""
     text = re.sub("#.*", "", line.settings_files.get("puma.rb", ("", ""))[0])
     is_skipped = "production" in text and line.variables.get("RAILS_ENV", Variable("", "")).value == "development"
-    return bool(re.search("processor_count|nprocessors", text)) and not is_skipped and not _puma_workers(line)[0]
+    counts_cpus = re.search("processor_count|nprocessors", text) and re.search(r"(?m)^[ \t]*workers\b", text)
+    return bool(counts_cpus) and not is_skipped and not _puma_workers(line)[0]
 
 
 def _workers_variable(line: CommandLine) -> Fact | None:

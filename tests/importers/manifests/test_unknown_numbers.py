@@ -242,3 +242,8 @@ def test_puma_with_a_worker_for_each_cpu_is_not_one_process(tmp_path, variables,
     web = project(tmp_path, f"web: {{build: ., environment: {{{variables}}}}}", files).services["web"]
     assert web.get("concurrency") == (limit and {"threads": {"workers": limit}})
     assert ("workers at " in warnings_of(tmp_path / "compose.yaml")) == (limit is None)
+
+
+def test_puma_without_workers_has_one_process_although_its_file_counts_cpus(tmp_path) -> None:
+    files = {"Dockerfile": "FROM ruby\nCMD puma -t 8", "config/puma.rb": "threads 1, Concurrent.processor_count"}
+    assert project(tmp_path, "web: {build: .}", files).services["web"]["concurrency"] == {"threads": {"workers": 8}}
