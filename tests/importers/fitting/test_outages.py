@@ -56,3 +56,37 @@ def test_a_stall_is_an_outage_although_the_server_answers_later(tmp_path) -> Non
     fit = fitted(tmp_path, simulated(text + "failures: {stall: {at: 20s, pause: db, for: 10s}}", "40s", 1))
     found = re.match(r"db.main failed 100 % of its requests for (\S+) s", fit.warnings[0])
     assert float(found[1]) == pytest.approx(9.0, abs=0.5)
+
+
+def test_the_stalled_service_is_named_before_its_callers(tmp_path) -> None:
+    text = """
+    services:
+      edge: {steps: [{call: shop, timeout: 1s}]}
+      shop:
+        concurrency: {threads: {workers: 8}}
+        steps: [{choose: [{weight: 1, steps: [{io: 1ms}]}, {weight: 1, steps: [{call: db, timeout: 2s}]}]}]
+      db: {io: exponential(3ms)}
+    traffic: {users: {to: edge, arrivals: poisson(30/s)}}
+    failures: {stall: {at: 20s, pause: db, for: 15s}}
+    """
+    warning = fitted(tmp_path, simulated(text, "60s", 1)).warnings[0]
+    assert warning.startswith("db.main failed") and "also concentrated in shop.main" in warning
+    assert "If this was an outage rather than overload" in warning
+
+
+def test_failures_just_above_a_round_latency_are_not_tail_sampling(tmp_path) -> None:
+    fit = fitted(tmp_path, recorded("{parallel: {times: 3, of: [{call: db}]}}", "90%"))
+    assert "tail-sampled" not in " ".join(fit.warnings)
+
+
+@pytest.mark.parametrize(
+    "failed",
+    [
+        [1, 0] * 500 + [1, 0, 0, 0] * 250,
+        [1] * 100 + ([0] * 99 + [1]) * 150,
+        [1, 0, 0, 0] * 20 + [0] * 40,
+    ],
+    ids=["small rise", "few of the failures", "possibly chance"],
+)
+def test_weak_evidence_is_not_an_outage(failed) -> None:
+    assert find_outage(np.arange(float(len(failed))), np.array(failed, bool)) is None

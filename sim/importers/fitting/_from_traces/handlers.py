@@ -9,7 +9,13 @@ import numpy as np
 
 from sim.core.words import listed, truncate_names
 from sim.importers.fitting._cpu.self_time import CpuSplit
-from sim.importers.fitting._from_traces.outages import Outage, find_outage, outage_warning, outcomes_at_callers
+from sim.importers.fitting._from_traces.outages import (
+    Outage,
+    deepest_outages,
+    find_outage,
+    outage_warning,
+    outcomes_at_callers,
+)
 from sim.importers.fitting._from_traces.shapes import Calls, ControlFlowMiner, RecordedCall
 from sim.importers.fitting._from_traces.survivors import RequestCalls, request_weights, resampled
 from sim.importers.fitting._limits.capacities import ObservedLimits
@@ -127,7 +133,8 @@ class HandlerFitter:
 
     def warnings(self) -> list[str]:
         """Return warnings for outages, and for the fitted endpoints whose later steps many requests never reached."""
-        outages = {str(self.recording.endpoints[number]): outage for number, outage in self.outages.items()}
+        numbers = deepest_outages(self.outages, self.called)
+        outages = {str(self.recording.endpoints[number]): self.outages[number] for number in numbers}
         found = [outage_warning(outages)] if outages else []
         if self._incomplete:
             found.append(

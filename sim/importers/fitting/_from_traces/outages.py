@@ -52,14 +52,24 @@ def find_outage(start_s: np.ndarray, failed: np.ndarray) -> Outage | None:
     return Outage(count, float(np.ptp(start_s[inside])), rate, usual)
 
 
+def deepest_outages(outages: dict[int, Outage], called: dict[int, set[int]], below: int | None = None) -> list[int]:
+    """Return the endpoints with an outage, callees before their callers. `below` limits them to one call tree."""
+    if not outages:
+        return []
+    import networkx as nx
+
+    graph = nx.from_dict_of_lists({caller: sorted(callees) for caller, callees in called.items()}, nx.DiGraph)
+    return [number for number in nx.dfs_postorder_nodes(graph, below) if number in outages]
+
+
 def outage_warning(outages: dict[str, Outage]) -> str:
-    """Describe the largest of the outages, which are keyed by endpoint."""
-    name, *others = sorted(outages, key=lambda name: -outages[name].failures)
+    """Describe the first of the outages, which are keyed by endpoint."""
+    name, *others = outages
     outage = outages[name]
     rate, usual = (format_quantity(share, "share", 2) for share in (outage.error_rate, outage.usual_error_rate))
     more = f" Failures were also concentrated in {listed(truncate_names(others, 2))}." if others else ""
     return (
         f"{name} failed {rate} of its requests for {format_rough_duration(outage.duration_s)}, and {usual} otherwise."
-        f"{more} The scenario spreads failures evenly over time, so retries may help too much. Fit a period without "
-        "this outage, and add it under `failures`."
+        f"{more} The scenario has no such period. If this was an outage rather than overload, fit a recording without "
+        "it, and add it under `failures`."
     )

@@ -6,7 +6,7 @@ import numpy as np
 
 from sim.importers.fitting._cpu.cpu_plan import CpuPlan
 from sim.importers.fitting._from_traces.handlers import HandlerFitter
-from sim.importers.fitting._from_traces.outages import MIN_FAILURES
+from sim.importers.fitting._from_traces.outages import MIN_FAILURES, deepest_outages
 from sim.importers.fitting._spans.recording import group_rows
 from sim.importers.fitting._spans.traffic import TracedTraffic
 
@@ -24,7 +24,7 @@ def likely_mismatch_cause(handlers: HandlerFitter, traffic: TracedTraffic, plan:
         return f"The simulation counts the wait for a thread of {service}, which no span shows."
     if failing := _service_with_failing_instance(handlers, number):
         return f"One instance of {failing} failed much more often than the others; in the scenario all fail alike."
-    if outages := sorted(handlers.outages.keys() & _with_callees(handlers, number)):
+    if outages := deepest_outages(handlers.outages, handlers.called, below=number):
         return f"Perhaps because of the outage of {handlers.recording.endpoints[outages[0]]}."
     if callee := _partly_optional_callee(handlers, number):
         return f"Only some failed calls to {callee} failed the request; the scenario treats them all alike."
@@ -68,12 +68,3 @@ def _partly_optional_callee(handlers: HandlerFitter, number: int) -> str:
         if len(affected) >= MIN_FAILURES and usual + 0.2 < visits.failed[affected].mean() < 0.8:
             return str(handlers.recording.endpoints[callee])
     return ""
-
-
-def _with_callees(handlers: HandlerFitter, number: int) -> set[int]:
-    """Return an endpoint and all those that it calls, directly or indirectly."""
-    found, new = set[int](), {number}
-    while new:
-        found |= new
-        new = {callee for caller in new for callee in handlers.called.get(caller, ())} - found
-    return found
