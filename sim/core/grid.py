@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from html import escape
 from textwrap import wrap
 from typing import Any
@@ -11,8 +11,6 @@ from typing import Any
 from rich import markup
 from rich.box import SIMPLE_HEAD
 from rich.table import Table
-
-from sim.core._dataclasses import dataclass
 
 PADDING = 3
 """Characters that a terminal table adds to each column: a border and two spaces."""

@@ -10,7 +10,7 @@ import math
 import operator
 import re
 from collections.abc import Callable, Collection, Iterator, Mapping, MutableMapping, Sequence
-from dataclasses import MISSING, field, fields, replace
+from dataclasses import MISSING, dataclass, field, fields, replace
 from functools import cache
 from numbers import Real
 from pathlib import Path
@@ -18,7 +18,6 @@ from typing import Any, ClassVar, Literal, NamedTuple, Self
 
 import numpy as np
 
-from sim.core._dataclasses import dataclass
 from sim.core.errors import DsimError, InputProblem
 
 Measured = Literal["quantity", "duration", "rate", "size", "bit_rate", "byte_rate", "drift", "percentage", "ratio"]

@@ -11,10 +11,10 @@ import difflib
 import math
 import re
 from collections.abc import Callable, Mapping
+from dataclasses import dataclass
 from decimal import Decimal
 
 from sim.core import readings
-from sim.core._dataclasses import dataclass
 from sim.core.errors import DsimError
 
 DURATIONS: dict[str, Decimal] = {

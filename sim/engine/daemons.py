@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from dataclasses import dataclass
 from functools import partial
 from typing import TYPE_CHECKING, Any, Literal
 
-from sim.core._dataclasses import dataclass
 from sim.core.compiled.draws import draw, stream_key
 from sim.core.errors import DsimError
 from sim.engine import loop

@@ -4,8 +4,8 @@ reports."""
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import dataclass
 
-from sim.core._dataclasses import dataclass
 from sim.core.station_kinds import station_label
 from sim.engine.observed.outline import Outline
 from sim.experiment.bottleneck import MeasuredStation, stations

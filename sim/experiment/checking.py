@@ -9,8 +9,8 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Sequence
+from dataclasses import dataclass
 
-from sim.core._dataclasses import dataclass
 from sim.experiment import _budget
 from sim.experiment._running.execution import without_recording
 from sim.experiment._verdicts.comparison import compare

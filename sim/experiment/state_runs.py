@@ -9,12 +9,11 @@ from __future__ import annotations
 
 import math
 from collections.abc import Mapping, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING
 
 import numpy as np
 
-from sim.core._dataclasses import dataclass
 from sim.core.errors import DsimError
 from sim.core.statistics import Estimate
 from sim.core.statistics.means import student_factor

@@ -9,13 +9,13 @@ from __future__ import annotations
 
 import math
 from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
 from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 import numpy as np
 
-from sim.core._dataclasses import dataclass
 from sim.core.compiled.draws import stream_key
 from sim.core.errors import DsimError
 from sim.core.statistics import Estimate, exact_rate, mean_estimate, ratio_estimate

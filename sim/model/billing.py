@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import field
-
-from sim.core._dataclasses import dataclass
+from dataclasses import dataclass, field
 
 HOURS_PER_MONTH = 365.0 * 24.0 / 12.0
 """The length of an average month: 730 hours."""

@@ -3,9 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import dataclass
 from typing import Any
-
-from sim.core._dataclasses import dataclass
 
 NGINX = "nginx"
 NGINX_POLL_S = 0.5

@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import field
+from dataclasses import dataclass, field
 from typing import Any, Literal
 
-from sim.core._dataclasses import dataclass
 from sim.core.parameters import Settings, choice_setting, required_setting, setting, words
 from sim.model.clients import HealthCheck, Ideal, Transport
 

@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import Literal
-
-from sim.core._dataclasses import dataclass
 
 Op = Literal["<", "<=", ">", ">="]
 

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
 from typing import Any, ClassVar
 
-from sim.core._dataclasses import dataclass
 from sim.core.errors import InputProblem
 from sim.core.parameters import NEVER, SIZE, Settings, setting
 from sim.core.units import format_duration

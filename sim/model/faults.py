@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterable
+from dataclasses import dataclass
 from typing import Any, ClassVar, Literal
 
-from sim.core._dataclasses import dataclass
 from sim.core.distributions import Distribution
 
 TargetKind = Literal["node", "instance", "service", "zone", "rack", "region", "link", "traffic", "several"]

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
 from typing import Any
 
-from sim.core._dataclasses import dataclass
 from sim.core.distributions import Distribution
 from sim.core.errors import InputProblem
 from sim.core.parameters import NEVER, SIZE, Settings, choice_setting, required_setting, setting

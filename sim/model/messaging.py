@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass
 from typing import Any, ClassVar, Literal
 
-from sim.core._dataclasses import dataclass
 from sim.core.names import BacklogName, Endpoint
 from sim.core.parameters import Settings, choice_setting, setting
 

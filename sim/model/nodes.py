@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from dataclasses import dataclass
 
-from sim.core._dataclasses import dataclass
 from sim.model.machines import (
     Cgroup,
     Clock,

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from sim.core._dataclasses import dataclass
+from dataclasses import dataclass
+
 from sim.core.traffic import Arrivals, Keys
 from sim.model._long_lived import LongLived
 from sim.model.calls import (

@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from dataclasses import field
+from dataclasses import dataclass, field
 from typing import Any, Literal
 
-from sim.core._dataclasses import dataclass
 from sim.model._effect_rules import EffectRules
 from sim.model.billing import Billing
 from sim.model.calls import (

@@ -5,12 +5,11 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Mapping
 from contextlib import nullcontext
-from dataclasses import field, replace
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from sim.core._dataclasses import dataclass
 from sim.core.errors import DsimError, ScenarioErrors
 from sim.core.plugins import load_plugin
 from sim.model import Model

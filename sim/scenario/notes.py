@@ -7,9 +7,8 @@ mentions that they have no effect. With `--strict` they are errors.
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 
-from sim.core._dataclasses import dataclass
 from sim.core.errors import ScenarioErrors
 from sim.core.words import listed
 from sim.scenario._yaml.tree import Path, path_text

@@ -8,12 +8,12 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterator
+from dataclasses import dataclass
 from itertools import chain, count
 from typing import TYPE_CHECKING
 
 import numpy as np
 
-from sim.core._dataclasses import dataclass
 from sim.core.compiled.draws import stream_key
 from sim.core.distributions import draw_many
 from sim.core.distributions.plain import Uniform

@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple, Protocol
 
-from sim.core._dataclasses import dataclass
 from sim.core.parameters import Settings
 from sim.core.units import format_duration
 from sim.model import BalancerChoice, CallPolicy, Component, Endpoint, Probe, Service

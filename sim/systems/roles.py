@@ -7,9 +7,9 @@ etcd has `Discovery`, `Locks` and `ReplicatedLog`.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
 from typing import Any, ClassVar, Protocol, runtime_checkable
 
-from sim.core._dataclasses import dataclass
 from sim.model.messaging import Consuming
 from sim.model.steps.step import Step
 

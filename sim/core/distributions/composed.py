@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import math
+from dataclasses import dataclass
 from typing import Any, ClassVar
 
 import numpy as np
 
-from sim.core._dataclasses import dataclass
 from sim.core.distributions.base import HYPEREXPONENTIAL, MIXTURE, CompiledDistribution, Distribution, cumulative_shares
 from sim.core.errors import DsimError
 from sim.core.parameters import Parameter, Parameters, Signature, required_setting

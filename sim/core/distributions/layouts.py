@@ -9,9 +9,9 @@ from __future__ import annotations
 import csv
 import re
 from collections import Counter
+from dataclasses import dataclass
 from pathlib import Path
 
-from sim.core._dataclasses import dataclass
 from sim.core.distributions.cells import header_unit
 from sim.core.encodings import encoding_of
 

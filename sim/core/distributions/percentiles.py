@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
 from itertools import pairwise
 from typing import Any, ClassVar
 
 import numpy as np
 
-from sim.core._dataclasses import dataclass
 from sim.core.distributions.base import CURVE, LOGNORMAL, CompiledDistribution, Distribution
 from sim.core.errors import DsimError
 from sim.core.parameters import Parameter, Parameters, Signature

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import math
+from dataclasses import dataclass
 from typing import Any, ClassVar
 
-from sim.core._dataclasses import dataclass
 from sim.core.distributions.base import (
     BIMODAL,
     EXPONENTIAL,

@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 import hashlib
-from dataclasses import field
+from dataclasses import dataclass, field
 from typing import Any, ClassVar, Self
 
 import numpy as np
 
-from sim.core._dataclasses import dataclass
 from sim.core.distributions.base import EMPIRICAL, REPLAY, CompiledDistribution, Distribution
 from sim.core.distributions.files import load_column
 from sim.core.errors import DsimError

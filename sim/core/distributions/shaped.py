@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import math
+from dataclasses import dataclass
 from typing import ClassVar
 
-from sim.core._dataclasses import dataclass
 from sim.core.distributions.base import ERLANG, GAMMA, LOGNORMAL, NORMAL, CompiledDistribution
 from sim.core.distributions.plain import MeanParameterized
 from sim.core.errors import DsimError

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import math
+from dataclasses import dataclass
 
-from sim.core._dataclasses import dataclass
 from sim.core.equality import equal_nan
 from sim.core.statistics._special import stdtr
 from sim.core.statistics.availability import FEW, exact_binomial_interval

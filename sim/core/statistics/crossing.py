@@ -12,10 +12,10 @@ from __future__ import annotations
 
 import math
 from collections.abc import Sequence
+from dataclasses import dataclass
 
 import numpy as np
 
-from sim.core._dataclasses import dataclass
 from sim.core.statistics.estimate import Estimate
 from sim.core.statistics.means import CONFIDENCE, ONE_REPLICATION, student_factor
 from sim.core.statistics.quantiles import jackknife_error

@@ -3,9 +3,8 @@
 from __future__ import annotations
 
 import math
-from dataclasses import replace
+from dataclasses import dataclass, replace
 
-from sim.core._dataclasses import dataclass
 from sim.core.equality import equal_nan
 
 NAN = float("nan")

@@ -7,11 +7,11 @@ replication.
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import dataclass
 from typing import Protocol, Self
 
 import numpy as np
 
-from sim.core._dataclasses import dataclass
 from sim.core.statistics.availability import availability
 from sim.core.statistics.contrast import Contrast
 from sim.core.statistics.estimate import Estimate

@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from dataclasses import fields, replace
+from dataclasses import dataclass, fields, replace
 from typing import ClassVar, Self
 
 import numpy as np
 
-from sim.core._dataclasses import dataclass
 from sim.core.compiled.row_types import row
 from sim.core.distributions import Distribution, DistributionTable
 from sim.core.parameters import Parameterized

@@ -4,14 +4,13 @@ from __future__ import annotations
 
 import math
 import re
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from datetime import date, timedelta
 from functools import lru_cache
 from typing import NamedTuple
 
 import numpy as np
 
-from sim.core._dataclasses import dataclass
 from sim.core.errors import DsimError
 from sim.core.parameters import required_setting, setting
 from sim.core.traffic.base import EVERY, Arrivals, CompiledArrivals

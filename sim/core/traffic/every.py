@@ -3,9 +3,8 @@
 from __future__ import annotations
 
 import math
-from dataclasses import replace
+from dataclasses import dataclass, replace
 
-from sim.core._dataclasses import dataclass
 from sim.core.errors import DsimError
 from sim.core.parameters import required_setting, setting
 from sim.core.traffic.base import EVERY, Arrivals, CompiledArrivals

@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 import math
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import Any, ClassVar
 
 import numpy as np
 
-from sim.core._dataclasses import dataclass
 from sim.core.distributions import Distribution, Parameter, Scaled
 from sim.core.errors import DsimError
 from sim.core.parameters import Parameters, required_setting, setting

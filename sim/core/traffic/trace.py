@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 import hashlib
-from dataclasses import field, replace
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, ClassVar
 
 import numpy as np
 
-from sim.core._dataclasses import dataclass
 from sim.core.distributions import Parameter
 from sim.core.distributions.files import cell_error, line_hint, load_table, pick_column, read_quantities
 from sim.core.errors import DsimError

@@ -10,12 +10,12 @@ from __future__ import annotations
 import math
 from abc import abstractmethod
 from collections.abc import Iterator
+from dataclasses import dataclass
 from itertools import pairwise
 from typing import Any, ClassVar
 
 import numpy as np
 
-from sim.core._dataclasses import dataclass
 from sim.core.distributions import Parameter
 from sim.core.errors import DsimError
 from sim.core.parameters import Parameters, required_setting, setting

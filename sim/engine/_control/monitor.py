@@ -7,9 +7,8 @@ scrape on, and none while it is dead or paused.
 
 from __future__ import annotations
 
-from dataclasses import replace
+from dataclasses import dataclass, replace
 
-from sim.core._dataclasses import dataclass
 from sim.core.compiled.draws import draw, stream_key
 from sim.engine._control.hosts import HostTable
 from sim.engine.clock import Environment, Process

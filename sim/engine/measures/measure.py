@@ -4,13 +4,12 @@ claims, verdicts, sweeps, capacity searches, JSON and the web page read its fiel
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from dataclasses import field
+from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any, Literal, TypeVar
 
 import numpy as np
 
-from sim.core._dataclasses import dataclass
 from sim.core.numbers import DisplayUnit, Kind, choose_display_unit, format_estimate
 from sim.core.parameters import Parameter
 from sim.core.statistics import Averages, Estimate, Samples, decide

@@ -5,8 +5,8 @@ from __future__ import annotations
 import math
 from collections import Counter
 from collections.abc import Sequence
+from dataclasses import dataclass
 
-from sim.core._dataclasses import dataclass
 from sim.core.numbers import format_quantity
 from sim.core.statistics import Averages, Estimate, Samples
 from sim.core.statistics.contrast import Contrast

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
 from typing import Any
 
-from sim.core._dataclasses import dataclass
 from sim.core.traffic.keys import KEYS
 from sim.engine.observed.run import CALLS, Run
 from sim.model.balancing import POLICIES

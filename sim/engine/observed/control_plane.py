@@ -7,9 +7,8 @@ client balances over from then on, and each registry its own decisions. Spans ar
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import field
+from dataclasses import dataclass, field
 
-from sim.core._dataclasses import dataclass
 from sim.engine.observed.journal import TRUTH, VIEW, JournalEntry
 from sim.engine.observed.run import CALLS, Run
 from sim.model import client_group_names

@@ -8,9 +8,9 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
 from typing import Any, Literal
 
-from sim.core._dataclasses import dataclass
 from sim.core.numbers import format_configured_duration
 from sim.engine.observed.pools import Steps, all_client_calls, function_limits
 from sim.model.balancing import POLICIES

@@ -6,13 +6,12 @@ from __future__ import annotations
 import math
 import sys
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import field, replace
+from dataclasses import dataclass, field, replace
 from itertools import pairwise
 from typing import Any
 
 import numpy as np
 
-from sim.core._dataclasses import dataclass
 from sim.core.equality import equal_nan
 from sim.core.names import BacklogName, Endpoint
 from sim.engine.observed.amplifiers import (

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import dataclass
 
 import numpy as np
 
-from sim.core._dataclasses import dataclass
 from sim.core.numbers import format_quantity
 from sim.engine.observed.outline import Outline
 from sim.engine.observed.run import Run

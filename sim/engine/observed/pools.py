@@ -9,9 +9,9 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import dataclass
 from typing import Any, Literal
 
-from sim.core._dataclasses import dataclass
 from sim.engine.observed.run import Run, Scope
 from sim.model import RESOLVERS
 from sim.model.clients import closes_spare_connections

@@ -10,11 +10,11 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
 from typing import NamedTuple
 
 import numpy as np
 
-from sim.core._dataclasses import dataclass
 from sim.core._scipy import special_for
 from sim.core.names import BacklogName
 from sim.core.statistics.availability import exact_binomial_interval

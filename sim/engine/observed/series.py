@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
+from dataclasses import dataclass
 from functools import cached_property
 from typing import TYPE_CHECKING, Protocol
 
 import numpy as np
-
-from sim.core._dataclasses import dataclass
 
 if TYPE_CHECKING:
     import pandas as pd

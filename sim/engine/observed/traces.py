@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 import math
-from dataclasses import field
+from dataclasses import dataclass, field
 from functools import cached_property
 from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
 
-from sim.core._dataclasses import dataclass
 from sim.core.compiled.draws import GOLDEN, MASK
 from sim.kernel.state import traces
 from sim.kernel.state.codes import CANCELLED, LOST, NONE, OK, OUTCOMES, REFUSED, SHED

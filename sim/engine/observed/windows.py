@@ -7,10 +7,10 @@ sent, and as waiting from then on: a later window without any responses is then 
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import dataclass
 
 import numpy as np
 
-from sim.core._dataclasses import dataclass
 from sim.core.names import CallName
 from sim.engine.observed.run import CALLS, Run
 

@@ -7,10 +7,10 @@ backlog, high utilization, a filling cache, an autoscaler that is about to act) 
 from __future__ import annotations
 
 from bisect import bisect_right
+from dataclasses import dataclass
 
 import numpy as np
 
-from sim.core._dataclasses import dataclass
 from sim.engine._recording.observe import MetricsObserver
 from sim.engine.cluster import Cluster
 from sim.engine.observed.journal import RESTARTED

@@ -8,11 +8,11 @@ from __future__ import annotations
 import math
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from sim.core._dataclasses import dataclass
 from sim.core.errors import DsimError
 from sim.core.statistics import Estimate, availability, burn_rate, exact_rate, mean_estimate, nines, ratio_estimate
 from sim.core.statistics.availability import FEW

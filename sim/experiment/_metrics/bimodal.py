@@ -8,8 +8,8 @@ from __future__ import annotations
 
 import math
 from collections.abc import Sequence
+from dataclasses import dataclass
 
-from sim.core._dataclasses import dataclass
 from sim.core.statistics import two_groups
 from sim.engine.measures.availability import pooled_availability
 from sim.engine.observed.collapse import has_collapsed

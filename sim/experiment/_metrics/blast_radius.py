@@ -10,12 +10,12 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
 from functools import cache
 from typing import TYPE_CHECKING, Literal
 
 import numpy as np
 
-from sim.core._dataclasses import dataclass
 from sim.core.errors import DsimError
 from sim.core.statistics import Estimate, ratio_estimate
 from sim.engine.observed.outline import Outline

@@ -18,8 +18,8 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterator
+from dataclasses import dataclass
 
-from sim.core._dataclasses import dataclass
 from sim.engine.observed.control_plane import Journal
 from sim.engine.observed.journal import TRUTH, JournalEntry
 

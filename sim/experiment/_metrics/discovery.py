@@ -30,10 +30,10 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
 from itertools import chain
 from typing import NamedTuple
 
-from sim.core._dataclasses import dataclass
 from sim.engine.observed.control_plane import (
     HEALTHY,
     IN,

@@ -9,10 +9,10 @@ requests is neither up nor down, and does not end an episode.
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
 
 import numpy as np
 
-from sim.core._dataclasses import dataclass
 from sim.engine.observed.outline import FaultOutline
 from sim.engine.observed.run import Run
 from sim.engine.observed.windows import OutcomeWindows

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import math
 from collections.abc import Sequence
+from dataclasses import dataclass
 
-from sim.core._dataclasses import dataclass
 from sim.core.statistics.availability import exact_binomial_interval
 from sim.engine.measures import MeasureInput
 from sim.engine.observed.outline import SourceOutline

@@ -9,10 +9,9 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import asdict, replace
+from dataclasses import asdict, dataclass, replace
 from typing import TYPE_CHECKING, Any
 
-from sim.core._dataclasses import dataclass
 from sim.core.errors import DsimError
 from sim.core.statistics import Estimate, mean_estimate, ratio_estimate
 from sim.core.statistics.estimate import withheld_estimate

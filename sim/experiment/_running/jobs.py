@@ -7,12 +7,11 @@ import platform
 import sys
 from collections.abc import Callable, Sequence
 from concurrent.futures import Executor
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from hashlib import sha256
 from pathlib import Path
 from threading import Lock
 
-from sim.core._dataclasses import dataclass
 from sim.core.compiled.jit import KERNEL
 from sim.core.errors import DsimError
 from sim.core.plugins import Plugin, load_plugin, loaded_plugins

@@ -10,12 +10,11 @@ steady state was shown.
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING
 
 import numpy as np
 
-from sim.core._dataclasses import dataclass
 from sim.core.statistics.mser import BATCH, mser_cut
 from sim.core.units import format_duration
 from sim.engine.observed.run import Run

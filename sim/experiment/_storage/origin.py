@@ -5,12 +5,11 @@ from __future__ import annotations
 import platform
 import sys
 from collections.abc import Mapping
-from dataclasses import field
+from dataclasses import dataclass, field
 from functools import cache
 from importlib.metadata import version
 from typing import Any
 
-from sim.core._dataclasses import dataclass
 from sim.core.version import __version__
 from sim.model.claims import Expectation
 

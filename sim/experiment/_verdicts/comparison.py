@@ -6,10 +6,9 @@ docs/reference/statistics.md explains the methods.
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import field
+from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
-from sim.core._dataclasses import dataclass
 from sim.core.errors import DsimError
 from sim.core.statistics import (
     Estimate,

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import dataclass
 
-from sim.core._dataclasses import dataclass
 from sim.scenario._variants.unknowns import Corner, Unknown
 
 

@@ -4,11 +4,10 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import field
+from dataclasses import dataclass, field
 from itertools import islice
 from typing import Literal
 
-from sim.core._dataclasses import dataclass
 from sim.core.equality import equal_nan
 from sim.core.statistics import (
     Contrast,

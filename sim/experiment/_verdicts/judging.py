@@ -9,12 +9,11 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterable, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import Literal
 
 import numpy as np
 
-from sim.core._dataclasses import dataclass
 from sim.core.compiled.histogram import quantile
 from sim.core.statistics import Estimate, Latencies, Samples, slower_share
 from sim.core.statistics.means import CONFIDENCE

@@ -5,12 +5,11 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from statistics import fmean
 
 import numpy as np
 
-from sim.core._dataclasses import dataclass
 from sim.core.names import NumberedName
 from sim.core.numbers import format_quantity
 from sim.engine.observed.run import Run

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import math
+from dataclasses import dataclass
 
-from sim.core._dataclasses import dataclass
 from sim.core.equality import equal_nan
 from sim.core.numbers import format_quantity
 from sim.engine.observed.peaks import LoadPeak

@@ -7,9 +7,8 @@ from __future__ import annotations
 
 import math
 from collections.abc import Sequence
+from dataclasses import dataclass
 from typing import Any, Final, NamedTuple
-
-from sim.core._dataclasses import dataclass
 
 
 class UnknownOutput:

@@ -16,10 +16,9 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import field
+from dataclasses import dataclass, field
 from typing import ClassVar
 
-from sim.core._dataclasses import dataclass
 from sim.model.checks.base import SENTENCES_MAX, Check
 from sim.model.checks.events import UNKNOWN, Event, Operation
 

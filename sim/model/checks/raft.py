@@ -9,10 +9,9 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Callable, Sequence
-from dataclasses import field
+from dataclasses import dataclass, field
 from typing import Any, ClassVar
 
-from sim.core._dataclasses import dataclass
 from sim.model.checks.base import Check
 from sim.model.checks.events import Event, LogEntry, MemberRestarted, MemberState
 

@@ -10,10 +10,10 @@ from __future__ import annotations
 import math
 import re
 from collections.abc import Mapping
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Annotated, Any
 
-from sim.core._dataclasses import dataclass
 from sim.core.distributions import DISTRIBUTIONS, Distribution, Parameter, Percentiles
 from sim.core.errors import DsimError
 from sim.core.parameters import Parameterized

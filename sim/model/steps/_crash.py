@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Generator
+from dataclasses import dataclass
 from typing import Any
 
-from sim.core._dataclasses import dataclass
 from sim.model.forms import StepForm, StepScope
 from sim.model.forms.fields import Probability, require
 from sim.model.steps import behaviour

@@ -9,11 +9,11 @@ requests stay in their instance's list of resident tasks, where the batcher find
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import Any
 
 import numpy as np
 
-from sim.core._dataclasses import dataclass
 from sim.core.compiled.jit import b1, i8, kernel, void
 from sim.core.distributions import Constant, Distribution
 from sim.core.parameters import Settings, required_setting, setting

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import dataclass
 from math import inf
 from typing import Any
 
-from sim.core._dataclasses import dataclass
 from sim.core.compiled.jit import i8, kernel, void
 from sim.kernel.rpc.versions import use_shared_entry
 from sim.kernel.state.codes import FOUND_FRESH, FOUND_TO_REVALIDATE, OK

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import Any, NamedTuple
 
 from pydantic import Field
 
-from sim.core._dataclasses import dataclass
 from sim.core.compiled.jit import i8, kernel, void
 from sim.kernel.rpc.calls import new_call_for_step, start_call
 from sim.kernel.state.codes import IN_CALL

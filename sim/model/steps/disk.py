@@ -9,11 +9,11 @@ served by the page cache need no step.
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import dataclass
 from typing import Any, ClassVar
 
 from pydantic import Field
 
-from sim.core._dataclasses import dataclass
 from sim.core.compiled.jit import i8, kernel, void
 from sim.core.distributions import Parameter
 from sim.core.parameters import words

@@ -3,7 +3,8 @@
 
 from __future__ import annotations
 
-from sim.core._dataclasses import dataclass
+from dataclasses import dataclass
+
 from sim.core.compiled.jit import i8, kernel, void
 from sim.kernel.state.codes import IN_IO, PUBLISH
 from sim.kernel.state.hooks import call_compiled_unit

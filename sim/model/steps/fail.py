@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
+
 from pydantic import Field
 
-from sim.core._dataclasses import dataclass
 from sim.core.compiled.draws import uniform
 from sim.core.compiled.jit import i8, kernel, void
 from sim.kernel.state.codes import FAILED_PC

@@ -9,11 +9,11 @@ overwritten newer data. The highest token is on disk: it survives crashes and is
 from __future__ import annotations
 
 from collections.abc import Generator
+from dataclasses import dataclass
 from typing import Any
 
 from pydantic import Field
 
-from sim.core._dataclasses import dataclass
 from sim.model.checks.events import GuardedWrite
 from sim.model.forms import Form, StepForm, StepScope
 from sim.model.forms.fields import Flag, Identifier

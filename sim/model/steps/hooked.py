@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import field
+from dataclasses import dataclass, field
 from typing import Annotated, Any, ClassVar
 
 import numpy as np
 from pydantic import Field, PlainValidator, ValidationInfo, WithJsonSchema
 
-from sim.core._dataclasses import dataclass
 from sim.core.compiled.addresses import address_of, call_by_address
 from sim.core.compiled.jit import i8, kernel
 from sim.kernel.rpc import hooked

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import Any, ClassVar
 
 from pydantic import Field
 
-from sim.core._dataclasses import dataclass
 from sim.core.compiled.jit import i8, kernel, void
 from sim.core.distributions import Distribution
 from sim.kernel.state.codes import DATA, IN_IO, STEP

@@ -8,9 +8,9 @@ continues even if leadership is lost.
 from __future__ import annotations
 
 from collections.abc import Generator
+from dataclasses import dataclass
 from typing import Any
 
-from sim.core._dataclasses import dataclass
 from sim.model.steps import behaviour
 from sim.model.steps.program import StepProgramBuilder
 from sim.model.steps.step import DemandCollector, Step

@@ -11,11 +11,11 @@ In a database, the same step is a transaction (`sim.model.steps.transaction`).
 from __future__ import annotations
 
 from collections.abc import Generator, Iterable, Sequence
+from dataclasses import dataclass
 from typing import Annotated, Any, ClassVar, get_args
 
 from pydantic import Field
 
-from sim.core._dataclasses import dataclass
 from sim.kernel.state.codes import BODY
 from sim.model.calls import CallPolicy
 from sim.model.forms import Form, MistakeError, StepForm, Steps, StepScope, inside

@@ -6,10 +6,9 @@ Waiters get the lock in order of arrival. A waiting request keeps its worker, bu
 from __future__ import annotations
 
 from collections.abc import Generator, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import Annotated, Any, ClassVar
 
-from sim.core._dataclasses import dataclass
 from sim.kernel.state.codes import BODY
 from sim.model.forms import Form, MistakeError, StepForm, Steps, StepScope, inside
 from sim.model.forms.fields import Duration, Identifier, choice_field, declare_optional, require

@@ -7,10 +7,10 @@ stale response, and a background refresh, run in Python (`sim.engine._locks.cach
 from __future__ import annotations
 
 from collections.abc import Generator
+from dataclasses import dataclass
 from math import inf
 from typing import Any
 
-from sim.core._dataclasses import dataclass
 from sim.kernel.state.codes import BODY, FOUND_EXPIRED, FOUND_FRESH, FOUND_TO_REVALIDATE, FOUND_USABLE_ON_ERROR
 from sim.model.cache_protection import CacheProtection
 from sim.model.steps import behaviour, cached, call, parallel

@@ -7,10 +7,10 @@ messages. Without confirmation, the publisher does not notice a lost message.
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import dataclass
 
 from pydantic import Field
 
-from sim.core._dataclasses import dataclass
 from sim.core.compiled.jit import b1, i8, kernel
 from sim.kernel.state.codes import BY_LIBRARY, IN_IO, PUBLISH_ASYNC, READY
 from sim.kernel.state.hooks import call_compiled_unit

@@ -10,9 +10,9 @@ fails, although it may still be committed (etcd: ErrTimeout). Each member serves
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import Any
 
-from sim.core._dataclasses import dataclass
 from sim.core.compiled.jit import i8, kernel, void
 from sim.kernel.state.codes import IN_IO, PROPOSE, READ_INDEX
 from sim.kernel.state.hooks import call_replica_group_hook

@@ -7,11 +7,11 @@ until the work is done, including any that the workers send on, like a reply cha
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import dataclass
 from typing import Any
 
 from pydantic import Field
 
-from sim.core._dataclasses import dataclass
 from sim.core.compiled.jit import i8, kernel, void
 from sim.kernel.messaging.go_channels import SELECT_TIMER
 from sim.kernel.state.codes import SEND

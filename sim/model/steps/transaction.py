@@ -7,10 +7,9 @@ commit. The database runs both sides (`sim.systems.stores.postgres.transactions`
 from __future__ import annotations
 
 from collections.abc import Generator, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import Any, ClassVar, Literal
 
-from sim.core._dataclasses import dataclass
 from sim.kernel.state.codes import BODY
 from sim.model.steps import behaviour
 from sim.model.steps.call import Call

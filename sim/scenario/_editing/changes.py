@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
+from dataclasses import dataclass
 from functools import cached_property
 from typing import Any
 
-from sim.core._dataclasses import dataclass
 from sim.core.units import UnitError, parse_duration, parse_rate, parse_share, parse_size
 from sim.model import Model
 from sim.model.forms.scalar import to_inline_yaml

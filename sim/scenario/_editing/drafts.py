@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Any
 
-from sim.core._dataclasses import dataclass
 from sim.core.errors import DsimError
 from sim.scenario._editing.references import with_renamed_part
 from sim.scenario._editing.rewriting import LAYOUT, UNWRITABLE, plain_copy, plain_document, rewrite

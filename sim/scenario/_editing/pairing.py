@@ -3,9 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from dataclasses import field, replace
+from dataclasses import dataclass, field, replace
 
-from sim.core._dataclasses import dataclass
 from sim.core.units import format_duration
 from sim.core.words import listed, truncate_names
 from sim.model import Model, RunPlan

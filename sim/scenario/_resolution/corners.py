@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import field
+from dataclasses import dataclass, field
 from pathlib import Path
 
-from sim.core._dataclasses import dataclass
 from sim.scenario._resolution.validation import ValidationResult, validate_variant
 from sim.scenario._sections.document import ScenarioForm
 from sim.scenario._variants.patch import PatchProblems, apply_override

@@ -7,10 +7,10 @@ validated when the file is loaded, so that an invalid end of a range is not firs
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
 from itertools import zip_longest
 from typing import Any, NamedTuple
 
-from sim.core._dataclasses import dataclass
 from sim.core.errors import ScenarioErrors
 from sim.model.forms import MistakeError, show
 from sim.model.forms.fields import read_label

@@ -7,13 +7,12 @@ in one service does not hide an unknown endpoint in another, and removed parts a
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import field, replace
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
 from pydantic import Field, ValidationError
 
-from sim.core._dataclasses import dataclass
 from sim.core.plugins import PLUGIN_OPTION
 from sim.core.traffic.keys import assign_label_bits
 from sim.core.words import listed

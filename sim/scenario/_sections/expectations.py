@@ -9,10 +9,9 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import Annotated, Any, cast
 
-from sim.core._dataclasses import dataclass
 from sim.core.distributions import Parameter
 from sim.core.units import format_duration
 from sim.engine.measures import CLAIMED

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import Any
 
-from sim.core._dataclasses import dataclass
 from sim.core.words import listed
 from sim.model.forms import MistakeError, show, suggestion, unknown
 from sim.scenario._yaml.reader import Problem

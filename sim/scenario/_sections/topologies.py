@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
-from dataclasses import field
+from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Annotated, Any, ClassVar, NamedTuple
 
 from pydantic import ValidationInfo
 
-from sim.core._dataclasses import dataclass
 from sim.core.errors import ScenarioErrors
 from sim.core.words import listed
 from sim.model import Link

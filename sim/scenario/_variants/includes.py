@@ -9,11 +9,10 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterator
-from dataclasses import field, replace
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
-from sim.core._dataclasses import dataclass
 from sim.core.errors import ScenarioErrors
 from sim.model.forms import show
 from sim.model.forms.parameters import as_identifier

@@ -9,13 +9,13 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import dataclass
 from decimal import Decimal
 from math import floor, log10, prod
 from typing import Any
 
 from yaml import SequenceNode
 
-from sim.core._dataclasses import dataclass
 from sim.core.errors import DsimError, ScenarioErrors
 from sim.core.units import MEASURES, PREFIXES
 from sim.model.forms import MistakeError

@@ -8,10 +8,9 @@ fitted file may have hundreds of entries; the values are checked when a corner i
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import field
+from dataclasses import dataclass, field
 from typing import Any, Literal
 
-from sim.core._dataclasses import dataclass
 from sim.model.forms import MistakeError, show, unknown
 from sim.model.forms.scalar import to_inline_yaml
 from sim.scenario._sections.services import EVERY_CALLEE

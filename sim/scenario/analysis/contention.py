@@ -13,10 +13,10 @@ from __future__ import annotations
 import math
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
 
 import numpy as np
 
-from sim.core._dataclasses import dataclass
 from sim.model import EventLoop, Service, Threads
 from sim.model.steps.call import Call
 from sim.model.steps.cpu import Cpu

@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from dataclasses import asdict
+from dataclasses import asdict, dataclass
 from typing import Any, Literal
 
-from sim.core._dataclasses import dataclass
 from sim.core.equality import equal_nan
 
 StationKind = Literal[

@@ -8,9 +8,8 @@ from __future__ import annotations
 
 from collections import Counter, deque
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
 from math import ceil
-
-from sim.core._dataclasses import dataclass
 
 MAX_BOXES, MAX_ABREAST = 14, 7
 """Maximum number of boxes in a service diagram, in total and per call depth. A larger system is collapsed into groups,

@@ -9,13 +9,13 @@ from __future__ import annotations
 
 import math
 from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
 from functools import cache
 from graphlib import CycleError, TopologicalSorter
 from typing import Any
 
 import numpy as np
 
-from sim.core._dataclasses import dataclass
 from sim.core.distributions import Distribution
 from sim.model import CallPolicy, Disk, EventLoop, Model, Retry, Service, Source
 from sim.model.steps.call import Call

@@ -6,12 +6,12 @@ Every quantity is an array over the instances of a service, so that slower nodes
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import dataclass
 from functools import lru_cache
 from typing import Any
 
 import numpy as np
 
-from sim.core._dataclasses import dataclass
 from sim.core._scipy import special_for
 
 POINTS = 4096

@@ -7,11 +7,11 @@ from __future__ import annotations
 
 import math
 from collections.abc import Mapping
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from sim.core._dataclasses import dataclass
 from sim.core.station_kinds import ComputedLimit
 from sim.core.traffic import Trace
 from sim.core.units import format_duration

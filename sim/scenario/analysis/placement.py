@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
+
 import numpy as np
 
-from sim.core._dataclasses import dataclass
 from sim.model import Disk
 
 

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 import numpy as np
 
-from sim.core._dataclasses import dataclass
 from sim.core.equality import equal_nan
 from sim.core.names import NumberedName
 from sim.core.traffic import Closed, Diurnal

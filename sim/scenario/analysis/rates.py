@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import math
+from dataclasses import dataclass
 
 import numpy as np
 
-from sim.core._dataclasses import dataclass
 from sim.core.traffic import Arrivals, Closed, Cron, Diurnal, Every, Mmpp, Trace
 from sim.core.traffic.varying import PiecewiseLinearRate
 from sim.model import Source

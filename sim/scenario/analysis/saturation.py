@@ -8,11 +8,11 @@ row for each k, as the sum of the k smallest is a concave function of y: kÂ·t âˆ
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import Any
 
 import numpy as np
 
-from sim.core._dataclasses import dataclass
 from sim.scenario.analysis.spread import draws_with_replacement, minimum_share
 from sim.scenario.analysis.stations import ROUNDING, BalancerFlow, Stations, are_all_equal, max_load_factor
 

@@ -9,11 +9,10 @@ demand, whatever the distributions and the service order.
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import field
+from dataclasses import dataclass, field
 
 import numpy as np
 
-from sim.core._dataclasses import dataclass
 from sim.core.names import BacklogName
 from sim.model import BalancerChoice, EventLoop, Model, Tcp, Threads, total_prefetch_by_backlog
 from sim.model.filters.filter import Bound, client_bounds

@@ -8,9 +8,9 @@ wall clock sees the jump: behaviours (through `request.clock.wall()`), and the s
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
-from sim.core._dataclasses import dataclass
 from sim.core.parameters import required_setting
 from sim.core.units import format_duration
 from sim.core.words import listed

@@ -16,10 +16,9 @@ independently, so a cause may hit a component that is already down; a component 
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING
 
-from sim.core._dataclasses import dataclass
 from sim.core.distributions import Distribution, Scaled
 from sim.core.words import listed
 from sim.model import Fault, Renewal, TargetKind, Undo, all_of

@@ -7,9 +7,9 @@ service specifies how it starts.
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
-from sim.core._dataclasses import dataclass
 from sim.model import Fault, TargetKind, Undo
 from sim.systems.failures.form import fault
 from sim.systems.failures.random_draws import CandidateTargets, ChaosRandomSource

@@ -8,9 +8,9 @@ cached.
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, Annotated, Any
 
-from sim.core._dataclasses import dataclass
 from sim.core.words import listed
 from sim.model import Fault, Undo
 from sim.model.forms import MistakeError

@@ -8,9 +8,9 @@ rule is that of `pkg/registry/core/pod/storage/eviction.go`, with the policy `If
 from __future__ import annotations
 
 from collections import deque
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, ClassVar
 
-from sim.core._dataclasses import dataclass
 from sim.core.words import listed
 from sim.engine.observed.journal import BLOCKED, DRAIN, DRAIN_BEGUN, DRAIN_ENDED, EVICTION, FOR_EVER, FORCED, UNBLOCKED
 from sim.model import Fault, Instance, Once, Service, Undo

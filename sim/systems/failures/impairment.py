@@ -8,9 +8,9 @@ from __future__ import annotations
 
 from abc import abstractmethod
 from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
 from typing import Any, ClassVar
 
-from sim.core._dataclasses import dataclass
 from sim.core.words import listed
 from sim.model import Fault, TargetKind, Undo, all_of
 from sim.model.forms import MistakeError, inside

@@ -7,9 +7,9 @@ message gets its own random extra delay.
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import dataclass
 from typing import Any
 
-from sim.core._dataclasses import dataclass
 from sim.core.distributions import Distribution
 from sim.core.parameters import required_setting
 from sim.core.units import format_duration

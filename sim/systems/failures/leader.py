@@ -7,10 +7,9 @@ the results say so.
 
 from __future__ import annotations
 
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING
 
-from sim.core._dataclasses import dataclass
 from sim.model import Fault, Undo
 
 if TYPE_CHECKING:

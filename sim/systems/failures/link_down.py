@@ -8,9 +8,9 @@ lost. Messages in flight on the link are lost.
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import dataclass
 from typing import Any
 
-from sim.core._dataclasses import dataclass
 from sim.systems.failures.form import fault
 from sim.systems.failures.links import LinkFault, LinksForm
 from sim.systems.failures.random_draws import CandidateTargets, ChaosRandomSource

@@ -8,9 +8,9 @@ around a link that has become the slower path.
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import dataclass
 from typing import Any
 
-from sim.core._dataclasses import dataclass
 from sim.core.parameters import setting
 from sim.core.words import listed
 from sim.model import Link

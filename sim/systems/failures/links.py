@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from abc import abstractmethod
 from collections.abc import Mapping
+from dataclasses import dataclass
 from itertools import product
 from typing import Annotated, Any, ClassVar
 
-from sim.core._dataclasses import dataclass
 from sim.core.words import listed
 from sim.model import Fault, TargetKind, Undo, all_of
 from sim.model.forms import MistakeError, inside

@@ -8,9 +8,9 @@ lose anyway. A transport that retransmits turns it into delay.
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import dataclass
 from typing import Any
 
-from sim.core._dataclasses import dataclass
 from sim.core.parameters import required_setting
 from sim.core.units import format_share
 from sim.systems.failures.form import fault

@@ -7,9 +7,9 @@ Memory). A process that dies takes its leak with it.
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
-from sim.core._dataclasses import dataclass
 from sim.core.parameters import SIZE, required_setting
 from sim.core.units import format_size
 from sim.model import Fault, Undo

@@ -7,9 +7,9 @@ crashes; at the end all are back. Clients located there keep sending.
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
-from sim.core._dataclasses import dataclass
 from sim.model import Fault, TargetKind, Undo, all_of
 from sim.model.forms import inside
 from sim.model.forms.fields import require

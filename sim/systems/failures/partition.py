@@ -8,11 +8,11 @@ section 2, which calls them complete, partial and simplex). Messages are dropped
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import dataclass
 from typing import Annotated, Any
 
 from pydantic import ValidationInfo
 
-from sim.core._dataclasses import dataclass
 from sim.model.forms import Form, MistakeError, show
 from sim.model.forms.base import validate_form
 from sim.model.forms.fields import custom_parser_metadata, require

@@ -13,9 +13,9 @@ Engineering, 2016, chapter 20).
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, ClassVar
 
-from sim.core._dataclasses import dataclass
 from sim.model import Fault, Once, TargetKind, Undo, When
 from sim.model.forms import MistakeError
 from sim.model.forms.base import InputProblem

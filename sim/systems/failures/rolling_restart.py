@@ -6,7 +6,8 @@ Deployments, section Rolling Update Deployment), without a health check in betwe
 
 from __future__ import annotations
 
-from sim.core._dataclasses import dataclass
+from dataclasses import dataclass
+
 from sim.model import Once
 from sim.model.forms import inside
 from sim.model.forms.base import MistakeError, unknown

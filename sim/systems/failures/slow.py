@@ -8,9 +8,9 @@ like an external provider that responds late.
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
-from sim.core._dataclasses import dataclass
 from sim.model import Fault, Undo, all_of
 from sim.systems.failures.form import fault
 from sim.systems.failures.random_draws import CandidateTargets, ChaosRandomSource

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from sim.core._dataclasses import dataclass
+from dataclasses import dataclass
+
 from sim.core.parameters import required_setting
 from sim.model import Fault
 from sim.model.forms.fields import form_fields_from_dataclass, make_form_subclass

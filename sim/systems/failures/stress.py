@@ -7,9 +7,9 @@ the other program, which always demands the configured number of cores.
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
-from sim.core._dataclasses import dataclass
 from sim.core.parameters import required_setting
 from sim.model import Fault, Undo
 from sim.systems.failures.form import fault

@@ -6,10 +6,9 @@ The default costs are those of etcd, from `tests/validation/real/measure_etcd_re
 from __future__ import annotations
 
 from collections.abc import Collection
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, NamedTuple
 
-from sim.core._dataclasses import dataclass
 from sim.core.distributions import Constant
 from sim.core.parameters import setting
 from sim.model import ReplicatedLog, Service

@@ -8,11 +8,11 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
 from typing import Annotated, Any, ClassVar
 
 from pydantic import ValidationInfo
 
-from sim.core._dataclasses import dataclass
 from sim.core.units import format_duration
 from sim.model.forms import MistakeError, MistakesError, unknown
 from sim.model.forms.base import InputProblem, read_named_kind, resolve_name

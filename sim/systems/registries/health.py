@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from sim.core._dataclasses import dataclass
 from sim.model import BalancerChoice, CallPolicy, Component, Probe
 from sim.systems.registries.health_watch import NAME, HealthCheckTarget
 

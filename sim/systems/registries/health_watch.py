@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from sim.core._dataclasses import dataclass
+from dataclasses import dataclass
+
 from sim.model import HealthCheck
 
 NAME = "health"

@@ -10,12 +10,11 @@ some writes of the leader's last interval may still have been committed.
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from dataclasses import fields
+from dataclasses import dataclass, fields
 from functools import partial
 from math import floor, inf
 from typing import Any, Literal, Protocol
 
-from sim.core._dataclasses import dataclass
 from sim.engine._control.groups import LogSegment
 from sim.engine.cluster import Cluster
 from sim.model.checks.events import LogEntry, MemberRestarted, MemberState

@@ -6,7 +6,8 @@ default if a scenario names no registry.
 
 from __future__ import annotations
 
-from sim.core._dataclasses import dataclass
+from dataclasses import dataclass
+
 from sim.systems.registries.form import Registry
 
 

@@ -6,9 +6,9 @@ Source: `stabilizeRecommendationWithBehaviors` and `convertDesiredReplicasWithBe
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from math import ceil, floor
 
-from sim.core._dataclasses import dataclass
 from sim.core.parameters import Settings, choice_setting, required_setting, setting, words
 
 MAX_WINDOW_S = 3600.0

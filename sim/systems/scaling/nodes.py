@@ -9,9 +9,9 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable
+from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from sim.core._dataclasses import dataclass
 from sim.core.compiled.draws import draw, stream_key
 from sim.core.distributions import draw_many
 from sim.engine.observed.journal import NODE_ADDED, NODE_REMOVED, NODE_SCALER

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
-from sim.core._dataclasses import dataclass
 from sim.core.compiled.draws import draw, stream_key
 from sim.core.errors import PluginError
 from sim.kernel.rpc.hooked import HookPlugin, register_hook_plugin

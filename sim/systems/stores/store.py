@@ -4,10 +4,9 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection, Iterator, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import Any, ClassVar, Literal, TypeVar
 
-from sim.core._dataclasses import dataclass
 from sim.core.parameters import Parameter
 from sim.core.units import format_size
 from sim.model import Endpoint, Service

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import dataclass
 from functools import partial
 from typing import Annotated, Any
 
-from sim.core._dataclasses import dataclass
 from sim.kernel.state import _effect_tables as fx
 from sim.model.forms import Form, MistakeError, StepForm, Steps, StepScope, inside
 from sim.model.forms.fields import Duration, Identifier, NonEmpty, count_field, declare_optional, require

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from sim.core._dataclasses import dataclass
+from dataclasses import dataclass
+
 from sim.kernel.state._effect_tables import RECORD_EFFECT, RECORD_UNDO
 from sim.model.forms import StepForm, StepScope
 from sim.model.forms.fields import Flag, Identifier, declare_optional, require

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
 from functools import partial
 from typing import Annotated, Any
 
-from sim.core._dataclasses import dataclass
 from sim.core.names import Endpoint
 from sim.kernel.state import _effect_tables as fx
 from sim.model import BalancerChoice, CallPolicy

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import math
+from dataclasses import dataclass
 from typing import Annotated, Any
 
-from sim.core._dataclasses import dataclass
 from sim.kernel.state import _effect_tables as fx
 from sim.model.forms import Form, MistakeError, StepForm, Steps, StepScope, inside
 from sim.model.forms.fields import Duration, Identifier, choice_field, declare_optional, require

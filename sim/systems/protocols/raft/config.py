@@ -3,9 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass
 from typing import TypeVar
-
-from sim.core._dataclasses import dataclass
 
 Number = TypeVar("Number", int, float)
 

@@ -7,7 +7,7 @@ term after it and is granted for that term.
 
 from __future__ import annotations
 
-from sim.core._dataclasses import dataclass
+from dataclasses import dataclass
 
 
 @dataclass(frozen=True, slots=True)

@@ -5,10 +5,9 @@ Source: memberlist 0.5, `util.go`. Logarithms are base 10, except for the push-p
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from functools import cache
 from math import ceil, floor, log, log2, log10
-
-from sim.core._dataclasses import dataclass
 
 PUSH_PULL_SCALE_THRESHOLD = 32
 

@@ -15,10 +15,9 @@ checks are left out; clients outside all nodes query the servers directly.
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, ClassVar
 
-from sim.core._dataclasses import dataclass
 from sim.core.parameters import NEVER, choice_setting, setting
 from sim.core.units import format_duration
 from sim.model import Endpoint, Probe, ReplicatedLog, Service

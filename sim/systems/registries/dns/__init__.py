@@ -17,9 +17,9 @@ name itself and musl gives up.
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, ClassVar, Literal
 
-from sim.core._dataclasses import dataclass
 from sim.core.parameters import choice_setting, setting, words
 from sim.model import HealthCheck, Probe, Service
 from sim.systems.registries.dns.constants import DOTS, FOR_EVER_S, SEARCH_DOMAINS

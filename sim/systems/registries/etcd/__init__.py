@@ -17,10 +17,9 @@ exits immediately.
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, ClassVar, Literal
 
-from sim.core._dataclasses import dataclass
 from sim.core.distributions import Constant
 from sim.core.parameters import NEVER, choice_setting, setting
 from sim.core.units import format_duration

@@ -14,9 +14,9 @@ zones are ignored.
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, ClassVar
 
-from sim.core._dataclasses import dataclass
 from sim.core.parameters import NEVER, setting
 from sim.model import Service
 from sim.model.forms.base import InputProblem

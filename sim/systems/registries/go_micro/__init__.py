@@ -13,9 +13,9 @@ process, like `registry/memory`; multicast DNS, go-micro's default for developme
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, ClassVar
 
-from sim.core._dataclasses import dataclass
 from sim.core.parameters import setting
 from sim.model import Service
 from sim.model.forms.base import InputProblem

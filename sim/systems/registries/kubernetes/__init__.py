@@ -24,10 +24,9 @@ one gets requests while it boots.
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, ClassVar
 
-from sim.core._dataclasses import dataclass
 from sim.core.parameters import NEVER, setting
 from sim.model import Probe, ReplicatedLog, Service
 from sim.model.forms.base import InputProblem

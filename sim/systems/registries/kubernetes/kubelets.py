@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from sim.core._dataclasses import dataclass
 from sim.model import BalancerChoice, CallPolicy, Component, Probe, Service
 from sim.systems.registries.form import RegistryScope
 from sim.systems.registries.kubernetes.names import KUBELETS

@@ -12,10 +12,10 @@ that is set again every 10 s, and clients that scan for them every 5 s, are this
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
 from functools import cached_property
 from typing import TYPE_CHECKING, Any, ClassVar, Literal
 
-from sim.core._dataclasses import dataclass
 from sim.core.parameters import choice_setting, setting
 from sim.model import Service
 from sim.model.forms.base import InputProblem

@@ -14,11 +14,10 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator, Mapping
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from sim.core._dataclasses import dataclass
 from sim.core.distributions import Constant, Distribution
 from sim.core.parameters import Settings, choice_setting, setting
 from sim.model import BalancerChoice, CallPolicy, Endpoint, Probe, Service

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import Any
 
-from sim.core._dataclasses import dataclass
 from sim.model.steps import hooked, replicate
 from sim.model.steps.program import KINDS, StepProgramBuilder
 from sim.model.steps.step import DemandCollector, LatencyModel, Step

@@ -10,10 +10,9 @@ Not modelled: transactions, compaction, compression, quotas, share groups, readi
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, MutableMapping, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, ClassVar
 
-from sim.core._dataclasses import dataclass
 from sim.core.distributions import Constant
 from sim.core.parameters import required_setting, setting
 from sim.model import Endpoint, Service

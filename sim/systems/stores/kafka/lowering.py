@@ -8,13 +8,12 @@ from __future__ import annotations
 import mmap
 from collections import Counter
 from collections.abc import Mapping, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from math import ceil, inf
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from sim.core._dataclasses import dataclass
 from sim.core.compiled._wasm import IN_BROWSER
 from sim.core.compiled.addresses import address_in_python
 from sim.core.errors import DsimError

@@ -7,10 +7,10 @@ leaves failures to the application; here it handles them as Spring for Apache Ka
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, MutableMapping
+from dataclasses import dataclass
 from math import inf
 from typing import Any, Literal
 
-from sim.core._dataclasses import dataclass
 from sim.core.parameters import NEVER, SIZE, Settings, choice_setting, required_setting, setting, words
 from sim.model.forms.base import InputProblem
 from sim.model.messaging import Consuming

@@ -15,10 +15,9 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import Any, ClassVar
 
-from sim.core._dataclasses import dataclass
 from sim.core.distributions import Constant
 from sim.core.parameters import SIZE, setting
 from sim.core.units import format_size

@@ -18,10 +18,9 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, ClassVar, Literal, get_args
 
-from sim.core._dataclasses import dataclass
 from sim.core.distributions import Constant, Distribution
 from sim.core.parameters import SIZE, choice_setting, setting
 from sim.core.units import format_duration

@@ -12,9 +12,9 @@ and dies with its server; in `transaction` mode, requests wait without a timeout
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
 from typing import Any, Literal
 
-from sim.core._dataclasses import dataclass
 from sim.core.errors import InputProblem
 from sim.core.parameters import Settings, choice_setting, setting
 from sim.model.clients import MAX_COUNT, ServerConnectionLimits

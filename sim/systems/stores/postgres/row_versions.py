@@ -6,10 +6,10 @@ checks are compiled steps that take no simulated time. `sim.kernel.rpc.versions`
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from itertools import count
 from typing import TYPE_CHECKING
 
-from sim.core._dataclasses import dataclass
 from sim.core.compiled.jit import kernel
 from sim.core.distributions import Constant, Distribution
 from sim.engine._recording.stale_reads import StaleReadLog

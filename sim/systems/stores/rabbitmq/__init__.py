@@ -15,10 +15,9 @@ Not modelled: several members, classic queues and transient messages, exchanges,
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import Any, ClassVar
 
-from sim.core._dataclasses import dataclass
 from sim.core.distributions import Constant
 from sim.core.parameters import required_setting, setting
 from sim.model import Endpoint, Service

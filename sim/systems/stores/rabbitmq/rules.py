@@ -14,12 +14,12 @@ Departures from RabbitMQ: one member per queue, so no quorum; each delivery is a
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
 import numpy as np
 
-from sim.core._dataclasses import dataclass
 from sim.core.compiled.jit import CompilationUnit
 from sim.core.parameters import NEVER, Settings, setting
 from sim.kernel.rpc.calls import start_call

@@ -10,9 +10,9 @@ clock that jumps forward ends locks early. The client computes the lock's validi
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, ClassVar
 
-from sim.core._dataclasses import dataclass
 from sim.core.parameters import setting
 from sim.model import Service
 from sim.model.forms.base import InputProblem

@@ -13,10 +13,9 @@ Not modelled: FIFO queues, delays, retention, extending a timeout, and duplicate
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import Any
 
-from sim.core._dataclasses import dataclass
 from sim.core.parameters import required_setting, setting
 from sim.model import Endpoint, Service
 from sim.model.forms.base import InputProblem

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
 import numpy as np
 
-from sim.core._dataclasses import dataclass
 from sim.core.compiled.jit import CompilationUnit, i8, kernel, void
 from sim.kernel.messaging.queues import BROKERS
 from sim.kernel.rpc.calls import start_call

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import Literal
 
-from sim.core._dataclasses import dataclass
 from sim.core.parameters import NEVER, Settings, choice_setting, setting
 from sim.model.messaging import MOST_PREFETCH, Consuming
 
