@@ -6,6 +6,7 @@ import mmap
 
 import numpy as np
 
+from sim.core._memory import reserve_zeroed
 from sim.core.compiled._wasm import IN_BROWSER
 from sim.core.compiled.addresses import address_in_python, release_addresses
 from sim.core.compiled.draws import MASK
@@ -23,11 +24,8 @@ def _allocate_trace() -> np.record:
         from sim.kernel.state._wasm_tables import allocate
 
         memory = allocate(traces.TRACE, dense={"moment"})
-    elif not hasattr(mmap, "MADV_NOHUGEPAGE"):
-        memory = np.zeros(traces.TRACE.itemsize, "u1").data
     else:
-        memory = mmap.mmap(-1, traces.TRACE.itemsize, flags=mmap.MAP_PRIVATE | mmap.MAP_ANONYMOUS)
-        memory.madvise(mmap.MADV_NOHUGEPAGE)
+        memory = reserve_zeroed(traces.TRACE.itemsize)
     record: np.record = np.frombuffer(memory, traces.TRACE, 1)[0]
     return record
 

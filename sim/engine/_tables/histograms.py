@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-import mmap
-
 import numpy as np
 
+from sim.core._memory import reserve_zeroed
 from sim.core.compiled._wasm import IN_BROWSER
 from sim.core.compiled.histogram import BINS
 from sim.core.errors import DsimError
@@ -24,12 +23,9 @@ def allocate_histograms(histograms: int, instances: int) -> np.ndarray:
     """
     size = histograms * BINS * np.dtype(np.uint32).itemsize
     try:
-        if histograms < LARGE or IN_BROWSER or not hasattr(mmap, "MADV_NOHUGEPAGE"):
+        if histograms < LARGE or IN_BROWSER:
             return np.zeros(histograms * BINS, np.uint32)
-        flags = mmap.MAP_PRIVATE | mmap.MAP_ANONYMOUS | getattr(mmap, "MAP_NORESERVE", 0)
-        memory = mmap.mmap(-1, size, flags=flags)
-        memory.madvise(mmap.MADV_NOHUGEPAGE)
-        return np.frombuffer(memory, np.uint32)
+        return np.frombuffer(reserve_zeroed(size), np.uint32)
     except (MemoryError, OSError):
         raise DsimError(
             f"services: {instances:,} instances need {size / 1e9:.1f} GB of memory for their latencies, which this "

@@ -14,6 +14,7 @@ from typing import Any
 
 import numpy as np
 
+from sim.core._memory import reserve_zeroed
 from sim.core.compiled import _wasm
 from sim.core.compiled.addresses import make_adjacent_record_accessor
 from sim.core.compiled.row_types import record_type, row
@@ -314,13 +315,7 @@ def _allocate_state() -> np.ndarray:
     size = STATE.itemsize + ANNEX.itemsize
     if _wasm.IN_BROWSER:
         return np.frombuffer(_wasm_tables.allocate(STATE, ANNEX), STATE, 1)
-    if not hasattr(mmap, "MADV_HUGEPAGE"):
-        return np.frombuffer(np.zeros(size, "u1").data, STATE, 1)
-    memory = mmap.mmap(-1, size, flags=mmap.MAP_PRIVATE | mmap.MAP_ANONYMOUS)
-    memory.madvise(mmap.MADV_NOHUGEPAGE)
-    for start, length in _huge_page_ranges():
-        memory.madvise(mmap.MADV_HUGEPAGE, start, length)
-    return np.frombuffer(memory, STATE, 1)
+    return np.frombuffer(reserve_zeroed(size, _huge_page_ranges()), STATE, 1)
 
 
 @cache

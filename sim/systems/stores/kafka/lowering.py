@@ -5,7 +5,6 @@ At time 0 all replicas are in sync, the preferred replicas lead, and each group 
 
 from __future__ import annotations
 
-import mmap
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
@@ -14,6 +13,7 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
+from sim.core._memory import reserve_zeroed
 from sim.core.compiled._wasm import IN_BROWSER
 from sim.core.compiled.addresses import address_in_python
 from sim.core.errors import DsimError
@@ -100,7 +100,7 @@ class KafkaRules(BrokerRules):
         from sim.core.compiled._wasm_memory import zeroed_buffer
         from sim.engine._tables.devices import store_in_arena  # reading a scenario needs no engine
 
-        memory = zeroed_buffer(KAFKA.itemsize) if IN_BROWSER else mmap.mmap(-1, KAFKA.itemsize)
+        memory = zeroed_buffer(KAFKA.itemsize) if IN_BROWSER else reserve_zeroed(KAFKA.itemsize)
         K = np.frombuffer(memory, KAFKA, 1)[0]  # pages are taken as they are touched
         K.row, K.first_queue, K.key, K.spare = row, min(queues.values()), key, NONE
         K.cpu, K.batch_cpu, K.session = self.cpu_s, self.batch_cpu_s, self.session_timeout_s
