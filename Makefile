@@ -10,21 +10,26 @@
 #   make frontend   type check and lint frontend/, and fail if the built scripts are out of date
 #   make lowest     run the quickstart with the lowest allowed version of each dependency
 #   make verify     the slow tests; CONTRIBUTING.md lists its parts, such as verify-theory
+#   make durations  show what the slow tests cost in the last `make verify`
+#   make lock       renew requirements-dev.lock; UPGRADE=--upgrade takes the newest versions
 #   make digests    renew the stored digests of seeded results
 #   make docs       build the manual as a searchable site in build/site; fails on broken links
 #   make reference  regenerate the parts of docs/ that come from the code
 #   make results    run the gallery and write results/
-#   make reports    the same, and also renew its interactive reports; do this for a release
+#   make reports    build the gallery's interactive reports, which the next `make docs` includes
 #   make pictures   retake the screenshots of the page; needs Chromium
 #   make bench      requests per second, peak memory, kernel entry cost
 #   make wheel      build dist/*.whl for this platform, with the compiled kernel inside
-#   make prebuilt   renew the compiled code with which a clone starts; do this for a release
+#   make prebuilt   renew the compiled code with which a clone starts; check-prebuilt compares it with its sources
 #   make clean      remove the environment and all caches
 
 PYTHON ?= $(shell python3 tools/fastest_python.py)
 VENV ?= .venv
 WORKERS ?= 2
 BIN := $(VENV)/bin
+LOCK := requirements-dev.lock
+# The cases that `test` and `notebooks` run. `.ci/run` selects more.
+SELECTION = -m "not slow"
 # Neighbouring tests stay in one process, which keeps what they share; an idle worker takes tests from the other.
 PYTEST := $(BIN)/python -m pytest -n $(WORKERS) --dist worksteal
 
@@ -42,6 +47,7 @@ MAKEFLAGS += --jobs=2
 endif
 
 .PHONY: demo digests test fast-tests notebooks outputs reports browser lowest kernel verify results pictures docs reference bench prebuilt wheel lint clean
+.PHONY: durations lock check-prebuilt
 
 demo: $(VENV)/.installed-run
 	rm -rf runs/demo
@@ -51,10 +57,10 @@ demo: $(VENV)/.installed-run
 test: lint fast-tests
 
 fast-tests: kernel $(VENV)/.installed-dev
-	$(PYTEST) -m "not slow" --ignore tests/ui/notebooks --ignore tests/ui/browser
+	$(PYTEST) $(SELECTION) --ignore tests/ui/notebooks --ignore tests/ui/browser
 
 notebooks: kernel $(VENV)/.installed-dev
-	$(BIN)/python -m pytest -m "not slow" tests/ui/notebooks
+	$(BIN)/python -m pytest $(SELECTION) tests/ui/notebooks
 
 outputs: kernel $(VENV)/.installed-dev
 	$(BIN)/python -m tools.notebooks
@@ -105,11 +111,14 @@ verify:
 	$(MAKE) --jobs=1 --keep-going $(VERIFY) $(BOUNDS)
 
 $(VERIFY): verify-%: kernel $(VENV)/.installed-dev
-	$(PYTEST) -m slow $(VERIFY_$*)
+	$(PYTEST) -m slow $(VERIFY_$*) --durations-file=build/durations/$*.tsv
 
 $(BOUNDS): verify-bounds-%: $(VENV)/.installed-dev
 	NUMBA_BOUNDSCHECK=1 $(MAKE) --no-print-directory kernel
-	$(PYTEST) $(VERIFY_bounds) -k part$*
+	$(PYTEST) $(VERIFY_bounds) -k part$* --durations-file=build/durations/bounds-$*.tsv
+
+durations: $(VENV)/.installed-dev
+	@$(BIN)/python -m tests.tiers $(wildcard build/durations/*.tsv)
 
 digests: $(VENV)/.installed-dev
 	$(BIN)/python -m tests.kernel.digests
@@ -135,6 +144,9 @@ bench: $(VENV)/.installed-dev
 prebuilt: $(VENV)/.installed-dev
 	$(BIN)/python -m tools.prebuilt
 
+check-prebuilt: $(VENV)/.installed-dev
+	$(BIN)/python -m tools.prebuilt --check
+
 wheel: $(VENV)/.installed-dev
 	$(BIN)/python -m tools.wheel
 
@@ -144,13 +156,19 @@ lint: $(VENV)/.installed-dev
 	$(BIN)/lint-imports --no-cache
 	$(BIN)/python -m mypy
 
-# The stamps say what is installed; they are renewed when pyproject.toml changes. Python compiles the modules that it
+# The lock file has only names and versions, for all platforms, so it works with any package index.
+lock: | $(BIN)/pip
+	$(PIP_INSTALL) --constraint $(LOCK) uv
+	$(BIN)/uv pip compile --quiet pyproject.toml --extra dev --extra docs --universal --python-version 3.11 \
+	  --no-annotate --custom-compile-command 'make lock' --output-file $(LOCK) $(UPGRADE)
+
+# The stamps say what is installed; they are renewed when the dependencies change. Python compiles the modules that it
 # imports; pip would compile all of them, which takes half of its time.
 PIP_INSTALL := $(BIN)/python -m pip install --quiet --no-compile
 INSTALLER ?= $(PIP_INSTALL)
-INSTALL = $(INSTALLER) --editable
+INSTALL = $(INSTALLER) --constraint $(LOCK) --editable
 
-$(VENV)/.installed-run: pyproject.toml | $(BIN)/pip
+$(VENV)/.installed-run: pyproject.toml $(LOCK) | $(BIN)/pip
 	$(INSTALL) .
 	touch $@
 

@@ -1,8 +1,7 @@
 """`make results`: compare the variants of every gallery scenario, or of those that are named, and write `results/`.
 
-Each scenario gets the picture that `dsim compare` draws, an entry in `results/README.md`, and an interactive report in
-the archive of `tools.report_archive`. The same code writes the same bytes. Existing reports are renewed only with
-`--reports`, because each new version of the archive stays in the repository's history.
+Each scenario gets the picture that `dsim compare` draws and an entry in `results/README.md`. The same code writes the
+same bytes. With `--reports` (`make reports`), write the interactive reports for the manual to `build/reports` instead.
 """
 
 from __future__ import annotations
@@ -28,17 +27,17 @@ from sim.search.causes.why import find_causes
 from sim.ui.page.precomputed import PrecomputedReport
 from sim.ui.page.report import report
 from sim.ui.report import print_comparison
-from tools.report_archive import read_reports, write_reports
 
 ROOT = Path(__file__).resolve().parents[1]
 RESULTS, PAGE, ANSWERS = ROOT / "results", ROOT / "results/README.md", ROOT / "results/answers.toml"
+REPORTS = ROOT / "build/reports"
 WIDTH = 100
 INTRODUCTION = """\
 # The gallery
 
 Each scenario asks one question; guess the answer before you look at its picture. `dsim compare NAME` repeats it,
 `dsim play NAME` explores it in a browser, and `dsim new mine --from NAME` makes a copy for you to change. In the manual
-(`make docs`), each entry also links to an interactive report that needs nothing installed.
+(`make reports docs`), each entry also links to an interactive report that needs nothing installed.
 """
 CLOSING = "`make results` writes this page, from the scenarios and `results/answers.toml`.\n"
 
@@ -141,23 +140,32 @@ Scenario: [{file}](../{file})
 """
 
 
-def main(*arguments: str) -> None:
-    names = [argument for argument in arguments if argument != "--reports"] or list(gallery_scenarios())
-    answered = {name for answers in answers_by_topic().values() for name in answers}
-    if missing := [name for name in names if name not in answered or name not in gallery_scenarios()]:
-        sys.exit(f"{missing[0]}: must be a gallery scenario with an answer in results/{ANSWERS.name}")
-    printed, stored = committed(), read_reports()
-    reports = {name: stored[name] for name in gallery_scenarios() if name in stored}
+def write_results(names: list[str]) -> None:
+    printed = committed()
     for name in names:
         print(name, flush=True)
         results = sim.run(sim.load(name))
         printed[name] = comparison_text(results)
         write_answer_picture(name, results)
-        if "--reports" in arguments or name not in reports:
-            reports[name] = compact_report(name, results)
     PAGE.write_text(page(printed), encoding="utf-8")
-    if reports != stored:
-        write_reports({name: reports[name] for name in gallery_scenarios() if name in reports})
+
+
+def write_reports(names: list[str], folder: Path = REPORTS) -> None:
+    folder.mkdir(parents=True, exist_ok=True)
+    for name in names:
+        print(name, flush=True)
+        results = sim.run(sim.load(name))
+        if len(results.variants) <= MAX_UNSORTED_VARIANTS:
+            find_causes(results)
+        (folder / f"{name}.html").write_text(compact_report(name, results), encoding="utf-8")
+
+
+def main(*arguments: str) -> None:
+    names = [argument for argument in arguments if argument != "--reports"] or list(gallery_scenarios())
+    answered = {name for answers in answers_by_topic().values() for name in answers}
+    if missing := [name for name in names if name not in answered or name not in gallery_scenarios()]:
+        sys.exit(f"{missing[0]}: must be a gallery scenario with an answer in results/{ANSWERS.name}")
+    (write_reports if "--reports" in arguments else write_results)(names)
 
 
 if __name__ == "__main__":

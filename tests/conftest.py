@@ -5,7 +5,6 @@ from __future__ import annotations
 import gc
 import os
 import sys
-from collections import Counter
 from collections.abc import Iterator
 from itertools import islice
 
@@ -35,18 +34,6 @@ if "PYTEST_XDIST_WORKER" in os.environ:
 
 GC_THRESHOLDS = 100_000, 50, 100
 gc.set_threshold(*GC_THRESHOLDS)
-
-
-@pytest.hookimpl(tryfirst=True)
-def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Keep every third case of a test marked `one_in(3)` in the fast suite, and mark the others `slow`."""
-    seen = Counter[str]()
-    for item in items:
-        if (mark := item.get_closest_marker("one_in")) and not item.get_closest_marker("slow"):
-            test = item.nodeid.partition("[")[0]
-            if seen[test] % mark.args[0]:
-                item.add_marker(pytest.mark.slow)
-            seen[test] += 1
 
 
 def pytest_collection_finish() -> None:

@@ -37,7 +37,8 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
 def pytest_runtest_protocol(item: pytest.Item, nextitem: pytest.Item | None) -> bool | None:
     """Send no report of a set-up or teardown that passed, unless an option needs its duration."""
     options = item.config.option
-    if worker_number(item.config) is None or options.durations is not None or options.xmlpath:
+    needs_durations = options.durations is not None or options.xmlpath or getattr(options, "durations_file", None)
+    if worker_number(item.config) is None or needs_durations:
         return None
     item.ihook.pytest_runtest_logstart(nodeid=item.nodeid, location=item.location)
     for report in runtestprotocol(item, log=False, nextitem=nextitem):

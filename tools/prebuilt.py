@@ -12,7 +12,7 @@ from hashlib import sha256
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from sim.core.compiled import prebuilt
+from sim.core.compiled import jit, prebuilt
 from sim.ui._site import kernel
 from tools.wheel import ROOT, compile_object_files, platform_tag
 
@@ -20,6 +20,9 @@ from tools.wheel import ROOT, compile_object_files, platform_tag
 def main() -> None:
     if not platform_tag().endswith("manylinux_2_17_x86_64"):
         sys.exit("the repository keeps compiled code only for Linux on x86-64; `make wheel` serves other platforms")
+    native = prebuilt.FOLDER / prebuilt.folder_name(jit.package_sources())
+    if "--check" in sys.argv and not (native.is_dir() and kernel.prebuilt_path().exists()):
+        sys.exit("sim/prebuilt: the compiled sources have changed since it was built; run make prebuilt")
     with TemporaryDirectory() as scratch:
         files = {ROOT / name: code for name, code in compile_object_files(Path(scratch)).items()}
         library = kernel.compile_library(Path(scratch, "wasm"))

@@ -57,9 +57,18 @@ jobs:
           name: source
           path: dist/*
 
+  prebuilt:
+    runs-on: ubuntu-latest
+    container: python:3.11-bookworm
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v7
+      - run: apt-get update -qq && apt-get install -qq --no-install-recommends lld-19
+      - run: make check-prebuilt PYTHON=python
+
   draft:
     if: github.ref_type == 'tag'
-    needs: [wheel, source]
+    needs: [wheel, source, prebuilt]
     runs-on: ubuntu-latest
     permissions:
       contents: write

@@ -14,7 +14,7 @@ concurrency: pages
 jobs:
   build:
     runs-on: ubuntu-latest
-    timeout-minutes: 30
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-python@v7
@@ -23,7 +23,7 @@ jobs:
           cache: pip
       # The linker is used if the kernel has changed since `make prebuilt`.
       - run: sudo apt-get update -qq && sudo apt-get install -qq lld-19
-      - run: make docs PYTHON=python
+      - run: make reports docs PYTHON=python
       - run: .venv/bin/dsim site build/pages && mv build/site build/pages/manual
       - uses: actions/upload-pages-artifact@v5
         with:

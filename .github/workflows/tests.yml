@@ -15,14 +15,14 @@ env:
   PYTHONUTF8: "1"
 
 jobs:
-  # Lint, types, tests, notebooks, the browser, the lowest dependency versions and the manual.
+  # Lint, types, tests, notebooks, the browser, the lowest dependency versions, the manual and the prebuilt code.
   checks:
     runs-on: ubuntu-latest
     container: python:3.11-bookworm
-    timeout-minutes: 20
+    timeout-minutes: 40
     steps:
       - uses: actions/checkout@v7
-      - run: .ci/run
+      - run: SLICE="$GITHUB_SHA" .ci/run
 
   tests:
     strategy:
@@ -39,7 +39,23 @@ jobs:
         with:
           python-version: ${{ matrix.python }}
           cache: pip
-      - run: python -m pip install --editable ".[dev]"
+      - run: python -m pip install --constraint requirements-dev.lock --editable ".[dev]"
+      - run: python -m tests.compile_all
+      - run: python -m pytest -n auto --dist worksteal -m "not slow" --ignore tests/ui/notebooks --ignore tests/ui/browser
+
+  # Shows whether the lock file can be upgraded, and Numba's upper bound raised.
+  newest:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    env:
+      DSIM_PREBUILT: "off"
+    steps:
+      - uses: actions/checkout@v7
+      - uses: actions/setup-python@v7
+        with:
+          python-version: "3.14"
+      - run: python -m pip install --editable ".[dev]" && python -m pip install --upgrade numba llvmlite
       - run: python -m tests.compile_all
       - run: python -m pytest -n auto --dist worksteal -m "not slow" --ignore tests/ui/notebooks --ignore tests/ui/browser
 

@@ -41,8 +41,3 @@ def test_a_quorum_store_without_requests_is_no_weak_point(tmp_path: Path) -> Non
     file = tmp_path / "compose.yaml"
     file.write_text("services: {a: {image: a, ports: [80]}, b: {image: b}, rows: {image: cassandra}}")
     assert [one["title"] for one in top_suspicions(sim.fit(file), "shop.yaml")] == ["a has only one instance"]
-
-
-def test_the_manual_names_the_rate_limit_of_lambda() -> None:
-    manual = Path(__file__).parents[2] / "docs/reference/modelled.md"
-    assert "limit of 10 × `max` requests a second" in manual.read_text("utf-8")

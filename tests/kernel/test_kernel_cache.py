@@ -108,7 +108,6 @@ def test_edits_take_effect(copy: Path) -> None:
         assert edited.loc["api-1", "latency_mean_s"] == pytest.approx(0.006)
 
 
-@pytest.mark.slow
 def test_the_key_covers_every_source_of_compiled_code() -> None:
     """Every file that imports Numba, or the decorator of kernel functions, and every file of the policies."""
     covered = {*jit.kernel_sources(), *jit.source_files_in(jit.HOOK_FOLDERS)}

@@ -91,7 +91,6 @@ def test_a_run_that_works_off_its_backlog_has_not_collapsed():
     assert find_final_failure(run).good_share == 0.0 and not has_collapsed(run)
 
 
-@pytest.mark.slow
 def test_all_commands_see_the_late_collapse():
     verdicts = collapse_verdicts(sim.load(LATE))
     assert verdicts == dict.fromkeys(verdicts, True)

@@ -7,10 +7,9 @@ from pathlib import Path
 
 import pytest
 
-from benchmarks.gallery import ANSWERS, PAGE, RESULTS, answers_by_topic, committed, compare, page
+from benchmarks.gallery import ANSWERS, PAGE, RESULTS, answers_by_topic, committed, compare, page, write_reports
 from sim.scenario.gallery import gallery_scenarios
 from tests.validation.gallery.gallery import loaded
-from tools.report_archive import ARCHIVE, read_reports, write_reports
 
 QUICK = ("quickstart",)
 FIGURE = re.compile(r"(?<![\w.,])\d[\d,]*(?:\.\d+)?(?<!,)")
@@ -30,7 +29,7 @@ def test_the_gallerys_page_shows_them(monkeypatch: pytest.MonkeyPatch) -> None:
 
 def test_every_scenario_has_its_picture_and_nothing_else_does() -> None:
     pictures = {f"{name}.png" for name in gallery_scenarios()}
-    assert {file.name for file in RESULTS.iterdir()} == {PAGE.name, ANSWERS.name, ARCHIVE.name, *pictures}
+    assert {file.name for file in RESULTS.iterdir()} == {PAGE.name, ANSWERS.name, *pictures}
 
 
 def test_every_scenario_has_one_topic_and_an_answer_of_two_sentences_with_known_figures() -> None:
@@ -43,10 +42,10 @@ def test_every_scenario_has_one_topic_and_an_answer_of_two_sentences_with_known_
         assert set(FIGURE.findall(answer)) <= set(known), name
 
 
-@pytest.mark.slow
-def test_every_scenario_has_a_report_that_the_archive_preserves(tmp_path: Path) -> None:
-    reports = read_reports()
-    assert set(reports) == set(gallery_scenarios()), "run: make results"
-    assert ARCHIVE.stat().st_size < 3_000_000
-    write_reports({"quickstart": reports["quickstart"]}, tmp_path / "one.xz")
-    assert read_reports(tmp_path / "one.xz") == {"quickstart": reports["quickstart"]}
+def test_the_manual_links_to_the_reports_that_were_built(tmp_path: Path) -> None:
+    pytest.importorskip("mkdocs")
+    from tools.site_gallery import gallery_markdown
+
+    write_reports(["quickstart"], tmp_path)
+    assert 'id="baked"' in (tmp_path / "quickstart.html").read_text("utf-8")
+    assert re.findall(r"interactive report]\((.*?)\)", gallery_markdown(tmp_path)) == ["quickstart.html"]

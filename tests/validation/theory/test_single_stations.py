@@ -20,7 +20,6 @@ from tests.validation.theory.estimate import Comparison, Replications, jackknife
 from tests.validation.theory.simulate import EFFORTS, SLOW, Effort, efforts, hold, lengthened, model_of, record
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("effort", EFFORTS)
 def test_one_server(effort: Effort) -> None:
     """M/M/1: mean and percentiles of T, L and Var N."""

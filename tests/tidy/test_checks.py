@@ -1,0 +1,65 @@
+"""The merge check loses no test, and installs locked versions."""
+
+from __future__ import annotations
+
+import subprocess
+import sys
+import tomllib
+from pathlib import Path
+
+import pytest
+from packaging.requirements import Requirement
+from packaging.utils import canonicalize_name
+
+from tests.tidy.sources import ROOT
+from tests.tiers import SLICES, cost_report, rotating_prefixes
+
+SERIES = "tests/validation/theory/test_series.py"
+CASES = f"""
+import pytest
+
+@pytest.mark.one_in(2)
+@pytest.mark.parametrize("number", range({2 * SLICES}))
+def test_case(number): ...
+"""
+ALL_SLICES = f"""
+import sys, pytest
+sys.path.append({str(ROOT)!r})
+options = "-q --disable-plugin-autoload -p tests.tiers --assert=plain --rootdir=.".split()
+sys.exit(max(pytest.main([*options, f"--slice={{n:x}}", f"--durations-file={{n}}.tsv"]) for n in range({SLICES})))
+"""
+
+
+@pytest.mark.slow
+def test_each_rotating_case_is_in_one_slice_and_other_slow_cases_are_in_all(tmp_path: Path) -> None:
+    (tmp_path / SERIES).parent.mkdir(parents=True)
+    (tmp_path / SERIES).write_text(CASES)
+    (tmp_path / "test_bug.py").write_text("import pytest\n@pytest.mark.slow\ndef test_bug(): ...")
+    done = subprocess.run([sys.executable, "-c", ALL_SLICES], cwd=tmp_path, capture_output=True, text=True, check=True)
+    assert done.stdout.count(f"{SLICES + 2} passed, {SLICES - 1} deselected") == SLICES
+    slow = [case for file in tmp_path.glob("*.tsv") for case in file.read_text().split()[1::2]]
+    rotating = [f"{SERIES}::test_case[{number}]" for number in range(1, 2 * SLICES, 2)]
+    assert sorted(slow) == sorted(rotating + ["test_bug.py::test_bug"] * SLICES)
+
+
+def test_the_rotating_list_names_existing_tests() -> None:
+    for prefix in rotating_prefixes():
+        path, _, function = prefix.partition("[")[0].partition("::")
+        assert (ROOT / path).exists(), prefix
+        assert not function or f"def {function}(" in (ROOT / path).read_text("utf-8"), prefix
+
+
+def test_the_cost_report_counts_one_slice_of_the_rotating_cases() -> None:
+    slow, test, rotating, _ = cost_report(["1.5\ta.py::a[1]", "2.5\ta.py::a[2]", f"{3 * SLICES}\t{SERIES}::b"])
+    assert slow.endswith("takes 4 s") and test.endswith("4.0 s  a.py::a") and rotating.endswith("takes 3 s")
+
+
+def test_the_lock_file_pins_every_dependency_and_names_no_index() -> None:
+    text = (ROOT / "requirements-dev.lock").read_text()
+    assert "://" not in text
+    pins = [line.split()[0].split("==") for line in text.splitlines() if not line.startswith("#")]
+    project = tomllib.loads((ROOT / "pyproject.toml").read_text("utf-8"))["project"]
+    extras = project["optional-dependencies"]
+    for required in map(Requirement, project["dependencies"] + extras["dev"] + extras["docs"]):
+        versions = [version for name, version in pins if name == canonicalize_name(required.name)]
+        assert versions and all(version in required.specifier for version in versions), f"{required}: run make lock"
