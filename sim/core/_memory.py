@@ -2,13 +2,20 @@
 
 from __future__ import annotations
 
+import errno
+import gc
 import mmap
 import platform
 import sys
-from collections.abc import Iterable
+import weakref
+from collections.abc import Iterable, Iterator
 from contextlib import suppress
+from pathlib import Path
+from typing import Any
 
 import numpy as np
+
+from sim.core.errors import DsimError
 
 _HAS_GENERIC_FLAGS = sys.platform == "linux" and platform.machine() in ("x86_64", "aarch64")
 MAP_NORESERVE: int = getattr(mmap, "MAP_NORESERVE", 0x4000 if _HAS_GENERIC_FLAGS else 0)
@@ -17,10 +24,22 @@ that of Linux's `asm-generic/mman.h`."""
 
 
 def reserve_zeroed(size: int, huge_page_ranges: Iterable[tuple[int, int]] = ()) -> mmap.mmap | memoryview:
-    """Return `size` zero bytes, whose pages take memory only once they are touched. Raises: MemoryError.
+    """Return `size` zero bytes, whose pages take memory only once they are touched. Raises: DsimError.
 
     `huge_page_ranges` gives the offset and length of the parts that should get huge pages; the rest gets small ones.
     """
+    for is_retry in (False, True):
+        if is_retry:
+            gc.collect()  # a cancelled run may hold its tables in a reference cycle
+        try:
+            return _map_zeroed(size, huge_page_ranges)
+        except (MemoryError, OSError) as error:
+            if not is_out_of_memory(error):
+                raise
+    raise DsimError(f"cannot reserve {size / 1e9:.2g} GB of address space for the tables of a run: {memory_advice()}")
+
+
+def _map_zeroed(size: int, huge_page_ranges: Iterable[tuple[int, int]]) -> mmap.mmap | memoryview:
     if not hasattr(mmap, "MADV_HUGEPAGE"):
         return np.zeros(size, "u1").data
     memory = mmap.mmap(-1, size, flags=mmap.MAP_PRIVATE | mmap.MAP_ANONYMOUS | MAP_NORESERVE)
@@ -29,3 +48,40 @@ def reserve_zeroed(size: int, huge_page_ranges: Iterable[tuple[int, int]] = ()) 
         for start, length in huge_page_ranges:
             memory.madvise(mmap.MADV_HUGEPAGE, start, length)
     return memory
+
+
+def is_out_of_memory(error: BaseException) -> bool:
+    return isinstance(error, MemoryError) or (isinstance(error, OSError) and error.errno == errno.ENOMEM)
+
+
+def memory_advice() -> str:
+    """Return what to do about a failed allocation, naming the limits that are set on this process."""
+    if limits := " and ".join(_memory_limits()):
+        return f"{limits}; raise the limit to 4 GB for each worker, or use fewer --workers"
+    return "use fewer --workers or a smaller system, or add memory or swap"
+
+
+def _memory_limits() -> Iterator[str]:
+    with suppress(ImportError):  # Windows and Pyodide have no such limits
+        import resource
+
+        for kind, name, flag in (resource.RLIMIT_AS, "address space", "v"), (resource.RLIMIT_DATA, "data size", "d"):
+            if (limit := resource.getrlimit(kind)[0]) != resource.RLIM_INFINITY:
+                yield f"the {name} is limited to {limit / 1e9:.1f} GB (ulimit -{flag})"
+    with suppress(OSError):
+        if Path("/proc/sys/vm/overcommit_memory").read_bytes().strip() == b"2":
+            yield "the system's commit limit counts untouched memory too (vm.overcommit_memory=2)"
+
+
+def watch_memory(view: Any) -> weakref.ref[Any]:
+    """Return a weak reference to the object that owns the memory of a NumPy array or record."""
+    while (base := view.obj if isinstance(view, memoryview) else getattr(view, "base", None)) is not None:
+        view = base
+    return weakref.ref(view)
+
+
+def collect_until_freed(memory: weakref.ref[Any]) -> None:
+    """Collect garbage while the memory is in use, from the youngest generation on: the oldest takes long to scan."""
+    for generation in range(3):
+        if memory() is not None:
+            gc.collect(generation)

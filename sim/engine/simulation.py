@@ -9,6 +9,7 @@ from pathlib import Path
 
 import numpy as np
 
+from sim.core._memory import collect_until_freed, watch_memory
 from sim.core.compiled._wasm import IN_BROWSER
 from sim.core.compiled.jit import KERNEL
 from sim.core.errors import DsimError, PluginError
@@ -106,7 +107,7 @@ class Simulation:
 
     def run(self, *, is_brief: bool = False) -> Run:
         """Simulate the measured interval, and then let the requests in flight finish. With `is_brief`, keep only what
-        the web page shows: no latency histograms of services and calls, and a `sample` instead of `traced`."""
+        the web page shows: no latency histograms of servers, and a `sample` instead of `traced`."""
         started = time.perf_counter()
         plan, state, env = self.model.run, self.tables.state, self.env
         last_s = self.tracer.tracing.until_s if self.tracer else np.inf
@@ -268,7 +269,11 @@ def simulate(
     """Run one replication. Raise DsimError if the model cannot run. A run that hits a limit returns normally, with
     `stopped` set."""
     simulation = Simulation(model, replication, requests_path=requests_path, progress=progress, tracing=tracing)
+    memory = watch_memory(simulation.tables.state)
     try:
-        return simulation.run()
+        run = simulation.run()
     finally:
         simulation.tables.release_memory()
+    del simulation
+    collect_until_freed(memory)  # a component may keep a view of a table
+    return run

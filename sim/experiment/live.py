@@ -6,9 +6,11 @@ import math
 import time
 from collections.abc import Callable
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from sim.core._memory import collect_until_freed, watch_memory
 from sim.core.errors import DsimError
 from sim.engine import simulate
 from sim.engine.observed.run import Run
@@ -47,7 +49,7 @@ def follow(
             An exception that it raises ends the run.
         is_wanted: polled every few milliseconds; the run is cancelled when it returns False.
         tracing: which requests to trace (`Run.traced`).
-        is_brief: omit the latency quantiles inside the system, and keep only a `sample` of the traces.
+        is_brief: omit the latency quantiles of servers, and keep only a `sample` of the traces.
 
     Returns: the run; its requests are not recorded.
     Raises: Cancelled if `is_wanted` returns False; DsimError if the model cannot be run.
@@ -61,7 +63,7 @@ def follow(
     simulation = Simulation(model, replication, slice_events=SLICE_EVENTS, tracing=tracing)
     seen, due_s = 0, time.perf_counter() + EVERY_S / 4
 
-    def look() -> None:
+    def look(simulation: Simulation) -> None:
         nonlocal seen, due_s
         if not is_wanted():
             raise JobCancelled
@@ -72,11 +74,15 @@ def follow(
             watch(windows)
             seen, due_s = len(windows), time.perf_counter() + EVERY_S
 
-    simulation.env.on_look, simulation.env.look_every_s = look, LOOK_EVERY_S
+    simulation.env.on_look, simulation.env.look_every_s = partial(look, simulation), LOOK_EVERY_S
+    memory = watch_memory(simulation.tables.state)
     try:
-        return simulation.run(is_brief=is_brief)
+        run = simulation.run(is_brief=is_brief)
     finally:
         simulation.tables.release_memory()
+    del simulation
+    collect_until_freed(memory)
+    return run
 
 
 def trace_requests(

@@ -1,30 +1,99 @@
-"""A run releases its tables when it ends, without waiting for the garbage collector."""
+"""A run starts on a small machine, and releases its tables when it ends."""
 
 from __future__ import annotations
 
+import errno
 import gc
 import mmap
+import re
+import subprocess
 import sys
 import weakref
+from dataclasses import replace
+from functools import partial
+from pathlib import Path
 
 import pytest
 
 from sim.engine import Simulation, simulate
-from sim.kernel.state.tables import STATE
+from sim.engine._tables.histograms import LARGE, allocate_histograms
+from sim.engine.observed.blame import default_tracing
+from sim.experiment.live import follow
+from sim.kernel.state.tables import new_state
+from sim.model import Model
 from sim.scenario import load_text
 from tests.engine.small import FILE
+from tests.kernel import digests
+
+on_linux = pytest.mark.skipif(sys.platform != "linux", reason="elsewhere the tables are an ordinary array")
+LAMBDA = """
+run: {duration: 30s, replications: 20}
+services: {a: {io: 200ms, autoscale: {lambda: {max: 1000}}}}
+traffic: {u: {to: a, arrivals: poisson(5/s)}}
+"""
 
 
-@pytest.mark.skipif(sys.platform != "linux", reason="elsewhere the tables are an ordinary array")
-def test_no_tables_outlive_their_run() -> None:
-    gc.collect()
+def model_named(name: str) -> Model:
+    model = load_text(LAMBDA, "a.yaml").resolve("baseline") if name == "lambda" else digests.model(name)
+    return replace(model, run=replace(model.run, record="none"))
+
+
+@on_linux
+@pytest.mark.parametrize("is_live", [False, True])
+@pytest.mark.parametrize("name", ["registries:static", "lambda", "stores:redis", "stores:kafka"])
+def test_no_tables_outlive_their_run(name: str, is_live: bool, monkeypatch: pytest.MonkeyPatch) -> None:
+    mappings = []
+
+    class Watched(mmap.mmap):
+        def __init__(self, *arguments: int, **options: int) -> None:
+            mappings.append(weakref.ref(self))
+
+    monkeypatch.setattr(mmap, "mmap", Watched)
+    model = model_named(name)
+    run_model = partial(follow, watch=lambda windows: None) if is_live else simulate
     gc.disable()
     try:
-        simulate(load_text(FILE, "small.yaml").resolve("baseline"))
-        left = [mapping for mapping in gc.get_objects() if isinstance(mapping, mmap.mmap) and not mapping.closed]
+        run = run_model(model, tracing=default_tracing(model))
+        assert run.events and {mapping() for mapping in mappings} == {None}
     finally:
         gc.enable()
-    assert not [mapping for mapping in left if len(mapping) >= STATE.itemsize]
+
+
+@on_linux
+def test_a_kernel_without_huge_pages_gives_the_same_run(monkeypatch: pytest.MonkeyPatch) -> None:
+    class WithoutHugePages(mmap.mmap):
+        def madvise(self, *arguments: int) -> None:
+            raise OSError(errno.EINVAL, "Invalid argument")
+
+    model = model_named("lambda")
+    events = simulate(model).events
+    monkeypatch.setattr(mmap, "mmap", WithoutHugePages)
+    assert simulate(model, tracing=default_tracing(model)).events == events
+    assert allocate_histograms(LARGE, 1)[-1] == 0
+
+
+@on_linux
+def test_linux_does_not_count_the_tables_against_ram_and_swap() -> None:
+    def accounted_mb() -> float:
+        areas = re.findall(r"(?ms)^Size: +(\d+) kB.*?^VmFlags:([^\n]*)", Path("/proc/self/smaps").read_text())
+        return sum(int(size) for size, flags in areas if "ac" in flags.split()) / 1024
+
+    before, _tables = accounted_mb(), (new_state(), allocate_histograms(LARGE, 1))
+    assert accounted_mb() - before < 100
+
+
+@on_linux
+@pytest.mark.slow
+@pytest.mark.parametrize("flag, limit_gb, workers", [("v", 1, 1), ("v", 2, 1), ("d", 2, 2), ("v", 4, 1), ("v", 8, 2)])
+def test_a_memory_limit_suffices_or_is_named(flag: str, limit_gb: int, workers: int, tmp_path: Path) -> None:
+    (file := tmp_path / "a.yaml").write_text(LAMBDA)
+    limited = ["sh", "-c", f'ulimit -{flag} {limit_gb * 10**9 // 1024} && exec "$@"', "sh"]
+    command = [sys.executable, "-m", "sim", "run", file, f"--workers={workers}"]
+    done = subprocess.run([*limited, *command], capture_output=True, text=True)
+    if limit_gb >= 4 * workers:
+        assert done.returncode == 0, done.stderr
+    else:
+        assert done.returncode == 2 and f"limited to {limit_gb}.0 GB (ulimit -{flag})" in done.stderr
 
 
 def test_runs_that_nobody_released_are_collected() -> None:

@@ -26,7 +26,7 @@ def allocate_histograms(histograms: int, instances: int) -> np.ndarray:
         if histograms < LARGE or IN_BROWSER:
             return np.zeros(histograms * BINS, np.uint32)
         return np.frombuffer(reserve_zeroed(size), np.uint32)
-    except (MemoryError, OSError):
+    except (MemoryError, DsimError):
         raise DsimError(
             f"services: {instances:,} instances need {size / 1e9:.1f} GB of memory for their latencies, which this "
             "system cannot allocate; write fewer instances, each with more cores, or give dsim more memory"

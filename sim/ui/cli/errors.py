@@ -13,6 +13,7 @@ from enum import IntEnum
 
 import typer
 
+from sim.core._memory import is_out_of_memory, memory_advice
 from sim.core.errors import DsimError, ScenarioErrors
 from sim.ui.cli.interrupt import INTERRUPTED, report_interrupt
 from sim.ui.cli.output import escape_control_characters
@@ -66,7 +67,7 @@ def exit_status(left_out: str = "nothing was run") -> Iterator[CommandStage]:
         print_os_error(error, stage.outcome)
         raise typer.Exit(ExitStatus.BAD_INPUT) from None
     except MemoryError:
-        _print_errors(DsimError("there is not enough memory; use fewer --workers or a smaller system"), stage.outcome)
+        _print_memory_error(stage.outcome)
         raise typer.Exit(ExitStatus.BAD_INPUT) from None
     except typer.Exit:
         raise
@@ -79,6 +80,9 @@ def exit_status(left_out: str = "nothing was run") -> Iterator[CommandStage]:
 def print_os_error(error: OSError, outcome: str) -> None:
     """Print an operating-system error, such as a full disk or a name that is too long."""
     drop_output()
+    if is_out_of_memory(error):
+        _print_memory_error(outcome)
+        return
     reason = os.strerror(error.errno) if error.errno else str(error)
     advice = "; free some space, or write elsewhere" if error.errno in NO_ROOM else ""
     _print_errors(DsimError(f"{error.filename or 'the output'}: {reason}{advice}"), outcome)
@@ -91,6 +95,10 @@ def drop_output() -> None:
             stream.flush()
         except OSError:
             os.dup2(os.open(os.devnull, os.O_WRONLY), stream.fileno())
+
+
+def _print_memory_error(outcome: str) -> None:
+    _print_errors(DsimError(f"there is not enough memory; {memory_advice()}"), outcome)
 
 
 def _print_errors(error: DsimError, outcome: str) -> None:
