@@ -23,7 +23,7 @@ from sim.kernel.state.tables import TABLES, annex
 from sim.scenario._links import pack_link, unpack_link
 from sim.search.challenges._links import read_solution
 from sim.search.challenges.submissions import load_submission
-from sim.ui._site import kernel, pool, runtime
+from sim.ui._site import kernel, pool, programs, runtime
 from sim.ui._site.worker import SiteWorker
 from sim.ui.cli import app
 from sim.ui.page._canvas import Gesture, draw
@@ -80,6 +80,34 @@ def test_a_site_replaces_only_its_own_files() -> None:
 def test_bad_arguments(arguments: list[str], problem: str) -> None:
     with pytest.raises(sim.DsimError, match=problem):
         sim.site(*arguments)
+
+
+@pytest.mark.parametrize("broken", ["small", "large"])
+def test_a_scenario_that_crashes_the_page_is_not_published(broken: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    def simulate(model: Any, *arguments: Any) -> Any:
+        assert model.variant != broken
+        return working(model, *arguments)
+
+    working, earlier = pool.simulate_for_page, sim.site("out", "faster.yaml").read_text("utf-8")
+    monkeypatch.setattr(pool, "simulate_for_page", simulate)
+    Path("shop.yaml").write_text(SCENARIO + "variants: {small: {}, large: {services: {api: {instances: 2}}}}")
+    result = CliRunner().invoke(app, ["site", "out", "shop.yaml"])
+    assert result.exit_code == 70 and "shop.yaml: crashes the page" in result.stderr
+    assert Path("out/index.html").read_text("utf-8") == earlier and not list(Path("out").rglob("shop.json"))
+
+
+@pytest.mark.slow
+def test_an_environment_without_pip_finds_one_or_names_the_remedy(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(programs, "find_spec", lambda name: None)
+    monkeypatch.setenv("PATH", str(tmp_path))
+    with pytest.raises(sim.DsimError, match="--with pip"):
+        programs.pip_command(tmp_path / "shop.yaml")  # no environment can be made below a file
+    bundled = programs.pip_command(tmp_path)
+    assert programs.run_program("run pip", [*bundled, "--version"]).startswith("pip ")
+    monkeypatch.setenv("PATH", str(Path(bundled[0]).parent))
+    assert [Path(program).stem for program in programs.pip_command(tmp_path)] == ["pip3"]
 
 
 def test_an_outdated_kernel_is_never_used(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

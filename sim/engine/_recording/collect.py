@@ -21,13 +21,14 @@ _server_outcomes = itemgetter(*SERVER_CODES)
 _SERVER_NAMES = _server_outcomes(OUTCOMES)
 CALL_KINDS = ("source", "request", "call")
 CLIENT_KINDS = (*CALL_KINDS, "done")
-INTERNAL_KINDS = ("call", "endpoint", "service", "instance", "node")
+INTERNAL_KINDS = ("endpoint", "service", "instance", "node")
+"""A brief run keeps no histograms for these. It keeps those of calls, from which the accounting finds causes."""
 EDGE_COUNTERS = ("attempt", "started", "cause", "hits", "joined", "opened", "dropped")
 
 
 def collect_scopes(tables: KernelTables, observer: MetricsObserver, *, is_brief: bool = False) -> list[Scope]:
     """Return the measurements of every measured object (traffic class, service, call and so on), ordered by kind. With
-    `is_brief`, omit the latency histograms of objects inside the system."""
+    `is_brief`, omit the latency histograms of servers."""
     grouping = CombinedGrouping(observer.stat_groupings)
     stats = tables.state["stat"][: len(tables.endpoint_rows) + len(tables.edges)]
     offered, good = (grouping.reduce_rows(np.add, stats[name]).tolist() for name in ("offered", "good"))

@@ -71,7 +71,7 @@ class LatencyStats:
     def histogram(self) -> np.ndarray:
         """Counts of all bins, shape (sim.core.compiled.histogram.BINS,), int64."""
         assert len(self.bins) or not self.count, (
-            "a run in summary form keeps latency histograms only for its traffic sources"
+            "a run in summary form keeps latency histograms only for its traffic sources and calls"
         )
         counts = np.zeros(BINS, np.int64)
         counts[self.bins] = self.bin_counts

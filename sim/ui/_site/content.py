@@ -63,7 +63,7 @@ def _read_entry(given: str | Path) -> SiteEntry:
 
 
 def stored_result(file: LinkContent) -> bytes:
-    """Simulate one run, and return the file with the replies to a page's first requests as JSON."""
+    """Return the file with the replies to a page's first requests as JSON. Raises: PageCrash."""
     stored = {"file": asdict(file)}
     try:
         stored["replies"] = asyncio.run(first_replies(file))

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import shutil
 import subprocess
+import sys
 from collections.abc import Mapping, Sequence
+from importlib.util import find_spec
 from pathlib import Path
 
 from sim.core.errors import DsimError
@@ -26,3 +28,18 @@ def run_program(
         lines = [line[:200] for line in ended.stderr.strip().splitlines()[-SHOWN_LINES:]]
         raise DsimError("\n".join([f"cannot {purpose}:", *lines]))
     return ended.stdout
+
+
+def pip_command(scratch: Path) -> list[str]:
+    """Return the command that runs pip, which an environment made by uv lacks. Raises: DsimError.
+
+    It is this environment's pip, one on the PATH, or the one that comes with Python, installed below `scratch`.
+    """
+    if find_spec("pip"):
+        return [sys.executable, "-m", "pip"]
+    if program := shutil.which("pip3") or shutil.which("pip"):
+        return [program]
+    environment = scratch / "pip-environment"
+    if subprocess.run([sys.executable, "-m", "venv", environment], capture_output=True).returncode:
+        raise DsimError("building a site needs pip; put it on the PATH, or repeat uv tool install with --with pip")
+    return [str(environment / ("Scripts" if sys.platform == "win32" else "bin") / "python"), "-m", "pip"]

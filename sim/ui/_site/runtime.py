@@ -8,7 +8,6 @@ from __future__ import annotations
 import gzip
 import hashlib
 import json
-import sys
 import tarfile
 from collections.abc import Callable, Iterator, Mapping
 from importlib.metadata import files as installed_files
@@ -21,7 +20,7 @@ from sim.core.cache import read_cached, writable_root, write_cached
 from sim.core.compiled import _wasm
 from sim.core.compiled.jit import PACKAGE
 from sim.ui._site import kernel, precompile
-from sim.ui._site.programs import run_program
+from sim.ui._site.programs import pip_command, run_program
 
 Files = dict[str, bytes]
 PYODIDE = "314.0.8"
@@ -104,7 +103,7 @@ def _download_pyodide(folder: Path) -> Files:
 def _download_wheels(folder: Path) -> Files:
     run_program(
         "download the Python packages",
-        [sys.executable, "-m", "pip", "download", "--disable-pip-version-check", *PLATFORM, *WHEELS],
+        [*pip_command(folder), "download", "--disable-pip-version-check", *PLATFORM, *WHEELS],
         folder,
     )
     files: Files = {}

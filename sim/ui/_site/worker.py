@@ -94,20 +94,35 @@ class SiteWorker:
         return await dispatch(self._session, route, question)
 
 
-async def first_replies(file: LinkContent) -> Line:
-    """Return the replies to the first requests of a page, up to the result of one run, by route. Raises: DsimError."""
-    worker, replies = SiteWorker(), {}
+class PageCrash(RuntimeError):
+    """A bug in dsim keeps the page from showing a scenario. Its traceback has been printed."""
 
-    async def record(route: str, **body: object) -> None:
+
+async def first_replies(file: LinkContent) -> Line:
+    """Return the replies to the first requests of a page, up to the result of one run, by route.
+
+    Raises: DsimError if the baseline cannot be simulated, or PageCrash if the first result of any variant hits a bug.
+    """
+    worker = SiteWorker()
+
+    async def reply(route: str, **body: object) -> Line:
         async for line in worker.replies(route, json.dumps(body)):
+            if line.get("error") == BUG:
+                raise PageCrash(f"{file.name}: crashes the page, so no site was written")
             if line.get("error"):
                 raise DsimError(f"{file.name}: {line['error']}")
             if not line.get("growing") and not line.get("busy"):
-                replies[route] = line
-                return
+                break
+        return line
 
-    await record("start", file=file.to_dict())
-    state = {"variant": replies["start"]["opening"]["baseline"], "set": {}, "acts": []}
-    for route in ("structure", "ask"):
-        await record(route, state=state)
-    return replies
+    async def open_variant(variant: str) -> Line:
+        state = {"variant": variant, "set": {}, "acts": []}
+        return {route: await reply(route, state=state) for route in ("structure", "ask")}
+
+    start = await reply("start", file=file.to_dict())
+    baseline = start["opening"]["baseline"]
+    for variant in start["opening"]["variants"]:
+        if variant != baseline:
+            with suppress(DsimError):  # the page shows this message
+                await open_variant(variant)
+    return {"start": start} | await open_variant(baseline)

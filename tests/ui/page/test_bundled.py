@@ -1,0 +1,56 @@
+"""Every variant of every bundled scenario and challenge opens in the page."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+from pathlib import Path
+
+import pytest
+
+from sim.core.plugins import load_plugin
+from sim.scenario.gallery import gallery_scenarios, plugins_of
+from sim.search.challenges.definition import catalog_files
+from sim.ui._site.content import read_entries, stored_result
+from sim.ui._site.pool import InProcessPool
+from sim.ui.page._dispatch import to_json
+from sim.ui.page.session import Line, PageSession, TabQuery
+from sim.ui.page.source_file import WatchedFile
+
+
+async def results_by_variant(file: Path, *, is_final: bool = False) -> dict[str, Line]:
+    """Return the page's first result for each variant, or its last, which follows all runs and tests of causes."""
+    session, results = PageSession(WatchedFile(file), InProcessPool()), {}
+    session.start()
+    for variant in session.open()["variants"]:
+        state = {"variant": variant, "set": {}, "acts": []}
+        to_json(await session.structure(state, {}))
+        async for line in session.ask("tab", TabQuery(state)):
+            assert not line.get("error"), variant
+            if not line.get("growing") and not line.get("busy"):
+                results[variant] = line
+                if not is_final:
+                    break
+    assert list(results) == list(session.opened.scenario.variants)
+    return results
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", gallery_scenarios())
+def test_a_gallery_scenario_opens(name: str) -> None:
+    for plugin in plugins_of(file := gallery_scenarios()[name]):
+        load_plugin(plugin)
+    assert all(json.loads(to_json(result))["answer"] for result in asyncio.run(results_by_variant(file)).values())
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", catalog_files())
+def test_a_challenge_opens(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("sim.ui.page.link.loaded_plugins", tuple)
+    (entry,) = read_entries([name])
+    assert json.loads(stored_result(entry.file))["replies"]["ask"]["answer"]
+
+
+def test_the_page_names_an_open_breaker() -> None:
+    results = asyncio.run(results_by_variant(Path(__file__).with_name("open-breaker.yaml"), is_final=True))
+    assert "the breaker for" in to_json(results).lower()
