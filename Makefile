@@ -20,7 +20,7 @@
 #   make pictures   retake the screenshots of the page; needs Chromium
 #   make bench      requests per second, peak memory, kernel entry cost
 #   make wheel      build dist/*.whl for this platform, with the compiled kernel inside
-#   make prebuilt   renew the compiled code with which a clone starts; check-prebuilt compares it with its sources
+#   make prebuilt   renew the compiled code with which a clone starts; prebuilt-check compares it with its sources
 #   make clean      remove the environment and all caches
 
 PYTHON ?= $(shell python3 tools/fastest_python.py)
@@ -47,7 +47,7 @@ MAKEFLAGS += --jobs=2
 endif
 
 .PHONY: demo digests test fast-tests notebooks outputs reports browser lowest kernel verify results pictures docs reference bench prebuilt wheel lint clean
-.PHONY: durations lock check-prebuilt
+.PHONY: durations lock prebuilt-check
 
 demo: $(VENV)/.installed-run
 	rm -rf runs/demo
@@ -144,7 +144,7 @@ bench: $(VENV)/.installed-dev
 prebuilt: $(VENV)/.installed-dev
 	$(BIN)/python -m tools.prebuilt
 
-check-prebuilt: $(VENV)/.installed-dev
+prebuilt-check: $(VENV)/.installed-dev
 	$(BIN)/python -m tools.prebuilt --check
 
 wheel: $(VENV)/.installed-dev

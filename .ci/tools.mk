@@ -8,7 +8,7 @@ chromium:
 	  { apt-get update -qq && apt-get install -qq --no-install-recommends chromium-headless-shell >/dev/null; }
 
 # Rebuilding the site's kernel needs the linker. It waits for the browser, because only one apt-get can run at a time.
-browser check-prebuilt: | linker
+browser prebuilt-check: | linker
 linker: | chromium
 	command -v wasm-ld-19 || { apt-get update -qq && apt-get install -qq --no-install-recommends lld-19 >/dev/null; }
 

@@ -64,7 +64,7 @@ jobs:
     steps:
       - uses: actions/checkout@v7
       - run: apt-get update -qq && apt-get install -qq --no-install-recommends lld-19
-      - run: make check-prebuilt PYTHON=python
+      - run: make prebuilt-check PYTHON=python
 
   draft:
     if: github.ref_type == 'tag'

@@ -42,6 +42,7 @@ def test_every_scenario_has_one_topic_and_an_answer_of_two_sentences_with_known_
         assert set(FIGURE.findall(answer)) <= set(known), name
 
 
+@pytest.mark.slow
 def test_the_manual_links_to_the_reports_that_were_built(tmp_path: Path) -> None:
     pytest.importorskip("mkdocs")
     from tools.site_gallery import gallery_markdown

@@ -1,5 +1,0 @@
-"""The standard `dataclass`."""
-
-from dataclasses import dataclass
-
-__all__ = ["dataclass"]
