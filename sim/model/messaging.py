@@ -90,6 +90,10 @@ class BrokerRules(ABC):
     """Whether the broker model includes the client library, and so carries messages all the way from publisher to
     consumer (`sim.kernel.messaging.queues`)."""
 
+    def _in_zones(self, zones: tuple[str, ...]) -> BrokerRules:
+        """Return these rules for brokers in the given zones, one for each instance."""
+        return self
+
     def read_by(self, consumers: Sequence[tuple[str, Consumption]]) -> BrokerRules:
         """Return a copy of the broker's delivery rules configured for its consumers, given as (service, consumption)
         pairs."""

@@ -39,11 +39,14 @@ class RegistryScope(Protocol):
     def region_of(self, node: str) -> str:
         """Return the region of a node, or an empty string if it has none."""
 
-    def servers(self, count: int, nodes: Sequence[str] | None, *, role: str = "", key: str = "nodes") -> Service:
+    def servers(
+        self, count: int, nodes: Sequence[str] | None, *, role: str = "", key: str = "nodes", shards: int = 1
+    ) -> Service:
         """Return a service NAME, or NAME-ROLE, with `count` instances NAME-1, NAME-2 …. Raises MistakesError.
 
         They are placed on the node groups `nodes` (the registry's scenario key `key`) like the scenario's own services,
-        and after them. Without `nodes`, each gets its own host.
+        and after them. Without `nodes`, each gets its own host. Instances whose numbers differ by a multiple of
+        `shards` hold the same data, and get different zones where possible.
         """
 
     def zone_of(self, node: str) -> str:

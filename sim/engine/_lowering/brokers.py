@@ -70,7 +70,9 @@ def add_brokers(
             S.edge["route"][:edge_count][S.edge["service"][:edge_count] == row] = BY_LIBRARY
         rows = {name.removeprefix(f"{service.name}."): number for name, number in own.items()}
         key = stream_key(model.run.seed, replication, f"broker:{service.name}")
-        kept[service.name] = service.broker.lower(S, broker, rows, key)
+        zones = {node.name: node.zone for node in model.nodes}
+        rules = service.broker._in_zones(tuple(zones[instance.node] for instance in service.instances))
+        kept[service.name] = rules.lower(S, broker, rows, key)
     S.queue_count = len(places)
     return kept
 

@@ -6,6 +6,7 @@ import heapq
 import math
 from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
+from itertools import combinations
 
 from sim.core.words import listed
 from sim.model import EventLoop, Instance, Node, Threads
@@ -96,7 +97,7 @@ class Placement:
         return tuple(self._build_instance(f"{name}-{i}", form, host) for i, host in enumerate(hosts, 1))
 
     def add_servers(
-        self, name: str, count: int, pools: Sequence[str] | None, key: str, *, flushing: bool
+        self, name: str, count: int, pools: Sequence[str] | None, key: str, *, flushing: bool, shards: int = 1
     ) -> tuple[Instance, ...]:
         """Add the instances of a built-in service, on the given node groups or each on its own host.
 
@@ -112,6 +113,7 @@ class Placement:
             hosts = self.choose_spread_nodes(
                 count, [node for pool in pools for node in self.pools.get(pool, ())] or [NOWHERE]
             )
+            _separate_replicas(hosts, shards)
         self.instances[name] = tuple(Instance(f"{name}-{i}", host.name, host.cores) for i, host in enumerate(hosts, 1))
         return self.instances[name]
 
@@ -207,6 +209,28 @@ class Placement:
         at_once = cores if cgroup is None else host.cores
         scheduler = None if form.scheduler is None or is_loop else form.scheduler.scheduler_for_cores(at_once, most)
         return Instance(name, host.name, cores, cgroup, scheduler)
+
+
+def _separate_replicas(hosts: list[Node], shards: int) -> None:
+    """Swap the nodes of replicas while that leaves fewer copies of a shard in one zone, or else on one rack or node.
+
+    The first `shards` hosts are those of the primaries, and `hosts[n::shards]` are those of shard n.
+    """
+
+    def collisions(*positions: int) -> list[int]:
+        pairs = [pair for position in positions for pair in combinations(hosts[position % shards :: shards], 2)]
+        return [sum(getattr(a, level) == getattr(b, level) for a, b in pairs) for level in ("zone", "site", "name")]
+
+    has_improved = shards > 1
+    while has_improved:
+        has_improved = False
+        for first, second in combinations(range(shards, len(hosts)), 2):
+            before = collisions(first, second)
+            hosts[first], hosts[second] = hosts[second], hosts[first]
+            if collisions(first, second) < before:
+                has_improved = True
+            else:
+                hosts[first], hosts[second] = hosts[second], hosts[first]
 
 
 def pool_nodes(name: str, pool: PoolForm, sites: Sites) -> tuple[Node, ...]:

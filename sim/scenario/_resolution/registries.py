@@ -63,9 +63,12 @@ class RegistryContext:
         found = self.placement.nodes.get(node)
         return (found and found.region) or ""
 
-    def servers(self, count: int, nodes: Sequence[str] | None, *, role: str = "", key: str = "nodes") -> Service:
+    def servers(
+        self, count: int, nodes: Sequence[str] | None, *, role: str = "", key: str = "nodes", shards: int = 1
+    ) -> Service:
         name = self._check_unused(f"{self.name}-{role}" if role else self.name)
-        return self._new_service(name, self.placement.add_servers(name, count, nodes, key, flushing=self.uses_disk))
+        instances = self.placement.add_servers(name, count, nodes, key, flushing=self.uses_disk, shards=shards)
+        return self._new_service(name, instances)
 
     def zone_of(self, node: str) -> str:
         return self.placement.nodes[node].zone

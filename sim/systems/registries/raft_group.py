@@ -310,8 +310,17 @@ class RaftGroup:
             self.mark_unwritable(self._leader)
         self._leader = member
         self.record("elected", member.host, term)
+        self._publish_leader([member.host])
+
+    def _on_leadership_lost(self, member: _GroupMember) -> None:
+        """Withdraw a leader that has died or stepped down, unless it has a successor already."""
+        self.mark_unwritable(member)
+        if member is self._leader:
+            self._publish_leader([])
+
+    def _publish_leader(self, hosts: list[str]) -> None:
         for client in self.cluster.clients_of(view := f"{self.name}/{_LEADER_ROLE}"):
-            self.cluster.publish(client, view, [member.host])
+            self.cluster.publish(client, view, hosts)
 
     def mark_unwritable(self, member: _GroupMember) -> None:
         """Mark the group unwritable: its leader died, stepped down, was superseded, or lost its quorum."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import numpy as np
+import pytest
 
 from sim.engine import Run, Simulation
 from sim.engine.measures.lost_writes import lost_writes
@@ -73,12 +74,25 @@ def test_since_4_1_a_replica_that_left_too_few_in_sync_may_lead() -> None:
     assert leaders(crashed) == ["", "log-1"] and times(crashed, "partition_leader")[1] == close(50.05)
 
 
+@pytest.fixture
+def aligned_timers(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Let the cluster's timers start at time 0, so that their ticks have known times."""
+    monkeypatch.setattr("sim.systems.stores.kafka.lowering._timer_phase", lambda K, event: 1.0)
+
+
+def test_the_election_of_preferred_leaders_is_not_aligned_with_the_start_of_the_run() -> None:
+    run = story(duration="310s", faults="x: {at: 1.5s, restart: log-1, graceful: true, for: 5s}")
+    assert leaders(run) == ["log-2", "log-1"] and times(run, "partition_leader")[1] != close(300.0)
+
+
+@pytest.mark.usefixtures("aligned_timers")
 def test_the_preferred_leader_returns_after_five_minutes() -> None:
     """`PartitionChangeBuilder.electPreferredLeader`; `ReplicationControlManager.handleBrokerInControlledShutdown`."""
     run = story(duration="301s", faults="x: {at: 1.5s, restart: log-1, graceful: true, for: 5s}")
     assert leaders(run) == ["log-2", "log-1"] and times(run, "partition_leader") == [close(1.5), close(300.0)]
 
 
+@pytest.mark.usefixtures("aligned_timers")
 def test_retention_deletes_whole_segments() -> None:
     """`UnifiedLog.deleteRetentionMsBreachedSegments`. At 45 s, three segments of 100 have only old messages. The
     consumer had read ten."""
@@ -88,6 +102,7 @@ def test_retention_deletes_whole_segments() -> None:
         assert billing(story(**told, topic=f"retention.ms: 10000{segments}")).total.outcomes["error"] == deleted
 
 
+@pytest.mark.usefixtures("aligned_timers")
 def test_retention_deletes_what_nobody_has_read() -> None:
     """The consumer is away for 50 s. With `latest` it skips even what is left."""
     fault = "x: {at: 1.05s, restart: billing-1, graceful: true, for: 47s}"

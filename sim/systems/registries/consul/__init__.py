@@ -111,6 +111,11 @@ class Consul(ConsensusRegistry):
         return self.probes_from(scope, services[1], self.timeout_s) if self.check else ()
 
     def start(self, cluster: Cluster) -> None:
+        from sim.systems.registries.consul._caller import ConsulCaller
+        from sim.systems.registries.consul.calls import RPC_HOLD_S
         from sim.systems.registries.consul.datacenter import Datacenter
 
         cluster.components[self.name] = Datacenter(cluster, self)
+        cluster.hold_requests(self.name, RPC_HOLD_S)
+        for client in cluster.clients_of(self.name):
+            ConsulCaller(cluster, client, self)

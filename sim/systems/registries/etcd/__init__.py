@@ -113,6 +113,9 @@ class Etcd(ConsensusRegistry):
         return Endpoint("put", put), Endpoint("get", get), Endpoint("get_stale", self.read_work)
 
     def start(self, cluster: Cluster) -> None:
+        from sim.systems.registries.etcd._caller import EtcdCaller
         from sim.systems.registries.etcd.group import EtcdCluster
 
         cluster.components[self.name] = EtcdCluster(cluster, self)
+        for client in cluster.clients_of(self.name):
+            EtcdCaller(cluster, client, self)

@@ -16,6 +16,7 @@ import numpy as np
 from sim.core._memory import reserve_zeroed
 from sim.core.compiled._wasm import IN_BROWSER
 from sim.core.compiled.addresses import address_in_python
+from sim.core.compiled.draws import draw
 from sim.core.errors import DsimError
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.tables import ATTEMPTS, NODES
@@ -64,8 +65,12 @@ class KafkaRules(BrokerRules):
     has_eligible: bool
     groups: tuple[ConsumerGroup, ...] = ()
     """Consumer groups, ordered so that the groups of one topic are adjacent."""
+    _zones: tuple[str, ...] = ()
 
     has_library = True
+
+    def _in_zones(self, zones: tuple[str, ...]) -> KafkaRules:
+        return replace(self, _zones=zones)
 
     def read_by(self, consumers: Sequence[tuple[str, Consumption]]) -> KafkaRules:
         found: list[ConsumerGroup] = []
@@ -166,10 +171,30 @@ def _set_fields(row: Any, **fields: Any) -> None:
         row[name] = value
 
 
+def _timer_phase(K: Any, event: int) -> float:
+    """Return the phase of a cluster-wide timer, between 0 and 1. Other draws of the cluster count from 0 upwards."""
+    return draw(K.key, -1 - event)
+
+
 def _check_table_size(table: str, count: int) -> None:
     if count > TABLES[table][1]:
         most = f"{count:,} rows of its table `{table}`; at most {TABLES[table][1]:,}"
         raise DsimError(f"Kafka needs {most}. Give it fewer partitions, clients or max_poll_records")
+
+
+def _place_replicas(partition: int, replicas: int, zones: Sequence[str]) -> list[int]:
+    """Return the brokers of a partition, its preferred leader first.
+
+    As in `StripedReplicaPlacer` with each broker's zone as its `broker.rack`, an even spread over zones comes first,
+    and an even spread over brokers second.
+    """
+    brokers = len(zones)
+    chosen = [partition % brokers]
+    others = [(partition + 1 + (partition // brokers + n) % (brokers - 1)) % brokers for n in range(brokers - 1)]
+    while len(chosen) < replicas:
+        chosen.append(min(others, key=lambda other: sum(zones[other] == zones[broker] for broker in chosen)))
+        others.remove(chosen[-1])
+    return chosen
 
 
 class _TableBuilder:
@@ -188,8 +213,8 @@ class _TableBuilder:
             _set_fields(K.broker[b], instance=brokers.first_instance + b, in_touch=1)
             schedule_event(S, K, self._random_timer_phases(1)[0] * K.flush, tables.FLUSHING, b, 0)
         schedule_event(S, K, self._random_timer_phases(1)[0] * K.replica_lag / 2.0, tables.CHECKED, 0, 0)
-        schedule_event(S, K, K.retention_check, tables.CLEANED, 0, 0)
-        schedule_event(S, K, BALANCE_S, tables.BALANCED, 0, 0)
+        schedule_event(S, K, K.retention_check * _timer_phase(K, tables.CLEANED), tables.CLEANED, 0, 0)
+        schedule_event(S, K, BALANCE_S * _timer_phase(K, tables.BALANCED), tables.BALANCED, 0, 0)
         _check_table_size("topic", len(self.logs.queues) + 1)
         for t, (name, topic) in enumerate(self.logs.queues.items()):
             self._add_topic(t, name, topic)
@@ -233,8 +258,7 @@ class _TableBuilder:
             self._add_partition(t, topic.replicas or 1)
 
     def _add_partition(self, t: int, replicas: int) -> int:
-        """Add a partition and return its row. Replicas are placed round-robin on the brokers
-        (`StripedReplicaPlacer`)."""
+        """Add a partition and return its row."""
         K = self.K
         p, first, brokers = int(K.partitions), int(K.replicas), int(K.brokers)
         _check_table_size("partition", p + 1)
@@ -242,9 +266,8 @@ class _TableBuilder:
         K.partitions, K.replicas = p + 1, first + replicas
         _set_fields(K.partition[p], topic=t, first_replica=first, replicas=replicas, in_sync=replicas)
         _set_fields(K.partition[p], leader=first, serving=first, first=NONE, last=NONE)
-        for n in range(replicas):
-            shift = 1 + (p // brokers + n - 1) % (brokers - 1) if n else 0
-            _set_fields(K.replica[first + n], partition=p, broker=(p + shift) % brokers, in_sync=1, leads=n == 0)
+        for n, broker in enumerate(_place_replicas(p, replicas, self.logs._zones or ("",) * brokers)):
+            _set_fields(K.replica[first + n], partition=p, broker=broker, in_sync=1, leads=n == 0)
         return p
 
     def _add_producers(self) -> None:

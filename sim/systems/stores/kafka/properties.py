@@ -44,7 +44,7 @@ IGNORED_PROPERTIES = {
     r"(socket\.)?(send|receive)\.buffer\.bytes|socket\..*|connections\.max\.idle\.ms|reconnect\.backoff\..*"
     r"|default\.api\.timeout\.ms": "the connections of Kafka's clients are not modelled individually",
     r"(allow\.)?auto\.create\.topics(\.enable)?|delete\.topic\.enable": "all topics exist from the start",
-    r"(broker|client)\.rack|replica\.selector\.class": "replicas are placed round robin; consumers read from leaders",
+    r"(broker|client)\.rack|replica\.selector\.class": "a broker's rack is its zone; consumers read from leaders",
     r"partitioner\..*": "only the partitioner setting selects a message's partition; write partitioner: key or sticky",
     r"(log\.)?flush\.(interval\.)?messages|log\.flush\.interval\.ms": "only the flush setting controls when a "
     "broker writes to disk",

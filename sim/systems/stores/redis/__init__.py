@@ -192,7 +192,7 @@ class RedisCache(CacheStore):
         A command that waits for replicas does not block other commands.
         """
         serving = EventLoop() if self.wait else Threads(workers=1)
-        servers = scope.servers(self.members, self.nodes)
+        servers = scope.servers(self.members, self.nodes, shards=self.shards)
         servers = replace(servers, concurrency=serving, replicas=self.members - self.shards)
         nodes, key = (self.nodes, "nodes") if self.sentinel_nodes is None else (self.sentinel_nodes, "sentinel_nodes")
         return (

@@ -37,6 +37,8 @@ class Gossip(NamedTuple):
 
 class NodeFailedMessage(NamedTuple):
     host: str
+    sent_s: float = inf
+    """The simulated time of sending. A process that started later had no link on which to receive the message."""
 
 
 class FailoverVoteRequest(NamedTuple):
@@ -68,7 +70,7 @@ class ClusterServer(RedisStoreServer):
 
     def started(self) -> None:
         super().started()
-        now_s = self.clock_s
+        now_s, self._started_s = self.clock_s, self.now
         self._pong_s = {
             peer: now_s - self.is_old * self.uniform() * min(len(self.peers), self.timeout_s / 2) for peer in self.peers
         }
@@ -90,9 +92,10 @@ class ClusterServer(RedisStoreServer):
             case Gossip():
                 self._merge_gossip(sender.partition("/")[0], message)
                 reply(self._build_gossip())
-            case NodeFailedMessage(host):
-                self._failed.setdefault(host, self.clock_s)
-                self._update_state()
+            case NodeFailedMessage(host, sent_s):
+                if host != self.host and sent_s >= self._started_s:  # clusterProcessPacket
+                    self._failed.setdefault(host, self.clock_s)
+                    self._update_state()
                 reply(True)
             case FailoverVoteRequest():
                 reply(self._grants_vote(message))
@@ -173,7 +176,7 @@ class ClusterServer(RedisStoreServer):
         if host in self._suspected and host not in self._failed and recent + self.is_primary >= self.majority:
             self._failed[host] = self.clock_s
             self.record("objectively_down", host)
-            self._broadcast(NodeFailedMessage(host), lambda _: None)
+            self._broadcast(NodeFailedMessage(host, self.now), lambda _: None)
             self._update_state()
 
     def _broadcast(self, message: Any, then: Callable[[RpcResult], None]) -> None:
