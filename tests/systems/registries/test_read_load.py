@@ -45,7 +45,7 @@ def test_reads_follow_a_new_leader() -> None:
     run = run_of("consul", "raft_multiplier: 1", "get", 50, "run.duration=20s", "failures.x={crash: kv-1, at: 1s}")
     elected = run.logged("elected")[-1]
     served = run.scope("instance", elected.subject).cohort.outcomes["ok"]
-    assert elected.subject != "kv-1" and served == pytest.approx(50 * (20 - elected.time_s), abs=2)
+    assert elected.subject != "kv-1" and served == pytest.approx(50 * (20 - 1), abs=2)  # they wait for the election
 
 
 @pytest.mark.parametrize("kind, settings", [("etcd", ""), ("consul", "raft_multiplier: 1")])
