@@ -36,6 +36,11 @@ _ASYNC_PYTHON = re.compile(
 )
 _CONFIG_FILE = re.compile(r"(?<!\S)(-c|--config)[ =]\S*(\.py|\.conf|\.cfg|python:)")
 _PACKAGE_SCRIPT = re.compile(r"(?:^|[ /])(npm|yarn|pnpm) +(run +)?(start|serve)\b")
+_PUMA_THREADS = ("RAILS_MAX_THREADS", "PUMA_MAX_THREADS")
+_THREAD_VARIABLES = {
+    "ruby": _PUMA_THREADS,
+    "java": ("SERVER_TOMCAT_THREADS_MAX", "SERVER_TOMCAT_MAX_THREADS", *_PUMA_THREADS),
+}
 _TOMCAT_THREADS = tuple(
     rf"{prefix}server\.tomcat\.{key}" for prefix in ("--", "-D") for key in (r"threads\.max", "max-threads")
 )
@@ -175,17 +180,22 @@ def infer_server(line: CommandLine) -> ServerRuntime:
 def configured_workers(line: CommandLine) -> tuple[Fact | None, Fact | None]:
     """Return the number of worker processes and the threads of each, where an option or a variable sets them."""
     line = _server_step(line)
+    if line.runs_program("unicorn(_rails)?|pitchfork"):  # They ignore RAILS_MAX_THREADS.
+        processes = line.integer_variable("WEB_CONCURRENCY")
+        return processes, processes and Fact(1, f"{line.where} each process serves one request at a time")
     if "puma.rb" in line.settings_files:
         return _puma_workers(line)
+    if line.runs_program("passenger|thin|falcon"):  # Their limits are not read, and Puma's variables do not apply.
+        return None, None
     threads = line.integer_option("--threads", *_TOMCAT_THREADS) or line.integer_variable(
-        "SERVER_TOMCAT_THREADS_MAX", "SERVER_TOMCAT_MAX_THREADS", "RAILS_MAX_THREADS", "PUMA_MAX_THREADS"
+        *_THREAD_VARIABLES.get(_infer_language(line), ())
     )
     processes = line.integer_variable("PHP_FPM_MAX_CHILDREN") or line.limits.get("processes")
     if "threads" in line.limits and _infer_language(line) == "php":  # Apache forks a process for each worker
         processes = processes or line.limits["threads"]
     else:
         threads = threads or line.limits.get("threads")
-    has_workers = re.search(r"\b(gunicorn|uwsgi|puma|unicorn|uvicorn|hypercorn|fastapi|rails)\b", line.command)
+    has_workers = re.search(r"\b(gunicorn|uwsgi|puma|uvicorn|hypercorn|fastapi|rails)\b", line.command)
     if has_workers or line.variables.keys() & {"GUNICORN_CMD_ARGS", "RAILS_MAX_THREADS"}:
         threads = (line.integer_option("-t") if "puma" in line.command else None) or threads
         short_option = "-p" if "uwsgi" in line.command else "-w"

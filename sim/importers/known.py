@@ -313,6 +313,10 @@ class SystemPart:
     """Its limits according to the manifest alone, if a guessed Dockerfile has added to them."""
 
     @property
+    def instance_count(self) -> int:
+        return int(self.keys["instances"].value) if "instances" in self.keys else 1
+
+    @property
     def cpu_limit(self) -> Fact | None:
         """The CPU limit of one replica in cores, if a manifest sets one."""
         fact = self.keys.get("cores")
@@ -347,6 +351,8 @@ class ServiceLink:
     """Whether the caller's source code uses the address, so that it is not only a shared setting."""
     is_for_browsers: bool = field(default=False, kw_only=True)
     """Whether a front end passes the address to browsers. It is a call if nothing else reaches the callee."""
+    pool: str = field(default="", kw_only=True)
+    """The location of the proxy's list of servers. The callees in one list are replicas of one service."""
 
 
 @dataclass

@@ -17,6 +17,7 @@ from sim.importers.calibration.evaluation import CalibrationEvaluator
 from sim.importers.calibration.evidence import LoadTestEvidence, measured_statistics
 from sim.importers.fitting._cpu.cpu_range import format_percentage
 from sim.importers.fitting.fit import parse_option
+from sim.importers.loadtests._rate_limits import admitted_load
 from sim.importers.loadtests.stage import Stage
 from sim.scenario import Scenario, scenario_of
 
@@ -63,7 +64,7 @@ def verify(
         if not figure.held and figure.forecast and name in services
     }
     if not refit and not all(figure.held for figure in figures):
-        refit = _calibrated_values(forecaster.scenario, stages)
+        refit = _calibrated_values(forecaster.scenario, list(map(admitted_load, stages)))
     return Verification((*figures, *cpu.values()), refit, tuple(notes))
 
 

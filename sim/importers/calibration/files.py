@@ -2,18 +2,22 @@
 
 from __future__ import annotations
 
+import math
 import os
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
 from pathlib import Path
 
 from sim.core.errors import DsimError
+from sim.core.units import format_rate
 from sim.importers.calibration.calibrate import calibrate
-from sim.importers.calibration.result import Calibration
+from sim.importers.calibration.result import Calibration, ChangedValue
 from sim.importers.calibration.single_service import NOTE, single_service_scenario
+from sim.importers.loadtests._rate_limits import admitted_load
 from sim.importers.loadtests.reading import NEEDED, read_load_tests
 from sim.importers.loadtests.stage import Stage
 from sim.scenario import Scenario, scenario_of
+from sim.scenario._editing.editing import edited_scenario
 
 Progress = Callable[[str, float], None]
 
@@ -52,4 +56,17 @@ def calibrate_without_scenario(
     """Return a one-service scenario that reproduces a load test's results, for use when no other data about the system
     is given."""
     result = calibrate(single_service_scenario(name, stages), f"{name}.yaml", stages, progress=progress)
+    if any(admitted_load(stage) is not stage for stage in stages):
+        per_s = max(stage.throughput_per_s or 0.0 for stage in stages)
+        key, limit = (
+            "services.system.limit",
+            f"{{token_bucket: {{rate: {format_rate(per_s, 3)}, burst: {math.ceil(per_s)}}}}}",
+        )
+        origin = {"basis": "inferred", "source": "status 429 in the load test; the burst is assumed"}
+        scenario = edited_scenario(result.scenario, "baseline", {key: limit}, [(("origins", key), origin)])[0]
+        changed = (*result.changed, ChangedValue(key, None, limit))
+        note = "The saturation load is that of the service behind its rate limit."
+        result = replace(
+            result, text=scenario.text, scenario=scenario, changed=changed, warnings=(*result.warnings, note)
+        )
     return replace(result, warnings=(NOTE, *result.warnings))

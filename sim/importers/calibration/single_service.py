@@ -9,6 +9,7 @@ import numpy as np
 
 from sim.core.units import format_duration, format_rate, format_share
 from sim.importers.calibration.evidence import LoadTestEvidence, typical_latency_s
+from sim.importers.loadtests._rate_limits import admitted_load
 from sim.importers.loadtests.stage import Stage
 from sim.model.forms.parameters import as_identifier
 
@@ -27,12 +28,14 @@ _NORMAL_QUANTILES = {0.9: 1.282, 0.95: 1.645, 0.99: 2.326}
 
 def single_service_scenario(name: str, stages: Sequence[Stage]) -> str:
     """Return a scenario file with one service whose capacity and idle latency are roughly those of the stages."""
+    bound_s = min(filter(None, (stage.median_bound_s for stage in stages)), default=math.inf)
+    stages = list(map(admitted_load, stages))
     evidence = LoadTestEvidence(stages)
     carried_per_s = evidence.carried_per_s or max(stage.rate_per_s or 1.0 for stage in stages)
     is_driven = evidence.is_near_saturation or evidence.may_be_saturated
     capacity_per_s = evidence.capacity_per_s or carried_per_s * (1.1 if is_driven else 2.0)
     fastest = min(stages, key=lambda stage: typical_latency_s(stage) or math.inf)
-    latency_s = fastest.mean_s or typical_latency_s(fastest) or 1.0 / capacity_per_s
+    latency_s = fastest.mean_s or typical_latency_s(fastest) or min(bound_s, 1.0 / capacity_per_s)
     # Queueing on one core would explain latency up to 1 / (capacity - rate). The rest is waiting.
     load_per_s = min(fastest.throughput_per_s or fastest.rate_per_s or capacity_per_s, 0.7 * capacity_per_s)
     cpu_s = min(1.0 / capacity_per_s, latency_s / (1.0 + 0.3 * load_per_s * latency_s))

@@ -58,10 +58,11 @@ def open_assumptions(
 
 
 def assumptions_after_calibration(
-    assumptions: Iterable[Assumption], keys: Container[str], old: str, new: str
+    assumptions: Iterable[Assumption], keys: Iterable[str], old: str, new: str
 ) -> list[Assumption]:
-    """Return the questions about the fitted scenario that remain open after these keys were calibrated, with their line
+    """Return the questions about the fitted scenario that remain open after these keys were changed, with their line
     numbers in the new text."""
+    settled = {key.rsplit(".", depth)[0] for key in keys for depth in range(key.count("."))}
     matcher = SequenceMatcher(None, old.splitlines(), new.splitlines(), autojunk=False)
     moved = {
         before + 1: min(first + before - start, max(last - 1, first)) + 1
@@ -71,7 +72,7 @@ def assumptions_after_calibration(
     return [
         replace(question, line=moved[question.line])
         for question in assumptions
-        if ".".join(map(str, (*question.path, question.write.partition(":")[0]))) not in keys
+        if ".".join(map(str, (*question.path, question.write.partition(":")[0]))) not in settled
     ]
 
 

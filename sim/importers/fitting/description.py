@@ -7,8 +7,11 @@ from collections.abc import Container, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
+import numpy as np
+
 from sim.core.numbers import format_quantity
 from sim.core.words import listed, truncate_names
+from sim.importers._plausibility import unit_doubts
 from sim.importers.fitting._cpu.cpu_range import add_core_contention
 from sim.importers.fitting._cpu.replicas import group_processes
 from sim.importers.fitting._from_metrics.arrivals import peak_rate_note, significant_variation
@@ -89,7 +92,7 @@ class SystemDescription:
     graph: CallGraph | None = None
     """The call graph, if it does not come from traces."""
     max_queries: int = MAX_QUERIES
-    """The limit on the guessed number of queries in a request."""
+    """The most queries in a request that the pessimistic corner allows for."""
 
     def __post_init__(self) -> None:
         settings = SettingsMerger(self.system, self.known).settings
@@ -296,7 +299,8 @@ def _add_recorded_load(system: SystemFacts, per_s: float, peak_per_s: float) -> 
 
 
 def _recording_warnings(recording: Recording, traffic: TracedTraffic) -> list[str]:
-    found = list(recording.warnings)
+    typical_s = float(np.median(recording.visits.duration_s[recording.entries]))
+    found = [*recording.warnings, *unit_doubts("typical latency", typical_s, "the traces")]
     if traffic.tail:
         found.append(
             f"These traces look tail-sampled: {traffic.tail}. Slow requests are then overrepresented, so the scenario "

@@ -10,8 +10,8 @@ import atexit
 import os
 import shutil
 from collections.abc import Callable, Iterable, Mapping
-from dataclasses import dataclass, field
-from functools import cached_property, partial
+from dataclasses import dataclass, field, replace
+from functools import cached_property
 from pathlib import Path
 from tempfile import mkdtemp
 from typing import TYPE_CHECKING
@@ -25,20 +25,29 @@ from sim.importers.calibration.calibrate import _require_success, calibrate
 from sim.importers.calibration.files import calibrate_without_scenario
 from sim.importers.calibration.result import Calibration
 from sim.importers.fitting._from_metrics.entry_points import EntryPoint
-from sim.importers.fitting._inputs.corrections import parse_corrections
+from sim.importers.fitting._inputs.corrections import (
+    Correction,
+    format_corrections,
+    parse_corrections,
+    reject,
+    saved_file,
+    with_saved,
+)
 from sim.importers.fitting._inputs.sources import NEEDED, Sources, read_sources
-from sim.importers.fitting._query_count import guessed_queries, limit_queries
+from sim.importers.fitting._writing.corrected_values import correct_values
 from sim.importers.fitting._writing.names import to_valid_identifier
 from sim.importers.fitting._writing.writer import ServiceSummaryRow
 from sim.importers.fitting.agreement import RecordedVersusSimulated, compare_with_recording
 from sim.importers.fitting.assumptions import Assumption, assumptions_after_calibration, open_assumptions
 from sim.importers.fitting.backtest import Backtest, backtest_metrics, backtest_traces
 from sim.importers.fitting.description import FitOptions, SystemDescription, describe_metrics, describe_traces
+from sim.importers.loadtests._rate_limits import admitted_load
 from sim.importers.monitoring.server import ADDRESS
 from sim.importers.telemetry.reading import NoSpansError, read_spans
 from sim.importers.telemetry.spans import SpanTable
 from sim.model.forms.base import unknown
 from sim.scenario import Scenario, load_text
+from sim.scenario._variants.unknowns import key_path
 from sim.scenario.analysis.ranges import SaturationRange, saturation_range
 
 if TYPE_CHECKING:
@@ -72,6 +81,8 @@ class Fit(NotebookDisplay):
     """The result of calibrating against load tests or traces of several loads, if there were any."""
     entry_points: tuple[EntryPoint, ...] = ()
     """The services at which users enter, each with its evidence. Empty if traces or load tests alone show them."""
+    corrections: str = ""
+    """The corrections as YAML. `save` writes them to `NAME.corrections.yaml` beside the scenario."""
 
     @cached_property
     def saturation(self) -> SaturationRange:
@@ -81,6 +92,7 @@ class Fit(NotebookDisplay):
     def save(self, file: str | Path) -> None:
         """Write the scenario to `file`, and its data files beside it. If one cannot be written, no new file remains."""
         contents = {Path(file).with_name(name): content for name, content in self.files.items()}
+        contents |= {saved_file(file): self.corrections.encode()} if self.corrections else {}
         new = [path for path in contents if not path.exists()]
         try:
             for path, content in (*contents.items(), (Path(file), self.text.encode())):
@@ -121,6 +133,7 @@ def fit_traces(
     progress: Callable[[str, float], None] = lambda doing, share: None,
     corrections: Mapping[str, object] | None = None,
     log_format: str | None = None,
+    refit: str | Path | None = None,
 ) -> Fit:
     """Fit a scenario to the data of a real system, and validate it against the recording.
 
@@ -132,9 +145,10 @@ def fit_traces(
         same: services to rename or merge: `{"cart-v2": "cart"}`.
         since: the time range to query from Prometheus, such as `1d`; by default an hour.
         progress: called with the name of the current phase and the completed share of the work.
-        corrections: replacements for what is guessed from manifests, with the keys `entries`, `calls`, `no_calls`,
-            `workers` and `ignore`: `{"entries": ["web"], "calls": {"web": ["stock"]}}`.
+        corrections: replacements for what is inferred, with the keys `entries`, `calls`, `no_calls`, `workers`,
+            `ignore`, `same` and `set`: `{"calls": {"web": ["stock"]}, "set": {"services.web.cores": 2}}`.
         log_format: the `log_format` of nginx or the `log-format` of HAProxy, for access logs with a custom layout.
+        refit: the path of an earlier fit's scenario. The corrections that were saved beside it are applied again.
     Raises: DsimError if the input has no usable data.
     """
     share, per_s = parse_option("sampled", sampled, parse_share, 1.0), parse_option("rate", rate, parse_rate, 1e7)
@@ -145,50 +159,60 @@ def fit_traces(
         for argument in traces
         for location in ([argument] if isinstance(argument, str | os.PathLike) else argument)
     ]
-    sources = read_sources(locations, _parse_since_option(since, locations), same, log_format)
+    given = [*parse_corrections({"same": same or {}}), *parse_corrections(corrections or {})]
+    given = with_saved(given, saved_file(refit)) if refit else given
+    sources = read_sources(locations, _parse_since_option(since, locations), _aliases(given), log_format)
+    saved = [one for one in given if one.is_saved]
+    sources.corrections = [*saved, *sources.corrections, *given[len(saved) :]]
+    sources.notes += [f"The corrections of earlier fits were read from {saved_file(refit)}."] if refit and saved else []
     _drop_failed_load_tests(sources)
-    if not sources.traces and not sources.known:
-        alone = calibrate_without_scenario(to_valid_identifier(name), sources.stages, progress)
-        notes = (*alone.notes, *sources.notes)
-        return Fit(alone.text, alone.scenario, "a load test", (), (), (), alone.warnings, notes, calibration=alone)
+    stages = list(map(admitted_load, sources.stages))
+    graph = [one for one in sources.corrections if one.key not in ("same", "set")]
     options = FitOptions(
-        to_valid_identifier(name),
-        share,
-        per_s,
-        same or {},
-        [*sources.corrections, *parse_corrections(corrections or {})],
-        bool(sources.stages),
-        sources.stages,
+        to_valid_identifier(name), share, per_s, _aliases(sources.corrections), graph, bool(stages), stages
     )
-    return _fit_system(sources, options, f"{name}.yaml", progress)
+    if sources.traces or sources.known:
+        fit = _fit_system(sources, options, f"{name}.yaml", progress)
+    else:
+        alone = calibrate_without_scenario(options.name, sources.stages, progress)
+        notes, warnings = (*alone.notes, *sources.notes), list(alone.warnings)
+        final = correct_values(alone.scenario, [one for one in sources.corrections if one.key == "set"], warnings)
+        fit = Fit(final.text, final, "a load test", (), (), (), tuple(warnings), notes, calibration=alone)
+    return replace(fit, corrections=format_corrections(given))
+
+
+def _aliases(corrections: Iterable[Correction]) -> dict[str, str]:
+    return {one.service: one.target for one in corrections if one.key == "same"}
 
 
 def _fit_system(sources: Sources, options: FitOptions, file_name: str, progress: Callable[[str, float], None]) -> Fit:
-    """Write the scenario, calibrate it if there are load tests, and compare it with the recording."""
+    """Write and correct the scenario, calibrate it if there are load tests, and compare it with the recording."""
     description, backtest = _describe_system(sources, options, progress)
     progress("writing the scenario", 0.8)
     folder = _temporary_folder(description.files)
     written, calibration = description.write(file_name, folder), None
     assumptions = list(open_assumptions(description.assumptions, description.writer.settings, written.lines))
+    values = [one for one in sources.corrections if one.key == "set"]
+    final, keys = correct_values(written.scenario, values, description.known.warnings), [one.service for one in values]
     if stages := description.calibration_stages(sources.stages):
         calibration = calibrate(
-            written.text,
+            final.text,
             file_name,
             stages,
             folder=folder,
             progress=lambda doing, done: progress(doing, 0.8 + 0.1 * done),
         )
-        assumptions = assumptions_after_calibration(
-            assumptions, [change.key for change in calibration.changed], written.text, calibration.text
-        )
-    final = calibration or written
+        keys += [change.key for change in calibration.changed]
+        final = correct_values(calibration.scenario, values, [])
+    if calibration or values:
+        assumptions = assumptions_after_calibration(assumptions, keys, written.text, final.text)
     progress("simulating it", 0.9)
     return Fit(
         final.text,
-        final.scenario,
+        final,
         description.describe_input,
-        description.service_rows(),
-        tuple(compare_with_recording(description.system, final.scenario)),
+        tuple(_corrected_row(row, final, values) for row in description.service_rows()),
+        tuple(compare_with_recording(description.system, final)),
         tuple(assumptions),
         (*description.warnings, *(calibration.warnings if calibration else ())),
         (*description.notes, *sources.notes, *(calibration.notes if calibration else ())),
@@ -197,6 +221,13 @@ def _fit_system(sources: Sources, options: FitOptions, file_name: str, progress:
         calibration,
         tuple(description.graph.entry_points) if description.graph else (),
     )
+
+
+def _corrected_row(row: ServiceSummaryRow, scenario: Scenario, values: list[Correction]) -> ServiceSummaryRow:
+    changed = {path[2] for one in values if (path := key_path(one.service))[:2] == ("services", row.name) and path[2:]}
+    if "instances" in changed and (service := scenario.forms[scenario.baseline].services.get(row.name)):
+        row = replace(row, instances=service.instances)
+    return replace(row, limit="corrected") if changed & {"cores", "concurrency", "autoscale"} else row
 
 
 def _drop_failed_load_tests(sources: Sources) -> None:
@@ -217,13 +248,13 @@ def _describe_system(
 ) -> tuple[SystemDescription, Backtest | None]:
     named = {name for known in sources.known for name in (*known.parts, *known.busy_cores)} | sources.merged
     spans = _read_spans(sources, progress) if sources.traces else None
+    traced = {label.service for label in spans.labels} if spans else set()
+    for one in sources.corrections:
+        if one.key == "same" and one.service not in named | traced and (spans is None or one.is_saved):
+            reject(one, unknown("service", one.service, named | traced), sources.notes)
+            options = replace(options, same={old: new for old, new in options.same.items() if old != one.service})
     if spans is None:
-        if wrong := next((name for name in options.same if name not in named), None):
-            raise DsimError(f"--same: {unknown('service', wrong, named)}")
         description = describe_metrics(sources.known, options)
-        if guessed_queries(description) > 1:
-            describe = partial(describe_metrics, sources.known, options)
-            description = limit_queries(description, describe, _temporary_folder(description.files))
         return description, backtest_metrics(description.known)
     progress("following requests", READING_SHARE)
     description = describe_traces(spans, sources.known, options, named)

@@ -93,7 +93,7 @@ class SettingsMerger:
         """Return whether to use the configured instance count. Spans without instance ids show the threads of all
         together."""
         assert service.observed
-        seen = _instance_count(service)
+        seen = service.instance_count
         if seen == 1 and not service.observed.has_instances and fact.value > 1:
             threads = service.keys.get("concurrency")
             if threads and isinstance(threads.value, dict) and threads.basis > Basis.ASSUMED:
@@ -109,7 +109,7 @@ class SettingsMerger:
     def _merge_threads(self, service: SystemPart, seen: Fact | None, fact: Fact) -> bool:
         assert service.observed
         observed, workers = _thread_count(seen), _thread_count(fact)
-        most = math.ceil(service.observed.most_at_once / _instance_count(service))
+        most = math.ceil(service.observed.most_at_once / service.instance_count)
         if observed is not None and observed != workers:
             self._warn_of_disagreement(service.name, f"{observed} threads", str(workers or "an event loop"), fact)
         elif observed is None and workers is not None and most > workers + 1:
@@ -233,10 +233,6 @@ class SettingsMerger:
             usage = listed(truncate_names([f"{name} ({busy[name]:.2g} cores)" for name in names], 4))
             hint = f"If one is a service under another name, add --same {shlex.quote(names[0])}=NAME."
             self.known.notes.append(f"The CPU usage of {usage} is not in the scenario. {hint}")
-
-
-def _instance_count(service: SystemPart) -> int:
-    return int(service.keys["instances"].value) if "instances" in service.keys else 1
 
 
 def _thread_count(concurrency: Fact | None) -> int | None:

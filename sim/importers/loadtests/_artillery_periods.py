@@ -13,6 +13,7 @@ from typing import Any, NamedTuple
 import numpy as np
 
 from sim.core.errors import DsimError
+from sim.importers.loadtests._rate_limits import mark_rate_limited
 from sim.importers.loadtests._rows import with_notes
 from sim.importers.loadtests.requests import MIN_REQUESTS, _bias_notes, _drop_recovery_stages, _mean_or_median_s
 from sim.importers.loadtests.segments import SAME_LOAD
@@ -41,6 +42,7 @@ class Period(NamedTuple):
     skipped_users: float = 0.0
     closed_users: float = 0.0
     """The number of active users if the load is closed-loop, and else 0."""
+    rate_limited: float = 0.0
 
     @property
     def per_s(self) -> float:
@@ -75,6 +77,7 @@ def build_period(duration_s: float, counters: Mapping[str, float], summaries: Ma
         started_users=counters.get("vusers.created", 0),
         ended_users=counters.get("vusers.completed", 0) + counters.get("vusers.failed", total("errors.")),
         skipped_users=counters.get("vusers.skipped", 0),
+        rate_limited=total("http.codes.429"),
     )
 
 
@@ -175,7 +178,8 @@ def _spans_two_phases(before: list[Period], group: list[Period], after: list[Per
 def stages_of_periods(periods: Sequence[Period], total: Period, source: str) -> list[Stage]:
     if not total.sent or total.duration_s <= 0.0:
         raise DsimError("has no http.requests; must be the report of a test that sends HTTP requests")
-    stages, notes = _steady_stages(periods, total, source), list[str]()
+    rejected = total.rate_limited or sum(period.rate_limited for period in periods)
+    stages, notes = mark_rate_limited(_steady_stages(periods, total, source), rejected), list[str]()
     if total.skipped_users:
         notes.append(f"maxVusers skipped {total.skipped_users:,.0f} arrivals in {source}; they do not count as errors.")
     if (checks := total.errors - max(total.sent - total.responses, 0.0)) >= 1:
@@ -184,6 +188,7 @@ def stages_of_periods(periods: Sequence[Period], total: Period, source: str) -> 
         notes.append(f"{source} is taken as closed-loop, because its users seem to loop or be limited by maxVusers.")
         if any(period.is_draining for period in _inner_periods(_with_closed_loads(periods))):
             notes.append(f"Users ended during {source}, so their number and think time are estimates.")
+    notes.append("Artillery measures the time to the first byte, without connecting and downloading.")
     return with_notes(stages, *notes)
 
 

@@ -16,6 +16,7 @@ from functools import partial
 import numpy as np
 
 from sim.core.errors import DsimError
+from sim.importers.loadtests._rate_limits import mark_rate_limited
 from sim.importers.loadtests._rows import DroppedRows, NoRowsError, Text, read_runs, with_notes
 from sim.importers.loadtests.requests import MIN_REQUESTS, LoadTestRequests, cut_into_stages
 from sim.importers.loadtests.stage import QUANTILES, Stage, drop_latencies_if_many_failed, think_time_s
@@ -55,7 +56,7 @@ def read_csv(text: Text, source: str) -> list[Stage]:
     notes = [f"hey omits timeouts and connection errors from {source}; only its summary counts them."]
     if MAX_KEPT in map(len, runs):
         notes.append(f"hey keeps only {MAX_KEPT:,} responses, so {source} may lack the end of the test.")
-    return dropped.report(with_notes(stages, *notes), source)
+    return dropped.report(with_notes(mark_rate_limited(stages, (code == 429).sum()), *notes), source)
 
 
 def _read_columns(text: Text, dropped: DroppedRows) -> np.ndarray:
@@ -156,6 +157,7 @@ def _build_stage(before: str, duration_s: float, report: str, source: str) -> St
         error_share=1.0 - good / count,
     )
     stage = replace(stage, notes=tuple(_summary_notes(stage, errors, has_command=bool(option))))
+    (stage,) = mark_rate_limited([stage], codes.get(429, 0) * (count - errors) / kept)
     return drop_latencies_if_many_failed(stage) if max(codes) >= 400 else stage
 
 

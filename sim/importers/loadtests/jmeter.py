@@ -19,6 +19,7 @@ import numpy as np
 
 from sim.core.errors import DsimError
 from sim.importers.loadtests._jmeter_transactions import find_transactions
+from sim.importers.loadtests._rate_limits import mark_rate_limited
 from sim.importers.loadtests._rows import DroppedRows, Text, text_chunks, with_notes
 from sim.importers.loadtests.requests import LoadTestRequests, cut_into_stages
 from sim.importers.loadtests.stage import Stage
@@ -85,6 +86,7 @@ class _CsvRows(NamedTuple):
     may_be_transaction: np.ndarray
     """Whether a row has no message, no URL and no data type."""
     lacks_url: np.ndarray
+    is_rate_limited: np.ndarray
 
 
 def read_csv(text: Text, source: str) -> list[Stage]:
@@ -98,9 +100,11 @@ def read_csv(text: Text, source: str) -> list[Stage]:
     is_request = _select_requests(rows, labels, dropped)
     notes = list(_ambiguity_notes(rows, is_request, any(labels), source))
     requests = LoadTestRequests(rows.start_s, rows.latency_s, rows.is_ok, rows.users if rows.users.any() else None)
+    rejected = rows.is_rate_limited[is_request].sum()
     del rows
     requests = requests.select_rows(is_request)
-    return with_notes(dropped.report(cut_into_stages(requests, source), source), *notes)
+    stages = mark_rate_limited(cut_into_stages(requests, source), rejected)
+    return with_notes(dropped.report(stages, source), *notes)
 
 
 def _select_requests(rows: _CsvRows, labels: dict[str, int], dropped: DroppedRows) -> np.ndarray:
@@ -164,6 +168,7 @@ def _csv_columns(table: CsvTable, labels: dict[str, int], threads: dict[str, int
         is_transaction=is_transaction,
         may_be_transaction=is_bare,
         lacks_url=np.array([url == "null" for url in urls]),
+        is_rate_limited=_map_cells("429".__eq__, _optional_text(table, "response_code")),
     )
 
 

@@ -14,6 +14,7 @@ import msgspec
 import numpy as np
 
 from sim.core.errors import DsimError
+from sim.importers.loadtests._rate_limits import mark_rate_limited
 from sim.importers.loadtests._rows import DroppedRows, Text, parse_lines
 from sim.importers.loadtests.json_values import timestamp_s
 from sim.importers.loadtests.requests import LoadTestRequests, cut_into_stages
@@ -69,8 +70,8 @@ def _parse_json_line(text: str) -> tuple[float, ...]:
         return ()
     if not line.data.time or line.data.value is None:
         raise KeyError("value" if line.data.time else "time")
-    is_ok = not (tags := line.data.tags) or _is_successful_response(tags.expected_response, str(tags.status))
-    return timestamp_s(line.data.time), line.data.value, is_ok, _METRICS.index(line.metric)
+    outcome = _outcome(tags.expected_response, str(tags.status)) if (tags := line.data.tags) else 1
+    return timestamp_s(line.data.time), line.data.value, outcome, _METRICS.index(line.metric)
 
 
 def _by_metric(rows: np.ndarray) -> Samples:
@@ -99,18 +100,24 @@ def _csv_rows(table: CsvTable) -> np.ndarray:
     expected, status = (
         table.column_text(key) if key in table else [""] * len(table.rows) for key in ("expected_response", "status")
     )
-    is_ok = list(map(_is_successful_response, expected, status))
+    outcomes = list(map(_outcome, expected, status))
     metrics = list(map(_METRICS.index, table.column_text("metric_name")))
     return np.column_stack(
-        [table.time_column_s("timestamp"), table.numeric_column("metric_value", is_required=True), is_ok, metrics]
+        [table.time_column_s("timestamp"), table.numeric_column("metric_value", is_required=True), outcomes, metrics]
     )
 
 
-def _is_successful_response(expected: str, status: str) -> bool:
-    return expected.lower() == "true" if expected else not status or status[0] in "23"
+def _outcome(expected: str, status: str) -> int:
+    """Return 1 for a success, -1 for a rejection by a rate limit, and 0 for any other failure."""
+    is_ok = expected.lower() == "true" if expected else not status or status[0] in "23"
+    return -1 if status == "429" else int(is_ok)
 
 
 def _read_stages(samples: Samples, source: str) -> list[Stage]:
+    return mark_rate_limited(_steady_stages(samples, source), (samples["http_req_duration"][:, 2] < 0).sum())
+
+
+def _steady_stages(samples: Samples, source: str) -> list[Stage]:
     durations, vus = samples["http_req_duration"], samples["vus"]
     if not len(durations):
         raise DsimError(NO_REQUESTS)

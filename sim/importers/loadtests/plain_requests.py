@@ -7,6 +7,7 @@ from collections.abc import Sequence
 
 import numpy as np
 
+from sim.importers.loadtests._rate_limits import mark_rate_limited
 from sim.importers.loadtests._rows import DroppedRows, Text, with_notes
 from sim.importers.loadtests.columns import (
     durations_s,
@@ -44,14 +45,14 @@ def read_csv(text: Text, source: str) -> list[Stage]:
     batches, notes = zip(
         *(_request_columns(table, source) for table in _read_batches(text, _is_header, dropped)), strict=True
     )
-    start_s, latency_s, is_ok, users = map(np.concatenate, zip(*batches, strict=True))
+    start_s, latency_s, is_ok, users, rejected = map(np.concatenate, zip(*batches, strict=True))
     del batches
     stages = cut_into_stages(LoadTestRequests(start_s, latency_s, is_ok, users if len(users) else None), source)
-    return dropped.report(with_notes(stages, *notes[0]), source)
+    return dropped.report(with_notes(mark_rate_limited(stages, rejected.sum()), *notes[0]), source)
 
 
 def _request_columns(table: CsvTable, source: str) -> tuple[tuple[np.ndarray, ...], tuple[str, ...]]:
-    """Return the start, latency, success and number of users of each request, and the notes on the columns."""
+    """Return the start, latency, success and users of each request, the counts of status 429, and the notes."""
     start = find_unique_column(table, _START, "the time of a request", has_unit=True)
     time = start or find_unique_column(table, _END, "the end of a request", has_unit=True)
     latency = find_unique_column(table, _LATENCY, "the latency", has_unit=True)
@@ -68,7 +69,8 @@ def _request_columns(table: CsvTable, source: str) -> tuple[tuple[np.ndarray, ..
     notes = unread_columns_note(table, [time, latency, users, *statuses], source)
     if not statuses:
         notes += (f"{source} has no column named status, so all its requests count as successful.",)
-    return (time_s if start else time_s - latency_s, latency_s, is_ok, active), notes
+    rejected = np.array([table.column_text(status).count("429") for status in statuses])
+    return (time_s if start else time_s - latency_s, latency_s, is_ok, active, rejected), notes
 
 
 def _success_mask(table: CsvTable, key: str) -> np.ndarray:

@@ -3,17 +3,21 @@
 from __future__ import annotations
 
 import math
+import re
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
 from pathlib import Path
 from typing import Any, NamedTuple
 
+from sim.core._confinement import is_readable
 from sim.core.encodings import encoding_of
 from sim.core.errors import DsimError
 from sim.importers._formats import LOAD_TEST, formats_of, tool_names, unsupported_reason
+from sim.importers._plausibility import stage_doubts
 from sim.importers.input_limits import LOAD_TEST_SIZE
 from sim.importers.loadtests import locust
 from sim.importers.loadtests._locust_events import TAKEN_AS_REQUESTS, StageWithoutTimers
+from sim.importers.loadtests._rate_limits import mark_rate_limited
 from sim.importers.loadtests._rows import with_notes
 from sim.importers.loadtests.stage import Stage
 from sim.importers.telemetry.documents import (
@@ -77,7 +81,8 @@ def read_load_test(file: str | Path) -> list[Stage]:
             stages = found.read(lines if found.feed == "chunks" else "".join(lines), source)
         if not all(math.isfinite(time or 0.0) for one in stages for time in (one.mean_s, *one.quantiles_s.values())):
             raise DsimError("has a latency that is NaN or infinite; give the file as the tool wrote it")
-        return with_notes(stages, *lines.notes(source))
+        stages = mark_rate_limited(stages, rejected) if (rejected := _locust_rejections(path)) else stages
+        return with_notes(stages, *lines.notes(source), *stage_doubts(stages, source))
     except DsimError as error:
         cause = str(error).removeprefix(f"{path}: ")
     except KeyError as error:
@@ -85,6 +90,16 @@ def read_load_test(file: str | Path) -> list[Stage]:
     except (AttributeError, ArithmeticError, RecursionError, TypeError, ValueError):
         cause = "has a value of the wrong type or range; give the file as the tool wrote it"
     raise DsimError(f"{'standard input' if is_piped else file} ({found.name}): {cause}")
+
+
+def _locust_rejections(statistics: Path) -> int:
+    """Return the number of responses with status 429 in the `_failures.csv` beside Locust's statistics."""
+    file = statistics.with_name(re.sub(r"stats(_history)?(?=\.csv)", "failures", statistics.name))
+    if file == statistics or not is_readable(file) or not file.is_file():
+        return 0
+    rows = (row[:2000] for row in "".join(TextLines(file, LOAD_TEST_SIZE)).splitlines())
+    matches = (re.search(r'(?<![\w/.-])429\b.*?[,;]"?([0-9]+)"?(?:[,;]|$)', row) for row in rows)
+    return sum(int(found[1]) for found in matches if found)
 
 
 def read_load_tests(files: Iterable[str | Path]) -> list[Stage]:

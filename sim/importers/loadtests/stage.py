@@ -53,6 +53,10 @@ class Stage:
     """The tool, if this is its summary of a whole test that another of its files describes in more detail."""
     has_custom_events: bool = field(default=False, compare=False)
     """Whether the file shows events other than requests. Set only on the first stage."""
+    rate_limited_share: float = field(default=0.0, compare=False)
+    """The share of requests that were rejected with status 429. It is part of `error_share`."""
+    median_bound_s: float | None = field(default=None, compare=False)
+    """An upper bound on the median latency of successful requests, where the tester mixes them with failed ones."""
 
     def __post_init__(self) -> None:
         if (self.rate_per_s is None) == (self.users is None):
@@ -82,4 +86,7 @@ def drop_latencies_if_many_failed(stage: Stage) -> Stage:
     if (stage.error_share or 0.0) <= 1.0 - MOSTLY_SUCCESSFUL:
         return stage
     note = f"The latencies of {stage.source} include many failed requests, so only its throughput and errors are used."
-    return replace(stage, mean_s=None, quantiles_s={}, notes=(*stage.notes, note))
+    bound_s = min(
+        (s for q, s in stage.quantiles_s.items() if 2.0 * q >= 1.0 + (stage.error_share or 0.0)), default=None
+    )
+    return replace(stage, mean_s=None, quantiles_s={}, median_bound_s=bound_s, notes=(*stage.notes, note))

@@ -17,6 +17,7 @@ import msgspec
 import numpy as np
 
 from sim.core.errors import DsimError
+from sim.importers.loadtests._rate_limits import mark_rate_limited
 from sim.importers.loadtests._rows import DroppedRows, Text, parse_lines, read_runs, text_chunks
 from sim.importers.loadtests.durations import parse_seconds
 from sim.importers.loadtests.json_values import parse_json_values, timestamp_s
@@ -102,7 +103,8 @@ def read_csv(text: Text, source: str) -> list[Stage]:
 
 def _read_stages(rows: np.ndarray, source: str) -> list[Stage]:
     start_s, code, latency_ns = rows.reshape(-1, 3).T
-    return cut_into_stages(LoadTestRequests(start_s, latency_ns * 1e-9, (code >= 200) & (code < 400)), source)
+    stages = cut_into_stages(LoadTestRequests(start_s, latency_ns * 1e-9, (code >= 200) & (code < 400)), source)
+    return mark_rate_limited(stages, (code == 429).sum())
 
 
 def read_json_report(text: str, source: str) -> list[Stage]:
@@ -116,7 +118,8 @@ def read_json_report(text: str, source: str) -> list[Stage]:
         if earliest is not None and earliest == report.get("earliest"):
             stages.pop()  # -every repeats the report of one attack while it runs
         earliest = report.get("earliest")
-        stages.append(_build_stage(source, report["requests"], report["rate"], report["success"], total_s, latencies_s))
+        stage = _build_stage(source, report["requests"], report["rate"], report["success"], total_s, latencies_s)
+        stages += mark_rate_limited([stage], (report.get("status_codes") or {}).get("429", 0))
     return dropped.report(_finish_stages(stages), source)
 
 
@@ -135,7 +138,8 @@ def _read_one_text_report(report: str, source: str) -> Stage:
     success = float(lines["Success"]["ratio"].rstrip("%")) / 100.0
     latencies_s = {name: parse_seconds(value) for name, value in lines["Latencies"].items()}
     total_s = parse_seconds(lines["Duration"]["total"])
-    return drop_latencies_if_many_failed(_build_stage(source, count, rate_per_s, success, total_s, latencies_s))
+    stage = drop_latencies_if_many_failed(_build_stage(source, count, rate_per_s, success, total_s, latencies_s))
+    return mark_rate_limited([stage], sum(map(int, re.findall(r"\s429:([0-9]+)", report)[:1])))[0]
 
 
 def _build_stage(

@@ -2,13 +2,11 @@
 
 from __future__ import annotations
 
-import re
 from collections import Counter, defaultdict
 from collections.abc import Mapping
 
 from sim.importers.known import ServiceLink, SystemPart
 from sim.importers.manifests.calls import _IN_FILE, _is_front_tier
-from sim.importers.products import name_suggests
 
 
 def _mark_service_lists_doubtful(parts: Mapping[str, SystemPart], links: list[ServiceLink]) -> None:
@@ -31,19 +29,3 @@ def doubt_shared_addresses(parts: Mapping[str, SystemPart], links: list[ServiceL
     for link in links:
         if link.caller in backends and parts[link.callee].role == "service" and not link.is_in_code:
             link.is_doubtful |= doubts[link.why, link.callee] > 0
-    _doubt_copied_directories(parts, links)
-
-
-def _doubt_copied_directories(parts: Mapping[str, SystemPart], links: list[ServiceLink]) -> None:
-    """Doubt the variables of a backend that has a whole directory of another service, on lines of its own."""
-    by_caller = defaultdict[str, dict[str, ServiceLink]](dict)
-    for link in links:
-        if parts[link.callee].role == "service" and (variable := re.search(r" ([A-Z]\w+)(,|$)", link.why)):
-            by_caller[link.caller][variable[1]] = link
-    directories = {frozenset(own) for own in by_caller.values() if sum(one.is_doubtful for one in own.values()) > 2}
-    for caller, own in by_caller.items():
-        part = parts[caller]
-        if part.role == "service" and not _is_front_tier(part) and not name_suggests(caller, "user_interfaces"):
-            for name in set[str]().union(*(names for names in directories if names <= own.keys())):
-                is_in_front = part.is_entry and not parts[own[name].callee].is_entry
-                own[name].is_doubtful |= not (own[name].is_in_code or is_in_front)

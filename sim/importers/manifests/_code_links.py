@@ -41,21 +41,15 @@ def mark_unique_variables(containers: Collection[Container]) -> None:
 
 
 def drop_unread_variables(containers: Iterable[Container]) -> None:
-    """Remove a shared address from the services whose code does not name it, if the code of another one does.
-
-    The addresses of stores are left to `_store_usage`.
-    """
-    sharing, stores = defaultdict[tuple[str, str], list[Container]](list), set[tuple[str, str]]()
+    """Remove a shared address from the services whose code does not name it, if the code of another one does."""
+    sharing = defaultdict[tuple[str, str], list[Container]](list)
     for container in containers:
-        stores |= {(address.variable, address.where) for address in store_addresses(container)}
         for name, (_, where) in container.variables.items() if container.code.is_complete else ():
             if is_read_by_name(name):
                 sharing[name, where].append(container)
     read = {key for key, group in sharing.items() if len(group) > 1 and any(key[0] in one.code.words for one in group)}
     files = {where.rpartition(":")[0] for _, where in read}
     for (name, where), group in sharing.items():
-        if (name, where) in stores:
-            continue
         # Where code reads a shared file by name, a service's URL in it that no code names is unused.
         is_unused = (
             len(group) > 1
@@ -63,7 +57,7 @@ def drop_unread_variables(containers: Iterable[Container]) -> None:
             and (group[0].variables[name].value or "").startswith("http")
         )
         for container in group if (name, where) in read or is_unused else ():
-            if name not in container.code.words or name in container.code.unused_settings:
+            if name not in container.code.words:
                 del container.variables[name]
                 container.dropped_variables.add(name)
 
@@ -88,8 +82,6 @@ def code_links(part: SystemPart, container: Container, hosts: HostResolver) -> l
     """
     by_file = defaultdict[str, list[tuple[CodeAddress, str]]](list)
     for address in container.code.addresses if part.role == "service" else ():
-        if setting_name(address) in container.code.unused_settings and not part.is_gateway:
-            continue
         by_file[address.where.rpartition(":")[0]] += [
             (address, name) for name in _callees(address, part, container, hosts)
         ]

@@ -4,17 +4,17 @@ from __future__ import annotations
 
 import re
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import cached_property
 
 from sim.importers.known import ServiceLink, SystemFacts, SystemPart
 from sim.importers.manifests._address_directories import doubt_shared_addresses
+from sim.importers.manifests._backends import backend_links
 from sim.importers.manifests._code_links import (
     code_links,
 )
 from sim.importers.manifests._discovery import discovery_links, registered_names, replica_links
-from sim.importers.manifests._store_usage import StoreUsage
 from sim.importers.manifests._unused_addresses import unused_address_notes
 from sim.importers.manifests.calls import (
     _LINK_FOR_BROWSERS,
@@ -27,13 +27,11 @@ from sim.importers.manifests.calls import (
 from sim.importers.manifests.compose_files import ComposeFiles
 from sim.importers.manifests.containers import (
     Container,
-    runs_nginx,
 )
 from sim.importers.manifests.documents import ManifestMap
-from sim.importers.manifests.nginx import nginx_links
 from sim.importers.manifests.store_addresses import StoreFinder
-from sim.importers.manifests.store_replicas import merge_store_servers
-from sim.importers.products import name_suggests, name_words
+from sim.importers.manifests.store_replicas import _use_as_registry, merge_store_servers
+from sim.importers.products import name_words
 
 _LOCAL_PORT = re.compile(r"\b(?:localhost|127\.0\.0\.1):([0-9]+)")
 _BUILD_ONLY = re.compile(r"(?i)(https?|apt)_proxy|goproxy|registry|mirror|index_url|repo(sitory)?(_|$)")
@@ -47,7 +45,6 @@ class ComposeLinker:
     known: SystemFacts
     services: dict[str, ManifestMap]
     containers: dict[str, Container]
-    usage: StoreUsage
     files: ComposeFiles
 
     def add_links(self) -> None:
@@ -70,32 +67,17 @@ class ComposeLinker:
                 *self._startup_links(part, names),
             ]
             guessed = infer_links(part, container, hosts, also)
-            proxied = nginx_links(part, container, hosts, self.known.notes, resolves_replicas=True)
+            proxied = backend_links(part, container, hosts, self.known.notes, resolves_replicas=True)
             if part.role == "proxy" and (proxied or part.name in labelled):
                 routes = {where for _, where in container.file_settings.values()}
                 guessed = [link for link in guessed if not proxied and link.why.partition(" ")[0] in routes]
-            else:
-                self._weigh_start_order(part, guessed)
             self.known.links += {link.callee: link for link in (*guessed, *proxied)}.values()
-            self.known.links += self.usage.doubtful_links(part.name, hosts, stores, guessed)
         doubt_shared_addresses(parts, self.known.links)
         self.known.links += replica_links(programs, self.known.links)
         self.known.links += links_to_own_stores(parts, self.known.links)
-        self.known.notes += [*stores._notes(), *self.usage.notes()]
+        self.known.notes += stores._notes()
         self.known.notes += unused_address_notes(self.known, [(*program, hosts) for program in programs])
-
-    def _weigh_start_order(self, part: SystemPart, links: Sequence[ServiceLink]) -> None:
-        """Take the services that a gateway, or a proxy with unknown routes, waits for as its backends."""
-        container = self.containers[part.name]
-        stores = {link.callee for link in links if self.known.parts[link.callee].role in ("database", "broker")}
-        if part.is_gateway:
-            for link in links:
-                link.is_doubtful &= not link.why.endswith("depends_on") or link.callee in stores
-        elif (
-            part.role == "proxy" and not _serves_only_files(part, container) and _has_unknown_backends(container, links)
-        ):
-            for link in links:
-                link.is_doubtful = link.callee in stores and not part.is_pooler
+        _use_as_registry(self.known)
 
     def _links_through_host(self, part: SystemPart) -> Iterator[ServiceLink]:
         """Yield the links to services that are addressed by their published port on Docker's host."""
@@ -158,11 +140,7 @@ class ComposeLinker:
                     yield ServiceLink(part.name, callee, f"{arguments.where(name)} {name}")
 
     def _startup_links(self, part: SystemPart, names: dict[str, str]) -> Iterator[ServiceLink]:
-        """Yield the links that `links` and `depends_on` suggest.
-
-        `depends_on` is the start order. An application that waits for a store uses it, but one that waits for another
-        service may never call it.
-        """
+        """Yield the links of `links`. `depends_on` is only the start order, so its links only prompt questions."""
         service = self.services[part.name]
         for name in (text.partition(":")[0] for text in service.texts("links")):
             if name in names and (not (linked := self.known.parts[names[name]]).consumer or linked.listens):
@@ -171,20 +149,4 @@ class ComposeLinker:
             is_store = callee.role in ("database", "broker") or callee.is_pooler
             if not callee.consumer and not (is_store and part.role == "proxy" and not part.is_pooler):
                 why = f"{service.where('depends_on')} depends_on"
-                yield ServiceLink(part.name, callee.name, why, is_doubtful=not is_store and part.role != "load")
-
-
-def _serves_only_files(part: SystemPart, proxy: Container) -> bool:
-    """Return whether a front end is built on nginx without a configuration of its own."""
-    return (
-        runs_nginx(part) and bool(proxy.base_image) and not proxy.files and name_suggests(part.name, "user_interfaces")
-    )
-
-
-def _has_unknown_backends(proxy: Container, links: Sequence[ServiceLink]) -> bool:
-    """Return whether a proxy may forward requests, and only its start order tells where. A configuration that forwards
-    nothing serves static files."""
-    forwards = any(re.search(r"(?m)^[^#\n]*(_pass\b|proxy|backend|cluster)", text) for text, _ in proxy.files)
-    if (not proxy.files and not proxy.file_settings) or "nginx-proxy" in proxy.image + proxy.base_image:
-        return True
-    return (forwards or not proxy.files) and all(link.is_doubtful for link in links)
+                yield ServiceLink(part.name, callee.name, why, is_doubtful=True)

@@ -11,13 +11,12 @@ from sim.importers.command_lines import (
     CommandLine,
     Variable,
     _has_puma_worker_per_cpu,
-    configured_workers,
     has_unread_worker_count,
     infer_server,
 )
-from sim.importers.known import Basis, Fact, SystemPart, UncertainRange
+from sim.importers.known import Basis, Fact, ServerRuntime, SystemPart, UncertainRange
 from sim.importers.manifests._unknown_numbers import unknown_choices, unknown_counts, with_counts
-from sim.importers.manifests.workers import infer_consumer
+from sim.importers.manifests.workers import _multiply_counts, infer_consumer
 
 
 def add_concurrency(part: SystemPart, line: CommandLine, settings: Mapping[str, Variable]) -> None:
@@ -46,7 +45,7 @@ def _add_request_limit(part: SystemPart, line: CommandLine) -> None:
         _leave_limit_open(part, line)
     elif server.language == "nodejs" and (server.processes is None or server.processes.value == 1):
         part.keys["concurrency"] = Fact("event_loop", f"{line.where} runs node")
-    elif not server.is_event_loop and (workers := _worker_count(line)):
+    elif not server.is_event_loop and (workers := _worker_count(server)):
         part.keys["concurrency"] = replace(workers, value={"threads": {"workers": workers.value}})
     if has_unread_worker_count(line):
         part.remarks.append("its gunicorn.conf.py computes the number of workers: set concurrency")
@@ -87,15 +86,7 @@ def _job_count(name: str, line: CommandLine) -> Fact | None:
     return consumer.concurrency if consumer else None
 
 
-def _worker_count(line: CommandLine) -> Fact | None:
+def _worker_count(server: ServerRuntime) -> Fact | None:
     """Return the number of requests that a replica serves at once: its processes times their threads."""
-    processes, threads = configured_workers(line)
-    if processes and not threads and (assumed := infer_server(line).threads) and assumed.value > 1:
-        return Fact(processes.value * assumed.value, f"{processes.why} × {assumed.why}", assumed.basis)
-    if processes and threads:
-        why = f"{processes.why}: {processes.value} processes of {threads.value} threads"
-        return Fact(processes.value * threads.value, why)
-    default, default_threads = infer_server(line).processes, infer_server(line).threads
-    if default and default_threads and default_threads.value > 1 and not threads:
-        return default_threads
-    return processes or threads or (default and Fact(default.value, default.why))
+    counts = [count for count in (server.processes, server.threads) if count]
+    return _multiply_counts([count for count in counts if count.value > 1] or counts[:1])

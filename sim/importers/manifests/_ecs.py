@@ -13,7 +13,7 @@ from pathlib import Path
 from sim.core.errors import DsimError
 from sim.core.words import listed
 from sim.importers.command_lines import Variable, _join_arguments, one_line_command
-from sim.importers.known import Fact, SystemFacts, SystemPart
+from sim.importers.known import Fact, ServiceLink, SystemFacts, SystemPart
 from sim.importers.manifests._dependencies import add_expected_addresses
 from sim.importers.manifests._ecs_scaling import add_autoscaler
 from sim.importers.manifests._project_folders import ProjectFolders
@@ -234,6 +234,9 @@ def _link_within_task(
     for other, callee in parts.items():
         is_addressed = any(port.text("containerPort") in ports for port in definitions[other].maps("portMappings"))
         is_backend = is_proxy and callee.role == "service" and not (callee.consumer or callee.background or linked)
-        is_store = other in awaited and callee.role in ("database", "broker")
-        if other != name and (other in linked or is_addressed or is_backend or is_store):
+        if other != name and (other in linked or is_addressed or is_backend):
             workloads.link(part, callee, f"{entry.where()} in the same task")
+        elif other in awaited:
+            workloads.known.links.append(
+                ServiceLink(part.name, callee.name, entry.where("dependsOn"), is_doubtful=True)
+            )

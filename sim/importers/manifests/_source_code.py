@@ -21,7 +21,6 @@ from sim.importers.manifests.documents import read_manifest_text
 from sim.importers.products import name_words, product_pattern
 
 MAX_FOLDERS, MAX_FILE_BYTES, MAX_BYTES, MAX_LINE_LENGTH = 2000, 200_000, 2_000_000, 400
-MAX_SETTINGS = 200
 STUB = "stub://"
 """The prefix of an address that is only the name in an RPC client, as in `NewCartServiceClient`."""
 INJECTED = "@Value"
@@ -67,14 +66,8 @@ class SourceCode:
     """`gateway` or `tool`, if the code forwards requests or only starts a registry or the like."""
     is_complete: bool = False
     """Whether there is code and all of it was searched, so that the absence of a word means something."""
-    unused_settings: frozenset[str] = frozenset()
-    """The addresses of services that a settings module declares and no code uses."""
     takes_jobs: str = ""
     """Where the code waits for a list or a stream of Redis."""
-    serves_only_rpc: bool = False
-    """Whether it starts a gRPC server, and has no HTTP routes."""
-    has_libraries: bool = False
-    """Whether the project uses others of its repository, whose code was not searched."""
 
 
 def search_source_code(folder: Path, others: Container[Path] = ()) -> SourceCode:
@@ -101,8 +94,7 @@ def search_source_code(folder: Path, others: Container[Path] = ()) -> SourceCode
         code.words.update(set(re.findall(r"\w+", " ".join([text, *long_lines]).upper())))
         if product_pattern("code", "programs").fullmatch(file.name):
             texts[Path(folder.name, path).as_posix()] = text
-    used = {label: text for label, text in texts.items() if has_gaps or not _is_unimported(label, texts)}
-    code.addresses = [address for label, text in used.items() for address in _addresses(text, label)]
+    code.addresses = [address for label, text in texts.items() for address in _addresses(text, label)]
     roles = (role for role in ("gateway", "tool") if any(map(product_pattern("code", role).search, texts.values())))
     code.role = next(roles, "")
     classes = {Path(label).stem for label in texts}
@@ -118,44 +110,8 @@ def search_source_code(folder: Path, others: Container[Path] = ()) -> SourceCode
         _first_use(texts, key, uses) for key in ("consumes", "publishes", "serves", "takes_jobs")
     )
     code.is_complete = bool(texts) and not has_gaps and not is_front_end
-    rpc_server = _first_use(texts, "serves_rpc", uses)
-    if code.is_complete and rpc_server and not code.serves:
-        code.serves_only_rpc = not any(map(product_pattern("code", "http_servers").fullmatch, code.words))
-    code.serves = code.serves or rpc_server
-    code.has_libraries = _has_local_libraries(folder)
-    code.unused_settings = _unused_settings(code, texts) if code.is_complete else frozenset()
+    code.serves = code.serves or _first_use(texts, "serves_rpc", uses)
     return code
-
-
-def _has_local_libraries(folder: Path) -> bool:
-    files = (
-        file for pattern in ("*.csproj", "package.json", "go.mod", "build.gradle*") for file in folder.glob(pattern)
-    )
-    return any(product_pattern("code", "local_libraries").search(_read_small_file(file) or "") for file in files)
-
-
-def _is_unimported(label: str, texts: dict[str, str]) -> bool:
-    """Return whether a file is a JavaScript module for a store's connection that no other file imports."""
-    module = product_pattern("code", "connection_modules").search(label)
-    return bool(module and not any(f"/{module[1]}" in text for other, text in texts.items() if other != label))
-
-
-def _unused_settings(code: SourceCode, texts: dict[str, str]) -> frozenset[str]:
-    """Return the settings such as `cart_url` that occur on one line only, if other files use such a setting by name."""
-    declared = [
-        address
-        for address in code.addresses
-        if re.search(r"(^|/)(config|settings)\.\w+:", address.where) and address.value.startswith("http")
-        if re.fullmatch(r"(?i)(?!base)\w+url", address.identifier)
-    ]
-    if len(declared) > MAX_SETTINGS or not any(code.words[address.identifier.upper()] > 1 for address in declared):
-        return frozenset()
-    return frozenset(
-        setting_name(address)
-        for address in declared
-        if code.words[address.identifier.upper()] == 1 and code.words[address.variable] <= 1
-        if sum(address.identifier in line for line in texts[address.where.rpartition(":")[0]].split("\n")) == 1
-    )
 
 
 def _source_files(folder: Path, others: Container[Path]) -> tuple[list[Path], bool]:

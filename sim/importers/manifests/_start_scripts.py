@@ -59,7 +59,7 @@ def follow_start_script(container: Container, files: ContainerFiles) -> None:
     given = {name: UNKNOWN if value is None else value for name, (value, _) in container.variables.items()}
     command = Script(_with_quotes(container.command), container.where)
     try:
-        shell = ShellInterpreter(load, _is_service, _may_serve)
+        shell = ShellInterpreter(load, _is_service)
         paths = shell.started_programs(command, given, lacks_variables=container.lacks_variables)
     except UnsupportedScriptError:
         paths = []
@@ -114,13 +114,6 @@ def _is_service(words: Sequence[str]) -> bool:
     command = " ".join([program, *words[1:]])
     is_named = _SERVICE.search(command) if _LAUNCHER.fullmatch(program) else _SERVICE.match(command)
     return bool(is_named) and not _NOT_A_START.search(command)
-
-
-def _may_serve(words: Sequence[str]) -> bool:
-    """Return whether a command runs the project's own code, other than a known one-off task."""
-    command = " ".join(words)
-    is_own = "/" in words[0] or _LAUNCHER.fullmatch(words[0]) or words[0] in ("npm", "yarn", "pnpm")
-    return bool(is_own) and not (_NOT_A_START.search(command) or product_pattern("commands", "one_off").search(command))
 
 
 def _services(programs: Sequence[StartedProgram]) -> list[StartedProgram]:

@@ -138,16 +138,28 @@ class _AwsReader:
                 continue
             others = self._referring(database, "aws_db_instance", "replicate_source_db")
             others += self._referring(database, "aws_rds_cluster_instance", "cluster_identifier")
-            count = len(others) + (database.type == "aws_db_instance") + bool(database.values.get("multi_az"))
             engine = str(database.values.get("engine") or "database")
-            part = self._add_store(
-                database,
-                guess_store_product(engine, []) or engine,
-                Fact(count, f"{database.address}, with its standby and replicas") if count else None,
+            product = guess_store_product(engine, []) or engine
+            standbys = (
+                2 if database.values.get("db_cluster_instance_class") else int(bool(database.values.get("multi_az")))
             )
+            count = len(others) + (database.type == "aws_db_instance" or standbys > 0) + standbys
+            servers = Fact(count, f"{database.address}, with its standbys and replicas") if count else None
+            part = self._add_store(database, product, servers)
+            self._describe_replication(part, standbys)
             self.parts |= dict.fromkeys(others, part)
         for table in self.index.of_type("aws_dynamodb_table"):
             self._add_store(table, "dynamodb")
+
+    def _describe_replication(self, part: SystemPart, standbys: int) -> None:
+        """Only the primary serves a database's endpoint, and commits wait for a standby. Source: AWS Database Blog,
+        "Amazon RDS Multi-AZ with two readable standbys: Under the hood"."""
+        if part.store and standbys:
+            next(iter(part.store.value.values()))["synchronous"] = "on"
+            part.caveats.append("a Multi-AZ standby is a synchronous replica, but the failover time is not that of RDS")
+        elif not part.store and part.instance_count > 1:
+            part.keys["instances"] = Fact(1, f"{part.origin}: only its primary", Basis.ASSUMED)
+            part.caveats.append("its Multi-AZ standbys and read replicas get no calls, and failover is not modelled")
 
     def _add_caches_and_queues(self) -> None:
         for cache in self.index.of_type(

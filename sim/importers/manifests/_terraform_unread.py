@@ -14,7 +14,10 @@ _PLUMBING = re.compile(
     r"|appautoscaling_(target|policy)|redrive"
 )
 """Resource types that are read as part of others, or that do not serve requests."""
-_SIZES = re.compile(r"memory_size|instance_(class|type)|node_type|(read|write)_capacity|replicas_per_node_group")
+_SIZES = re.compile(r"memory_size|\w*instance_(class|type)|node_type|(read|write)_capacity|replicas_per_node_group")
+_SETTINGS = re.compile(
+    r"multi_az_enabled|automatic_failover_enabled|num_node_groups|health_check|stickiness|slow_start"
+)
 _COUNTS = re.compile(
     r"desired_(count|capacity)|reserved_concurrent_executions|(idle_)?timeout|visibility_timeout_seconds|num_cache_\w+"
 )
@@ -26,6 +29,7 @@ def unread_notes(resources: Sequence[Resource], modelled: Container[Resource]) -
     types = sorted({one.type for one in resources if one not in modelled and not _PLUMBING.search(one.type)})
     attributes = [(one, key, value) for one in resources if one in modelled for key, value in one.values.items()]
     sizes = sorted({key for _, key, value in attributes if value and _SIZES.fullmatch(key)})
+    types += sorted({key for one in resources for key in filter(_SETTINGS.fullmatch, one.values) if one.values[key]})
     counts = [
         f"{key} of {resource.address}"
         for resource, key, value in attributes

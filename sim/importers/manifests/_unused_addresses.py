@@ -58,7 +58,9 @@ def unused_address_notes(
     # The call graph gives a store without callers to the only application, or asks about it.
     uncalled = _products([part for name, part in known.parts.items() if name not in called])
     products = _products(list(known.parts.values()))
+    dropped = list[str]()
     for part, container, hosts in clients:
+        dropped += [f"{name} of {part.name}" for name in sorted(container.dropped_variables)]
         if part.role == "service" and not part.background:
             for name in _unused_variables(container, hosts, callees[part.name]):
                 if (label := f"{name} of {part.name}") not in reported:
@@ -70,6 +72,7 @@ def unused_address_notes(
     notes = {
         "These addresses match no service in the files": [*unused.values(), *in_projects.values()],
         "These services have a database driver but no known address for it": drivers,
+        "These shared addresses were left out because the service's code does not name them": dropped,
     }
     return [
         f"{text}, so calls may be missing: {listed(truncate_names(names, 6))}."
@@ -119,12 +122,7 @@ def _project_settings(container: Container) -> Iterator[tuple[str, str, str]]:
     for name, (value, where) in container.file_settings.items():
         if container.origin_of(where) is not AddressOrigin.TEMPLATE or name in container.code.words:
             yield name, value or "", where
-    ignored = {
-        *container.variables,
-        *container.dropped_variables,
-        *container.file_settings,
-        *container.code.unused_settings,
-    }
+    ignored = {*container.variables, *container.dropped_variables, *container.file_settings}
     for address in container.code.addresses:
         if (name := setting_name(address)) not in ignored and not address.value.startswith(STUB):
             yield name, address.value, address.where

@@ -11,13 +11,13 @@ from typing import Any
 from sim.importers.command_lines import expand_shell_variables
 from sim.importers.input_limits import check_service_count
 from sim.importers.known import Basis, Fact, ServiceLink, SystemFacts, SystemPart
+from sim.importers.manifests._backends import backend_links
 from sim.importers.manifests._code_links import code_links
 from sim.importers.manifests._project_folders import ProjectFolders
 from sim.importers.manifests._unused_addresses import unused_address_notes
 from sim.importers.manifests.calls import HostResolver, infer_links
 from sim.importers.manifests.containers import Container, describe_container, describe_store
 from sim.importers.manifests.documents import ManifestMap
-from sim.importers.manifests.nginx import nginx_links
 from sim.importers.manifests.store_addresses import StoreFinder, _mark_managed
 from sim.importers.products import name_words
 
@@ -80,7 +80,7 @@ class Workloads:
             also = [*declared[name], *stores.store_links(parts[name], [container], hosts)]
             also += code_links(parts[name], container, hosts)
             links = infer_links(parts[name], container, hosts, also)
-            links += nginx_links(parts[name], container, hosts, self.known.notes, resolves_replicas=False)
+            links += backend_links(parts[name], container, hosts, self.known.notes, resolves_replicas=False)
             self.known.links += {link.callee: link for link in links}.values()
         clients = [(parts[name], container, hosts) for name, container in self.containers.items()]
         self.known.notes += stores._notes()

@@ -13,7 +13,6 @@ from sim.importers.known import Basis, Fact, Keys, ServiceLink, SystemPart
 from sim.importers.manifests._address_origins import AddressOrigin
 from sim.importers.manifests._limits import database_transport
 from sim.importers.manifests._unknown_numbers import is_unknown_number
-from sim.importers.manifests._usage_rules import doubt_incidental_store
 from sim.importers.manifests.containers import _STORE_WORD, _WORKLOAD_SUFFIX, Container, runs_nginx
 from sim.importers.manifests.store_settings import LOCKING_STORE_IMAGES
 from sim.importers.products import name_suggests, name_words, product_pattern
@@ -108,7 +107,7 @@ def links_to_own_stores(parts: Mapping[str, SystemPart], links: Iterable[Service
 
     Many programs have that address built in. `parts` is keyed by the names in the manifests.
     """
-    called = {link.callee for link in links}
+    called = {link.callee for link in links if not link.why.endswith("depends_on")}
     parts = {_WORKLOAD_SUFFIX.sub("", name): part for name, part in parts.items()}
     owners = {service_name_stem(name): part for name, part in parts.items() if part.role == "service"}
     stems = (
@@ -139,8 +138,6 @@ def infer_links(
             first.is_in_code |= link.is_in_code
             first.is_for_browsers |= link.is_for_browsers
             first.is_doubtful &= not link.is_in_code
-    for link in links.values() if part.is_gateway else ():
-        doubt_incidental_store(link, container, hosts.parts[link.callee])
     databases = [name for name in links if hosts.parts[name].role == "database"]
     for variable, target, keys in _call_settings(container):
         named = hosts.by_variable(target) if target else None
@@ -279,9 +276,6 @@ def _variable_links(part: SystemPart, container: Container, hosts: HostResolver)
     if is_configured or (is_listed and len(services) > 2 and not _is_front_tier(part)):
         for link in links:
             link.is_doubtful |= link.callee in services
-    if is_listed and len(services) > 2:
-        for link in links:
-            doubt_incidental_store(link, container, hosts.parts[link.callee])
     if (part.role == "proxy" and not part.is_pooler) or ("front" in part.name and services - {part.name}):
         # A proxy or a front end has the addresses of stores because it shares the variables of its back end.
         for link in links:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 import re
-from collections import Counter, defaultdict
+from collections import Counter
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
@@ -31,7 +31,6 @@ from sim.importers.manifests._dependencies import is_application_folder
 from sim.importers.manifests._image_builds import add_nginx_build
 from sim.importers.manifests._limit_files import add_limit_files
 from sim.importers.manifests._project_folders import ProjectFolders
-from sim.importers.manifests._store_usage import StoreUsage
 from sim.importers.manifests._unknown_numbers import UNSET, keep_unset_options
 from sim.importers.manifests.compose_builds import BuildReader, add_settings_files, apply_build
 from sim.importers.manifests.compose_files import ComposeFiles, unread_override_notes
@@ -109,7 +108,7 @@ class _ComposeReader:
         self.known.notes += promote_proxied_tools(self.known.parts, self._proxied_containers())
         running = {name: self.services[name] for name, part in self.known.parts.items() if part.role != "tool"}
         unread = add_label_routes(self.known, running, self.containers, self.files)
-        ComposeLinker(self.known, self.services, self.containers, self.usage, self.files).add_links()
+        ComposeLinker(self.known, self.services, self.containers, self.files).add_links()
         self.known.notes[:] = dict.fromkeys([*self.known.notes, *self.project_folders.notes()])
         self.known.notes += [*unread_override_notes([file for file, _ in files]), *unread_keys_note(running, unread)]
         if self.settings.unknown:
@@ -195,17 +194,6 @@ class _ComposeReader:
             add_driver_evidence(self.containers[name], folder, lacks_variables=name in self.missing_env_files)
         mark_unique_variables(self.containers.values())
         drop_unread_variables(self.containers.values())
-        self.usage = StoreUsage(self.containers, self._awaited_hosts(), folders.keys() - self.missing_env_files)
-        self.usage.drop_unused_addresses()
-
-    def _awaited_hosts(self) -> set[tuple[str, str]]:
-        """Return each service with the host names that it, or another service of the same build, waits for."""
-        programs = {name: build.identity if build else name for name, build in self.builds.items()}
-        hosts = defaultdict[str, set[str]](set)
-        for name, service in self.services.items():
-            for other in self.services.keys() & service.map("depends_on"):
-                hosts[programs[name]] |= {other, *self._host_names(self.services[other])}
-        return {(name, host.lower()) for name, program in programs.items() for host in hosts[program]}
 
     def _imported_variables(self, service_name: str) -> Iterator[tuple[str, Variable]]:
         """Yield the variables of `env_file`. A value that is not known is None."""

@@ -227,9 +227,7 @@ def _describe_application(part: SystemPart, container: Container) -> None:
     part.is_gateway |= container.code.role == "gateway" and not name_suggests(part.name, "user_interfaces")
     is_backing = product_pattern("images", "backing").fullmatch(container.image_short_name)
     has_only_grpc = part.ports and all(re.fullmatch("500[5-9][0-9]", port) for port in part.ports)
-    part.is_internal = bool(
-        is_backing or has_only_grpc or container.code.serves_only_rpc or name_suggests(part.name, "internal")
-    )
+    part.is_internal = bool(is_backing or has_only_grpc or name_suggests(part.name, "internal"))
     part.consumer = infer_consumer(part.name, container)
     part.background = None if part.consumer else infer_background(part.name, container)
     if part.background == "scheduler" and container.code.consumes and not infer_background("", container):

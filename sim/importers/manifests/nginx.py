@@ -56,13 +56,15 @@ def nginx_links(
         candidates = [item for name, item in upstreams.items() if is_computed and name.startswith(host)] or [upstream]
         servers = [server for item in candidates for server in _servers(item, hosts, unread)]
         cache = parse_cache(directive.name.removesuffix("_pass"), settings, zones, unread)
-        for callee in dict.fromkeys(servers):
-            instances = hosts.parts[callee].keys.get("instances") if resolves_replicas else None
-            keys = _policy(directive, settings, upstream, servers.count(callee), instances.value if instances else 1)
+        pool = "" if is_computed else upstream.where
+        counts = {name: hosts.parts[name].instance_count if resolves_replicas else 1 for name in servers}
+        for callee, count in counts.items():
+            replicas = sum(counts.values()) if pool else count
+            keys = _policy(directive, settings, upstream, servers.count(callee), replicas)
             link = ServiceLink(part.name, callee, f"{directive.where} {directive.name}", Basis.CONFIGURED, keys)
             if any(_OPEN_HOST.fullmatch(argument) for item in upstream.block for argument in item.arguments):
                 link.basis = Basis.GUESSED
-            link.cache = cache
+            link.cache, link.pool = cache, pool
             link.is_doubtful = hosts.parts[callee].role == "broker"  # HTTP leads to its management console.
             if (first := links.get(callee)) and (first.cache and first.cache.value) != (cache and cache.value):
                 notes.append(f"{link.why} caches {callee} differently; the settings of {first.why} were used.")

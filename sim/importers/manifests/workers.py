@@ -5,6 +5,7 @@ The programs, their options and their defaults are listed with their sources in 
 
 from __future__ import annotations
 
+import math
 import re
 from collections.abc import Mapping
 from dataclasses import replace
@@ -118,14 +119,10 @@ def _known_worker(program: Mapping[str, Any], step: CommandLine) -> QueueConsume
     counts = [_worker_setting(program, key, step) for key in ("processes", "threads") if key in program]
     if "serial" in program and re.search(program["serial"], step.command):
         counts = [Fact(1, f"{step.where} this pool runs one job at a time")]
-    concurrency = None
-    if known := [count for count in counts if count]:
-        why = " × ".join(count.why for count in known)
-        concurrency = Fact(known[0].value * (known[1].value if known[1:] else 1), why, min(c.basis for c in known))
     prefetch = _worker_setting(program, "prefetch", step) if "prefetch" in program else None
     return QueueConsumer(
         Fact(program["name"], f"{step.where} runs {program['name']}"),
-        concurrency,
+        _multiply_counts([count for count in counts if count]),
         prefetch.value if prefetch else 1,
         frozenset(queue for text in _QUEUE_OPTION.findall(step.command) for queue in text.split(",")),
         program.get("keeps_jobs_in", ""),
@@ -181,3 +178,9 @@ def _combine_workers(workers: list[QueueConsumer]) -> QueueConsumer:
     why = f"{counts[0].why}: {' + '.join(str(count.value) for count in counts)} in {len(counts)} workers"
     total = Fact(sum(count.value for count in counts), why, min(count.basis for count in counts))
     return replace(workers[0], concurrency=total, queues=frozenset().union(*(worker.queues for worker in workers)))
+
+
+def _multiply_counts(counts: list[Fact]) -> Fact | None:
+    """Return processes times threads, which is only as certain as the less certain of them."""
+    product, why = math.prod(count.value for count in counts), " × ".join(count.why for count in counts)
+    return Fact(product, why, min(count.basis for count in counts)) if counts else None

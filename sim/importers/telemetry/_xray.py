@@ -7,6 +7,7 @@ span, and a subsegment in the namespace `aws` or `remote` is a client span. An i
 from __future__ import annotations
 
 import json
+import math
 import re
 from collections.abc import Mapping
 from typing import Any
@@ -59,17 +60,27 @@ def _merge_lambda_segments(segments: list[Segment]) -> list[Segment]:
         for span in (segment, *(segment.get("subsegments") or ()))
     }
     merged, replaced = [], set()
-    for segment in segments:
+    for segment in map(_without_overhead, segments):
         if segment.get("origin") == "AWS::Lambda::Function" and (service := services.get(segment.get("parent_id"))):
             replaced.add(service["id"])
             segment = {
                 **segment,
                 "parent_id": service.get("parent_id"),
+                "end_time": min(segment.get("end_time") or 0.0, service.get("end_time") or math.inf, key=float),
                 "is_async": _has_subsegment(service, "Dwell Time"),
                 "error": segment.get("error") or service.get("error"),
             }
         merged.append(segment)
     return [segment for segment in merged if segment["id"] not in replaced]
+
+
+def _without_overhead(segment: Segment) -> Segment:
+    """End a function's segment where its `Overhead` begins: the caller has the response by then."""
+    if segment.get("origin") != "AWS::Lambda::Function" or not _has_subsegment(segment, "Overhead"):
+        return segment
+    overhead = next(child for child in segment["subsegments"] if child.get("name") == "Overhead")
+    others = [child for child in segment["subsegments"] if child is not overhead]
+    return {**segment, "end_time": overhead["start_time"], "subsegments": others}
 
 
 def _has_subsegment(segment: Segment, *names: str) -> bool:

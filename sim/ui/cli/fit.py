@@ -66,18 +66,28 @@ def fit(
     as_json: options.AsJson = False,
     quiet: options.Quiet = False,
     log_format: options._LogFormat = None,
+    changes: Annotated[
+        list[str] | None,
+        typer.Option(
+            "--set", help="Correct any scenario key, e.g. services.web.cores=2. May be repeated.", metavar="KEY=VALUE"
+        ),
+    ] = None,
 ) -> None:
     """Write a scenario from the traces, manifests, metrics and load tests of your system, or calibrate your own."""
     with exit_status("nothing was written"):
         from sim.experiment._storage.folder import check_file_writable
         from sim.importers.fitting._inputs.calibration_input import read_calibration_input
+        from sim.importers.fitting._inputs.corrections import saved_file
         from sim.importers.fitting.fit import fit_traces
         from sim.ui.report.fit import fit_document, print_fit
 
         check_file_writable(out)
         if out.is_file() and out.stat().st_size and not force:
             raise DsimError(f"{out}: already exists, perhaps with your changes; give --force, or another --out")
-        if given := read_calibration_input(traces):
+        given = read_calibration_input(traces)
+        if given and given.scenario and changes:
+            raise DsimError(f"--set: corrects a fitted scenario; to calibrate {given.scenario}, change that file")
+        if given:
             unused = {
                 "--sampled": sampled,
                 "--rate": rate,
@@ -88,6 +98,7 @@ def fit(
             unused |= {"--entry": entry, "--call": call, "--no-call": no_call, "--worker": worker, "--ignore": ignore}
             if option := next((name for name, value in unused.items() if value), None):
                 raise DsimError(f"{option}: is for traces and metrics, and only load tests were given; leave it out")
+        if given and (given.scenario or not (changes or saved_file(out).is_file())):
             _run_calibration(given, out, full=full, as_json=as_json, quiet=quiet)
             return
         with _progress_bar(quiet) as progress:
@@ -106,7 +117,9 @@ def fit(
                     "no_calls": _parse_targets("--no-call", no_call or ()),
                     "workers": _parse_targets("--worker", worker or (), is_optional=True),
                     "ignore": ignore,
+                    "set": _parse_changes(changes or ()),
                 },
+                refit=out,
             )
         if not force and (existing := next((path for path in map(out.with_name, found.files) if path.exists()), None)):
             raise DsimError(f"{existing}: already exists; give --force, or another --out")
@@ -147,6 +160,13 @@ def _parse_aliases(texts: Sequence[str]) -> dict[str, str]:
         if not one or not other:
             raise DsimError(f"--same: got {text}; must be two names; write e.g. --same cart-v2=cart")
     return {one: other for one, _, other in pairs}
+
+
+def _parse_changes(texts: Sequence[str]) -> dict[str, str]:
+    from sim.scenario._variants.patch import read_overrides
+
+    read_overrides(texts)  # raises the same errors as the other commands
+    return {key.strip(): value.strip() for key, _, value in (text.partition("=") for text in texts)}
 
 
 def _parse_targets(flag: str, texts: Sequence[str], *, is_optional: bool = False) -> dict[str, list[str]]:

@@ -34,7 +34,7 @@ from sim.ui.report.screen import print_heading, print_paragraph, print_parts
 
 ROWS_SHOWN = 20
 MAX_LISTED = 3
-CORRECTION_HINT = "? marks a guess. Correct it with --entry, --call, --no-call, --worker or --ignore."
+CORRECTION_HINT = "? marks a guess. Correct it with --entry, --call, --no-call, --worker, --ignore or --set."
 SUSPECTED = "Likely weak points. These are suspicions; nothing was simulated yet:"
 
 
@@ -127,7 +127,7 @@ def agreement_grid(found: Fit, most: int | None) -> TextTable:
 
 
 def _agreement_tables(found: Fit, most: int | None) -> list[TextTable]:
-    grids = [] if found.entry_points else [services_grid(found, most)]
+    grids = [] if found.entry_points or not found.services else [services_grid(found, most)]
     grids += [agreement_grid(found, most)] if found.agreements else []
     if calibration := found.calibration:
         grids += [stages_grid(calibration), *([changes_grid(calibration, most)] if calibration.changed else [])]

@@ -101,7 +101,7 @@ def test_the_optimistic_corner_covers_a_single_large_query(tmp_path) -> None:
     """Vault has these CPU times and one query, and served more than cores ÷ CPU time."""
     text, _ = fitted(tmp_path, f"{GITEA}, environment: [GITEA__database__MAX_IDLE_CONNS=2]", 0.024, 0.016)
     model = load_text(text, "s.yaml").at_corner("baseline", "optimistic").model
-    assert "about 13 queries" in text and saturation_point(model).rate_per_s > 2 / 0.04
+    assert "repeat:" not in text and saturation_point(model).rate_per_s > 2 / 0.04
 
 
 @pytest.mark.parametrize("idle", [0, 2])

@@ -11,7 +11,7 @@ NAMES = ("cart", "stock", "price", "tax")
 
 def test_only_an_injected_entry_of_a_copied_directory_is_a_call(tmp_path: Path) -> None:
     variables = ", ".join(f"{name.upper()}_URL: 'http://{name}'" for name in NAMES)
-    services = [f"{name}: {{build: {name}, ports: [80], environment: {{{variables}}}}}" for name in (*NAMES, "audit")]
+    services = [f"{name}: {{build: {name}, ports: [80], environment: {{{variables}}}}}" for name in NAMES]
     files = {"cart/pom.xml": "<project/>", "cart/src/main/java/Cart.java": '@Value("${stock.url}") String stock;'}
     assert project(tmp_path, ",\n  ".join(services), files).calls == {"cart": ["stock"]}
 

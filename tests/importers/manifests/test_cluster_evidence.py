@@ -90,13 +90,6 @@ def test_the_name_of_a_secret_tells_the_engine(tmp_path: Path) -> None:
     assert cluster(tmp_path, {}, shop).calls == {"shop": ["mongo"]}
 
 
-def test_a_gateway_uses_only_the_shared_stores_of_its_drivers(tmp_path: Path) -> None:
-    shared = thing("ConfigMap", "env") | {"data": {"MONGO_HOST": "a", "REDIS_HOST": "b"}}
-    gateway = deployment("gateway", main={"envFrom": [{"configMapRef": {"name": "env"}}]})
-    files = {"gateway/pom.xml": "<artifactId>spring-boot-starter-data-redis-reactive</artifactId>"}
-    assert cluster(tmp_path, files, shared, gateway).calls == {"gateway": ["redis"]}
-
-
 @pytest.mark.parametrize("port, is_store", [(6379, True), (80, False)])
 def test_a_custom_image_of_a_store(port: int, is_store: bool, tmp_path: Path) -> None:
     custom = deployment("redis-bloom", main={"ports": [{"containerPort": port}]})

@@ -83,12 +83,12 @@ services:
 def test_known_images_are_stores_proxies_and_tools(tmp_path) -> None:
     text = """
 services:
-  door: {image: "nginx:1.27-alpine", ports: ["80:80"], depends_on: [api, jaeger]}
+  door: {image: "nginx:1.27-alpine", ports: ["80:80"], links: [api, jaeger]}
   api:
     build: .
     environment:
       {DATABASE_URL: "postgres://u:p@db/x", DB_POOL_SIZE: 30, CACHE_HOST: hot, AMQP_URL: "amqp://mq", DB_NAME: mailer}
-  mailer: {build: ., depends_on: [mq]}
+  mailer: {build: ., links: [mq]}
   db: {image: "docker.io/library/postgres:16", command: postgres -c max_connections=250}
   hot: {image: "redis:7", command: redis-server --maxmemory 64mb --maxmemory-policy allkeys-lru}
   mq: {image: "rabbitmq:4-management"}
@@ -200,8 +200,8 @@ def test_a_file_without_a_system_gives_a_clear_error(tmp_path, text: str, told: 
 def test_names_tell_roles_where_images_do_not(tmp_path) -> None:
     text = """
 services:
-  nginx: {build: proxy, ports: [80], depends_on: [shop-mysql, cart]}
-  shop-mysql: {build: shop, depends_on: [db, sql]}
+  nginx: {build: proxy, ports: [80], links: [shop-mysql, cart]}
+  shop-mysql: {build: shop, links: [db, sql], depends_on: [db]}
   cart: {build: cart, cpu_quota: 25000, cpu_period: 50000}
   cart-redis: {image: redis}
   db: {image: "${IMAGE}"}

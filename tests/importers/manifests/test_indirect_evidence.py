@@ -110,21 +110,6 @@ def test_the_only_project_belongs_to_the_only_application(tmp_path, names, folde
     assert ecs(tmp_path, *((name, 80, {}) for name in names), files=files).calls == calls
 
 
-@pytest.mark.parametrize(
-    "keys, code, entries",
-    [
-        ("image: vendor/thing", "", ["cart", "stock"]),
-        ("build: stock", "pb.RegisterStockHTTPServer(s)", ["cart", "stock"]),
-        ("build: stock", "pb.RegisterStockServer(s)", ["cart"]),
-        ("build: stock", 'pb.RegisterStockServer(s); r.Get("/items")', ["cart", "stock"]),
-        ("build: stock", "", ["cart", "stock"]),
-    ],
-)
-def test_a_called_grpc_server_has_no_users(tmp_path, keys, code, entries) -> None:
-    services = f"cart: {{build: cart, ports: [1], links: [stock]}}, stock: {{{keys}, ports: [2]}}"
-    assert project(tmp_path, services, {"stock/a.go": code} if code else {}).entries == entries
-
-
 @pytest.mark.parametrize("engine, calls", [("memory", {}), ("sqlite", {}), ("postgres", {"cart": ["postgres"]})])
 def test_an_embedded_database_overrides_a_driver(tmp_path, engine, calls) -> None:
     files = {"cart/requirements.txt": "psycopg2", "cart/a.py": "os.environ['DB_HOST']"}
@@ -177,8 +162,8 @@ def test_a_note_locates_an_env_file_whose_variable_is_not_set(tmp_path) -> None:
     assert "The env_file of cart is not there" in notes[0]
 
 
-@pytest.mark.parametrize("name, entries", [("bff", ["bff"]), ("cart", ["cart", "stock"])])
-def test_the_callees_of_an_aggregator_have_no_users(tmp_path, name, entries) -> None:
+@pytest.mark.parametrize("name, entries", [("bff", ["bff", "stock"]), ("cart", ["cart", "stock"])])
+def test_a_published_port_counts_whatever_the_name_of_its_caller(tmp_path, name, entries) -> None:
     services = f"{name}: {{image: x, ports: [1], links: [stock]}}, stock: {{image: y, ports: [2]}}"
     assert project(tmp_path, services).entries == entries
 

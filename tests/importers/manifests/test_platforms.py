@@ -93,8 +93,8 @@ def test_topics_connect_producers_with_consumers() -> None:
 
 
 def test_a_consumer_may_call_its_publisher(tmp_path: Path) -> None:
-    services = """mq: {image: rabbitmq}, orders: {image: a, ports: [80], depends_on: [mq]},
-        notifier: {image: b, ports: [81], depends_on: [mq], environment: {ORDERS_URL: 'http://orders'}}"""
+    services = """mq: {image: rabbitmq}, orders: {image: a, ports: [80], links: [mq]},
+        notifier: {image: b, ports: [81], links: [mq], environment: {ORDERS_URL: 'http://orders'}}"""
     fitted = project(tmp_path, services)
     assert fitted.publishers == {"notifier": ["orders"]}
     assert fitted.services["notifier"]["steps"][-1] == {"call": "orders.callback"}
@@ -151,7 +151,7 @@ def test_a_terraform_state() -> None:
     fitted = Fitted(DATA / "terraform.json")
     assert (fitted.entries, fitted.calls) == (["front"], {"front": ["web"], "web": ["cache", "db", "jobs"]})
     assert (fitted.publishers, fitted.services["web"]["instances"]) == ({"resize": ["web"]}, 3)
-    assert fitted.tree["stores"]["db"] == {"postgres": {"replicas": 1}}
+    assert fitted.tree["stores"]["db"] == {"postgres": {"replicas": 1, "synchronous": True}}
     assert "hunter2" not in fitted.text and "Not read: aws_kinesis_stream." in fitted.notes
 
 
@@ -344,7 +344,7 @@ def test_an_unreadable_source_file_is_noted(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("file", ["src/main/resources/application.properties", ".env"])
 def test_files_with_the_same_name_are_not_one_shared_file(file: str, tmp_path: Path) -> None:
-    services = ", ".join(f"{name}: {{build: {name}, ports: [80], depends_on: [kafka]}}" for name in ("a", "b", "c"))
+    services = ", ".join(f"{name}: {{build: {name}, ports: [80], links: [kafka]}}" for name in ("a", "b", "c"))
     files = {f"{name}/{file}": f"KAFKA_GROUP_ID={name}" for name in ("a", "b")}
     assert project(tmp_path, f"{services}, kafka: {{image: apache/kafka}}", files).publishers.keys() == {"a", "b"}
 

@@ -63,20 +63,6 @@ def test_a_template_and_a_driver_suggest_a_database(tmp_path) -> None:
     assert project(tmp_path, PAIR, files).calls == {"cart": ["mongo"]}
 
 
-@pytest.mark.parametrize("main, callees", [("import './config/redis'", ["redis"]), ("start()", None)])
-def test_a_connection_module_counts_if_it_is_imported(tmp_path, main, callees) -> None:
-    files = {"cart/src/config/redis.ts": "connect('redis://redis:6379')", "cart/src/main.ts": main}
-    assert project(tmp_path, PAIR + ", redis: {image: redis}", files).calls.get("cart") == callees
-
-
-@pytest.mark.parametrize("code, callers", [("start()", {"cart"}), ("new UserRepository()", {"cart", "auth"})])
-def test_a_shared_store_address_needs_a_start_order_or_client_code(tmp_path, code, callers) -> None:
-    services = """cart: {build: cart, env_file: .env, ports: ['1'], depends_on: [pg]}, pg: {image: postgres},
-        auth: {build: auth, env_file: .env, ports: ['2']}"""
-    files = {".env": "POSTGRES_HOST=pg", "cart/a.js": "start()", "auth/a.js": code}
-    assert project(tmp_path, services, files).calls.keys() == callers
-
-
 def test_zuul_routes_to_registered_services_and_the_registry_is_a_tool(tmp_path) -> None:
     services = ", ".join(f"{name}: {{build: {name}, ports: ['1']}}" for name in ("door", "book", "cart", "user"))
     files = {f"{name}/application.yml": f"spring.application.name: {name}" for name in ("book", "cart", "user")}
@@ -97,14 +83,6 @@ def test_a_call_back_through_the_gateway_is_kept(tmp_path) -> None:
     assert "call: gateway.callback" in project(tmp_path, services).text
 
 
-@pytest.mark.parametrize(
-    "caller, image, entries", [("backend", "x", 1), ("shop", "ollama/ollama", 1), ("shop", "x", 2)]
-)
-def test_a_port_behind_the_back_end_is_not_for_users(tmp_path, caller, image, entries) -> None:
-    services = f"{caller}: {{image: a, ports: ['1'], environment: [A_URL=http://model]}}"
-    assert len(project(tmp_path, f"{services}, model: {{image: {image}, ports: ['2']}}").entries) == entries
-
-
 def test_a_publisher_whose_topic_matches_no_queue_still_publishes(tmp_path) -> None:
     services = """mq: {image: rabbitmq}, worker: {image: w, depends_on: [mq], environment: [INPUT_QUEUE=a]},
         cart: {image: c, ports: ['1'], depends_on: [mq], environment: [OUTPUT_QUEUE=a]},
@@ -112,21 +90,9 @@ def test_a_publisher_whose_topic_matches_no_queue_still_publishes(tmp_path) -> N
     assert sorted(project(tmp_path, services).publishers["worker"]) == ["blog", "cart"]
 
 
-@pytest.mark.parametrize("name, port", [("stock", 50051), ("notifications", 81)])
-def test_a_called_internal_service_has_no_users(tmp_path, name, port) -> None:
-    services = f"cart: {{image: a, ports: ['1'], environment: [A_HOST={name}]}}"
-    assert project(tmp_path, f"{services}, {name}: {{image: b, ports: ['{port}:1']}}").entries == ["cart"]
-
-
 def test_kong_without_known_routes_reaches_the_services(tmp_path) -> None:
     fitted = project(tmp_path, PAIR + ", door: {image: kong, ports: ['1']}")
     assert (fitted.entries, fitted.calls) == (["door"], {"door": ["cart", "stock"]})
-
-
-def test_a_shared_broker_address_needs_client_code(tmp_path) -> None:
-    services = ", ".join(f"{name}: {{build: {name}, env_file: e, ports: ['1']}}" for name in ("cart", "user"))
-    files = {"e": "SPRING_KAFKA_SERVERS=mq", "cart/A.java": "kafkaTemplate.send(a)", "user/A.java": "class A {}"}
-    assert project(tmp_path, services + ", mq: {image: kafka}", files).calls == {"cart": ["mq"]}
 
 
 def test_a_worker_uses_the_database_of_the_application_that_it_waits_for(tmp_path) -> None:

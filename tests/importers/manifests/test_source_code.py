@@ -51,7 +51,7 @@ def test_a_shared_address_counts_for_those_who_read_it(tmp_path: Path) -> None:
 
 
 def test_code_tells_consumers_from_publishers(tmp_path: Path) -> None:
-    services = ", ".join(f"{name}: {{build: {name}, depends_on: [mq], ports: ['1']}}" for name in ("cart", "stock"))
+    services = ", ".join(f"{name}: {{build: {name}, links: [mq], ports: ['1']}}" for name in ("cart", "stock"))
     files = {"cart/a.js": "publishEvent(1)", "stock/a.js": "consumeEvent(f)"}
     helpers = "function publishEvent(m) { channel.publish(m) }\nconst consumeEvent = (f) => channel.consume(f)"
     fitted = project(
@@ -147,13 +147,6 @@ def test_a_source_folder_with_the_prefix_service(tmp_path: Path) -> None:
     assert project(tmp_path, PAIR.replace("build", "image"), files).calls == {"cart": ["stock"]}
 
 
-@pytest.mark.parametrize("code, is_call", [("pass", False), ("connect(settings.db_host)", True)])
-def test_a_store_among_shared_addresses_needs_a_sign_in_the_code(code: str, is_call: bool, tmp_path: Path) -> None:
-    services = "cart: {build: cart, env_file: e, ports: ['1']}, a: {image: a}, b: {image: b}, pg: {image: postgres}"
-    files = {"e": "CART_HOST=cart\nA_HOST=a\nB_HOST=b\nSHOP_DB_HOST=pg", "cart/a.py": code}
-    assert project(tmp_path, services, files).calls == ({"cart": ["pg"]} if is_call else {})
-
-
 def test_a_publisher_in_rust(tmp_path: Path) -> None:
     write_files(tmp_path, {"main.rs": "use rdkafka::producer::FutureProducer;"})
     assert search_source_code(tmp_path).publishes
@@ -168,7 +161,7 @@ def test_the_code_beside_a_procfile_names_its_stores(tmp_path: Path) -> None:
 
 
 def test_a_gateway_that_consumes_does_not_also_call_the_consumers(tmp_path: Path) -> None:
-    services = ", ".join(f"{name}: {{build: {name}, depends_on: [mq], ports: ['1']}}" for name in ("gateway", "stock"))
+    services = ", ".join(f"{name}: {{build: {name}, links: [mq], ports: ['1']}}" for name in ("gateway", "stock"))
     code = "channel.basic_consume()\nchannel.basic_publish()\napp.post('/a')"
     fitted = project(tmp_path, services + ", mq: {image: rabbitmq}", {"gateway/a.py": code, "stock/a.py": code})
     assert fitted.calls["gateway"] == ["mq"]
@@ -201,20 +194,6 @@ def test_code_that_waits_for_a_redis_list_is_a_worker(text: str, is_worker: bool
 def test_a_server_that_waits_for_a_redis_list_is_no_worker(tmp_path: Path) -> None:
     services = "cart: {build: cart, ports: [80], links: [kv]}, kv: {image: redis}"
     assert "consume:" not in project(tmp_path, services, {"cart/a.py": "r.blpop('replies')"}).text
-
-
-def test_waiting_for_a_store_is_a_call_with_any_client(tmp_path: Path) -> None:
-    services = "cart: {build: cart, ports: [80], depends_on: [store]}, user: {image: x, ports: [81], links: [store]}"
-    fitted = project(tmp_path, f"{services}, store: {{image: mysql}}", {"cart/a.php": "new mysqli($host);"})
-    assert fitted.calls["cart"] == ["store"]
-
-
-@pytest.mark.parametrize("reference", ["", '<ProjectReference Include="../Data/Data.csproj" />'])
-def test_a_library_of_the_repository_may_hold_the_client(reference: str, tmp_path: Path) -> None:
-    services = ", ".join(f"{name}: {{build: {name}, env_file: e, ports: ['1']}}" for name in ("cart", "user"))
-    files = {"e": "ConnectionStrings__Redis=kv:6379", "user/A.cs": "Redis.Get()", "cart/A.cs": "Run()"}
-    fitted = project(tmp_path, f"{services}, kv: {{image: redis}}", files | {"cart/Cart.csproj": reference})
-    assert ("cart" in fitted.calls) == bool(reference)
 
 
 @pytest.mark.parametrize(

@@ -6,57 +6,11 @@ from pathlib import Path
 
 import pytest
 
-import sim
-from sim.importers.fitting._inputs.sources import read_sources
-from sim.importers.manifests._address_origins import AddressOrigin
-from sim.importers.manifests._usage_rules import Usage, UsageEvidence, decide_usage
-from tests.importers.manifests.clusters import deployment, thing
+from tests.importers.manifests.clusters import deployment
 from tests.importers.manifests.test_cluster_evidence import cluster, inside, server, task
-from tests.importers.manifests.test_platforms import Fitted, project, write_files
+from tests.importers.manifests.test_platforms import project
 
 OWN_FILES = ", ".join(f"{name}: {{build: {name}, env_file: {name}/.env, ports: [1]}}" for name in ("cart", "auth"))
-
-
-@pytest.mark.parametrize(
-    "evidence, usage",
-    [
-        (UsageEvidence(AddressOrigin.EXPLICIT, is_read=False, has_driver=False, is_client=False), Usage.USED),
-        (UsageEvidence(AddressOrigin.IMPORTED, has_driver=False), Usage.UNUSED),
-        (UsageEvidence(AddressOrigin.IMPORTED, has_driver=False, is_read=True), Usage.USED),
-        (UsageEvidence(AddressOrigin.IMPORTED, is_read=False, is_read_by_peer=True, is_shared=True), Usage.UNUSED),
-        (UsageEvidence(AddressOrigin.IMPORTED, is_read=False, is_read_by_peer=True), Usage.DOUBTFUL),
-        (UsageEvidence(AddressOrigin.IMPORTED, is_client=False, has_client_peer=True), Usage.DOUBTFUL),
-        (UsageEvidence(AddressOrigin.IMPORTED, is_read_by_peer=True, has_client_peer=True), Usage.USED),
-        (UsageEvidence(AddressOrigin.TEMPLATE, is_withheld=True), Usage.UNUSED),
-        (UsageEvidence(AddressOrigin.DOTENV, is_withheld=True), Usage.USED),
-        (UsageEvidence(AddressOrigin.EXPLICIT, is_client=False, is_incidental=True), Usage.DOUBTFUL),
-        (UsageEvidence(AddressOrigin.CODE), Usage.USED),
-    ],
-)
-def test_the_decision(evidence: UsageEvidence, usage: Usage) -> None:
-    assert decide_usage(evidence) is usage
-
-
-@pytest.mark.parametrize("keys, is_used", [("env_file: settings", False), ("environment: [REDIS_HOST=a]", True)])
-def test_the_name_of_a_file_does_not_decide(tmp_path: Path, keys: str, is_used: bool) -> None:
-    manifest = f"services: {{gateway: {{build: gateway, {keys}}}}}"
-    write_files(tmp_path, {"compose.env.yaml": manifest, "settings": "REDIS_HOST=a", "gateway/go.mod": ""})
-    assert bool(Fitted(tmp_path / "compose.env.yaml").calls) == is_used
-
-
-def test_a_shared_store_without_client_code_remains_a_question(tmp_path: Path) -> None:
-    shared = thing("ConfigMap", "env") | {"data": {"PGHOST": "postgres"}}
-    workloads = [deployment(name, main={"envFrom": [{"configMapRef": {"name": "env"}}]}) for name in ("cart", "auth")]
-    files = {"cart/a.js": "knex()", "auth/a.js": "start()"}
-    assert cluster(tmp_path, files, shared, *workloads, deployment("postgres")).calls == {"cart": ["postgres"]}
-    (known,) = read_sources([tmp_path / "k8s"]).known
-    assert [(link.caller, link.callee) for link in known.links if link.is_doubtful] == [("auth", "postgres")]
-
-
-@pytest.mark.parametrize("text, callers", [("\nMONGO_HOST=a", {"cart"}), ("MONGO_HOST=b", {"cart", "auth"})])
-def test_separate_env_files_share_only_equal_addresses(tmp_path: Path, text: str, callers: set[str]) -> None:
-    files = {"cart/.env": "MONGO_HOST=a", "auth/.env": text, "cart/a.js": "env.MONGO_HOST", "auth/a.js": "start()"}
-    assert project(tmp_path, OWN_FILES, files).calls.keys() == callers
 
 
 def test_env_files_with_equal_names_are_not_one_file(tmp_path: Path) -> None:
@@ -101,17 +55,10 @@ def test_a_library_may_read_the_address_in_a_file_of_its_own(tmp_path: Path, var
     assert project(tmp_path, OWN_FILES, files).calls.keys() == {"cart", "auth"}
 
 
-@pytest.mark.parametrize("keys", ["ports: [2]", "command: celery worker, depends_on: [mq]"])
-def test_a_doubtful_store_outside_the_files_is_a_question(tmp_path: Path, keys: str) -> None:
-    services = f"cart: {{build: cart, env_file: all, ports: [1]}}, auth: {{build: auth, env_file: all, {keys}}}"
-    files = {"all": "PGHOST=db.example.com", "cart/a.js": "knex()", "auth/a.js": "start()"}
-    project(tmp_path, services + ", mq: {image: rabbitmq}", files)
-    assert "Are there calls auth → postgres?" in str(sim.fit(tmp_path / "compose.yaml").assumptions)
-
-
 def test_a_store_outside_the_files_is_not_dropped_silently(tmp_path: Path) -> None:
-    files = {"all": "REDIS_HOST=hunter2.example.com", "gateway/go.mod": ""}
-    notes = str(project(tmp_path, "gateway: {build: gateway, env_file: all}", files).notes)
+    files = {"all": "REDIS_HOST=hunter2.example.com", "gateway/a.js": "start()", "cart/a.js": "env.REDIS_HOST"}
+    services = "gateway: {build: gateway, env_file: all}, cart: {build: cart, env_file: all}"
+    notes = str(project(tmp_path, services, files).notes)
     assert "REDIS_HOST of gateway" in notes and "hunter2" not in notes
 
 

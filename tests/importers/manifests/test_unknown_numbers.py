@@ -137,7 +137,8 @@ def test_terraform_reports_sizes_and_invalid_counts(tmp_path, limit, is_reported
         ('[ -f /prod ] && O="--preload"\ngunicorn -w 2 $O app', 2),
         ("if [ -f /prod ]; then gunicorn app; else python bot.py; fi", None),
         ("celery -A app worker -c 2 &\npython app.py", None),
-        ('./migrate || exit $?\n[ "$ONCE" = 1 ] && exit 0\nnice gunicorn -w 4 app', 4),
+        ('./migrate || exit $?\n[ "$ONCE" = 1 ] && exit 0\nnice gunicorn -w 4 app', None),
+        ("nice gunicorn -w 4 app", 4),
         ("[ -f .env ] && . .env\ngunicorn -w $GIVEN app", 6),
         ('[ "$(id -u)" = 0 ] && exec gosu app "$0" "$@"\ngunicorn -w 4 app', 4),
         ("".join(f"[ -f x ] && export V{number}=1\n" for number in range(20)) + "gunicorn -w 4 app", 4),
@@ -148,7 +149,7 @@ def test_terraform_reports_sizes_and_invalid_counts(tmp_path, limit, is_reported
         ("exec supervisord", None),
         ("N=2\nsource missing.env\ngunicorn -w $N app", None),
         ("N=2\n. venv/bin/activate && gunicorn -w $((N + GIVEN)) app", 8),
-        ('[ -n "$SECRET" ] || exit 1\npip install gunicorn\nrm /run/gunicorn\ngunicorn -w 3 app', 3),
+        ("pip install gunicorn\nrm /run/gunicorn\ngunicorn -w 3 app", 3),
         ("gunicorn --access-logformat '%(h)s | %(s)s' -w 4 app", 4),
         ("P=$(cat port | head -1)\ngunicorn -b :$P -w 4 app", 4),
         ('cat <<END\nGIVEN=2\nEND\n[ -n "$GIVEN" ] || GIVEN=3\ngunicorn -w $GIVEN app', 6),
@@ -191,8 +192,10 @@ def started_by(folder: Path, script: str) -> tuple[int | None, bool]:
         '[ -z "$READY" ] && READY=1 exec "$0" "$@"\nSERVER',
     ],
 )
-def test_an_exit_does_not_hide_the_server(tmp_path, script) -> None:
-    assert started_by(tmp_path, script.replace("SERVER", "gunicorn -w 4 app")) == (4, False)
+def test_an_exit_before_the_server_leaves_the_limit_open(tmp_path, script) -> None:
+    may_exit = "exit" in script and not script.startswith("SERVER")
+    expected = (None, True) if may_exit else (4, False)
+    assert started_by(tmp_path, script.replace("SERVER", "gunicorn -w 4 app")) == expected
     for command in ("gunicorn -w 4 app", "python app.py"):
         either = '[ "$ROLE" = jobs ] && exec celery worker -c 7\n' + script.replace("SERVER", command)
         assert started_by(tmp_path, either) == (None, True)
@@ -203,9 +206,9 @@ def test_an_exit_does_not_hide_the_server(tmp_path, script) -> None:
     [
         ('if [ "$A" ]; then gunicorn -w 4; elif [ "$B" ]; then celery worker; else exit 1; fi', (None, True)),
         ('if [ -f a ]; then exec celery worker; elif [ -z "$KEY" ]; then exit 1; fi; gunicorn', (None, True)),
-        ("if [ -f a ]; then N=4; else exit 1; fi; gunicorn -w $N", (4, False)),
+        ("if [ -f a ]; then N=4; else exit 1; fi; gunicorn -w $N", (None, True)),
         ('N=2; ([ "$LARGE" ] || exit 1) && N=8; gunicorn -w $N', (2, False)),
-        ("".join(f"V={number}; check || exit 1\n" for number in range(80)) + "gunicorn -w 4", (4, False)),
+        ("".join(f"V={number}; check || exit 1\n" for number in range(80)) + "gunicorn -w 4", (None, True)),
         ("nginx &\n" + "".join(f"[ -f a ] && step{number}\n" for number in range(9)) + "gunicorn -w 4", (4, False)),
         (
             "[ -f a ] && O=--threads=8; [ -f b ] && B=1; [ -f c ] && C=1; [ -f d ] && D=1; gunicorn -w 4 --preload $O",

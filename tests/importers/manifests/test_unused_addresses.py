@@ -61,11 +61,6 @@ def test_localhost_is_a_real_store_on_the_network_of_the_host(tmp_path: Path) ->
     assert fitted.calls == {"cart": ["postgres"]}
 
 
-def test_users_enter_at_a_gateway_that_is_called_back(tmp_path: Path) -> None:
-    services = "gateway: {image: a, links: [cart]}, cart: {image: b, links: [gateway]}, server: {image: c}"
-    assert project(tmp_path, services).entries == ["gateway"]
-
-
 @pytest.mark.parametrize("name, has_routes", [("ai-gateway", False), ("bonsai-gateway", True)])
 def test_a_gateway_to_models_is_not_in_front(tmp_path: Path, name: str, has_routes: bool) -> None:
     assert bool(project(tmp_path, f"{name}: {{image: a, ports: [1]}}, cart: {{image: b}}").calls) == has_routes

@@ -17,7 +17,6 @@
 - `upstream_times`: Attribute the latencies that a proxy logged to its upstream, if the log has only the total time.
 - `worker_waits`: Subtract the wait for a worker from latencies that a proxy logged.
 - `stalls`: Separate rare, very long waits from a service's latencies.
-- `queries`: Divide the one database call of a fitted handler into queries that alternate with its CPU time.
 - `proxy_caches`: Add the caches that proxies are configured with, or say why the scenario does not have them.
 - `connections`: Add the configured connection limits of SQL databases, and the cost of reconnecting.
 """

@@ -10,9 +10,9 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from typing import Any, NamedTuple
 
+from sim.accounting.settings import scaled_time
 from sim.importers.fitting._cpu.cpu_metrics import entry_for_part
 from sim.importers.fitting._from_metrics.entry_points import reachable_parts
-from sim.importers.fitting._from_metrics.queries import MIN_QUERIES, scale_steps, split_into_queries
 from sim.importers.fitting._writing.distributions import format_duration
 from sim.importers.fitting._writing.yaml_text import CommentedValue, without_own_comment
 from sim.importers.fitting.assumptions import Assumption
@@ -32,35 +32,18 @@ class SqlServer(NamedTuple):
     connect_cpu_s: float
 
 
-# A connection to PostgreSQL measured 12 to 19 ms; the lower end and QUERY_CPU_S match one overload of Gitea
-# (docs/reference/accuracy.md). MySQL's are assumed.
+# A connection to PostgreSQL measured 12 to 19 ms (docs/reference/accuracy.md). MySQL's costs are assumed.
 PROCESS_PER_CONNECTION = SqlServer(LOCKING_STORE_IMAGES, 100, 0.012, 0.002)
 THREAD_PER_CONNECTION = SqlServer(r".*(mysql|mariadb|percona).*", 151, 0.0005, 0.0002)
 ACCEPT_CPU_RANGE = 1.3, 0.3
 """The pessimistic and the optimistic factor on `accept_cpu_s`."""
-QUERY_CPU_S, MAX_QUERIES = 0.0012, 30
-"""Without traces, one call stands for all queries of a request, and each of them can reconnect. Their number is
-estimated from the smaller of the database's and its callers' CPU time, since each query costs both ends. Where the call
-is not split into them, that number multiplies the cost."""
+MIN_QUERY_CPU_S, MAX_QUERIES = 0.001, 30
+"""Without traces, one call stands for all queries of a request, and each of them can reconnect. Their number is not
+known: the scenario has one, and these assumed bounds limit the pessimistic corner."""
 MAX_RECORDED_SHARE = 0.5
 """The largest share of a measured CPU time that is attributed to reconnecting."""
 NEGLIGIBLE_SHARE, ITERATIONS = 0.005, 8
 DEFAULT_IDLE, AMPLE_IDLE = 2, 100
-
-
-@dataclass(frozen=True)
-class QueryCountAssumption(Assumption):
-    """The guessed number of queries in a request."""
-
-    queries: int = 1
-
-
-class _QueryCount(NamedTuple):
-    """The likely and the highest number of queries in a request, and the number of simulated calls for them."""
-
-    likely: int
-    most: int
-    calls: int
 
 
 @dataclass
@@ -120,8 +103,7 @@ def add_database_connections(
                 yield pool.question(
                     f"Its default of {DEFAULT_IDLE} idle ones was assumed, so it reconnects under load."
                 )
-        is_one_query_per_call = not churning or name not in system.parts
-        if is_one_query_per_call and len(pools) == 1 and _is_measured_go_client(pools[0], known):
+        if len(pools) == 1 and _is_measured_go_client(pools[0], known):
             _assume_cancellation(system, pools[0].client.name)
         if name not in system.parts:
             if churning and ("stores", name) in system.sections:
@@ -144,28 +126,18 @@ def _is_measured_go_client(pool: _Pool, known: SystemFacts) -> bool:
 def _add_churn(
     system: SystemFacts, known: SystemFacts, server: SqlServer, pools: list[_Pool], max_queries: int
 ) -> Iterator[Assumption]:
-    """Add the queries and the cost of reconnecting, given all pools of one database."""
-    churning = [pool for pool in pools if pool.reconnects]
-    client, database = churning[0].client, system.parts[pools[0].database]
-    cores, clients_cores = _busy_cores(known, database.name), [_busy_cores(known, pool.client.name) for pool in pools]
-    guess = _queries_per_call(database, min(cores, sum(clients_cores)) if all(clients_cores) else cores)
-    queries, most = min(guess, max_queries), min(_queries_per_call(database, cores), 2 * max_queries)
-    is_only_caller = len(pools) == 1 and all(clients_cores)
-    is_split = is_only_caller and split_into_queries(client, database, queries)
-    _add_costs(database, known, server, churning, _QueryCount(queries, most, calls=queries if is_split else 1))
-    # Cancelling a call that stands for many queries would charge the connections of all of them.
-    if is_only_caller and (is_split or queries < MIN_QUERIES):
-        _assume_cancellation(system, client.name)
+    """Add the cost of reconnecting, given all pools of one database, and ask for the number of queries."""
+    churning, database = [pool for pool in pools if pool.reconnects], system.parts[pools[0].database]
+    most = min(_most_queries(database, _busy_cores(known, database.name)), max_queries)
+    _add_costs(database, known, server, churning, most)
     if most > 1 and "accept_cpu" in database.unknowns:
-        basis = "the CPU time" if queries == guess else f"the recorded p99, which is too low for {guess}"
-        yield QueryCountAssumption(
+        yield Assumption(
             0.0,
-            f"How many queries does a request of {client.name} send to {database.name}?",
-            f"Each can reconnect, which lowers the capacity. The guess of {queries} comes from {basis}. "
-            "Give traces, or multiply accept_cpu by (actual queries ÷ guessed queries).",
+            f"How many queries does a request of {churning[0].client.name} send to {database.name}?",
+            f"Each can reconnect, which lowers the capacity. One was assumed, and the range allows for {most}. "
+            "Give traces, or multiply accept_cpu by their number.",
             f"accept_cpu: {database.keys['accept_cpu'].value}",
             ("services", database.name),
-            queries=queries,
         )
 
 
@@ -205,20 +177,18 @@ def _busy_cores(known: SystemFacts, name: str) -> float:
     return float(busy.value) if busy else 0.0
 
 
-def _queries_per_call(database: SystemPart, cores: float) -> int:
+def _most_queries(database: SystemPart, cores: float) -> int:
     if database.observed or not database.per_s > 0.0:
         return 1
-    return min(max(round(cores / database.per_s / QUERY_CPU_S), 1), MAX_QUERIES)
+    return min(max(round(cores / database.per_s / MIN_QUERY_CPU_S), 1), MAX_QUERIES)
 
 
-def _recorded_connects_per_s(
-    database: SystemPart, cores: float, pools: list[_Pool], cost_s: float, factor: float = 1.0
-) -> list[float]:
+def _recorded_connects_per_s(database: SystemPart, cores: float, pools: list[_Pool], cost_s: float) -> list[float]:
     """Return each pool's rate of new connections in the recording, taking the calls as evenly divided among them."""
     per_s = database.per_s / len(pools) if database.per_s > 0.0 else 0.0
     in_queries = cores
     for _ in range(ITERATIONS):  # the CPU time that is not spent on connecting sets the concurrency of queries
-        rates = [factor * per_s * pool.reconnect_share(in_queries / len(pools)) for pool in pools]
+        rates = [per_s * pool.reconnect_share(in_queries / len(pools)) for pool in pools]
         in_queries = (in_queries + cores - min(cost_s * sum(rates), MAX_RECORDED_SHARE * cores)) / 2.0
     return rates
 
@@ -241,37 +211,21 @@ def _assume_cancellation(system: SystemFacts, client: str) -> None:
         system.unknowns["traffic", name, "on_timeout"] = UncertainRange("abandon", None, about, "an overload test")
 
 
-def _add_costs(
-    database: SystemPart, known: SystemFacts, server: SqlServer, pools: list[_Pool], count: _QueryCount
-) -> None:
-    """Add the cost of connecting. The optimistic corner pays it once for all queries of a request."""
-    queries, calls = count.likely, count.calls
+def _add_costs(database: SystemPart, known: SystemFacts, server: SqlServer, pools: list[_Pool], queries: int) -> None:
+    """Add the cost of connecting. The pessimistic corner pays it for each of `queries` in a call."""
     cores = _busy_cores(known, database.name)
-    factor = 1.0
-    if calls > 1 and pools[0].settings["max_idle"]:
-        # While one of two overlapping requests connects, the queries of the other find the pool free.
-        total = cores + _busy_cores(known, pools[0].client.name)
-        factor /= 1.0 + (cores / total) * (database.per_s * queries * server.accept_cpu_s / total)
-    rates = _recorded_connects_per_s(database, cores, pools, queries * server.accept_cpu_s, factor)
-    cost_s = _take_from_handlers(database, queries * server.accept_cpu_s, sum(rates), cores)
-    why = f"assumed: {format_duration(cost_s / queries)} for a new connection"
-    why += f", and {queries} queries in a call" if queries > calls else ""
-    database.keys["accept_cpu"] = Fact(format_duration(cost_s / calls), why, Basis.ASSUMED)
+    rates = _recorded_connects_per_s(database, cores, pools, server.accept_cpu_s)
+    cost_s = _take_from_handlers(database, server.accept_cpu_s, sum(rates), cores)
+    database.keys["accept_cpu"] = Fact(format_duration(cost_s), "assumed for a new connection", Basis.ASSUMED)
     if any(pool.settings["max_idle"] for pool in pools):  # else the sum of both parts is measured
-        most_s = _bounded_cost_s(count.most * server.accept_cpu_s, sum(rates), cores)
-        database.unknowns["accept_cpu"] = _cost_range(database.name, most_s / calls, cost_s / queries / calls)
+        most_s = _bounded_cost_s(queries * server.accept_cpu_s, sum(rates), cores)
+        database.unknowns["accept_cpu"] = _cost_range(database.name, most_s, cost_s)
     for pool, per_s in zip(pools, rates, strict=True):
         assert pool.transport
-        cost_s = _take_from_handlers(
-            pool.client, queries * server.connect_cpu_s, per_s, _busy_cores(known, pool.client.name)
-        )
-        value = {DATABASE_SQL: pool.settings | {"connect_cpu": format_duration(cost_s / calls)}}
+        cost_s = _take_from_handlers(pool.client, server.connect_cpu_s, per_s, _busy_cores(known, pool.client.name))
+        value = {DATABASE_SQL: pool.settings | {"connect_cpu": format_duration(cost_s)}}
         why = f"{pool.transport.why}; connect_cpu is assumed"
         pool.client.calls[database.name]["transport"] = replace(pool.transport, value=value, why=why)
-        if queries > 1 and pool.settings["max_idle"]:
-            pool.client.unknowns[f"calls.{database.name}.transport.{DATABASE_SQL}.connect_cpu"] = replace(
-                database.unknowns["accept_cpu"], pessimistic=None, optimistic=format_duration(cost_s / queries / calls)
-            )
 
 
 def _take_from_handlers(part: SystemPart, cost_s: float, connects_per_s: float, cores: float) -> float:
@@ -308,7 +262,7 @@ def _add_possible_churn(
     if not pools:
         return
     cores = _busy_cores(known, database.name)
-    cost_s = _queries_per_call(database, cores) * server.accept_cpu_s
+    cost_s = _most_queries(database, cores) * server.accept_cpu_s
     per_s = sum(_recorded_connects_per_s(database, cores, pools, cost_s))
     cost_s = _bounded_cost_s(cost_s, per_s, cores)
     # The handlers keep their measured CPU time, so the corner adds only the connections beyond the recorded ones.
@@ -320,3 +274,21 @@ def _add_possible_churn(
         yield pool.question(
             f"It was assumed to keep all; if it does not, also give {database.name} accept_cpu: {cost}."
         )
+
+
+def scale_steps(steps: Any, factor: float) -> Any:
+    """Return steps in scenario syntax, with their CPU times multiplied by a factor."""
+    if isinstance(steps, CommentedValue):
+        return replace(steps, value=scale_steps(steps.value, factor))
+    if isinstance(steps, dict):
+        return {
+            key: _scaled(without_own_comment(value), factor) if key == "cpu" else scale_steps(value, factor)
+            for key, value in steps.items()
+        }
+    return [scale_steps(step, factor) for step in steps] if isinstance(steps, list) else steps
+
+
+def _scaled(time: Any, factor: float) -> Any:
+    if isinstance(time, dict) and "scaled" in time:
+        return scaled_time(time["scaled"]["of"], round(factor * time["scaled"]["times"], 4))
+    return scaled_time(time, factor)

@@ -8,9 +8,8 @@ from dataclasses import dataclass, replace
 
 from sim.importers.fitting._from_metrics.queues import JobQueue
 from sim.importers.known import Basis, ServiceLink, SystemFacts, SystemPart
-from sim.importers.products import name_suggests, name_words
+from sim.importers.products import name_suggests
 
-_FOR_BROWSERS = ("user_interfaces", "identity_providers")
 _FRONT_NAMES = ("user_interfaces", "applications")
 
 
@@ -95,26 +94,12 @@ def _behind_gateways(
         if name not in behind and (parts[name].role == "proxy" or parts[name].is_gateway):
             behind |= reachable_parts([name], edges) - {name}
     has_routes = any(parts[name].role == "service" for name in behind)
-    behind |= _internal_services(parts, set(edges))
     return [
         name
         for name in entries
         if parts[name].has_only_port
         and (name in behind or (has_routes and name in consumers and not parts[name].is_gateway))
     ]
-
-
-def _internal_services(parts: Mapping[str, SystemPart], edges: set[tuple[str, str]]) -> set[str]:
-    """Return what the only back end or an orchestrator calls, and the called services that seem to be internal."""
-    backends = {name for name in parts if name_words(name)[-1:] in (["backend"], ["orchestrator"]) or name == "api"}
-    backends = backends or {name for name in parts if name_suggests(name, "aggregators")}
-    return {
-        callee
-        for caller, callee in edges
-        if backends == {caller} or (parts[callee].is_internal and "front" not in caller)
-        if parts[callee].role == "service" and not parts[callee].is_gateway and (callee, caller) not in edges
-        if not any(name_suggests(callee, key) for key in _FOR_BROWSERS)
-    }
 
 
 def reachable_parts(roots: Iterable[str], edges: Iterable[tuple[str, str]]) -> set[str]:
@@ -149,24 +134,12 @@ def _measured_origins(
     return [EntryPoint(name, "it has no known caller", name not in measured) for name in roots]
 
 
-def _called_back_gateways(known: SystemFacts, active: Mapping[str, SystemPart]) -> list[str]:
-    """Return the gateways that only the services behind them call."""
-    edges = [(link.caller, link.callee) for link in known.links if link.caller in active and not link.is_doubtful]
-    reverse = [(callee, caller) for caller, callee in edges]
-    return [
-        name
-        for name, part in active.items()
-        if part.is_gateway and {name} < reachable_parts([name], reverse) <= reachable_parts([name], edges)
-    ]
-
-
 def _likely_entries(known: SystemFacts, active: Mapping[str, SystemPart], called: set[str]) -> list[str]:
     """Return the likeliest entry points among the services that nobody calls or waits for: gateways and user
     interfaces, else applications, else servers, else all of them."""
     awaited = {link.callee for link in known.links if link.caller in active}
     uncalled = [name for name in active if name not in called]
     names = [name for name in uncalled if name not in awaited] or uncalled or list(active)[:1]
-    names += [name for name in _called_back_gateways(known, active) if name not in names]
     callers = {link.caller for link in known.links}
     gateways = {
         name for name in names if name in callers and (active[name].role == "proxy" or name_suggests(name, "gateways"))

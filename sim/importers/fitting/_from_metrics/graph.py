@@ -80,17 +80,21 @@ class CallGraph:
     def _usable_links(self) -> list[ServiceLink]:
         """Return the caller-to-callee links that go into the call graph. Inferred links are dropped for a service that
         has observed ones. A doubtful link counts only if it is the sole explanation of its callee's measured
-        requests."""
+        requests or CPU usage, or of where a proxy sent its measured requests."""
         links = [link for link in self.known.links if link.caller in self.parts and link.callee in self.parts]
+        measured = {name for name, part in self.parts.items() if part.routes or name in self.known.busy_cores}
+        proxies = {name for name in measured if self.parts[name].role == "proxy"}
+        proxies -= {link.caller for link in links if not link.is_doubtful}
+        measured |= {
+            link.callee for link in links if link.caller in proxies and self.parts[link.callee].role == "service"
+        }
         explained = {link.callee for link in links if not link.is_doubtful}
         links = [
             link
             for link in links
             if not link.is_doubtful
             or (link.is_for_browsers and link.callee not in explained and not self.parts[link.callee].is_entry)
-            or (
-                self.parts[link.callee].routes and link.callee not in explained and not self.parts[link.caller].consumer
-            )
+            or (link.callee in measured and link.callee not in explained and not self.parts[link.caller].consumer)
         ]
         observed_callers = {link.caller for link in links if link.basis == Basis.OBSERVED}
         links = [

@@ -52,11 +52,12 @@ def call_questions(graph: CallGraph) -> Iterator[Assumption]:
         path = "services", guessed[0].caller
         yield Assumption(0.0, "Which services call which?", assumed, "steps: [{call: stock}]", path)
     idle, made = set(graph.idle), {(link.caller, link.callee) for link in links}
+    called = {link.callee for link in links}
     possible = [
         (link.caller, link.callee)
         for link in graph.known.links
         if link.is_doubtful and link.caller in graph.parts and link.callee in graph.parts
-        if (link.caller, link.callee) not in made and link.callee not in idle
+        if (link.caller, link.callee) not in made and (link.callee not in idle or link.callee in called)
         if link.caller not in graph.queue_of or _is_other_database(graph, link)
     ]
     if possible:
@@ -64,7 +65,20 @@ def call_questions(graph: CallGraph) -> Iterator[Assumption]:
         assumed = "None was assumed: a start order, a link for browsers or a shared variable does not prove a call."
         question, flag = f"Are there calls {names}?", f"--call {caller}={callee}"
         yield Assumption(0.0, question, assumed, f"steps: [{{call: {callee}}}]", ("services", caller), flag=flag)
+    yield from _replica_questions(graph)
     yield from _worker_questions(graph)
+
+
+def _replica_questions(graph: CallGraph) -> Iterator[Assumption]:
+    """Ask about the first two backends of each proxy that run the same program."""
+    for proxy in (name for name in graph.order if graph.parts[name].role == "proxy"):
+        firsts = dict[str, str]()
+        for name in (link.callee for link in graph.calls[proxy]):
+            if (first := firsts.setdefault(graph.parts[name].program or name, name)) != name:
+                question = f"Are {first} and {name} replicas of one service?"
+                assumed = f"They were kept apart, so {proxy} does not fail over between them."
+                yield Assumption(0.0, question, assumed, "steps: []", ("services", name), flag=f"--same {name}={first}")
+                break
 
 
 def _is_other_database(graph: CallGraph, link: ServiceLink) -> bool:
@@ -74,8 +88,10 @@ def _is_other_database(graph: CallGraph, link: ServiceLink) -> bool:
 
 def _worker_questions(graph: CallGraph) -> Iterator[Assumption]:
     for name, consumer in graph.consumers.items():
-        jobs = consumer.concurrency
-        if (jobs is None and "concurrency" not in graph.parts[name].keys) or (jobs and jobs.basis == Basis.ASSUMED):
+        jobs, threads = consumer.concurrency, graph.parts[name].keys.get("concurrency")
+        if (jobs is None and not (threads and isinstance(threads.value, dict))) or (
+            jobs and jobs.basis == Basis.ASSUMED
+        ):
             assumed = f"{jobs.why}." if jobs else "No limit was assumed, so no backlog can build up."
             example = f"consume: {{{graph.queue_of[name].broker}.{graph.queue_of[name].name}: {{prefetch: 8}}}}"
             example = "concurrency: {threads: {workers: 8}}" if not graph.parts[name].server.is_event_loop else example

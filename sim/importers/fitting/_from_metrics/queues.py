@@ -9,9 +9,8 @@ from dataclasses import dataclass, field, replace
 from sim.importers.fitting._writing.names import unique_name
 from sim.importers.known import Basis, Fact, QueueConsumer, ServiceLink, SystemFacts, SystemPart
 from sim.importers.manifests.store_addresses import address_product, can_hold_jobs, is_general_database
-from sim.importers.products import PRODUCTS, name_suggests
+from sim.importers.products import name_suggests
 
-_FRAMEWORK_WORKERS = {worker["name"] for worker in PRODUCTS["workers"]}
 _IDLE_CLIENT = QueueConsumer(Fact("", "it has the broker's address and no callers", Basis.GUESSED))
 
 
@@ -304,15 +303,8 @@ class QueuePlan:
 
     def _add_shared_databases(self) -> None:
         """Give a worker without a known database those of the service that runs the same program."""
-        awaited = defaultdict[str, list[str]](list)
-        for link in self.known.links:
-            awaited[link.caller] += [link.callee] if link.why.endswith("depends_on") else []
         for name in self.consumers:
             own, siblings = self._database_links(name), self._siblings(name)[:1]
-            if (
-                self.consumers[name].program.value in _FRAMEWORK_WORKERS and not siblings
-            ):  # It waits for its application.
-                siblings = [other for other in awaited[name] if self._database_links(other)][:1]
             self.links += [
                 ServiceLink(name, link.callee, f"it runs the jobs of {link.caller}")
                 for link in (self._database_links(siblings[0]) if siblings and not own else ())

@@ -129,6 +129,7 @@ class MetricsScenarioBuilder:
             or part.name in self.graph.entries
             or self.graph.calls[part.name]
         ):
+            self.known.notes += [f"{part.name}: {caveat}." for caveat in part.caveats if not part.store]
             return None
         self.known.notes += [f"{part.name}: {caveat}." for caveat in part.caveats]
         return self._store_entry_with_size(part, part.store.value, "; ".join([part.origin, *part.caveats]))
@@ -140,16 +141,16 @@ class MetricsScenarioBuilder:
         if STORES[kind].is_partitioned and not STORES[kind].has_queues:
             keys = cluster_size_keys(part) | keys
         elif STORES[kind].is_partitioned and part.store and "instances" in part.keys:
-            keys = {"brokers": _instance_count(part)} | keys
-        elif _instance_count(part) > 1 and keys.get("replicas", -1) < _instance_count(part) - 1:
+            keys = {"brokers": part.instance_count} | keys
+        elif part.instance_count > 1 and keys.get("replicas", -1) < part.instance_count - 1:
             text = (
-                f"{part.name} has {_instance_count(part)} servers ({part.keys['instances'].why}), "
+                f"{part.name} has {part.instance_count} servers ({part.keys['instances'].why}), "
                 f"and the scenario has one."
             )
             self.known.warnings.append(f"{text} Describe their topology under stores.")
         if (cores := part.cpu_limit) and any(field.name == "nodes" for field in fields(STORES[kind])):
             self.described.sections["nodes", part.name] = replace(
-                cores, value={"count": _instance_count(part), "cores": cores.value}
+                cores, value={"count": part.instance_count, "cores": cores.value}
             )
             keys = keys | {"nodes": part.name}
         return Fact({kind: keys}, why, part.store.basis if part.store else Basis.ASSUMED)
@@ -174,7 +175,7 @@ class MetricsScenarioBuilder:
             part,
             part.server,
             per_s,
-            _instance_count(part),
+            part.instance_count,
             self_s,
             is_store=is_store,
             peak=peak,
@@ -237,7 +238,7 @@ class MetricsScenarioBuilder:
             latency = self.flows.served[part.name].latency
             mean = self.flows.rates[part.name] * self.arrivals.peak * (latency.mean_s if latency else 0.0)
             service.unknowns["concurrency"] = unknown_worker_limit(
-                part.name, likely_peak_concurrency(mean / _instance_count(part)), is_store=part.role == "database"
+                part.name, likely_peak_concurrency(mean / part.instance_count), is_store=part.role == "database"
             )
         elif not workload and part.name not in self.measured.self_time_s:
             self._apply_assumed_cpu_time(part, service)
@@ -304,7 +305,7 @@ class MetricsScenarioBuilder:
             if self.flows.has_rates and "cpu" in WORK[part.role]
             else 0.0
         )
-        return float(work_s * self.flows.rates[part.name] * self.arrivals.peak / _instance_count(part))
+        return float(work_s * self.flows.rates[part.name] * self.arrivals.peak / part.instance_count)
 
     def _call_steps(self, link: ServiceLink) -> list[CommentedValue]:
         why = f"guessed: {link.why}" if link.basis < Basis.CONFIGURED else link.why
@@ -400,7 +401,3 @@ class MetricsScenarioBuilder:
 
 def _assumed_step(part: SystemPart) -> CommentedValue:
     return CommentedValue(WORK[part.role], "only a name" if part.role == "split" else "assumed")
-
-
-def _instance_count(part: SystemPart) -> int:
-    return int(part.keys["instances"].value) if "instances" in part.keys else 1

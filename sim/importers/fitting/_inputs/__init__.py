@@ -3,7 +3,8 @@
 - `sources`: Classify the inputs of `dsim fit` by their content, and read all but the traces.
 - `calibration_input`: Detect whether `dsim fit` is asked to calibrate: a scenario with load tests, or load tests
   alone.
-- `corrections`: Parse and apply the user's corrections of what `dsim fit` guesses: entry points, calls and workers.
+- `corrections`: Parse, apply and save the user's corrections.
+- `pools`: Merge the services of a manifest that are replicas.
 - `joining`: Merge the facts from several inputs (manifests, metrics, logs) into one `SystemFacts`, under the
   services' scenario names.
 - `reconciliation`: Compare the measurements of one quantity from several inputs, and choose one.

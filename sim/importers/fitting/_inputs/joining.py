@@ -11,6 +11,7 @@ from typing import Any
 
 from sim.core.numbers import format_quantity
 from sim.core.words import service_name_stem
+from sim.importers.fitting._inputs.pools import merge_replicas
 from sim.importers.fitting._inputs.reconciliation import main_unmatched_workload, reconcile_cpu_counters
 from sim.importers.fitting._inputs.runtimes import apply_exported_runtimes
 from sim.importers.fitting._writing.names import to_valid_identifier, unique_name
@@ -41,7 +42,9 @@ def join_sources(
     """
     found, links = SystemFacts(), dict[tuple[str, str], ServiceLink]()
     same = _store_names(sources, traced, stores or {}) | _upstream_name(sources, traced) | dict(same)
-    for source in sources:
+    for given in sources:
+        elsewhere = {*traced, *(name for other in sources if other is not given for name in other.parts)}
+        source = merge_replicas(given, same, elsewhere)
         names = _match_names(source, found, traced, same)
         found.warnings += _misspelling_warnings(source, names, [*traced, *found.parts])
         for name, part in source.parts.items():
@@ -163,6 +166,7 @@ def _match_names(
         for name in source.parts
         if name in same
     }
+    found |= {name: found[old] for old, name in same.items() if old in found and name in source.parts.keys() - same}
     for others in (lambda part: [part.name], lambda part: part.also):
         for name, part in source.parts.items():
             free = [

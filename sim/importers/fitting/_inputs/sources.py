@@ -18,7 +18,8 @@ from sim.importers._formats import (
     formats_of,
     unsupported_reason,
 )
-from sim.importers.fitting._inputs.corrections import SECTION, Correction, parse_corrections
+from sim.importers._plausibility import fact_doubts
+from sim.importers.fitting._inputs.corrections import SAVED_HEADER, SECTION, Correction, parse_corrections
 from sim.importers.fitting._writing.names import group_paths_into_routes
 from sim.importers.input_limits import check_service_count
 from sim.importers.known import SystemFacts
@@ -266,7 +267,8 @@ class _SourceClassifier:
                 raise DsimError(f"{file}: {needed}")
             return self.unbuilt.append(f"{file_label(file)}: {needed}")
         if found and list(found[0]) == [SECTION]:
-            return self.correction_files.append(found[0])
+            is_for_other_scenario = text.startswith(SAVED_HEADER) and not is_named
+            return None if is_for_other_scenario else self.correction_files.append(found[0])
         objects = [document for document in found if is_object(document)]
         compose = [(file, document) for document in found if not is_object(document) and is_compose(document)]
         self.compose += compose
@@ -338,6 +340,8 @@ class _SourceClassifier:
                 manifests.notes += discard_guessed_limits(manifests.parts.values())
         configured = [part for manifests in known for part in manifests.parts.values()]
         known += self.monitoring.known(group_paths_into_routes, self.left_out, bool(known or self.traces), configured)
+        for facts in known:
+            facts.warnings += list(dict.fromkeys(fact_doubts(facts)))[:5]
         skipped = truncate_names([text.replace(f"; {NEEDED}", "") for text in self.left_out], 3)
         if not any(facts.parts or not facts.busy_cores for facts in known) and not self.traces and not stages:
             needed = "" if self.monitoring.has_read else f"; {NEEDED}"

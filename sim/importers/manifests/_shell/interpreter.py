@@ -6,7 +6,6 @@ import posixpath
 import re
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
-from functools import partial
 from typing import NamedTuple
 
 from tree_sitter import Node
@@ -19,10 +18,8 @@ from sim.importers.manifests._shell.paths import (
     after_jump,
     branches,
     distinct,
-    follow_conditional,
     in_parent,
     restored,
-    without_failed_starts,
 )
 from sim.importers.manifests._shell.state import OTHER_PROGRAMS, ShellState, StartedProgram, UnsupportedScriptError
 from sim.importers.manifests._shell.words import assigned_names, descendants, expand, expand_words, source_of
@@ -46,29 +43,25 @@ class ShellInterpreter:
     """Records each program that `is_service` accepts or that replaces the shell, and whether others follow.
 
     `load` returns the script at a path, if there is one. Its second argument says whether the file needs a shebang.
-    `may_serve` says whether any other command could be a server, so that an `exit` after it is not an early one.
     """
 
-    def __init__(
-        self,
-        load: Callable[[str, bool], Script | None],
-        is_service: Callable[[Sequence[str]], bool],
-        may_serve: Callable[[Sequence[str]], bool] = bool,
-    ) -> None:
-        self._may_serve = may_serve
+    def __init__(self, load: Callable[[str, bool], Script | None], is_service: Callable[[Sequence[str]], bool]) -> None:
         self._load, self._is_service, self._where, self._steps = load, is_service, "", 0
+        self._has_exited = False
 
     def started_programs(
         self, script: Script, environment: dict[str, str], *, lacks_variables: bool = False
     ) -> list[tuple[StartedProgram, ...]]:
-        """Return the programs of each path on which the script does not fail. Raises: UnsupportedScriptError."""
+        """Return the programs of each path. Failures are left out unless the script may `exit`.
+
+        Raises: UnsupportedScriptError."""
         try:
             paths = self._script(
                 script, ShellState(dict(environment), frozenset(environment), lacks_variables=lacks_variables)
             )
         except RecursionError:
             raise UnsupportedScriptError from None
-        return [path.started for path in without_failed_starts(paths)]
+        return [path.started for path in paths if path.started or path.succeeded is not False or self._has_exited]
 
     def _script(self, script: Script, state: ShellState) -> Paths:
         return self._body(parse_script(script.text), script.where, state)
@@ -97,7 +90,7 @@ class ShellInterpreter:
             case "redirected_statement":
                 return self._redirected(node, state)
             case "list":
-                return follow_conditional(partial(self._list, node), [state])
+                return self._list(node, [state])
             case "negated_command":
                 return [replace(one, succeeded=negated(one.succeeded)) for one in self._run(node.children, [state])]
             case "subshell":
@@ -105,9 +98,9 @@ class ShellInterpreter:
             case "pipeline":
                 return self._pipeline(node, state)
             case "if_statement":
-                return follow_conditional(partial(self._if, node.children), [state])
+                return self._if(node.children, [state])
             case "case_statement":
-                return follow_conditional(partial(self._case, node), [state])
+                return self._case(node, state)
             case "for_statement" | "while_statement" | "c_style_for_statement":
                 return after_jump(self._loop(node, state), "break")
             case kind if kind in _BLOCKS and (kind == "program" or node.children[0].type != "(("):
@@ -154,31 +147,24 @@ class ShellInterpreter:
             raise UnsupportedScriptError
         return paths + self._run(filter(None, (one.child_by_field_name("right") for one in redirections)), paths)
 
-    def _condition(self, nodes: list[Node], paths: Paths, all_branches: bool) -> tuple[Paths, Paths]:
-        paths = self._run(nodes, paths)
-        for name in re.findall(r"\$\{?([A-Z]\w*)", " ".join(map(source_of, nodes))) if all_branches else ():
-            paths = [path if path.get(name) else path.with_required_variable(name) for path in paths]
-        return branches([replace(path, succeeded=None) if all_branches and not path.jump else path for path in paths])
-
-    def _list(self, node: Node, paths: Paths, all_branches: bool) -> Paths:
-        yes, no = self._condition(node.children[:1], paths, all_branches)
+    def _list(self, node: Node, paths: Paths) -> Paths:
+        yes, no = branches(self._run(node.children[:1], paths))
         going, done = (yes, no) if node.children[1].type == "&&" else (no, yes)
         return self._run(node.children[2:], going) + done
 
-    def _if(self, nodes: list[Node], paths: Paths, all_branches: bool) -> Paths:
+    def _if(self, nodes: list[Node], paths: Paths) -> Paths:
         kinds = [node.type for node in nodes]
         end = next(at for at, kind in enumerate(kinds) if kind in ("elif_clause", "else_clause", "fi"))
-        yes, no = self._condition(nodes[: kinds.index("then")], paths, all_branches)
+        yes, no = branches(self._run(nodes[: kinds.index("then")], paths))
         if kinds[end] == "elif_clause":
-            rest = partial(self._if, [*nodes[end].children, *nodes[end + 1 :]])
-            no = follow_conditional(rest, no) if yes and no and not all_branches else rest(no, all_branches)
+            no = self._if([*nodes[end].children, *nodes[end + 1 :]], no)
         else:
             no = self._run(nodes[end:], [path if path.jump else replace(path, succeeded=True) for path in no])
         return self._run(nodes[kinds.index("then") : end], yes) + no
 
-    def _case(self, node: Node, before: Paths, all_branches: bool) -> Paths:
-        state = replace(before[0].copy(), succeeded=True)
-        value, paths = UNKNOWN if all_branches else expand(node.named_children[0], state), Paths()
+    def _case(self, node: Node, before: ShellState) -> Paths:
+        state = replace(before.copy(), succeeded=True)
+        value, paths = expand(node.named_children[0], state), Paths()
         for item in (child for child in node.children if child.type == "case_item"):
             if item.children[-1].type in (";&", ";;&"):
                 raise UnsupportedScriptError
@@ -251,7 +237,8 @@ class ShellInterpreter:
                 return [state]
             case ["exec", *rest]:
                 paths = in_parent(state, self._program(rest, state, replaces_shell=True))
-                return [replace(path, jump="exit", is_replaced=True) for path in paths]
+                return [replace(path, jump="exit") for path in paths]
+        self._has_exited |= words[:1] == ["exit"]
         return [state] if apply_builtin(words, state) else in_parent(state, self._program(words, state))
 
     def _program(self, words: list[str], parent: ShellState, *, replaces_shell: bool = False) -> Paths:
@@ -272,7 +259,6 @@ class ShellInterpreter:
             )
         else:
             state.started += (OTHER_PROGRAMS,) if state.started and OTHER_PROGRAMS not in state.started else ()
-            state.possible_servers |= {tuple(words)} if self._may_serve(words) else set()
         return [state]
 
 

@@ -54,18 +54,8 @@ class ShellState:
     """Whether code that could not be read may have set any variable."""
     lacks_variables: bool = False
     """Whether a file of variables is missing, so that `${MODE:-dev}` decides no condition."""
-    has_skipped_check: bool = False
-    """Whether the path assumes that a check passes, although the variables in the files would fail it."""
-    possible_servers: frozenset[tuple[str, ...]] = field(default=frozenset(), compare=False)
-    """The commands so far that may be unrecognized servers, such as `python app.py`."""
-    is_replaced: bool = False
-    """Whether the shell has ended with `exec`."""
     is_restarted: bool = False
     """Whether the script was started by its own `exec "$0" "$@"`."""
-
-    @property
-    def has_failed(self) -> bool:
-        return self.jump == "exit" and self.succeeded is False
 
     def copy(self) -> ShellState:
         return replace(self, values=dict(self.values), functions=dict(self.functions))
@@ -89,10 +79,6 @@ class ShellState:
         state.assign(name, value)
         return state
 
-    def with_required_variable(self, name: str) -> ShellState:
-        """Return a copy in which the environment gives a variable some unknown value."""
-        return replace(self.with_value(name, UNKNOWN), exported=self.exported | {name})
-
     def forget(self, names: Iterable[str]) -> None:
         for name in names:
             self.assign(name, UNKNOWN)
@@ -110,5 +96,4 @@ class ShellState:
             environment, frozenset(environment), folder=self.folder, started=self.started, succeeded=None
         )
         state.has_hidden_values, state.lacks_variables = self.has_hidden_values, self.lacks_variables
-        state.possible_servers = self.possible_servers
         return state

@@ -11,10 +11,10 @@ from sim.core.errors import DsimError
 from sim.core.words import listed, truncate_names
 from sim.importers.known import Basis, Fact, QueueConsumer, ServiceLink, SystemFacts, SystemPart
 from sim.importers.manifests._address_directories import doubt_shared_addresses
+from sim.importers.manifests._backends import backend_links
 from sim.importers.manifests._code_links import code_links, drop_unread_variables, mark_unique_variables
 from sim.importers.manifests._discovery import discovery_links, registered_names
 from sim.importers.manifests._project_folders import ProjectFolders
-from sim.importers.manifests._store_usage import StoreUsage
 from sim.importers.manifests._unused_addresses import unused_address_notes
 from sim.importers.manifests.calls import (
     HostResolver,
@@ -31,7 +31,6 @@ from sim.importers.manifests.kubernetes.scalers import add_autoscalers, add_disr
 from sim.importers.manifests.kubernetes.services import ServiceResolver
 from sim.importers.manifests.kubernetes.unread import MAX_NAMED_KEYS, describe_unread
 from sim.importers.manifests.kubernetes.zones import place_workloads
-from sim.importers.manifests.nginx import nginx_links
 from sim.importers.manifests.store_addresses import StoreFinder, guess_store_product, store_addresses
 from sim.importers.manifests.store_replicas import merge_store_servers
 from sim.importers.products import PRODUCTS
@@ -119,8 +118,6 @@ def _add_links(found: Sequence[KubernetesWorkload], services: ServiceResolver, k
     programs = [(workload.part, workload.containers[0]) for workload in found]
     mark_unique_variables([container for _, container in programs])
     drop_unread_variables(container for _, container in programs)
-    usage = StoreUsage({part.name: container for part, container in programs})
-    usage.drop_unused_addresses()
     registered = registered_names(programs)
     hosts = {namespace: HostResolver(known.parts, registered | names | anywhere) for namespace, names in near.items()}
     lost = list[str]()
@@ -133,11 +130,10 @@ def _add_links(found: Sequence[KubernetesWorkload], services: ServiceResolver, k
             also = stores.store_links(part, workload.containers, hosts[here]) if is_main else []
             also += [*code_links(part, container, hosts[here]), *discovery_links(part, container, programs)]
             links = {link.callee: link for link in infer_links(part, container, hosts[here], also)} | links
-            proxied = nginx_links(part, container, hosts[here], known.notes, resolves_replicas=False)
+            proxied = backend_links(part, container, hosts[here], known.notes, resolves_replicas=False)
             links |= {link.callee: link for link in proxied}
         own = [link for link in links.values() if workload.part.name not in known.parts[link.callee].weights]
         known.links += sorted(own, key=lambda link: _line_number(link.why))
-        known.links += usage.doubtful_links(workload.part.name, hosts[here], stores, own)
         known.warnings += _double_retry_warnings(own, known)
         lost += [
             f"{name} of {workload.part.name}"
@@ -146,7 +142,7 @@ def _add_links(found: Sequence[KubernetesWorkload], services: ServiceResolver, k
         ]
     doubt_shared_addresses(known.parts, known.links)
     clients = [(one.part, one.containers[0], hosts[one.manifest.namespace]) for one in found if one.serves]
-    known.notes += [*stores._notes(), *usage.notes()]
+    known.notes += stores._notes()
     known.notes += unused_address_notes(known, clients, set(lost))
     return lost
 

@@ -1,0 +1,3 @@
+services:
+  web: {image: example/web, ports: ["80:80"]}
+  stock: {image: example/stock}
