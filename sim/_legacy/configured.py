@@ -28,7 +28,7 @@ from sim.importers.fitting.merging import (
     _values_agree,
 )
 from sim.importers.known import Basis, Fact, Keys, SystemFacts, SystemPart
-from sim.importers.manifests.calls import parse_manifest_duration
+from sim.importers.manifests._calls.calls import parse_manifest_duration
 from sim.model.forms.scalar import to_inline_yaml
 
 LAST = ("consume", "calls", "steps", "endpoints")

@@ -15,7 +15,7 @@ from sim.importers.fitting._from_metrics.database_times import BUSY_CORES
 from sim.importers.fitting._inputs.joining import merge_by_strongest_evidence
 from sim.importers.fitting._writing.yaml_text import CommentedValue, Path, count_with_noun, without_comments
 from sim.importers.known import Basis, Fact, FittedHandler, Keys, SystemFacts, SystemPart
-from sim.importers.manifests.calls import parse_manifest_duration
+from sim.importers.manifests._calls.calls import parse_manifest_duration
 from sim.model.forms.scalar import to_inline_yaml
 
 TIME_TOLERANCE = 0.15

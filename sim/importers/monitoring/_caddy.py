@@ -9,7 +9,7 @@ from typing import Any
 
 import msgspec
 
-from sim.importers.manifests.calls import parse_manifest_duration
+from sim.importers.manifests._calls.calls import parse_manifest_duration
 from sim.importers.monitoring._log_entries import LineFields, _unix_time_s
 
 _CONSOLE = re.compile(r"(\d{4}[/-]\d\d[/-]\d\d[ T]\S++|\d[\d.e+]{9,})\s++\S++\s++http\.log\.access[^{]*(\{.*)")

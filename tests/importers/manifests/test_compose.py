@@ -9,7 +9,7 @@ import yaml
 
 import sim
 from sim.core.errors import DsimError
-from sim.importers.manifests.variables import interpolate
+from sim.importers.manifests._syntax.variables import interpolate
 from sim.ui.report.fit import fit_document
 
 

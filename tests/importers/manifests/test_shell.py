@@ -12,7 +12,7 @@ import pytest
 
 from sim.importers.manifests._shell.interpreter import Script, ShellInterpreter
 from sim.importers.manifests._shell.state import UnsupportedScriptError
-from sim.importers.manifests._unknown_numbers import UNKNOWN, UNSET
+from sim.importers.manifests._syntax.unknown_numbers import UNKNOWN, UNSET
 
 GRAMMAR = {
     "name": ["A", "B", "C", "D"],

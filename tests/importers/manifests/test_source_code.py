@@ -7,9 +7,9 @@ from pathlib import Path
 import pytest
 
 from sim.core._confinement import confined
-from sim.importers.manifests._procfile import read_procfiles
-from sim.importers.manifests._source_code import search_source_code
-from sim.importers.manifests.dockerfiles import parse_dockerfile
+from sim.importers.manifests._cloud.procfile import read_procfiles
+from sim.importers.manifests._roles.source_code import search_source_code
+from sim.importers.manifests._syntax.dockerfiles import parse_dockerfile
 from tests.importers.manifests.test_platforms import project, write_files
 
 PAIR = "cart: {build: cart, ports: ['80:80']}, stock: {image: x}"
@@ -120,7 +120,7 @@ def test_limits_of_the_search_do_not_make_a_variable_look_unused(
     write_files(tmp_path, {"a.py": "a = 1; " * 99 + "environ['STOCK_URL']", "b/b.py": "pass"})
     code = search_source_code(tmp_path)
     assert code.is_complete and "STOCK_URL" in code.words
-    monkeypatch.setattr("sim.importers.manifests._source_code.MAX_FOLDERS", 1)
+    monkeypatch.setattr("sim.importers.manifests._roles.source_code.MAX_FOLDERS", 1)
     assert not search_source_code(tmp_path).is_complete
 
 

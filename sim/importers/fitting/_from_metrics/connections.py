@@ -17,8 +17,8 @@ from sim.importers.fitting._writing.distributions import format_duration
 from sim.importers.fitting._writing.yaml_text import CommentedValue, without_own_comment
 from sim.importers.fitting.assumptions import Assumption
 from sim.importers.known import Basis, Fact, SystemFacts, SystemPart, UncertainRange
-from sim.importers.manifests._limits import DATABASE_SQL
-from sim.importers.manifests.store_settings import LOCKING_STORE_IMAGES
+from sim.importers.manifests._roles.limits import DATABASE_SQL
+from sim.importers.manifests._roles.store_settings import LOCKING_STORE_IMAGES
 from sim.model.clients import closes_spare_connections
 from sim.scenario.analysis._churn import concurrency_distribution, reconnect_share
 

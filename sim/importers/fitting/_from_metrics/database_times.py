@@ -12,7 +12,7 @@ from sim.importers.fitting._from_metrics.graph import CallGraph
 from sim.importers.fitting._from_metrics.stalls import split_stalls
 from sim.importers.fitting._writing.names import to_valid_identifier
 from sim.importers.known import LatencySample, MeasuredLoad, ServiceLink, SystemFacts, SystemPart
-from sim.importers.manifests.containers import OWN_STORE
+from sim.importers.manifests._roles.containers import OWN_STORE
 from sim.importers.monitoring.loads import combine_loads
 from sim.systems.stores.store import is_cache
 

@@ -10,7 +10,7 @@ from sim.core.words import listed, truncate_names
 from sim.importers.fitting._from_metrics.entry_points import EntryPoint, find_entry_points, reachable_parts
 from sim.importers.fitting._from_metrics.queues import JobQueue, QueuePlan
 from sim.importers.known import Basis, ServiceLink, SystemFacts, SystemPart
-from sim.importers.manifests.store_addresses import address_product, can_hold_jobs
+from sim.importers.manifests._calls.store_addresses import address_product, can_hold_jobs
 from sim.importers.products import name_suggests
 
 MAX_VISITS = 100

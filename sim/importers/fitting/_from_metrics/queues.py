@@ -8,7 +8,7 @@ from dataclasses import dataclass, field, replace
 
 from sim.importers.fitting._writing.names import unique_name
 from sim.importers.known import Basis, Fact, QueueConsumer, ServiceLink, SystemFacts, SystemPart
-from sim.importers.manifests.store_addresses import address_product, can_hold_jobs, is_general_database
+from sim.importers.manifests._calls.store_addresses import address_product, can_hold_jobs, is_general_database
 from sim.importers.products import name_suggests
 
 _IDLE_CLIENT = QueueConsumer(Fact("", "it has the broker's address and no callers", Basis.GUESSED))

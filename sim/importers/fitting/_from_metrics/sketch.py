@@ -40,7 +40,7 @@ from sim.importers.known import (
     SystemPart,
     UncertainRange,
 )
-from sim.importers.manifests.store_settings import cluster_size_keys
+from sim.importers.manifests._roles.store_settings import cluster_size_keys
 from sim.importers.monitoring.loads import rate_or_count
 from sim.model.messaging import MOST_PREFETCH
 from sim.systems.stores import STORES, BrokerStore, Store, usual

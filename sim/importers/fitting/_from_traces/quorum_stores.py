@@ -19,7 +19,7 @@ from sim.importers.fitting._writing.distributions import fit_distribution, forma
 from sim.importers.fitting._writing.writer import ServiceSummaryRow
 from sim.importers.fitting._writing.yaml_text import CommentedValue
 from sim.importers.known import Basis, Fact, SystemFacts, SystemPart, UncertainRange
-from sim.importers.manifests.store_settings import (
+from sim.importers.manifests._roles.store_settings import (
     EVEN_KEYS,
     QUORUM_STORE,
     cluster_size_keys,

@@ -15,7 +15,7 @@ from sim.importers.fitting._writing.names import to_valid_identifier, unique_nam
 from sim.importers.fitting._writing.yaml_text import CommentedValue, without_comments, without_own_comment
 from sim.importers.fitting.assumptions import Assumption, insert_by_load
 from sim.importers.known import Basis, Fact, SystemFacts
-from sim.importers.manifests.store_settings import LOCKING_STORE
+from sim.importers.manifests._roles.store_settings import LOCKING_STORE
 from sim.importers.telemetry.labels import LOCKING_READ
 from sim.systems.stores.store import store_named
 

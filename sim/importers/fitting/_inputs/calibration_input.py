@@ -19,7 +19,7 @@ from sim.importers.fitting._inputs.sources import (
 from sim.importers.loadtests.reading import NEEDED as LOAD_TESTS
 from sim.importers.loadtests.reading import distinct_stages, read_load_test
 from sim.importers.loadtests.stage import Stage
-from sim.importers.manifests.documents import decoded
+from sim.importers.manifests._syntax.documents import decoded
 from sim.importers.monitoring.server import ADDRESS
 from sim.importers.telemetry.documents import STANDARD_INPUT, first_bytes
 from sim.scenario import load

@@ -12,7 +12,7 @@ import yaml
 
 from sim.core.errors import DsimError
 from sim.importers.known import Basis, Fact, QueueConsumer, ServiceLink, SystemFacts, SystemPart
-from sim.importers.manifests.documents import ManifestMap, file_label, parse_documents, read_manifest_text
+from sim.importers.manifests._syntax.documents import ManifestMap, file_label, parse_documents, read_manifest_text
 from sim.model.forms.base import unknown
 from sim.model.forms.scalar import to_inline_yaml
 

@@ -16,8 +16,8 @@ from sim.importers.fitting._inputs.reconciliation import main_unmatched_workload
 from sim.importers.fitting._inputs.runtimes import apply_exported_runtimes
 from sim.importers.fitting._writing.names import to_valid_identifier, unique_name
 from sim.importers.known import Fact, Keys, ServerRuntime, ServiceLink, SystemFacts, SystemPart
-from sim.importers.manifests.containers import OWN_STORE
-from sim.importers.manifests.store_settings import QUORUM_STORE, is_quorum_product
+from sim.importers.manifests._roles.containers import OWN_STORE
+from sim.importers.manifests._roles.store_settings import QUORUM_STORE, is_quorum_product
 from sim.importers.monitoring.spelling import SimilarNames
 from sim.systems.stores.store import is_cache, store_named
 

@@ -18,7 +18,7 @@ from sim.importers.calibration.evidence import LoadTestEvidence, typical_latency
 from sim.importers.fitting._cpu.cpu_metrics import resample_rates
 from sim.importers.known import CpuCounter, MeasuredLoad, SystemFacts, SystemPart
 from sim.importers.loadtests.stage import Stage
-from sim.importers.manifests.containers import OWN_STORE
+from sim.importers.manifests._roles.containers import OWN_STORE
 from sim.importers.monitoring.latency import latency_from_quantiles
 
 AGREEMENT = 1.15

@@ -26,15 +26,21 @@ from sim.importers.known import SystemFacts
 from sim.importers.loadtests.reading import NEEDED as LOAD_TESTS
 from sim.importers.loadtests.reading import detect_load_test_format, distinct_stages, read_load_test
 from sim.importers.loadtests.stage import Stage
-from sim.importers.manifests._guessed_limits import discard_guessed_limits
-from sim.importers.manifests._limit_files import is_limit_file
-from sim.importers.manifests._unknown_numbers import unknown_setting_warnings
-from sim.importers.manifests.compose import read_compose
-from sim.importers.manifests.compose_files import is_compose, referenced_files
-from sim.importers.manifests.documents import ManifestMap, decoded, file_label, parse_documents, read_manifest_text
+from sim.importers.manifests._compose.reader import read_compose
+from sim.importers.manifests._roles.guessed_limits import discard_guessed_limits
+from sim.importers.manifests._roles.limit_files import is_limit_file
+from sim.importers.manifests._syntax.compose_files import is_compose, referenced_files
+from sim.importers.manifests._syntax.documents import (
+    ManifestMap,
+    decoded,
+    file_label,
+    parse_documents,
+    read_manifest_text,
+)
+from sim.importers.manifests._syntax.nginx_syntax import is_nginx_file
+from sim.importers.manifests._syntax.unknown_numbers import unknown_setting_warnings
 from sim.importers.manifests.kubernetes.objects import is_object, tool_needed
 from sim.importers.manifests.kubernetes.reader import read_kubernetes
-from sim.importers.manifests.nginx_syntax import is_nginx_file
 from sim.importers.monitoring.reading import MonitoringReader
 from sim.importers.monitoring.server import ADDRESS, check_single_token_recipient
 from sim.importers.telemetry.documents import STANDARD_INPUT, TRACE_FILE_NAME, first_bytes

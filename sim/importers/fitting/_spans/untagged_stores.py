@@ -13,7 +13,7 @@ import numpy as np
 from sim.core.words import listed, service_name_stem, truncate_names
 from sim.importers.fitting._spans.roles import ROUNDING_S, SpanRoles, nearest_ancestor
 from sim.importers.known import SystemFacts
-from sim.importers.manifests.store_addresses import address_product, guess_store_product
+from sim.importers.manifests._calls.store_addresses import address_product, guess_store_product
 from sim.importers.products import PRODUCTS, name_words, product_pattern
 from sim.importers.telemetry.labels import CLIENT, INTERNAL, SENDERS, SpanLabel
 from sim.importers.telemetry.spans import SpanTable

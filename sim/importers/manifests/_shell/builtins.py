@@ -10,7 +10,7 @@ from tree_sitter import Node
 from sim.importers.manifests._shell.conditions import evaluate_test
 from sim.importers.manifests._shell.state import ShellState
 from sim.importers.manifests._shell.words import INTEGER, expand, expand_words, source_of
-from sim.importers.manifests._unknown_numbers import UNKNOWN
+from sim.importers.manifests._syntax.unknown_numbers import UNKNOWN
 
 
 def apply_assignment(node: Node, state: ShellState) -> str:

@@ -10,7 +10,7 @@ from tree_sitter import Node
 
 from sim.importers.manifests._shell.state import ShellState
 from sim.importers.manifests._shell.words import INTEGER, expand
-from sim.importers.manifests._unknown_numbers import UNKNOWN, UNSET
+from sim.importers.manifests._syntax.unknown_numbers import UNKNOWN, UNSET
 
 _COMPARISONS = {f"-{name}": getattr(operator, name) for name in ("eq", "ne", "lt", "le", "gt", "ge")}
 

@@ -23,7 +23,7 @@ from sim.importers.manifests._shell.paths import (
 )
 from sim.importers.manifests._shell.state import OTHER_PROGRAMS, ShellState, StartedProgram, UnsupportedScriptError
 from sim.importers.manifests._shell.words import assigned_names, descendants, expand, expand_words, source_of
-from sim.importers.manifests._unknown_numbers import UNKNOWN, UNSET
+from sim.importers.manifests._syntax.unknown_numbers import UNKNOWN, UNSET
 
 MAX_STEPS, MAX_ITERATIONS = 10_000, 30
 SHELL = re.compile(r"(?:\S*/)?(?:ba|da|a)?sh")

@@ -9,7 +9,7 @@ import tree_sitter_bash
 from tree_sitter import Language, Node, Parser
 
 from sim.importers.manifests._shell.state import UnsupportedScriptError
-from sim.importers.manifests._unknown_numbers import UNSET
+from sim.importers.manifests._syntax.unknown_numbers import UNSET
 
 MAX_LENGTH, MAX_OPERATORS = 30_000, 1500
 """The parser's time is quadratic in the number of unmatched brackets and pipes."""

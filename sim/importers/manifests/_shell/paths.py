@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from dataclasses import replace
 
 from sim.importers.manifests._shell.state import ShellState, UnsupportedScriptError
-from sim.importers.manifests._unknown_numbers import UNKNOWN, UNSET
+from sim.importers.manifests._syntax.unknown_numbers import UNKNOWN, UNSET
 
 MAX_EXACT_PATHS, MAX_PATHS = 8, 64
 _OPTIONS = f"{UNKNOWN} {UNKNOWN}"

@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 from tree_sitter import Node
 
-from sim.importers.manifests._unknown_numbers import UNKNOWN
+from sim.importers.manifests._syntax.unknown_numbers import UNKNOWN
 
 MAX_VALUE_LENGTH = 4000
 _FROM_PLATFORM = re.compile(r"BASH\w*|E?UID|HOME|HOSTNAME|PWD|DYNO|KUBERNETES_\w+|ECS_\w+")

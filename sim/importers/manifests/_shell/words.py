@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterable, Iterator
 from tree_sitter import Node
 
 from sim.importers.manifests._shell.state import MAX_VALUE_LENGTH, ShellState, UnsupportedScriptError
-from sim.importers.manifests._unknown_numbers import UNKNOWN, UNSET
+from sim.importers.manifests._syntax.unknown_numbers import UNKNOWN, UNSET
 
 INTEGER = re.compile("0|-?[1-9][0-9]{0,11}")
 _LITERALS = ("word", "number", "variable_name", "extglob_pattern", "regex", "test_operator")

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from sim.importers.manifests.containers import _is_application
+from sim.importers.manifests._calls.store_addresses import guess_store_product
+from sim.importers.manifests._roles.containers import _is_application
 from sim.importers.manifests.kubernetes.objects import KubernetesObject, ObjectIndex, _pod_template
-from sim.importers.manifests.store_addresses import guess_store_product
 
 
 def consuming_jobs(objects: ObjectIndex) -> list[KubernetesObject]:

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from sim.importers.known import SystemPart
-from sim.importers.manifests.calls import address_stem
-from sim.importers.manifests.containers import (
+from sim.importers.manifests._calls.calls import address_stem
+from sim.importers.manifests._calls.store_addresses import guess_store_product, store_addresses
+from sim.importers.manifests._roles.containers import (
     Container,
     describe_store,
 )
-from sim.importers.manifests.documents import ManifestMap
-from sim.importers.manifests.store_addresses import guess_store_product, store_addresses
+from sim.importers.manifests._syntax.documents import ManifestMap
 
 
 def identify_store_by_port(part: SystemPart, container: Container) -> None:

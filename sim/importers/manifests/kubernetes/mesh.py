@@ -10,7 +10,7 @@ from collections.abc import Sequence
 
 from sim.core.words import listed, truncate_names
 from sim.importers.known import Basis, Fact, SystemFacts
-from sim.importers.manifests.documents import ManifestMap
+from sim.importers.manifests._syntax.documents import ManifestMap
 from sim.importers.manifests.kubernetes.objects import ObjectIndex
 from sim.importers.manifests.kubernetes.pods import KubernetesWorkload
 from sim.importers.manifests.kubernetes.routes import IN_MESH, service_protocol

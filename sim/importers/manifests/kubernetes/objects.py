@@ -11,8 +11,8 @@ from typing import Any, TypeVar
 from sim.core.errors import DsimError
 from sim.core.units import format_duration
 from sim.core.words import listed, truncate_names
-from sim.importers.manifests.calls import parse_manifest_duration
-from sim.importers.manifests.documents import ManifestMap
+from sim.importers.manifests._calls.calls import parse_manifest_duration
+from sim.importers.manifests._syntax.documents import ManifestMap
 
 Value = TypeVar("Value")
 ObjectKey = tuple[str, str]

@@ -9,7 +9,7 @@ from typing import Any
 import yaml
 
 from sim.core.errors import DsimError
-from sim.importers.manifests.documents import ManifestMap
+from sim.importers.manifests._syntax.documents import ManifestMap
 from sim.importers.manifests.kubernetes import mesh_edits, pod_edits
 from sim.importers.manifests.kubernetes.objects import ObjectIndex
 from sim.importers.manifests.kubernetes.origins import (

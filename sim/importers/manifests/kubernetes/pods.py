@@ -12,17 +12,22 @@ from sim.core.units import format_duration
 from sim.importers.command_lines import GUNICORN_FILE, _join_arguments, expand_shell_variables, one_line_command
 from sim.importers.input_limits import check_service_count
 from sim.importers.known import Basis, Fact, Role, SystemPart
-from sim.importers.manifests._address_origins import AddressOrigin
-from sim.importers.manifests._dependencies import add_database_engine, add_driver_addresses, add_expected_addresses
-from sim.importers.manifests._project_folders import ProjectFolders
-from sim.importers.manifests.containers import (
+from sim.importers.manifests._builds.project_folders import ProjectFolders
+from sim.importers.manifests._calls.dependencies import (
+    add_database_engine,
+    add_driver_addresses,
+    add_expected_addresses,
+)
+from sim.importers.manifests._calls.store_addresses import guess_store_product
+from sim.importers.manifests._roles.address_origins import AddressOrigin
+from sim.importers.manifests._roles.containers import (
     Container,
     Variable,
     describe_container,
     is_store_image,
     is_tool,
 )
-from sim.importers.manifests.documents import ManifestMap
+from sim.importers.manifests._syntax.documents import ManifestMap
 from sim.importers.manifests.kubernetes._scaled_jobs import consuming_jobs
 from sim.importers.manifests.kubernetes._store_hints import identify_store_by_port, products_of_secrets
 from sim.importers.manifests.kubernetes.objects import (
@@ -34,7 +39,6 @@ from sim.importers.manifests.kubernetes.objects import (
     without_none,
 )
 from sim.importers.manifests.kubernetes.origins import ROUTES
-from sim.importers.manifests.store_addresses import guess_store_product
 from sim.importers.products import PRODUCTS
 from sim.systems.stores import names_of
 

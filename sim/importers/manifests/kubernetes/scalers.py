@@ -8,7 +8,7 @@ from dataclasses import replace
 from typing import Any
 
 from sim.importers.known import Basis, Fact, QueueConsumer, UncertainRange
-from sim.importers.manifests.documents import ManifestMap
+from sim.importers.manifests._syntax.documents import ManifestMap
 from sim.importers.manifests.kubernetes.objects import (
     KubernetesObject,
     ObjectIndex,

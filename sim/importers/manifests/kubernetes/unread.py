@@ -11,7 +11,7 @@ import re
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
-from sim.importers.manifests.documents import ManifestMap
+from sim.importers.manifests._syntax.documents import ManifestMap
 from sim.importers.manifests.kubernetes.objects import KubernetesObject, ObjectIndex
 from sim.importers.manifests.kubernetes.scalers import QUEUE_TARGETS
 

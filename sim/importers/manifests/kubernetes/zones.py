@@ -9,7 +9,7 @@ import math
 from collections.abc import Sequence
 
 from sim.importers.known import Basis, Fact, SystemFacts
-from sim.importers.manifests.documents import ManifestMap
+from sim.importers.manifests._syntax.documents import ManifestMap
 from sim.importers.manifests.kubernetes.objects import parse_quantity
 from sim.importers.manifests.kubernetes.pods import DEFAULT_NODES, KubernetesWorkload
 

@@ -1,0 +1,1 @@
+"""Complete a container from its project's Dockerfile, start scripts and mounted files."""

@@ -1,0 +1,1 @@
+"""Find the calls between services, and the stores that they use."""

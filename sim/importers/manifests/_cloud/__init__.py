@@ -1,0 +1,1 @@
+"""Read the deployments of hosted platforms: Procfiles, ECS and Terraform."""

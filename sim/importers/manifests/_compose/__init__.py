@@ -1,0 +1,1 @@
+"""Read Compose files and Swarm stacks."""

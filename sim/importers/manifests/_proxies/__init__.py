@@ -1,0 +1,1 @@
+"""Read the backends and call policies of proxies."""

@@ -1,0 +1,227 @@
+"""Read the calls of an nginx proxy from its configuration: upstreams, balancing, timeouts, retries and caches.
+
+Source: nginx 1.31.5: `ngx_http_proxy_merge_loc_conf` for the defaults, `ngx_http_upstream_init_request` for the number
+of tries, `ngx_parse_time` for times.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+from sim.core.errors import DsimError
+from sim.core.units import format_duration
+from sim.importers.known import Basis, Fact, Keys, ServiceLink, SystemPart
+from sim.importers.manifests._calls.calls import HostResolver, address_stem
+from sim.importers.manifests._proxies.nginx_cache import merged_validity_directives, parse_cache
+from sim.importers.manifests._roles.containers import Container
+from sim.importers.manifests._syntax.nginx_syntax import Directive, expand_includes, is_nginx, parse, parse_seconds
+
+Settings = Mapping[str, Directive]
+PASSES = ("proxy_pass", "fastcgi_pass", "uwsgi_pass", "grpc_pass")
+OUTCOMES = {
+    "error": ("refused", "reset"),
+    "timeout": ("timeout",),
+    "http_500": ("error",),
+    "http_502": ("error",),
+    "http_503": ("error", "shed", "unavailable"),
+    "http_504": ("error",),
+    "http_429": ("shed",),
+}
+"""The outcomes of an attempt for each condition of `proxy_next_upstream`."""
+NOT_READ = ("limit_req", "limit_conn", "hash", "ip_hash", "keepalive")
+"""Directives that change how requests are served, and that the scenario does not get."""
+_OPEN_HOST = re.compile(r"(?:\$\{?([A-Z_]+)\}?|host\.docker\.internal):([0-9]+)")
+
+
+def nginx_links(
+    part: SystemPart, container: Container, hosts: HostResolver, notes: list[str], *, resolves_replicas: bool
+) -> list[ServiceLink]:
+    """Return the links that the mounted nginx files configure; none if there are no such files.
+
+    Directives that cannot be read are added to `notes`. `resolves_replicas`: a service's name has one address for each
+    replica, as in Compose, and not the single address of a Kubernetes Service.
+    """
+    root, unread = _read_configuration(container, notes)
+    upstreams = _upstreams(root)
+    links: dict[str, ServiceLink] = {}
+    zones = [item for item in root.walk() if item.name.endswith("_cache_path")]
+    unread += [item for item in root.walk() if item.name in NOT_READ and item.arguments != ["off"]]
+    unread += [item for item in root.walk() if "_by_lua" in item.name]
+    for directive, settings in sorted(_proxy_directives(root, {}), key=lambda found: not _is_root_location(found[1])):
+        host = _upstream_host(directive.arguments[0], settings)
+        upstream = upstreams.get(host) or Directive("upstream", [], "", [Directive("server", [host], directive.where)])
+        is_computed = host not in upstreams and f"//{host}$" in directive.arguments[0]  # as in api_$request_method
+        candidates = [item for name, item in upstreams.items() if is_computed and name.startswith(host)] or [upstream]
+        servers = [server for item in candidates for server in _servers(item, hosts, unread)]
+        cache = parse_cache(directive.name.removesuffix("_pass"), settings, zones, unread)
+        pool = "" if is_computed else upstream.where
+        counts = {name: hosts.parts[name].instance_count if resolves_replicas else 1 for name in servers}
+        for callee, count in counts.items():
+            replicas = sum(counts.values()) if pool else count
+            keys = _policy(directive, settings, upstream, servers.count(callee), replicas)
+            link = ServiceLink(part.name, callee, f"{directive.where} {directive.name}", Basis.CONFIGURED, keys)
+            if any(_OPEN_HOST.fullmatch(argument) for item in upstream.block for argument in item.arguments):
+                link.basis = Basis.GUESSED
+            link.cache, link.pool = cache, pool
+            link.is_doubtful = hosts.parts[callee].role == "broker"  # HTTP leads to its management console.
+            if (first := links.get(callee)) and (first.cache and first.cache.value) != (cache and cache.value):
+                notes.append(f"{link.why} caches {callee} differently; the settings of {first.why} were used.")
+            if callee != part.name and _fact_values(links.setdefault(callee, link).keys) != _fact_values(keys):
+                notes.append(f"{link.why} has other settings for {callee}; those of {links[callee].why} were used.")
+    if unread:
+        places = dict.fromkeys(f"{item.name} at {item.where}" for item in unread)
+        notes.append(f"These nginx directives were not read: {', '.join(list(places)[:6])}.")
+    return list(links.values())
+
+
+def _upstreams(root: Directive) -> dict[str, Directive]:
+    return {item.arguments[0]: item for item in root.walk() if item.name == "upstream" and item.arguments}
+
+
+def _root_hosts(container: Container) -> set[str]:
+    """Return the hosts to which `location /` passes requests."""
+    root, hosts = _read_configuration(container, [])[0], set[str]()
+    upstreams = _upstreams(root)
+    for directive, settings in _proxy_directives(root, {}):
+        if _is_root_location(settings):
+            host = _upstream_host(directive.arguments[0], settings)
+            block = upstreams[host].block if host in upstreams else []
+            servers = [item for item in block if item.name == "server" and item.arguments]
+            hosts |= {_upstream_host(server.arguments[0], {}) for server in servers} or {host}
+    return hosts
+
+
+def _read_configuration(container: Container, notes: list[str]) -> tuple[Directive, list[Directive]]:
+    """Return the directives of all mounted files with each `include` expanded, and the includes that match no file.
+
+    A file that no other includes is taken as included by the image's own `nginx.conf`.
+    """
+    if not any(is_nginx(text) for text, _ in container.files):
+        return Directive("", [], ""), []
+    files: dict[str, list[Directive]] = {}
+    for text, place in container.files:
+        key = re.fullmatch(r"(.*):([0-9]+)", place)  # The text of a ConfigMap starts below its key.
+        file, line = (key[1], int(key[2]) + 1) if key else (place, 1)
+        try:
+            files[container.file_targets.get(place, place)] = parse(_with_variables(text, container), file, line)
+        except DsimError as error:
+            notes += [f"{error}. It was left out."] if is_nginx(text) else []
+    return expand_includes(files)
+
+
+def _with_variables(text: str, container: Container) -> str:
+    """Fill in `${NAME}` from the container's variables, as the official image does for its templates."""
+
+    def value(found: re.Match[str]) -> str:
+        variable = container.variables.get(found[1] or found[2])
+        return variable.value if variable and variable.value else found[0]
+
+    return re.sub(r"\$\{(\w+)\}|\$([A-Z][A-Z0-9_]+)", value, text)
+
+
+def _fact_values(keys: Keys) -> dict[str, Any]:
+    return {key: fact.value for key, fact in keys.items()}
+
+
+def _proxy_directives(block: Directive, outer: Settings) -> Iterator[tuple[Directive, Settings]]:
+    """Yield each directive that passes requests on, with the settings that it inherits."""
+    settings = {**outer, block.name: block}
+    for item in block.block:
+        if item.name == "set" and len(item.arguments) == 2:
+            settings[item.arguments[0]] = item
+        elif item.name == "http":  # Files that are included into it are mounted beside it.
+            settings |= {inner.name: inner for inner in item.block if not inner.block}
+            settings |= merged_validity_directives(item)
+        elif not item.block:
+            settings[item.name] = item
+    settings |= merged_validity_directives(block)
+    for item in block.block:
+        if item.name in PASSES and item.arguments:
+            yield item, settings
+        elif item.block and item.name != "stream":
+            yield from _proxy_directives(item, settings)
+
+
+def _is_root_location(settings: Settings) -> bool:
+    return "location" in settings and settings["location"].arguments == ["/"]
+
+
+def _upstream_host(address: str, settings: Settings) -> str:
+    """Return the host or the upstream's name of an address, with the variables that `set` defines."""
+    address = re.sub(r"\$\w+", lambda name: settings[name[0]].arguments[1] if name[0] in settings else name[0], address)
+    return re.split(r"[:/$]", address.split("://", 1)[-1])[0]
+
+
+def _servers(upstream: Directive, hosts: HostResolver, unread: list[Directive]) -> list[str]:
+    """Return the service of each active `server` line. Lines that name no known service are added to `unread`."""
+    found = []
+    for server in (item for item in upstream.block if item.name == "server" and item.arguments):
+        host = _upstream_host(server.arguments[0], {})
+        if host in ("localhost", "127.0.0.1", "unix"):
+            continue
+        callee = hosts.by_host(host) or _guess_server(server.arguments[0], upstream, hosts)
+        if callee is None or "backup" in server.arguments:
+            unread.append(Directive("a backup server" if callee else "an unknown host", [], server.where))
+        elif "down" not in server.arguments:
+            found.append(callee)
+            if any(re.match(r"(weight|max_conns)=", argument) for argument in server.arguments):
+                unread.append(Directive("weight or max_conns", [], server.where))
+    return found
+
+
+def _guess_server(address: str, upstream: Directive, hosts: HostResolver) -> str | None:
+    """Guess the service behind Docker's host by the port, and behind an unset variable by names."""
+    if not (found := _OPEN_HOST.fullmatch(address)):
+        return None
+    if not found[1]:
+        return next(iter(hosts._by_port(found[2])), None)
+    names = address_stem(found[1]), "".join(upstream.arguments).upper()
+    return next(filter(None, map(hosts.by_variable, filter(None, names))), None)
+
+
+def _policy(directive: Directive, settings: Settings, upstream: Directive, lines: int, replicas: int) -> Keys:
+    module = directive.name.removesuffix("_pass")
+    keys: Keys = {"balance": _balancing_policy(upstream, directive.where)}
+    timeout = settings.get(f"{module}_read_timeout")
+    if timeout and (timeout_s := parse_seconds("".join(timeout.arguments))):
+        keys["timeout"] = Fact(format_duration(timeout_s), f"{timeout.where} {timeout.name}")
+    else:
+        keys["timeout"] = Fact("60s", "the default of nginx", Basis.ASSUMED)
+    conditions, limit = settings.get(f"{module}_next_upstream"), settings.get(f"{module}_next_upstream_tries")
+    if retry := _retry(conditions, limit, lines, replicas):
+        source = limit or conditions
+        keys["retry"] = Fact(retry, f"{source.where} {source.name}" if source else f"{directive.where} nginx's default")
+    return keys
+
+
+def _balancing_policy(upstream: Directive, where: str) -> Fact:
+    methods = {item.name: item for item in upstream.block}
+    if random := methods.get("random"):
+        return Fact("power_of_two" if "two" in random.arguments else "random", f"{random.where} random")
+    name = "nginx_least_conn" if "least_conn" in methods else "nginx_round_robin"
+    options: dict[str, Any] = {}
+    for key, _, value in (argument.partition("=") for item in upstream.block for argument in item.arguments):
+        if key == "max_fails" and re.fullmatch("[0-9]{1,6}", value):
+            options[key] = int(value)
+        elif key == "fail_timeout" and (pause_s := parse_seconds(value)) is not None:
+            options[key] = format_duration(pause_s)
+    return Fact({name: options} if options else name, f"{upstream.where} upstream" if upstream.where else where)
+
+
+def _retry(conditions: Directive | None, limit: Directive | None, lines: int, replicas: int) -> dict[str, Any] | None:
+    """Return the retry policy, or None where nginx makes one attempt.
+
+    nginx tries each address of an upstream at most once. A Compose service has one address for each replica, and a
+    service that stands on several `server` lines is tried once for each of them.
+    """
+    words = conditions.arguments if conditions else ["error", "timeout"]
+    outcomes = sorted({outcome for word in words for outcome in OUTCOMES.get(word, ())})
+    attempts = lines * replicas
+    if limit and re.fullmatch("[1-9][0-9]{0,5}", text := "".join(limit.arguments)):
+        attempts = min(attempts, int(text))
+    if attempts < 2 or not outcomes or "off" in words:
+        return None
+    server = "once" if lines == 1 else "any"
+    return {"attempts": min(attempts, 1000), "backoff": "none", "on": outcomes, "server": server}

@@ -1,0 +1,1 @@
+"""Describe one container: its role, its concurrency and its limits."""

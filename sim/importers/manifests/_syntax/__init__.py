@@ -1,0 +1,1 @@
+"""Parse the file formats of deployments."""
