@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
+from typing import Literal
 
 from sim.core.numbers import format_quantity
 from sim.core.units import parse_duration, parse_size
 from sim.importers.known import SystemFacts
-from sim.importers.loadtests.stage import Stage
 
-PLAUSIBLE = {
+PLAUSIBLE: dict[str, tuple[Literal["time", "rate", ""], float, float]] = {
     "typical latency": ("time", 1e-4, 10.0),
     "CPU time per request": ("time", 1e-6, 60.0),
     "timeout": ("time", 0.01, 7200.0),
@@ -26,15 +26,6 @@ def unit_doubts(quantity: str, value: float | None, where: str) -> Iterator[str]
     if value and (0.0 < value < low or value > high):
         text = format_quantity(value, dimension) if dimension else f"{value:,.4g}"
         yield f"The {quantity} of {where} is {text}, which is implausible; check its unit. It was used as it is."
-
-
-def stage_doubts(stages: Sequence[Stage], where: str) -> Iterator[str]:
-    """Check a load test by its fastest stage, since an overload makes any latency plausible."""
-    latencies_s = (
-        stage.quantiles_s.get(0.5) or stage.mean_s or max(stage.quantiles_s.values(), default=0) for stage in stages
-    )
-    yield from unit_doubts("typical latency", min(filter(None, latencies_s), default=None), where)
-    yield from unit_doubts("request rate", max((stage.throughput_per_s or 0.0 for stage in stages), default=0.0), where)
 
 
 def fact_doubts(known: SystemFacts) -> Iterator[str]:

@@ -24,6 +24,7 @@ from sim.experiment.display import NotebookDisplay
 from sim.importers.calibration.calibrate import _require_success, calibrate
 from sim.importers.calibration.files import calibrate_without_scenario
 from sim.importers.calibration.result import Calibration
+from sim.importers.fitting._corrected_values import correct_values
 from sim.importers.fitting._from_metrics.entry_points import EntryPoint
 from sim.importers.fitting._inputs.corrections import (
     Correction,
@@ -34,7 +35,6 @@ from sim.importers.fitting._inputs.corrections import (
     with_saved,
 )
 from sim.importers.fitting._inputs.sources import NEEDED, Sources, read_sources
-from sim.importers.fitting._writing.corrected_values import correct_values
 from sim.importers.fitting._writing.names import to_valid_identifier
 from sim.importers.fitting._writing.writer import ServiceSummaryRow
 from sim.importers.fitting.agreement import RecordedVersusSimulated, compare_with_recording

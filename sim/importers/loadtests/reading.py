@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 import re
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -13,7 +13,7 @@ from sim.core._confinement import is_readable
 from sim.core.encodings import encoding_of
 from sim.core.errors import DsimError
 from sim.importers._formats import LOAD_TEST, formats_of, tool_names, unsupported_reason
-from sim.importers._plausibility import stage_doubts
+from sim.importers._plausibility import unit_doubts
 from sim.importers.input_limits import LOAD_TEST_SIZE
 from sim.importers.loadtests import locust
 from sim.importers.loadtests._locust_events import TAKEN_AS_REQUESTS, StageWithoutTimers
@@ -82,7 +82,7 @@ def read_load_test(file: str | Path) -> list[Stage]:
         if not all(math.isfinite(time or 0.0) for one in stages for time in (one.mean_s, *one.quantiles_s.values())):
             raise DsimError("has a latency that is NaN or infinite; give the file as the tool wrote it")
         stages = mark_rate_limited(stages, rejected) if (rejected := _locust_rejections(path)) else stages
-        return with_notes(stages, *lines.notes(source), *stage_doubts(stages, source))
+        return with_notes(stages, *lines.notes(source), *_stage_doubts(stages, source))
     except DsimError as error:
         cause = str(error).removeprefix(f"{path}: ")
     except KeyError as error:
@@ -165,3 +165,12 @@ def _is_same_test(test: Sequence[Stage], other: Sequence[Stage], tolerance: floa
         totals.append((count, sum((stage.count or 0) * (stage.mean_s or 0.0) for stage in stages) / count))
     tolerance = tolerance or (0.05 if len(test) == len(other) > 1 else 1e-4)
     return all(math.isclose(one, two, rel_tol=tolerance) for one, two in zip(*totals, strict=True))
+
+
+def _stage_doubts(stages: Sequence[Stage], where: str) -> Iterator[str]:
+    """Check a load test by its fastest stage, since an overload makes any latency plausible."""
+    latencies_s = (
+        stage.quantiles_s.get(0.5) or stage.mean_s or max(stage.quantiles_s.values(), default=0) for stage in stages
+    )
+    yield from unit_doubts("typical latency", min(filter(None, latencies_s), default=None), where)
+    yield from unit_doubts("request rate", max((stage.throughput_per_s or 0.0 for stage in stages), default=0.0), where)

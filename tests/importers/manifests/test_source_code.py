@@ -95,9 +95,9 @@ def test_copies_follow_the_working_folder_and_arguments() -> None:
     assert stage.copies == [("prod.conf", "/etc/nginx/")]
 
 
-def test_a_prefixed_project_with_a_shared_client_library(tmp_path: Path) -> None:
+def test_a_prefixed_project_is_found(tmp_path: Path) -> None:
     services = "shop-cart: {image: a, ports: ['1']}, shop-stock: {image: b}, shop-grafana: {image: c, ports: ['2']}"
-    files = {"server/apps/cart/A.java": "import shop.StockFeignClient;", "server/apps/cart/Dockerfile": ""}
+    files = {"server/apps/cart/A.java": '@FeignClient("shop-stock")', "server/apps/cart/Dockerfile": ""}
     fitted = project(tmp_path, services, files)
     assert (fitted.entries, fitted.calls) == (["shop-cart"], {"shop-cart": ["shop-stock"]})
 

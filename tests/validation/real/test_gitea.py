@@ -25,7 +25,9 @@ def test_the_range_holds_with_any_files_beside_a_cpu_counter(files) -> None:
 
 def test_it_collapses_unless_the_pool_is_small() -> None:
     fit, overload = sim.fit(FILES), Stage(source="", rate_per_s=23.6, duration_s=30.0, timeout_s=10.0)
-    assert Forecaster(fit.scenario, "baseline").stage(overload)["errors"].value > 0.1
+    assert Forecaster(fit.scenario, "baseline").stage(overload)["errors"].high > 0.1
+    thirteen_queries = fit.changed(["services.db.accept_cpu=156ms"])
+    assert Forecaster(thirteen_queries, "baseline").stage(overload)["errors"].value > 0.1
     pooled = Forecaster(
         fit.changed(["services.gitea.calls.db.transport.go-database-sql.max_connections=2"]), "baseline"
     )

@@ -18,7 +18,8 @@ def test_every_range_that_held_at_first_sight_still_holds(name: str) -> None:
     assert len(MEASURED) >= 20 and blind["held"].sum() >= 5
     assert not lost
     capacity = today.set_index("phase").loc["capacity"]
-    assert capacity["high"] <= 2.0 * capacity["low"]
+    widest = 4.0 if name == "vault" else 2.0  # Its number of queries is unknown, and each may reconnect.
+    assert capacity["high"] <= widest * capacity["low"]
     assert capacity["held"] or name == "seaweedfs"  # It did not saturate; see the next test.
 
 
@@ -48,9 +49,7 @@ def test_work_piles_up_behind_a_stalled_database() -> None:
     assert {type(endpoint.steps[0]).__name__ for endpoint in app.endpoints} == {"Call"}
 
 
-@pytest.mark.parametrize(
-    "name, guess", [("vault", "1 comes from the recorded p99"), ("gitea", "13 comes from the CPU")]
-)
-def test_the_recorded_tail_limits_the_guessed_queries(name: str, guess: str) -> None:
+@pytest.mark.parametrize("name", ["vault", "gitea"])
+def test_the_number_of_queries_is_a_question(name: str) -> None:
     """Their databases use the same CPU time per request, but Vault lists its keys with one query."""
-    assert any(f"The guess of {guess}" in one.assumed for one in sim.fit(DATA / name / "recording").assumptions)
+    assert any("How many queries" in one.question for one in sim.fit(DATA / name / "recording").assumptions)

@@ -69,9 +69,8 @@ class _Pool:
 
     def reconnect_share(self, concurrency: float) -> float:
         """Return the share of calls that connect, if all instances together have this many in flight on average."""
-        instances = self.client.keys["instances"].value if "instances" in self.client.keys else 1
         idle, most = self.settings.get("max_idle", DEFAULT_IDLE), self.settings.get("max_connections")
-        return reconnect_share(concurrency_distribution(concurrency / instances), idle, most)
+        return reconnect_share(concurrency_distribution(concurrency / self.client.instance_count), idle, most)
 
     def question(self, assumed: str) -> Assumption:
         return Assumption(

@@ -1,7 +1,6 @@
 """Express names, values and whole systems in the scenario language.
 
 - `writer`: Write what is known of a system as a scenario, with the origin of each value and the unknowns.
-- `corrected_values`: Write the keys that the user corrected into the scenario.
 - `yaml_text`: Format a scenario as readable YAML: short values on one line, and comments beside the numbers.
 - `names`: Derive scenario names: merge aliases of services, turn URL paths into routes, and produce valid
   identifiers.

@@ -190,8 +190,7 @@ class ScenarioWriter:
             limit, pools = observed.limit if observed.has_limit else limit or observed.limit, observed.pools
             callees = list(observed.slowest_s)
         calls = tuple(f"{callee} ({pools[callee]})" if callee in pools else callee for callee in callees)
-        instances = part.keys["instances"].value if "instances" in part.keys else 1
-        return ServiceSummaryRow(part.name, instances, part.per_s, limit, calls)
+        return ServiceSummaryRow(part.name, part.instance_count, part.per_s, limit, calls)
 
 
 def _annotate_fact(fact: Fact) -> CommentedValue:

@@ -15,7 +15,7 @@ from sim.importers.manifests._roles.containers import _STORE_WORD, _WORKLOAD_SUF
 from sim.importers.manifests._roles.limits import database_transport
 from sim.importers.manifests._roles.store_settings import LOCKING_STORE_IMAGES
 from sim.importers.manifests._syntax.unknown_numbers import is_unknown_number
-from sim.importers.products import name_suggests, name_words, product_pattern
+from sim.importers.products import name_suggests, product_pattern
 from sim.systems.stores.store import is_cache
 
 ADDRESS = re.compile(
@@ -54,9 +54,6 @@ _STORE_AFFIXES = (
     rf"(?:[-_]{_STORE_WORD}){{2}}$",
 )
 """What a database's name may add to that of its owner: `cart-db-1`, `db-cart`, `cart-mongo-db`."""
-_PRIVATE_IP = r"(?:10|172\.(?:1[6-9]|2[0-9]|3[01])|192\.168)\.[0-9.]+"
-_HOST_MACHINE = re.compile(rf"https?://(?:{_PRIVATE_IP}|[\w.-]+\.elb\.[\w.-]+):([0-9]{{4,5}})\b")
-"""A private IP address or an AWS load balancer, behind which only the port tells the service."""
 _IN_FILE = "a configuration file"
 MAX_BARE_SECONDS = 200
 """A timeout without a unit is taken as seconds below this number, and else as milliseconds."""
@@ -256,9 +253,6 @@ def _variable_links(part: SystemPart, container: Container, hosts: HostResolver)
             continue
         if value:
             callees, why = list(parts_named_in(value, hosts, is_address=stem is not None)), f"{where} {name}"
-            if stem and not callees and (machine := _HOST_MACHINE.match(value)):
-                words, why = set(name_words(stem)) - {"service", "api", "app"}, f"{why}, by its name and port"
-                callees = [owner for owner in hosts._by_port(machine[1]) if words.intersection(name_words(owner))]
         else:
             callee = hosts.by_variable(stem) if stem and value is None else None
             callees, why = [callee] if callee else [], f"{where} {name}, by its name"

@@ -114,8 +114,6 @@ def _callees(address: CodeAddress, part: SystemPart, container: Container, hosts
     if value.startswith("lb://"):
         value = resolve_placeholders(value, container.file_settings | container.variables)
     callees = list(parts_named_in(value, hosts, is_address=stem is not None))
-    if not callees and value.startswith("lb://"):  # The services may share a prefix, as in shop-cart.
-        callees = list(filter(None, [hosts.by_variable(part.name.partition("-")[0] + value.removeprefix("lb://"))]))
     is_local = bool(re.search(r"\b(localhost|127\.0\.0\.1)\b", value))
     if not callees and ((stem and not value) or is_local):
         named = hosts.by_variable(stem or name)

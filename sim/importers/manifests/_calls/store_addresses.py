@@ -13,7 +13,6 @@ from typing import NamedTuple
 from sim.core.words import listed, service_name_stem, truncate_names
 from sim.importers.known import Basis, Fact, ServiceLink, SystemPart
 from sim.importers.manifests._calls.calls import (
-    _PRIVATE_IP,
     HostResolver,
     address_stem,
     is_queue_variable,
@@ -30,6 +29,7 @@ _DATABASE_WORDS = {"db", "database", "datasource", "sql", "sqlalchemy", "jdbc", 
 _ENGINE_SUFFIXES = ("CONNECTION", "ENGINE", "TYPE", "DIALECT", "ADAPTER", "CLIENT", "DRIVER", "VENDOR")
 _UNUSED_WORDS = {"test", "testing", "dev", "local", "shadow", "exporter", "bind", "listen"}
 _URL = re.compile(r"(?:jdbc:|r2dbc:)?([a-z][a-z0-9]*)(?:\+[\w+]+)?://(?:\S*@)?([^/?,;\s]*)", re.IGNORECASE)
+_PRIVATE_IP = r"(?:10|172\.(?:1[6-9]|2[0-9]|3[01])|192\.168)\.[0-9.]+"
 _IN_CLUSTER = re.compile(rf"\.svc\b|^{_PRIVATE_IP}$|^host\.docker\.internal$")
 """Hosts with a dot that may still be a service of the files: a cluster IP, or a port published on Docker's host."""
 _EMBEDDED = re.compile(

@@ -47,6 +47,8 @@ def _add_request_limit(part: SystemPart, line: CommandLine) -> None:
         part.keys["concurrency"] = Fact("event_loop", f"{line.where} runs node")
     elif not server.is_event_loop and (workers := _worker_count(server)):
         part.keys["concurrency"] = replace(workers, value={"threads": {"workers": workers.value}})
+    if line.runs_program("unicorn(_rails)?|pitchfork|passenger|thin|falcon"):
+        part.caveats.append("the options and configuration file of its server were not read; check its concurrency")
     if has_unread_worker_count(line):
         part.remarks.append("its gunicorn.conf.py computes the number of workers: set concurrency")
 

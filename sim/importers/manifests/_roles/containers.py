@@ -190,8 +190,7 @@ def describe_store(part: SystemPart, product: str, settings: str, where: str) ->
     kind, part.product = _store_kind(product), product
     part.role = "broker" if BROKERS.fullmatch(product) or (kind and issubclass(kind, BrokerStore)) else "database"
     if kind:
-        count = part.keys["instances"].value if "instances" in part.keys else 1
-        part.store = Fact({kind.kind: kind.deployed(count, settings)}, where)
+        part.store = Fact({kind.kind: kind.deployed(part.instance_count, settings)}, where)
     elif is_quorum_product(product):
         describe_quorum_store(part, product, where)
     if kind and kind.has_transactions:

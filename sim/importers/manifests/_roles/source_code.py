@@ -37,7 +37,6 @@ _VARIABLE = re.compile(r"""(?:env\.|["']|\$\{)([A-Z][A-Z0-9]*_[A-Z0-9_]+)\b""")
 _ASSIGNED = re.compile(r"""\b([A-Za-z_][\w-]*)["']?(?:: ?\w+)?\s*(?::?=|:(?![/0-9]))""")
 _SPRING_VALUE = re.compile(r'@Value\s*\(\s*"\\?\$\{([a-z][\w.-]*)\}')
 _FEIGN = re.compile(r'@FeignClient\s*\(\s*(?:[^()]{0,200}?\b(?:name|value)\s*=\s*)?"([\w${}.:-]+)"')
-_FEIGN_IMPORT = re.compile(r"^import (?!org\.spring)(?=.*[fF]eign)[\w.]+\.((\w+?)(?:Feign)?Client)\b", re.MULTILINE)
 _HELPER = re.compile(r"\b(?:function|def|func|const|async) ((?i:consume|subscribe|publish)\w*)(?:\(| = (?:async )?\()")
 _HELPER_USE = re.compile(r"\b((?i:consume|subscribe|publish)\w*+)(?:[()]| = )|target=(\w+)")
 
@@ -97,14 +96,6 @@ def search_source_code(folder: Path, others: Container[Path] = ()) -> SourceCode
     code.addresses = [address for label, text in texts.items() for address in _addresses(text, label)]
     roles = (role for role in ("gateway", "tool") if any(map(product_pattern("code", role).search, texts.values())))
     code.role = next(roles, "")
-    classes = {Path(label).stem for label in texts}
-    code.addresses += [  # clients from a shared library, which are named after their service
-        CodeAddress(f"lb://{found[2]}", "", "", _location(label, text, found.start()))
-        for label, text in texts.items()
-        if label.endswith((".java", ".kt"))
-        for found in _FEIGN_IMPORT.finditer(text)
-        if found[1] not in classes
-    ]
     uses = Counter(called or target for text in texts.values() for called, target in _HELPER_USE.findall(text))
     code.consumes, code.publishes, code.serves, code.takes_jobs = (
         _first_use(texts, key, uses) for key in ("consumes", "publishes", "serves", "takes_jobs")
