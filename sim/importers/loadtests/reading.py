@@ -20,6 +20,7 @@ from sim.importers.loadtests._locust_events import TAKEN_AS_REQUESTS, StageWitho
 from sim.importers.loadtests._rate_limits import mark_rate_limited
 from sim.importers.loadtests._rows import with_notes
 from sim.importers.loadtests.stage import Stage
+from sim.importers.loadtests.table import read_table
 from sim.importers.telemetry.documents import (
     STANDARD_INPUT,
     TextLines,
@@ -28,6 +29,7 @@ from sim.importers.telemetry.documents import (
     unpacked_chunks,
 )
 
+_STATUS_429 = re.compile(r"(?<![\w/.-])429\b")
 HEAD_BYTES = 1 << 16
 NEEDED = (
     f"must be the output of {tool_names(LOAD_TEST).removesuffix(', CSV')}, or a CSV file with a header such as "
@@ -97,9 +99,14 @@ def _locust_rejections(statistics: Path) -> int:
     file = statistics.with_name(re.sub(r"stats(_history)?(?=\.csv)", "failures", statistics.name))
     if file == statistics or not is_readable(file) or not file.is_file():
         return 0
-    rows = (row[:2000] for row in "".join(TextLines(file, LOAD_TEST_SIZE)).splitlines())
-    matches = (re.search(r'(?<![\w/.-])429\b.*?[,;]"?([0-9]+)"?(?:[,;]|$)', row) for row in rows)
-    return sum(int(found[1]) for found in matches if found)
+    if not _STATUS_429.search(text := "".join(TextLines(file, LOAD_TEST_SIZE))):
+        return 0
+    try:
+        table = read_table(text, lambda keys: {"error", "occurrences"} <= set(keys))
+        is_rejection = [bool(_STATUS_429.search(error)) for error in table.column_text("error")]
+        return int(table.numeric_column("occurrences", is_required=True)[is_rejection].sum())
+    except DsimError as error:
+        raise DsimError(f"{file.name} beside it: {error}") from None
 
 
 def read_load_tests(files: Iterable[str | Path]) -> list[Stage]:
