@@ -24,6 +24,7 @@ CONNECTION_PROBLEMS = {
     "dead_end": "stay on a connection to a dead host",
     "given_up": "are cut off when an unresponsive connection is abandoned",
     "no_address": "get no response to the DNS lookup of its name",
+    "backing_off": "fail at once, because the caller is in its reconnect back-off",
     "no_port": "fail, because the caller has no free local port",
     "backlog_full": "wait for a connection, because its accept queue is full",
     "slow_lookup": "wait for the DNS lookup of its name",

@@ -33,6 +33,7 @@ WORDS = {
     "dead_end": "timed out on a connection to a dead host of {}",
     "given_up": "cut off when an unresponsive connection to {} was abandoned",
     "no_address": "got no response to the DNS lookup of {}",
+    "backing_off": "failed during the back-off before reconnecting to {}",
     "no_port": "found no free local port to connect to {}",
     "backlog_full": "timed out connecting to {}: its accept queue was full",
     "slow_lookup": "timed out waiting for the DNS lookup of {}",

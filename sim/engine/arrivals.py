@@ -6,30 +6,19 @@ import numpy as np
 
 from sim.core.compiled.draws import derive, uniform
 from sim.core.compiled.jit import i8, kernel, u8, void
-from sim.core.compiled.keys import CLIENT_GROUP_WORD, MIX_WORD
+from sim.core.compiled.keys import MIX_WORD
 from sim.core.traffic.kernel import next_arrival
 from sim.kernel.rpc import calls
 from sim.kernel.state import _client_tables, _effect_tables, codes
 from sim.kernel.state.codes import DATA, NONE
 from sim.kernel.state.events import schedule
 from sim.kernel.state.hooks import call_compiled_unit, distribution_data
+from sim.kernel.state.requests import choose_client_group
 from sim.kernel.state.rows import new_call
 from sim.kernel.state.tables import STATE
 from sim.kernel.state.traces import REQUESTED
 
 NEVER = np.inf
-
-
-@kernel(i8, STATE, i8, i8, u8)
-def choose_client_group(S, source_row, user, key):
-    """Choose the client group that sends a request, and return its row in the traffic table. A user always stays in the
-    same group."""
-    source, data = S.source[source_row], distribution_data(S)
-    client_key = key if user == NONE else derive(source.key, np.uint64(user - source.first_user))
-    share, group = uniform(client_key, CLIENT_GROUP_WORD), 0
-    while group < source.client_groups - 1 and data[source.group_shares_start + group] <= share:
-        group += 1
-    return source_row if group == 0 else source.other_groups + group - 1
 
 
 @kernel(i8, STATE, i8, i8, u8, inline=True)

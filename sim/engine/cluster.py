@@ -17,6 +17,7 @@ from sim.engine._control.groups import ReplicationGroups
 from sim.engine._control.hosts import HostTable
 from sim.engine._control.monitor import InstanceLoad, LoadMonitor
 from sim.engine._control.quiescence import FastForwardTracker
+from sim.engine._control.regions import in_nearest_region, regional_views
 from sim.engine._control.views import ClientViews, service_of_view
 from sim.engine._lifecycle.fault_injection import ActiveEffects, FaultInjector, _require_known  # noqa: F401 (re-exported)
 from sim.engine._lifecycle.pods import PodScheduler
@@ -108,6 +109,10 @@ class Cluster(FaultInjector):
     def _views(self) -> ClientViews:
         return ClientViews(self.env)
 
+    @cached_property
+    def _regional_views(self) -> dict[tuple[str, str], None]:
+        return dict.fromkeys(regional_views(self._tables.model))
+
     def start_components(self) -> None:
         """Start the control plane: every component creates its daemons, and then all daemons start. From then on the
         journal records every crash and restart."""
@@ -120,6 +125,8 @@ class Cluster(FaultInjector):
         for client, services in self._tables.clients.items() if self._tables.reserve_instances else ():
             for service in services:
                 self._update_view(client, service)
+        for client, service in self._regional_views:
+            self._update_view(client, service)
         for daemon in list(self.daemons.values()):
             if daemon.is_up:
                 daemon.started()
@@ -182,6 +189,10 @@ class Cluster(FaultInjector):
             self._views.set_unfiltered_view(client, service, listed)
         else:
             members = self.in_use(members)
+            if members and (client, service) in self._regional_views:
+                members = in_nearest_region(self, client, members)
+                region = self.hosts.find_host(members[0]).region
+                listed = tuple(name for name in listed if self.hosts.find_host(name).region == region)
             if service_of_view(service) in self._tables.callees_with_server_filters.get(client, ()):
                 reserve = self._tables.reserve_instances
                 alike = [name for name in listed if not members or (name in reserve) == (members[0] in reserve)]

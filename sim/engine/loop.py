@@ -50,6 +50,7 @@ TASKS, CALLS, HEAP, READY = CAPACITY["task"], CAPACITY["call"], CAPACITY["heap"]
 ARENA, HELD, PACKETS = CAPACITY["arena"], CAPACITY["held"], CAPACITY["packet"]
 PEER_MESSAGES, PROPOSALS = CAPACITY["peer_message"], CAPACITY["proposal"]
 MESSAGES, ORIGINS, CONNECTIONS = CAPACITY["message"], CAPACITY["origin"], CAPACITY["connection"]
+_TRIED_SERVERS = CAPACITY["tried_server"]
 
 
 @kernel(i8, STATE)
@@ -67,6 +68,7 @@ def events_until_capacity_check(S):
     spare = min(spare, min(PACKETS - S.packets.used, CONNECTIONS - S.connections.used))
     spare = min(spare, min(PEER_MESSAGES - S.peer_messages.used, PROPOSALS - S.proposals.used))
     spare = min(spare, min(MESSAGES - S.messages.used, ORIGINS - S.origins.used))
+    spare = min(spare, _TRIED_SERVERS - S.tried_servers.used)
     images = (ARENA - S.arena_used) // max(S.channel_words, 1)
     reserve = S.reserve + min(S.extra_prefetch, S.messages.used)
     return max(min(min(spare // (3 * reserve), images), HELD - S.held_length), 0)

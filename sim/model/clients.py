@@ -49,7 +49,8 @@ class Tcp(Settings):
     - gRPC: one HTTP/2 connection per server, a minimum connect timeout of 20 s, and an idle timeout of 30 min. The
       client allows 100 streams until the server's initial settings arrive, and a grpc-go server sets no limit
       (`handleSettings` in http2_client.go, `MaxConcurrentStreams`). It uses the system's keep-alive times
-      (grpc-go#6834), so on Linux the first probe is sent after two hours.
+      (grpc-go#6834), so on Linux the first probe is sent after two hours. Its reconnect back-off grows from 1 s to
+      120 s (`DefaultConfig` in backoff/backoff.go).
     - HAProxy: `http-reuse safe`, `pool-purge-delay 5s`, `timeout connect` unset.
     - nginx: `proxy_connect_timeout 60s`, no `keepalive` to upstreams. It asks the server to close each connection, so
       its own ports are taken not to enter TIME_WAIT, which lasts 60 s on Linux (`TCP_TIMEWAIT_LEN`).
@@ -82,6 +83,7 @@ class Tcp(Settings):
             "keep_alive_s": 7200.0,
             "ping_timeout_s": 20.0,
             "pings_set_user_timeout": True,
+            "reconnect_backoff_s": 1.0,
         },
         "haproxy@2.8": {"idle_timeout_s": 5.0},
         "nginx@1.24": {"max_idle": 0, "idle_timeout_s": 60.0, "connect_timeout_s": 60.0, "time_wait_s": 0.0},
@@ -191,6 +193,23 @@ class Tcp(Settings):
         "duration", "how long a port stays in use after the client closes its connection", 60.0, at_least=0
     )
     waits_for_own_dial: bool = False
+    reconnect_backoff_s: float | None = setting(
+        "duration",
+        "the wait after a failed dial, in which calls fail at once; it grows by a factor of 1.6, ±20 %",
+        None,
+        at_least=0.001,
+        words=NEVER,
+        example="1s",
+        also=("base delay", "initial reconnect backoff"),
+    )
+    max_reconnect_backoff_s: float = setting(
+        "duration", "the longest wait between dials, before jitter", 120.0, at_least=0.001, also=("max delay",)
+    )
+
+    @property
+    def _dials_per_request(self) -> bool:
+        """Whether a request that dials waits for that very connection."""
+        return self.streams == 1 and (self.max_idle == 0 or (self.waits_for_own_dial and not self.min_connections))
 
     @property
     def unacknowledged_s(self) -> float | None:
@@ -213,6 +232,12 @@ class Tcp(Settings):
         for key in ("keep_alive_every", "keep_alive_probes"):
             if key in given and self.keep_alive_s is None:
                 yield InputProblem((key,), "there is no keep_alive; add keep_alive: 15s, or remove it", is_idle=True)
+        if "max_reconnect_backoff" in given and self.reconnect_backoff_s is None:
+            text = "there is no reconnect_backoff; add reconnect_backoff: 1s, or remove it"
+            yield InputProblem(("max_reconnect_backoff",), text, is_idle=True)
+        if "reconnect_backoff" in given and self.reconnect_backoff_s and self._dials_per_request:
+            text = "each request dials its own connection; remove it, or give the call a retry with a backoff"
+            yield InputProblem(("reconnect_backoff",), text, is_idle=True)
         if self.ping_s is not None and self.streams == 1:
             text = "HTTP/1.1 has no pings; write streams: 100 for HTTP/2, or user_timeout: 20s instead"
             yield InputProblem(("ping",), text, is_idle=True)

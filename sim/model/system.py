@@ -127,6 +127,12 @@ class Model:
     effects: EffectRules | None = None
 
     @property
+    def _listed_across_regions(self) -> set[str]:
+        """The services of a registry that, unlike DNS, gives its clients the instances of all regions."""
+        registries = (part for part in self.components if getattr(part, "kind", "") != "dns")
+        return {service for registry in registries for service in getattr(registry, "registered", ())}
+
+    @property
     def client_groups(self) -> list[tuple[ClientGroup, int]]:
         """All client groups, each with the index of its traffic source. The first group of every source comes first,
         followed by all other groups."""

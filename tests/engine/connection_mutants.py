@@ -9,6 +9,7 @@ import sys
 from collections.abc import Callable
 
 from tests.engine import test_connections as stories
+from tests.engine import test_reconnect_backoff as backoff
 from tests.engine.mutation import plant_all
 from tests.validation.real import test_connections as measured
 from tests.validation.reference.kernel_mutants import Mutant
@@ -19,6 +20,7 @@ CONNECTIONS, DIALS, DOORS = (
     "sim.kernel.transport.listeners",
 )
 LIFETIMES, HANDSHAKES = "sim.kernel.transport.lifetimes", "sim.kernel.transport.handshakes"
+BACKOFF = "sim.kernel.transport._backoff"
 MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
     "a request stays with the server that it waited for": (
         Mutant(CONNECTIONS, "use_connection", "if task.instance != connection.server:", "if False:"),
@@ -29,7 +31,7 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
         stories.test_the_lower_bound_on_requests_holds,
     ),
     "a balancer does not count connections": (
-        Mutant(DIALS, "new_connection", "connections += 1", "connections += 0"),
+        Mutant(DIALS, "_mark_opening", "connections += 1", "connections += 0"),
         stories.test_a_new_connection_goes_to_the_server_with_the_fewest_of_all_clients,
     ),
     "ages have no jitter": (
@@ -67,6 +69,14 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
     "the user timeout waits for the next retransmission": (
         Mutant("sim.kernel.transport.packets", "schedule_retransmission", "user_timeout_at(S, p)", "np.inf"),
         stories.test_the_user_timeout_closes_a_dead_connection,
+    ),
+    "the reconnect back-off does not grow": (
+        Mutant(BACKOFF, "backoff_s", "MULTIPLIER", "1.0"),
+        backoff.test_the_wait_grows,
+    ),
+    "a long back-off does not extend the connect timeout": (
+        Mutant(BACKOFF, "redial", "backoff_s(S, c)", "0.0"),
+        backoff.test_a_dial_to_a_dead_host_may_take_as_long_as_the_next_wait,
     ),
     "glibc gives up with the search list": (
         Mutant(HANDSHAKES, "advance_dns_lookup", "resolver.goes_on", "False"),

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Sequence
 
 from sim.ui.page.simplified import Feature, features_by_subject
@@ -76,5 +77,6 @@ def _section(subject: str, features: Sequence[Feature]) -> Iterator[str]:
 
 
 def _short_name(feature: Feature) -> str:
-    """Return the name without the list of mechanisms after its colon."""
-    return feature.name.partition(": ")[0]
+    """Return the name without the list of mechanisms after its colon. One in code or parentheses does not count."""
+    masked = re.sub(r"`[^`]*`|\([^)]*\)", lambda span: "_" * len(span[0]), feature.name)
+    return feature.name[: len(masked.partition(": ")[0])]

@@ -29,6 +29,7 @@ from sim.model.clients import LOCAL_PORTS
 from sim.model.steps.step import walk_steps
 from sim.model.steps.transaction import Transaction
 
+_BACKOFF_CAPS_S = 10.0, 1.0
 NOTABLE_CORES = 0.2
 """Connection setup that keeps this many cores busy has the full priority of a source of load."""
 
@@ -257,6 +258,26 @@ def dead_connections(account: Account) -> Iterator[Resource]:
                 Relaxation("a TCP user timeout of 1 s", changes),
             )
             yield Resource((name,), text, [closing], CONTENDED * account.significance(lost), rejections=lost)
+
+
+@mechanism("reconnect back-off")
+def _reconnect_backoffs(account: Account) -> Iterator[Resource]:
+    for name, edges in account.edges_by_callee(lambda policy: getattr(policy.transport, "reconnect_backoff_s", None)):
+        if not account.attempts(edges, "refused"):
+            continue
+        failed = account.attempts(edges, "backing_off")
+        tcp = _tcp(max(edges, key=lambda edge: account.attempts([edge], "backing_off")))
+        first_s = tcp.reconnect_backoff_s or 0.0
+        longest_s = max(first_s, tcp.max_reconnect_backoff_s)
+        text = f"{calls(edges)} wait up to {format_configured_duration(longest_s)} before they redial a failed server"
+        text += f", and {failed:,.0f} attempts per run fail although it is back" if failed else ""
+        relaxations = []
+        for cap_s in (cap_s for cap_s in _BACKOFF_CAPS_S if cap_s < longest_s):
+            keys = ["max_reconnect_backoff", *(["reconnect_backoff"] if first_s > cap_s else [])]
+            changes = account.calls.change_parameters(edges, "transport", dict.fromkeys(keys, ascii_duration(cap_s)))
+            relaxations.append(Relaxation(f"a reconnect back-off of at most {cap_s:g} s", changes))
+        priority = CONTENDED * max(account.significance(failed), POSSIBLE)
+        yield Resource((name,), text, relaxations, priority, rejections=failed)
 
 
 @mechanism("DNS lookups")

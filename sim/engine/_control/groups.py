@@ -12,6 +12,7 @@ from sim.engine._control.commands import CommandLog, LogCommand
 from sim.engine._tables.devices import check_table_capacity
 from sim.engine.clock import Environment
 from sim.kernel.state.codes import (
+    _STANDBY_BITS,
     COMMAND,
     FOLLOW,
     HAND_OVER,
@@ -141,8 +142,12 @@ class ReplicationGroups:
 
     def set_synchronous_standbys(self, instance: str, needed: int, standbys: Collection[str]) -> None:
         """Require `needed` of the standbys to confirm each commit of a primary (`synchronous_standby_names`)."""
-        first = int(self._tables.state.group[self._group[self._replica_row(instance)]]["first"])
-        names = sum(1 << (self._replica_row(standby) - first) for standby in standbys)
+        state, primary = self._tables.state, self._replica_row(instance)
+        group = state.group[self._group[primary]]
+        members = {self._replica_row(standby) - int(group["first"]) for standby in standbys}
+        for member in range(_STANDBY_BITS, group["count"]):
+            state.peer["counts"][state.replica[primary]["peers"] + member] = member in members
+        names = sum(1 << member for member in members if member < _STANDBY_BITS)
         self._notify_member(REQUIRE, instance, needed, names)
 
     # Writes and reads

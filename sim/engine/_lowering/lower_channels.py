@@ -52,8 +52,18 @@ class BalancerTableBuilder(TableBuilderState):
             to, known = self.state["channel"][row], self.service_row[service]
             fill_row(to, transport=transport, pools=pools, policy=policy, service=known, listing=known, listed=known)
             fill_row(to, template=template, client_words=client_words, words=words)
+            uses_one_server, weights = POLICIES[balance.policy].takes_first, balance.params.get("weights")
+            is_weighted = isinstance(weights, tuple | list) and len(set(weights)) > 1
+            fill_row(to, ready_pool=NONE, uses_one_server=uses_one_server, is_weighted=is_weighted)
+            if pools != NONE:
+                self.state.pool["channel"][pools : self.pools] = row
+                to["skips_failed"] = not (by_connection or self._is_sharded_store(service))
             row += 1
         return row
+
+    def _is_sharded_store(self, service: str) -> bool:
+        """Return whether a store prescribes its clients' balancer, so that no server can stand in for another."""
+        return any(one.name == service and getattr(one.settings, "balance", "") for one in self.model.directories)
 
     def _add_pools(self, service: str, transport: int, is_shared: bool) -> int:
         """Add a client's connection pools, one per server. Return the first, or -1 if the transport has no
@@ -61,7 +71,7 @@ class BalancerTableBuilder(TableBuilderState):
         if self.state.transport[transport].kind != TCP:
             return NONE
         first, count = self.pools, len(self.model.services[self.service_row[service]].all_instances)
-        self.pools += count
+        self.pools += max(count, 1)  # the kernel reads the first pool even if the service has no instances
         _check("pool", self.pools)
         for end in ("first", "last", "waiting_head", "waiting_tail"):
             self.state.pool[end][first : self.pools] = NONE

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import json
+from collections.abc import Iterator, Sequence
+from itertools import pairwise
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
@@ -17,6 +19,8 @@ from sim.model import Source
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
 
+SENDER_DRAWS = 20
+"""Draws per expected hit in the search for a connection in a message's region. All miss with probability e^-20."""
 Span = tuple[float, float]
 
 
@@ -29,8 +33,11 @@ class ClientRecorder:
         self._tenants = 0
         for number, source in enumerate(model.sources):
             self._fill_row(number, source)
-        for row, (_, number) in enumerate(self._tables.client_groups):
+        for row, (group, number) in enumerate(self._tables.client_groups):
             self._classes[row] = self._classes[number]
+            if (over := self._classes[row]["over"]) != NONE:
+                share, users = dict(model.sources[over].regions).get(group.region), state["source"]["users"][over]
+                self._classes[row]["sender_draws"] = SENDER_DRAWS * min(1.0 / share, users) if share else 1
         self._spans = list(dict.fromkeys([(model.run.warmup_s, model.run.duration_s), *model.run.spans]))
         self._snapshots: dict[float, tuple[np.ndarray, np.ndarray]] = {}
         for time_s in sorted({time_s for span in self._spans for time_s in span}):
@@ -54,9 +61,19 @@ class ClientRecorder:
             route = source.targets[0].service, *held.upstreams
             row["hops"] = len(route)
             row["services"][: len(route)] = list(map([service.name for service in model.services].index, route))
+            row["edges"][1 : len(route)] = list(self._upstream_edges(source, route))
             row["initial"], row["factor"], row["longest"] = held.initial_s, held.factor, held.max_s
             row["least"], row["spread"] = held.jitter_range[0], held.jitter_range[1] - held.jitter_range[0]
             row["heartbeat"], row["close_over"] = held.heartbeat_s, held.close_over_s
+
+    def _upstream_edges(self, source: Source, route: Sequence[str]) -> Iterator[int]:
+        """Yield the call from each service of a route to the next, preferably that of the endpoint which connects."""
+        endpoint, edges = source.targets[0].endpoint, self._tables.edges
+        for pair in pairwise(route):
+            rows = [row for row, edge in enumerate(edges) if (edge.client, edge.service) == pair]
+            row = next((row for row in rows if edges[row].caller.handler == endpoint), rows[0])
+            endpoint = edges[row].endpoint
+            yield row
 
     def _snapshot(self, time_s: float) -> tuple[np.ndarray, np.ndarray]:
         """Return the tenants' counters and the disconnected client-seconds at a time, which is now at the first

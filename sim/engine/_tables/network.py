@@ -71,8 +71,9 @@ def add_transport(S: Any, row: int, transport: Transport) -> None:
             to.most_age, to.user_timeout = transport.max_connection_age_s or 0.0, transport.unacknowledged_s or 0.0
             to.connect_cpu, to.time_wait = transport.connect_cpu_s, transport.time_wait_s
             to.instance_ports, to.source_ports = transport.local_ports or LOCAL_PORTS, transport.local_ports or 0
-            keeps_own_dial = transport.waits_for_own_dial and not transport.min_connections
-            to.own_dial = transport.streams == 1 and (transport.max_idle == 0 or keeps_own_dial)
+            to.own_dial = transport._dials_per_request
+            if transport.reconnect_backoff_s and not to.own_dial:
+                to.backoff, to.max_backoff = transport.reconnect_backoff_s, transport.max_reconnect_backoff_s
             if transport.streams != 1:
                 to.ping_after, to.ping_for = transport.ping_s or 0.0, transport.ping_timeout_s
 

@@ -10,23 +10,58 @@ import numpy as np
 
 from sim.core.compiled.draws import derive, uniform
 from sim.core.compiled.jit import b1, i8, kernel, void
-from sim.core.compiled.keys import CLIENT_GROUP_WORD, THINK_SALT
+from sim.core.compiled.keys import CANDIDATES, CLIENT_GROUP_WORD, THINK_SALT
+from sim.kernel.rpc import filters
+from sim.kernel.rpc._dry_runs import new_unsent_call, report_instant_success
+from sim.kernel.rpc.channels import pick_server
 from sim.kernel.rpc.functions import prepare_channel
 from sim.kernel.state._client_tables import CLIENT_CLASS, UNPINNED
 from sim.kernel.state.codes import NONE
-from sim.kernel.state.rows import is_instance_up
-from sim.kernel.state.tables import STATE, annex
+from sim.kernel.state.requests import choose_client_group
+from sim.kernel.state.rows import free_call, is_instance_up
+from sim.kernel.state.tables import CAPACITY, STATE, annex
+
+ARENA_WORDS = CAPACITY["arena"]
+
+
+@kernel(b1, STATE, i8)
+def needs_balancer(S, call_row):
+    """Return whether a call's balancer prefers some servers even without load, and there is room for its state."""
+    channel, is_keyed = S.channel[S.call[call_row].channel], S.edge[S.call[call_row].edge].hooks & filters.KEYED
+    has_room = channel.client != 0 or S.arena_used + channel.words <= ARENA_WORDS
+    return has_room and (is_keyed | channel.uses_one_server | channel.is_weighted) != 0
 
 
 @kernel(void, STATE, i8)
 def set_first_route(S, user):
-    """Spread the clients evenly over the first instances of each service, as round robin at each hop does."""
-    clients, routes = annex(S).client_class[S.user[user].source], 1
+    """Place a client's connection where its request could have gone: within each caller's view, locality and subset.
+
+    Among these servers the clients are spread evenly, unless the balancer goes by keys, weights or order.
+    """
+    source, route = S.user[user].source, annex(S).session[user].route
+    clients, number = annex(S).client_class[source], user - S.source[source].first_user
+    key, caller, routes = derive(S.source[source].key, np.uint64(number)), NONE, 1
+    group = choose_client_group(S, source, user, key)
     for hop in range(clients.hops):
-        service = S.service[clients.services[hop]]
-        count = max(service.initial_count, 1)
-        annex(S).session[user].route[hop] = service.first_instance + (user // routes + user % routes) % count
-        routes *= count
+        edge = clients.edges[hop] if hop > 0 else S.branch[S.source[group].targets].pc
+        key = derive(key, CANDIDATES)
+        call = new_unsent_call(S, caller, group, edge, number, key)
+        S.call[call].user = user if hop == 0 else NONE
+        listing, endpoint = S.channel[S.call[call].channel].listing, NONE
+        if needs_balancer(S, call):
+            endpoint = pick_server(S, call, key)
+            if endpoint != NONE and S.channel[S.call[call].channel].is_weighted:
+                report_instant_success(S, S.call[call].channel, endpoint)
+        else:
+            view = S.listing[filters.filter_candidates(S, call, listing, key)]
+            if view.count > 0:
+                endpoint = S.member[view.start + (user // routes + user % routes) % view.count]
+                routes *= view.count
+        free_call(S, call)
+        if endpoint == NONE:
+            route[hop] = NONE
+            return
+        route[hop] = caller = S.service[clients.services[hop]].first_instance + endpoint
 
 
 @kernel(b1, STATE, i8)
@@ -80,11 +115,21 @@ def extend_route(S, call_row, attempt):
 
 @kernel(i8, STATE, i8)
 def sender_of_message(S, call_row):
-    """Return the random client whose connection carries a request. All calls of the request give the same one."""
+    """Return the random client whose connection carries a request, from the request's region if it has any.
+
+    All calls of the request give the same client.
+    """
     call = S.call[call_row]
     messages = annex(S).client_class[call.source]
     key, clients = derive(S.source[messages.number].key, np.uint64(call.index)), S.source[messages.over]
-    return clients.first_user + int(uniform(derive(key, THINK_SALT), CLIENT_GROUP_WORD) * clients.users)
+    draws = 0
+    while True:
+        key, draws = derive(key, THINK_SALT), draws + 1
+        user = clients.first_user + int(uniform(key, CLIENT_GROUP_WORD) * clients.users)
+        if draws >= messages.sender_draws:
+            return user
+        if S.source[choose_client_group(S, messages.over, user, key)].zone == S.source[call.source].zone:
+            return user
 
 
 @kernel(i8, STATE, i8)

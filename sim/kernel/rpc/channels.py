@@ -10,7 +10,8 @@ from sim.core.compiled.draws import derive
 from sim.core.compiled.jit import i8, kernel, u8, void
 from sim.core.compiled.keys import BALANCE, CANDIDATES
 from sim.kernel.rpc import filters
-from sim.kernel.state.codes import NONE
+from sim.kernel.state.codes import _CANCEL_BACKOFFS, NONE
+from sim.kernel.state.hooks import call_compiled_unit
 from sim.kernel.state.tables import STATE
 
 _ZERO = np.uint64(0)
@@ -20,6 +21,9 @@ _ZERO = np.uint64(0)
 def reset_channel(S, row):
     """Reset a channel's load balancer to its initial state. This happens on first use, and when the client restarts."""
     channel = S.channel[row]
+    channel.ready_pool = NONE
+    if channel.failed_pools:
+        call_compiled_unit(S, S.transport_unit, _CANCEL_BACKOFFS, row, 0)
     if channel.client == 0:
         channel.client = S.arena_used
         channel.servers = S.arena_used + channel.client_words
@@ -35,9 +39,28 @@ def reset_channel(S, row):
 def notify_view_change(S, row):
     """Notify a channel's balancing policy that the client's list of servers has changed."""
     channel = S.channel[row]
+    if channel.failed_pools:
+        call_compiled_unit(S, S.transport_unit, _CANCEL_BACKOFFS, row, 1)
     hook = S.policy[channel.policy].on_view_change
     if hook and channel.client != 0:
         call_by_address(hook, address_of(S), row, _ZERO, NONE, 0.0, NONE)
+
+
+@kernel(i8, STATE, i8, u8)
+def _ready_candidates(S, call_row, seed):
+    """Return the list of a call's candidate servers that are not in reconnect back-off, or of all if none is left."""
+    channel, has_filters = S.channel[S.call[call_row].channel], S.edge[S.call[call_row].edge].hooks & filters.HIDES
+    view, ready = S.listing[channel.listing], S.listing[filters.SCRATCH]
+    ready.start, ready.count, ready.mark = filters.SCRATCH_START, 0, _ZERO
+    for index in range(view.start, view.start + view.count):
+        if S.pool[channel.pools + S.member[index]].failed_dials == 0:
+            S.member[ready.start + ready.count] = S.member[index]
+            ready.count += 1
+    if has_filters and ready.count > 0:
+        filters.filter_candidates(S, call_row, filters.SCRATCH, seed)
+    if ready.count > 0:
+        return filters.SCRATCH
+    return filters.filter_candidates(S, call_row, channel.listing, seed) if has_filters else channel.listing
 
 
 @kernel(i8, STATE, i8, u8, inline=True)
@@ -46,7 +69,9 @@ def pick_server(S, call_row, attempt_key):
     call = S.call[call_row]
     channel = S.channel[call.channel]
     whole = left = channel.listing
-    if S.edge[call.edge].hooks & filters.HIDES:
+    if channel.failed_pools and channel.skips_failed:
+        left = _ready_candidates(S, call_row, derive(attempt_key, CANDIDATES))
+    elif S.edge[call.edge].hooks & filters.HIDES:
         left = filters.filter_candidates(S, call_row, whole, derive(attempt_key, CANDIDATES))
     known = S.listing[left]
     if channel.client == 0 and known.count > 0:

@@ -13,7 +13,8 @@ from sim.core.compiled.draws import derive, uniform
 from sim.core.compiled.jit import b1, f8, i8, kernel, u8, void
 from sim.core.compiled.keys import VERSION_WORD
 from sim.kernel.state.codes import NONE
-from sim.kernel.state.tables import CAPACITY, STATE
+from sim.kernel.state.rows import _forget_tried_servers, allocate_row
+from sim.kernel.state.tables import CAPACITY, STATE, annex
 
 ADMITS, HIDES, REPEATS, FOLLOWS, HEDGES, COPIES, TIES, PLACES = 1, 2, 4, 8, 16, 32, 64, 128
 """Bit flags in `edge.hooks` that say which hooks the filters of a call edge define, in order: `admit`; `candidates`;
@@ -29,6 +30,7 @@ NO_OTHER, CANCEL_OTHERS, AS_PLANNED = -1.0, -2.0, -3.0
 """Special values that a filter's `next_attempt` hook returns instead of a delay in seconds: make no further attempt;
 cancel the call's other attempts; keep the attempts as planned."""
 ZERO = np.uint64(0)
+_MASK_BITS = 64
 SCRATCH = CAPACITY["listing"] - 1
 """The row of the server list table (`listing`) that is reserved as scratch space for a list that call filters have
 narrowed."""
@@ -149,7 +151,7 @@ def select_canary_or_stable_servers(S, call_row, listing_row, start):
 
 @kernel(u8, i8)
 def tried_server_bit(endpoint):
-    """Return a server's bit in the mask `call.tried`."""
+    """Return the bit of one of the first 64 servers in the mask `call.tried`."""
     return np.uint64(1) << np.uint64(endpoint & 63)
 
 
@@ -157,9 +159,15 @@ def tried_server_bit(endpoint):
 def mark_server_tried(S, call_row, endpoint):
     """Mark a server as tried, so that the call's retries avoid it."""
     call = S.call[call_row]
-    if call.attempt == 1 or S.edge[call.edge].hooks & ANOTHER:
-        call.tried = ZERO
-    call.tried |= tried_server_bit(endpoint)
+    if S.edge[call.edge].hooks & ANOTHER:
+        _forget_tried_servers(S, call_row)
+    if endpoint < _MASK_BITS:
+        call.tried |= tried_server_bit(endpoint)
+    else:
+        row = allocate_row(S.tried_servers, annex(S).tried_server)
+        entry = annex(S).tried_server[row]
+        entry.endpoint, entry.next = endpoint, call.more_tried - 1
+        call.more_tried = row + 1
 
 
 @kernel(b1, STATE, i8, i8, i8)
@@ -167,7 +175,14 @@ def has_tried_server(S, call_row, endpoint, rules):
     """Return whether a call has already tried this server and its retry policy has one of the server-avoidance flags in
     `rules` (bits of AVOIDS)."""
     call = S.call[call_row]
-    return bool(S.edge[call.edge].hooks & rules and call.attempt > 0 and call.tried & tried_server_bit(endpoint))
+    if not S.edge[call.edge].hooks & rules or endpoint == NONE:
+        return False
+    if endpoint < _MASK_BITS:
+        return bool(call.tried & tried_server_bit(endpoint))
+    row = call.more_tried - 1
+    while row != NONE and annex(S).tried_server[row].endpoint != endpoint:
+        row = annex(S).tried_server[row].next
+    return row != NONE
 
 
 @kernel(b1, STATE, i8, i8)
@@ -198,7 +213,7 @@ def exclude_avoided_servers(S, call_row, listing_row, picked):
         if not should_avoid_server(S, call_row, member):
             S.member[SCRATCH_START + count] = member
             count += 1
-    left.count = count
+    left.count, left.mark = count, ZERO
     return count
 
 

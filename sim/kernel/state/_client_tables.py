@@ -24,6 +24,8 @@ CLIENT_CLASS = row(
     ("number", "i4"),  # of its traffic class
     ("hops", "i4"),
     ("services", "i4", (MAX_HOPS,)),  # that its connections pass through, ending with the backend
+    ("edges", "i4", (MAX_HOPS,)),  # the call to each of them but the first
+    ("sender_draws", "i4"),  # with `over`: the most draws to find a connection in this group's region
     ("disconnected", "i8"),  # clients now
     ("most_disconnected", "i8"),  # in the measured interval
     ("broken", "i8"),  # connections that a server has ended

@@ -19,7 +19,7 @@ DIVISORS |= {"key_write": 1, "key_bucket": 1}  # a full one forgets keys, which 
 DIVISORS |= {"tenant": 1}  # the scenario language allows as many as the native table holds
 DENSE = frozenset(
     {"task", "call", "packet", "connection", "peer_message", "proposal", "message", "origin", "key_write"}
-    | {"heap", "ready", "held", "armed", "outbox", "instance", "node", "edge"}
+    | {"heap", "ready", "held", "armed", "outbox", "instance", "node", "edge", "tried_server"}
 )
 """Tables that are filled from their first row on, with rows that are not all zero. Listing one only saves time."""
 

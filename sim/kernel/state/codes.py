@@ -70,6 +70,7 @@ keep-alive probe and its reply; both halves of a handshake; a DNS lookup; a mess
 group."""
 
 CLOSED_IDLE, TOO_MANY, NO_SESSION, DEAD_END, GIVEN_UP, NO_ADDRESS, SLOW_LOOKUP, NO_PORT, BACKLOG_FULL = range(9)
+_BACKING_OFF = 9
 CAUSES = {
     "closed_idle": "reset",  # the server had just closed the idle connection
     "too_many": "refused",  # the server had reached its connection limit
@@ -80,6 +81,7 @@ CAUSES = {
     "slow_lookup": "timeout",  # a DNS lookup waited for a lost response
     "no_port": "refused",  # the client had no free local port
     "backlog_full": "timeout",  # the server's accept queue was full
+    "backing_off": "refused",  # the server was up, but the client had not yet dialled it again
 }
 """Connection-level causes of failed attempts, in code order, each with the outcome that the caller sees."""
 
@@ -91,6 +93,9 @@ MIRRORED = -(2**31)
 
 CLOSED, OPENING, OPEN, CLOSING = range(4)
 """Connection states: unused row; handshake in progress; usable; closed by the client, with packets still in flight."""
+
+_PLANNED = 4
+"""The state of a connection that is not yet being dialled."""
 
 DATA, LATE = 0, 1
 """Priority classes of simultaneous events: ordinary events first, then timeouts. Control plane events precede both,
@@ -140,11 +145,15 @@ transmitted a packet; send a peer message; find a server to which a client is co
 connection."""
 STOPPING, DIED = range(40, 42)
 """Notifications to the transport about an instance: it is shutting down; it has crashed."""
+_CANCEL_BACKOFFS = 42
+"""Notification to the transport about a channel: its client has restarted (0), or its view has changed (1)."""
 
 PROPOSE, READ_INDEX, FLUSHED, LEAD, FOLLOW, REQUIRE, COMMAND, READ, HAND_OVER = range(32, 41)
 """Replica group operations: commit a task's write; serve a task's linearizable read; a flush is done; become leader;
 become follower; set the number of standbys that must confirm a commit; commit a control plane command; serve a control
 plane read; start or stop a leadership transfer."""
+_STANDBY_BITS = 63
+"""The number of members that have a bit in the mask of REQUIRE."""
 
 (
     PUBLISH,

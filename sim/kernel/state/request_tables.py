@@ -83,14 +83,17 @@ CALL = row(
     ("held", "i4"),  # number of polls for the service's first instance so far; for a function, 1 + the ordinal of
     # the instance whose start it waits for
     ("retry_after", "i4"),  # s that a server's limit asked it to wait when it refused the latest attempt; 0: none
+    ("more_tried", "i4"),  # 1 + the first row in `tried_server`, which lists those without a bit in `tried`; 0: none
     ("index", "i8"),
     ("fresh", "u8"),
     ("kept", "u8"),
-    ("tried", "u8"),  # a bit for each server that its retries avoid (those 64 apart share one)
+    ("tried", "u8"),  # a bit for each of the first 64 servers that its retries avoid
     ("started", "f8"),  # s; a request's intended time
     ("due", "f8"),  # s, its deadline, or that of the call on whose behalf it is made; inf: none
     ("version", "i8"),  # of the data in its response (`sim.kernel.rpc.versions`); 0: none
 )
+
+_TRIED_SERVER = row(("endpoint", "i4"), ("next", "i4"))
 
 EVENT = time_ordered_row_type(("slot", "i4"), ("generation", "i4"))
 

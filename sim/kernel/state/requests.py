@@ -11,7 +11,7 @@ import numpy as np
 
 from sim.core.compiled.draws import derive, uniform
 from sim.core.compiled.jit import KERNEL, f8, i8, kernel, u8
-from sim.core.compiled.keys import KEY_WORD, PRIORITY_WORD
+from sim.core.compiled.keys import CLIENT_GROUP_WORD, KEY_WORD, PRIORITY_WORD
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.hooks import distribution_data, state_at
 from sim.kernel.state.tables import CAPACITY, STATE
@@ -75,6 +75,18 @@ def request_priority(S, source_row, index):
 def request_labels(S, source_row):
     """Return the bit mask of the labels that a traffic class gives its requests."""
     return 0 if source_row == NONE else S.source[source_row].labels
+
+
+@kernel(i8, STATE, i8, i8, u8)
+def choose_client_group(S, source_row, user, key):
+    """Choose the client group that sends a request, and return its row in the traffic table. A user always stays in the
+    same group."""
+    source, data = S.source[source_row], distribution_data(S)
+    client_key = key if user == NONE else derive(source.key, np.uint64(user - source.first_user))
+    share, group = uniform(client_key, CLIENT_GROUP_WORD), 0
+    while group < source.client_groups - 1 and data[source.group_shares_start + group] <= share:
+        group += 1
+    return source_row if group == 0 else source.other_groups + group - 1
 
 
 @KERNEL.entry(u8, u8, i8)

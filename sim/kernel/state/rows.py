@@ -104,7 +104,18 @@ def count_retry(S, row, retrying):
 
 
 @kernel(void, STATE, i8, inline=True)
+def _forget_tried_servers(S, row):
+    call = S.call[row]
+    call.tried = 0
+    while call.more_tried:
+        entry = call.more_tried - 1
+        call.more_tried = annex(S).tried_server[entry].next + 1
+        free_row(S.tried_servers, annex(S).tried_server, entry)
+
+
+@kernel(void, STATE, i8, inline=True)
 def free_call(S, row):
+    _forget_tried_servers(S, row)
     count_retry(S, row, 0)
     S.call[row].ticket = NONE
     S.call[row].generation += 1

@@ -150,6 +150,11 @@ CHANNEL = row(
     ("pools", "i4"),  # first pool row; one a server
     ("active", "i4"),  # attempts whose answer the client waits for
     ("retrying", "i4"),  # retries: those that wait for their back-off, and those under way
+    ("failed_pools", "i4"),  # pools in reconnect back-off
+    ("ready_pool", "i4"),  # with `uses_one_server`: the pool that connected last, until a dial of it fails; -1
+    ("skips_failed", "i1"),  # 1: its balancer does not see the servers of failed pools
+    ("uses_one_server", "i1"),  # 1: pick_first
+    ("is_weighted", "i1"),  # 1: its balancer has configured weights
 )
 
 POLICY = row(

@@ -26,6 +26,7 @@ from sim.kernel.state.log_tables import EPOCH, GROUP, PEER, PEER_MESSAGE, PROPOS
 from sim.kernel.state.metric_tables import LOAD_STATS, RANGES, RECENT, RECORD, REPORT, SIGNAL, STAT  # noqa: F401 (re-exported)
 from sim.kernel.state.queue_tables import BROKER, CONSUMER, MESSAGE, ORIGIN, QUEUE
 from sim.kernel.state.request_tables import (  # noqa: F401 (re-exported)
+    _TRIED_SERVER,
     ARMED,
     BRANCH,
     CALL,
@@ -182,6 +183,7 @@ STATE_FIELDS = (
     ("effect_log_full", "i8"),  # 1: Python must enlarge it before the next event
     ("effects", EFFECTS),
     ("session_count", "i8"),  # users that may have a long-lived connection
+    ("tried_servers", ROWS),
 )
 
 TABLES: dict[str, tuple[Any, Any]] = {
@@ -264,6 +266,7 @@ ANNEXED: dict[str, tuple[Any, Any]] = {
     "effect_block": (BLOCK, 1 << 12),
     "effect_totals": (EFFECT_TOTALS, MAX_EFFECTS),
     "edge_effects": ("i8", 1 << 16),  # bit mask of the effects that a request along each edge can have
+    "tried_server": (_TRIED_SERVER, 1 << 21),
 }
 """Tables in a second record directly after the state, because NumPy limits a record to 2 GiB: `annex(S).connection`."""
 if _wasm.IS_TARGET:
@@ -336,6 +339,6 @@ def _huge_page_ranges() -> list[tuple[int, int]]:
 def new_state() -> np.record:
     """Return an empty state. Memory pages are allocated on first use."""
     state: np.record = _allocate_state()[0]
-    for table in ("tasks", "calls", "packets", "connections", "peer_messages", "proposals", "messages", "origins"):
+    for table in (name for name, kind, *_ in STATE_FIELDS if kind is ROWS):
         state[table]["free"] = -1
     return state

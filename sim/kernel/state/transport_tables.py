@@ -52,6 +52,8 @@ TRANSPORT = row(
     ("instance_ports", "i4"),  # local ports of an instance
     ("source_ports", "i4"),  # local ports of a source's client group; 0: no limit
     ("own_dial", "i4"),  # 1: an attempt that dials waits for that connection, even if another becomes free
+    ("backoff", "f8"),  # s after the first failed dial; 0: the next attempt dials at once
+    ("max_backoff", "f8"),  # s
 )
 
 TIME_WAIT_TICKS = 60
@@ -110,6 +112,10 @@ POOL = row(
     ("shared", "i4"),  # 1: and this pool has the connections to all servers, as they have one address
     ("server", "i4"),  # instance that it dialled last
     ("resolver", "i4"),  # the same in all pools of a channel
+    ("channel", "i4"),
+    ("failed_dials", "i4"),  # in a row, if its transport backs off
+    ("dial_cause", "i4"),  # why the last of them failed (`codes.CAUSES`); -1
+    ("redial", "i4"),  # the connection that is planned or being opened, while there are failed dials
     ("dials", "i8"),  # so far
     ("filled", "f8"),  # s, before which no connections are opened in advance again
 )
@@ -157,6 +163,8 @@ CONNECTION = row(
     ("retired", "i4"),  # 1: it takes no more requests, and closes after its last one
     ("asked", "i4"),  # 1: its server has a request of it that it has not answered
     ("edge", "i4"),  # of the attempt that it was dialled for
+    ("source", "i4"),  # of that attempt's request
+    ("index", "i8"),
     ("setup_packet", "i4"),  # handshake packet that waits for CPU work; -1
     ("setup_host", "i4"),  # instance that does this work
     ("client_closes", "i4"),  # 0: it is reset, or its server closes it first

@@ -18,9 +18,11 @@ from __future__ import annotations
 from sim.core.compiled.jit import i8, kernel, void
 from sim.kernel.state import codes, traces
 from sim.kernel.state.codes import NONE, OK
+from sim.kernel.state.events import schedule
 from sim.kernel.state.hooks import call_compiled_unit
-from sim.kernel.state.rows import crash_count
+from sim.kernel.state.rows import crash_count, is_instance_up
 from sim.kernel.state.tables import STATE, annex
+from sim.kernel.transport._backoff import cancel_backoff
 from sim.kernel.transport.connection_state import (
     abort_connection,
     bind_attempt,
@@ -41,7 +43,10 @@ from sim.kernel.transport.dials import (
     remove_from_connection_queue,
     wait_for_connection,
 )
+from sim.kernel.transport.packets import client_location, is_reachable
 
+_FAIL_FAST_S = 1e-4
+"""The assumed time of a call during a back-off. Without any, a user who never pauses would stop the clock."""
 FILL_EVERY_S = 1.0
 """Minimum interval, in seconds, between a pool's attempts to open connections in advance."""
 
@@ -144,7 +149,7 @@ def connected_server(S, call_row):
         has_to_wait = pool.dialling * streams > pool.waiting or not may_dial_connection(
             S, channel.pools, channel.transport
         )
-        return pool.server - first if has_to_wait else NONE
+        return pool.server - first if has_to_wait or pool.failed_dials else NONE
     for endpoint in range(S.service[channel.service].instance_count):
         pool = S.pool[channel.pools + endpoint]
         if pool.client_deaths != deaths:
@@ -158,16 +163,34 @@ def connected_server(S, call_row):
 
 
 @kernel(void, STATE, i8, i8)
+def _fail_during_backoff(S, pool_row, row):
+    """Fail an attempt without dialling. The back-off counts as the cause only if the server is up and reachable."""
+    server, last_cause = S.task[row].instance, S.pool[pool_row].dial_cause
+    cause = NONE
+    if last_cause in (codes.TOO_MANY, codes.NO_PORT):
+        cause = last_cause
+    elif is_instance_up(S, server) and is_reachable(S, client_location(S, row), S.instance[server].node):
+        cause = codes._BACKING_OFF
+    count_failure_cause(S, row, cause)
+    S.task[row].state, S.task[row].result = codes.REPLYING, codes.REFUSED
+    schedule(S, S.now + _FAIL_FAST_S, codes.DATA, codes.REPLY, row, S.task[row].generation)
+
+
+@kernel(void, STATE, i8, i8)
 def acquire_connection(S, pool_row, row):
     """Get a connection for an attempt, or queue the attempt and dial. A restarted client begins with an empty pool."""
     pool, deaths = S.pool[pool_row], crash_count(S, S.task[row].client_instance)
     if pool.client_deaths != deaths:
+        cancel_backoff(S, pool_row)
         while pool.first != NONE:
             close_connection(S, pool.first)
         pool.client_deaths = deaths
         pool.open = 0
         pool.dialling = 0
         pool.filled = 0.0
+    if pool.failed_dials:
+        _fail_during_backoff(S, pool_row, row)
+        return
     c, transport = find_available_connection(S, pool_row), S.channel[S.call[S.task[row].call].channel].transport
     rules = S.transport[transport]
     if c != NONE:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import numpy as np
 
 from sim.core.compiled.draws import derive
-from sim.core.compiled.jit import b1, i8, kernel, u8, void
+from sim.core.compiled.jit import b1, f8, i8, kernel, u8, void
 from sim.kernel.rpc import channels
 from sim.kernel.state import codes
 from sim.kernel.state.codes import DATA, NONE
@@ -56,18 +56,15 @@ def fail_waiting_attempt(S, pool_row, row, outcome, cause):
 # Dialling -----------------------------------------------------------------------------------------------------------
 
 
-@kernel(i8, STATE, i8, i8, i8, i8)
-def new_connection(S, pool_row, transport, row, server):
-    """Allocate and initialize a connection row for an attempt's client."""
+@kernel(i8, STATE, i8, i8)
+def _allocate_connection(S, pool_row, transport):
+    """Allocate a connection that nothing counts or waits for yet. The caller fills in its two ends."""
     c = allocate_row(S.connections, annex(S).connection)
-    connection, rules, task = annex(S).connection[c], S.transport[transport], S.task[row]
-    connection.state = codes.OPENING
+    connection, rules = annex(S).connection[c], S.transport[transport]
+    connection.state = codes._PLANNED
     connection.pool = pool_row
     connection.transport = transport
-    connection.server = server
-    connection.caller = task.client_instance
-    connection.slot_state = listeners.DIALLED
-    S.instance[server].connections += 1
+    connection.slot_state = listeners.UNCOUNTED
     connection.cause = NONE
     connection.requests = 0
     connection.retired = 0
@@ -77,10 +74,9 @@ def new_connection(S, pool_row, transport, row, server):
     connection.listed = 0
     connection.packets = 0
     connection.client_deaths = S.pool[pool_row].client_deaths
-    connection.dialled_for = row
-    connection.dialled_generation = task.generation
+    connection.dialled_for = 0
+    connection.dialled_generation = NONE
     connection.rounds = 0
-    connection.edge = task.edge
     connection.setup_packet = NONE
     connection.client_closes = 1
     for direction in range(2):
@@ -89,7 +85,6 @@ def new_connection(S, pool_row, transport, row, server):
         flow.threshold = NEVER
         flow.flight = 0.0
         flow.cut = -1.0
-        flow.busy = S.now
         flow.torn = 0
         flow.smooth = 0.0
         flow.resend = rules.resend_first
@@ -100,34 +95,49 @@ def new_connection(S, pool_row, transport, row, server):
     return c
 
 
+@kernel(void, STATE, i8)
+def _mark_opening(S, c):
+    connection = annex(S).connection[c]
+    connection.state, connection.slot_state = codes.OPENING, listeners.DIALLED
+    S.instance[connection.server].connections += 1
+    for direction in range(2):
+        connection.flow[direction].busy = S.now
+
+
+@kernel(i8, STATE, i8, i8, i8, i8)
+def new_connection(S, pool_row, transport, row, server):
+    """Allocate and initialize a connection row for an attempt's client."""
+    c = _allocate_connection(S, pool_row, transport)
+    connection, task = annex(S).connection[c], S.task[row]
+    connection.server, connection.caller = server, task.client_instance
+    connection.client = packets.client_location(S, row)
+    connection.dialled_for, connection.dialled_generation = row, task.generation
+    connection.edge, connection.source, connection.index = task.edge, task.source, task.index
+    _mark_opening(S, c)
+    return c
+
+
 @kernel(b1, STATE, i8)
 def is_single_use(S, transport):
     """Return whether a transport's connections carry only the request that they were dialled for."""
     return S.transport[transport].streams == 1 and S.transport[transport].most_idle == 0
 
 
-@kernel(i8, STATE, i8, i8, i8, u8)
-def dial_connection(S, pool_row, row, server, key):
-    """Start opening a connection to `server` for an attempt, and return its row."""
-    task = S.task[row]
-    transport = S.channel[S.call[task.call].channel].transport
-    c = new_connection(S, pool_row, transport, row, server)
-    pool = S.pool[pool_row]
+@kernel(void, STATE, i8, f8)
+def _start_dial(S, c, timeout_s):
+    """Count a connection in its pool, and start its DNS lookup or its handshake."""
+    connection = annex(S).connection[c]
+    pool, server = S.pool[connection.pool], connection.server
     pool.open += 1
     pool.dialling += 1
     pool.dials += 1
     pool.server = server
-    sender, receiver = packets.client_location(S, row), S.instance[server].node
-    p = packets.new_packet(S, codes.SYN, transport, sender, receiver, derive(key, DIAL_SALT), task.index)
+    sender, receiver = connection.client, S.instance[server].node
+    p = packets.new_packet(S, codes.SYN, connection.transport, sender, receiver, connection.key, connection.index)
     packet = S.packet[p]
-    annex(S).connection[c].client = packet.sender
-    annex(S).connection[c].key = packet.key
-    if S.transport[transport].own_dial:
-        task.connection = c
     packets.attach_to_connection(S, p, c)
-    limit = S.transport[transport].dial_for
-    if limit < NEVER:
-        schedule(S, S.now + limit, 1, codes.GIVE_UP, c, annex(S).connection[c].generation)
+    if timeout_s < NEVER:
+        schedule(S, S.now + timeout_s, codes.LATE, codes.GIVE_UP, c, connection.generation)
     resolver = S.resolver[pool.resolver]
     if not has_free_port(S, c):
         annex(S).connection[c].cause = codes.NO_PORT
@@ -140,6 +150,17 @@ def dial_connection(S, pool_row, row, server, key):
         schedule(S, S.now + LOOKUP_S, DATA, codes.RESEND, p, packet.generation)
     else:
         packets.send_packet(S, p)
+
+
+@kernel(i8, STATE, i8, i8, i8, u8)
+def dial_connection(S, pool_row, row, server, key):
+    """Start opening a connection to `server` for an attempt, and return its row."""
+    transport = S.channel[S.call[S.task[row].call].channel].transport
+    c, rules = new_connection(S, pool_row, transport, row, server), S.transport[transport]
+    annex(S).connection[c].key = derive(key, DIAL_SALT)
+    if rules.own_dial:
+        S.task[row].connection = c
+    _start_dial(S, c, max(rules.dial_for, rules.backoff))
     return c
 
 

@@ -23,6 +23,7 @@ from sim.kernel.state.hooks import HOOK, state_at
 from sim.kernel.state.rows import crash_count, schedule_disconnect
 from sim.kernel.state.tables import STATE, annex
 from sim.kernel.transport import (
+    _backoff,
     connection_state,
     connections,
     dials,
@@ -213,9 +214,11 @@ def handle_retransmission_timer(S, p):
 
 @kernel(void, STATE, i8)
 def fire_connection_timer(S, c):
-    """Handle a connection's connect timeout or lifetime timer, unless the timer has been rescheduled."""
+    """Handle a connection's back-off, connect timeout or lifetime timer, unless the timer has been rescheduled."""
     if annex(S).connection[c].state == codes.OPENING:
-        dials.handle_dial_failure(S, c, codes.CONNECT_TIMEOUT)
+        _backoff.fail_dial(S, c, codes.CONNECT_TIMEOUT)
+    elif annex(S).connection[c].state == codes._PLANNED:
+        _backoff.redial(S, c)
     elif annex(S).connection[c].state == codes.OPEN and S.now >= annex(S).connection[c].alarm:
         lifetimes.check_lifetime(S, c)
 
@@ -238,7 +241,7 @@ def handle_transport_operation(address, row, key, value, unused, operation):
     """Handle a kernel operation or event of the transport model.
 
     For an event, `row` is a packet or connection and `value` its generation. For an operation, `row` is a task and
-    `value` an outcome. For STOPPING and DIED, `row` is an instance.
+    `value` an outcome. For STOPPING and DIED, `row` is an instance; for _CANCEL_BACKOFFS, a channel.
     """
     S = state_at(address)
     if operation == codes.HOP:
@@ -278,4 +281,6 @@ def handle_transport_operation(address, row, key, value, unused, operation):
         lifetimes.drain_connections(S, row)
     elif operation == codes.DIED:
         listeners.release_slots_after_crash(S, row, value)
+    elif operation == codes._CANCEL_BACKOFFS:
+        _backoff.cancel_backoffs(S, row, value)
     return 0

@@ -17,13 +17,13 @@ from sim.kernel.state.events import schedule
 from sim.kernel.state.rows import crash_count, is_instance_up
 from sim.kernel.state.tables import STATE, annex
 from sim.kernel.transport import lifetimes, listeners, packets
+from sim.kernel.transport._backoff import fail_dial, mark_ready
 from sim.kernel.transport._setup_work import end_setup_work, start_setup_work
 from sim.kernel.transport.congestion import update_rtt
 from sim.kernel.transport.connections import serve_waiting_attempts, use_connection
 from sim.kernel.transport.dials import (
     LOOKUP_S,
     abort_dial,
-    handle_dial_failure,
     is_orphaned_connection,
     is_single_use,
     remove_from_connection_queue,
@@ -73,7 +73,7 @@ def advance_dns_lookup(S, p):
         packets.send_packet(S, p)
     elif packet.tries == resolver.tries:
         connection.cause = codes.NO_ADDRESS
-        handle_dial_failure(S, c, codes.UNAVAILABLE)
+        fail_dial(S, c, codes.UNAVAILABLE)
         packets.free_packet(S, p)
     else:
         wait = dns_query_time(S, p)
@@ -98,6 +98,7 @@ def finish_handshake(S, c):
     connection.heard = S.now
     connection.probes = 0
     S.pool[connection.pool].dialling -= 1
+    mark_ready(S, connection.pool)
     rules = S.transport[connection.transport]
     if rules.probes > 0:
         schedule(S, S.now + rules.probe_after, DATA, codes.KEEP_ALIVE, c, connection.generation)
@@ -140,7 +141,7 @@ def receive_handshake(S, p):
     elif packet.kind == codes.SYN:
         listeners.accept_connection(S, p)
     elif packet.ends == 0:
-        handle_dial_failure(S, c, codes.REFUSED)
+        fail_dial(S, c, codes.REFUSED)
         packets.free_packet(S, p)
     else:
         if packet.tries == 0 and packet.known == 0 and connection.rounds == 0:
@@ -168,10 +169,10 @@ def resend_handshake(S, p):
     if connection.state == codes.CLOSING:
         packets.free_packet(S, p)
     elif connection.cause == codes.NO_PORT:
-        handle_dial_failure(S, c, codes.REFUSED)
+        fail_dial(S, c, codes.REFUSED)
         packets.free_packet(S, p)
     elif packet.kind != codes.SYN_ACK and packets.is_host_down(S, packet.sender):
-        handle_dial_failure(S, c, codes.CONNECT_TIMEOUT)
+        fail_dial(S, c, codes.CONNECT_TIMEOUT)
         packets.free_packet(S, p)
     elif packet.kind == codes.LOOKUP and S.resolver[S.pool[connection.pool].resolver].count > 0:
         advance_dns_lookup(S, p)
@@ -186,10 +187,10 @@ def resend_handshake(S, p):
             schedule(S, S.now + LOOKUP_S, DATA, codes.RESEND, p, packet.generation)
         else:
             connection.cause = codes.NO_ADDRESS
-            handle_dial_failure(S, c, codes.UNAVAILABLE)
+            fail_dial(S, c, codes.UNAVAILABLE)
             packets.free_packet(S, p)
     elif packet.tries >= S.transport[packet.transport].dials:
-        handle_dial_failure(S, c, codes.CONNECT_TIMEOUT)
+        fail_dial(S, c, codes.CONNECT_TIMEOUT)
         packets.free_packet(S, p)
     else:
         packet.tries += 1

@@ -156,6 +156,8 @@ def resolve_registries(
             continue
         added.probes += probed
         added.add(registry, own, called)
+        if is_registry and registry.kind == STATIC and regional_entry_services(form):
+            added.components.append(registry)  # it runs nothing, but users enter its services at the nearest region
         for text in registry.objections(services):
             findings.add(form, at, text, ("services",))
         users = [s.name for s in services if any(lock.store == name for lock in lock_steps_in(s.steps))]

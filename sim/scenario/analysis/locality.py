@@ -35,7 +35,9 @@ class InstanceRouting:
         }
         """For each endpoint, a mask of the instances that get no calls while all are healthy."""
         looked_up = {service for found in model.directories if found.kind == "dns" for service in found.services}
-        self._entered = {t.service for source in model.sources if source.regions for t in source.targets} & looked_up
+        entered = {target.service for source in model.sources if source.regions for target in source.targets}
+        self._entered = entered & (looked_up | model._listed_across_regions)
+        self._looked_up = looked_up
 
     def is_evenly_distributed(self, callee: EndpointName, policy: CallPolicy) -> bool:
         """Return whether calls go to all instances, wherever they come from."""
@@ -53,14 +55,24 @@ class InstanceRouting:
             return even
         usual = ~idle if not idle.all() else idle
         weighted = [use.params["weights"] for use in _supported_localities(policy) if "weights" in use.params]
-        how = callee[0] in self._entered, bool(_supported_localities(policy)) and not weighted
-        rows = [self._nearby_server_mask(site, locations.site, usual, *how) for site in caller.site]
+        by_level = bool(_supported_localities(policy)) and not weighted
+        rows = [
+            self._nearby_server_mask(
+                site, locations.site, usual, self._enters_nearby(site, callee[0], policy), by_level
+            )
+            for site in caller.site
+        ]
         if weighted:
             even = even * self._zone_weighted_shares(locations.site, weighted[0])
         rows = [row & (np.cumsum(row) <= max_reachable_servers(policy, len(caller.site))) for row in rows]
         weights = np.where(rows, even, 0.0)
         weights = np.where(weights.any(axis=1, keepdims=True), weights, rows)  # the balancer's favourite is not near
         return np.asarray(weights / weights.sum(axis=1, keepdims=True))
+
+    def _enters_nearby(self, site: int, service: str, policy: CallPolicy) -> bool:
+        """Return whether the callers at a site know only the instances of their nearest region."""
+        are_users = site >= 0 and not self._places[site][0] and not policy.filters.get("locality")
+        return service in self._entered and (service in self._looked_up or bool(are_users))
 
     def _zone_weighted_shares(self, servers: np.ndarray, weights: Sequence[float]) -> np.ndarray:
         """Return each server's share of its zone's weight."""

@@ -69,6 +69,7 @@ SERVER = {
     "max_requests_per_connection": ("1", "5"),
 }
 PINGED = wired("{tcp: {streams: 100, ping: 100ms, ping_timeout: 300ms}}")
+REDIALLING = wired("{grpc-go: {reconnect_backoff: 300ms}}").replace("crash: far-2", "crash: db-2")
 NAMED = DIALLING.replace("failures:", "registry: {dns: {nodes: far, timeout: 200ms}}").replace("3%", "15%")
 POOLED = """\
 scenario: s
@@ -86,6 +87,8 @@ TRANSPORT: dict[str, Case] = {
     ),
     "Postgres.accept_cpu": case(FORKING, "stores.db.postgres.accept_cpu", "5ms"),
     "Postgres.backlog": case(FORKING, "stores.db.postgres.backlog", "1"),
+    "Tcp.reconnect_backoff": case(REDIALLING, f"{PLACE}.grpc-go.reconnect_backoff", "2s", "none"),
+    "Tcp.max_reconnect_backoff": case(REDIALLING, f"{PLACE}.grpc-go.max_reconnect_backoff", "100ms"),
     "Tcp.ping": case(PINGED, f"{PLACE}.tcp.ping", "400ms"),
     "Tcp.ping_timeout": case(PINGED, f"{PLACE}.tcp.ping_timeout", "50ms"),
     "Dns.resolver": case(NAMED, "registry.dns.resolver", "musl"),

@@ -313,6 +313,13 @@ def half_open_connection(at: Site) -> None:
     at.fault(None, crash=f"{at.name}-host-1")
 
 
+@plant("reconnect back-off", "fault")
+def reconnect_backoff(at: Site) -> None:
+    at.serve(instances=2, io="3ms")
+    at.policy(transport={"grpc-go": {"reconnect_backoff": "15s"}})
+    at.fault("800ms", crash=[f"{at.name}-1", f"{at.name}-2"])
+
+
 @plant("network bandwidth")
 def network_bandwidth(at: Site) -> None:
     at.serve(

@@ -27,6 +27,7 @@ class ConnectionGenerator(NetworkGenerator):
             ping_s=choice((None, 0.03)),
             ping_timeout_s=choice((0.02, 0.2)),
             user_timeout_s=choice((None, 0.1)),
+            reconnect_backoff_s=choice((None, 0.01, 0.2)),
         )
 
     def with_transport(self, policy: CallPolicy) -> CallPolicy:

@@ -9,6 +9,7 @@ from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from sim.engine._control.regions import in_nearest_region
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Daemon
 from sim.systems.registries.dns.constants import FOR_EVER_S
@@ -185,7 +186,6 @@ class LatencyRouting:
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
         model = cluster.env.tables.model
-        self._links = model.network.links
         self._entered = {target.service for source in model.sources if source.regions for target in source.targets}
 
     def nearest_region_members(self, asker: str, service: str, members: Sequence[str]) -> tuple[str, ...]:
@@ -196,9 +196,7 @@ class LatencyRouting:
         members = self._cluster.in_use(list(members))
         if service not in self._entered or self._cluster.hosts.find_host(asker).site is None:
             return tuple(members)
-        region_of = {member: self._cluster.hosts.find_host(member).region for member in members}
-        chosen = region_of[min(members, key=lambda member: self._server_sort_key(asker, member))] if members else ""
-        return tuple(member for member in members if region_of[member] == chosen)
+        return tuple(in_nearest_region(self._cluster, asker, members))
 
     def clients_behind_load_balancer(self, service: str) -> list[str]:
         """Return the clients that reach a service through a regional load balancer."""
@@ -208,13 +206,6 @@ class LatencyRouting:
     def in_same_region(self, members: Sequence[str]) -> bool:
         """Return whether all members are in one region."""
         return len({self._cluster.hosts.find_host(member).region for member in members}) == 1
-
-    def _server_sort_key(self, asker: str, member: str) -> tuple[float, bool]:
-        """Return the key by which DNS latency routing ranks a server for a client: the mean latency, with ties going to
-        the client's own region."""
-        at, to = self._cluster.hosts.find_host(asker), self._cluster.hosts.find_host(member)
-        link = self._links.get((at.site or "", to.site or ""))
-        return 0.0 if link is None else link.latency.mean(), at.region != to.region
 
 
 class ZoneUpdate(NamedTuple):

@@ -348,10 +348,11 @@ def follow_primary(S, r, leader, term):
 
 @kernel(void, STATE, i8, i8, i8)
 def set_synchronous_standbys(S, r, needed, names):
-    """Require `needed` of the standbys in the bit mask `names` to confirm commits from now on."""
+    """Require `needed` of the standbys in the bit mask `names` to confirm commits from now on. The caller marks those
+    that the mask has no bit for."""
     replica = S.replica[r]
     replica.needed = needed
-    for k in range(S.group[replica.group].count):
+    for k in range(min(S.group[replica.group].count, codes._STANDBY_BITS)):
         S.peer[replica.peers + k].counts = (names >> k) & 1
     acknowledge_commits(S, r)
 

@@ -1,0 +1,35 @@
+"""The region at which users enter a service."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING
+
+from sim.model import Model
+
+if TYPE_CHECKING:
+    from sim.engine.cluster import Cluster
+
+
+def regional_views(model: Model) -> list[tuple[str, str]]:
+    """Return each client group in a region with each service of which a registry gives it all regions' instances."""
+    services = model._listed_across_regions
+    return [
+        (group.name, service)
+        for group, number in model.client_groups
+        for service in dict.fromkeys(target.service for target in model.sources[number].targets)
+        if group.region and service in services
+    ]
+
+
+def in_nearest_region(cluster: Cluster, client: str, members: Sequence[str]) -> list[str]:
+    """Return the members in the region with the least mean latency from a client. Its own region wins a tie."""
+    links, origin = cluster.env.tables.model.network.links, cluster.hosts.find_host(client)
+    hosts = {member: cluster.hosts.find_host(member) for member in members}
+
+    def distance(member: str) -> tuple[float, bool]:
+        link = links.get((origin.site or "", hosts[member].site or ""))
+        return 0.0 if link is None else link.latency.mean(), origin.region != hosts[member].region
+
+    region = hosts[min(members, key=distance)].region if members else ""
+    return [member for member in members if hosts[member].region == region]
