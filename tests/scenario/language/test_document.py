@@ -10,6 +10,7 @@ import pytest
 
 from sim.core.distributions import DISTRIBUTIONS
 from sim.core.traffic import ARRIVALS
+from sim.engine import simulate
 from sim.model.forms import STEP_FORMS, Form
 from sim.scenario import load_text
 from sim.scenario._sections.document import ScenarioForm
@@ -50,6 +51,17 @@ def test_examples_load(example: str) -> None:
     section = example.partition(":")[0]
     missing = "".join(text for key, text in REST.items() if key != section and not example.startswith("scenario"))
     load_text(missing + example, "example")
+
+
+@pytest.mark.parametrize("page", sorted(path.name for path in FOLDER.glob("*.md")))
+def test_each_page_opens_with_an_example_that_runs(page: str) -> None:
+    opening = re.match(r"(?:<!--.*-->\s+)?# .*\n\n```yaml\n([^`]*)```", (FOLDER / page).read_text())
+    assert opening, "put a complete scenario directly below the title"
+    scenario = load_text(opening[1], "example")
+    assert not scenario.notes
+    for variant in scenario.variants:
+        run = simulate(scenario.resolve(variant))
+        assert run.stopped is None and all(one.total.outcomes["ok"] for one in run.scopes if one.kind == "source")
 
 
 def test_keys_called_unsupported_are_refused_so() -> None:
