@@ -96,6 +96,12 @@ def test_a_redial_of_a_shared_address_is_balanced_again() -> None:
     assert failed(after_crashes(PINNED + "grpc-go", ("[api-1, api-2]", 1, 0.3), servers=2)) == 11
 
 
+def test_an_idle_client_stops_redialling() -> None:
+    """It is idle when its first wait ends, so the call after the server's return dials at once."""
+    policy = "transport: {grpc-go: {reconnect_backoff: 8s, idle_timeout: 5s}}"
+    assert failed(after_crashes(policy, ("api-1", 9, 10), duration="25s", arrivals="constant(0.1/s)")) == 1
+
+
 def test_a_restarted_client_has_no_backoff() -> None:
     assert failed(after_crashes(SLOW, ("api-1", 1, 1), ("web-1", 2, 1))) == 20
 

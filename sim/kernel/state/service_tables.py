@@ -155,6 +155,7 @@ CHANNEL = row(
     ("skips_failed", "i1"),  # 1: its balancer does not see the servers of failed pools
     ("uses_one_server", "i1"),  # 1: pick_first
     ("is_weighted", "i1"),  # 1: its balancer has configured weights
+    ("used_at", "f8"),  # s, when an attempt last asked for a connection
 )
 
 POLICY = row(

@@ -123,12 +123,13 @@ def fail_dial(S, c, outcome):
 
 @kernel(void, STATE, i8)
 def redial(S, c):
-    """Dial at the end of a back-off, unless the client has crashed, or needs only one server and has found one."""
+    """Dial at the end of a back-off, unless the client has crashed, is idle, or has the one server that it needs."""
     connection = annex(S).connection[c]
     pool = S.pool[connection.pool]
     channel = S.channel[pool.channel]
     has_server = channel.ready_pool != NONE and is_address_known(S, channel.ready_pool)
-    if has_server or crash_count(S, connection.caller) != connection.client_deaths:
+    is_idle = S.now - channel.used_at > S.transport[connection.transport].idle_for
+    if has_server or is_idle or crash_count(S, connection.caller) != connection.client_deaths:
         cancel_backoff(S, connection.pool)
         return
     if pool.shared:

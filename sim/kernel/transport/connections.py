@@ -188,6 +188,7 @@ def acquire_connection(S, pool_row, row):
         pool.open = 0
         pool.dialling = 0
         pool.filled = 0.0
+    S.channel[pool.channel].used_at = S.now
     if pool.failed_dials:
         _fail_during_backoff(S, pool_row, row)
         return
