@@ -12,7 +12,6 @@ from sim.core.compiled.addresses import address_of, call_by_address
 from sim.core.compiled.jit import KERNEL, b1, f8, i8, kernel, u8
 from sim.engine.arrivals import (  # noqa: F401 (re-exported)
     NEVER,
-    choose_client_group,
     choose_target,
     end_think_time,
     handle_arrival,
@@ -42,6 +41,7 @@ from sim.kernel.state import _client_tables, codes
 from sim.kernel.state.codes import NONE, OK
 from sim.kernel.state.events import KIND_MASK, READY_MASK, pop_heap, wake_task
 from sim.kernel.state.hooks import call_compiled_unit, state_at
+from sim.kernel.state.requests import choose_client_group  # noqa: F401 (re-exported)
 from sim.kernel.state.rows import new_branch
 from sim.kernel.state.tables import ATTEMPTS, CAPACITY, STATE
 from sim.kernel.state.traces import trace_buffer_needs_draining
