@@ -190,7 +190,7 @@ class Cluster(FaultInjector):
         else:
             members = self.in_use(members)
             if members and (client, service) in self._regional_views:
-                members = in_nearest_region(self, client, members)
+                members = in_nearest_region(self.hosts, self._tables.model.network, client, members)
                 region = self.hosts.find_host(members[0]).region
                 listed = tuple(name for name in listed if self.hosts.find_host(name).region == region)
             if service_of_view(service) in self._tables.callees_with_server_filters.get(client, ()):

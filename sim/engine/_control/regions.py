@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from sim.model import Model
+from sim.model import Model, Network
 
 if TYPE_CHECKING:
-    from sim.engine.cluster import Cluster
+    from sim.engine._control.hosts import HostTable
 
 
 def regional_views(model: Model) -> list[tuple[str, str]]:
@@ -22,10 +22,10 @@ def regional_views(model: Model) -> list[tuple[str, str]]:
     ]
 
 
-def in_nearest_region(cluster: Cluster, client: str, members: Sequence[str]) -> list[str]:
+def in_nearest_region(all_hosts: HostTable, network: Network, client: str, members: Sequence[str]) -> list[str]:
     """Return the members in the region with the least mean latency from a client. Its own region wins a tie."""
-    links, origin = cluster.env.tables.model.network.links, cluster.hosts.find_host(client)
-    hosts = {member: cluster.hosts.find_host(member) for member in members}
+    links, origin = network.links, all_hosts.find_host(client)
+    hosts = {member: all_hosts.find_host(member) for member in members}
 
     def distance(member: str) -> tuple[float, bool]:
         link = links.get((origin.site or "", hosts[member].site or ""))

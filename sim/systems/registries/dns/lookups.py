@@ -186,6 +186,7 @@ class LatencyRouting:
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
         model = cluster.env.tables.model
+        self._network = model.network
         self._entered = {target.service for source in model.sources if source.regions for target in source.targets}
 
     def nearest_region_members(self, asker: str, service: str, members: Sequence[str]) -> tuple[str, ...]:
@@ -196,7 +197,7 @@ class LatencyRouting:
         members = self._cluster.in_use(list(members))
         if service not in self._entered or self._cluster.hosts.find_host(asker).site is None:
             return tuple(members)
-        return tuple(in_nearest_region(self._cluster, asker, members))
+        return tuple(in_nearest_region(self._cluster.hosts, self._network, asker, members))
 
     def clients_behind_load_balancer(self, service: str) -> list[str]:
         """Return the clients that reach a service through a regional load balancer."""
