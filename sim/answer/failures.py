@@ -181,7 +181,19 @@ def _root_failures(
         if part := round(count * failed / whole):
             found += _root_failures(run, outline, calls, below[key], key[0], part, visited | {at})
         count, whole = count - part, whole - failed
-    return found + Counter({_detailed_outcome(run, outline, asked, ended, at): count})
+    return found + _failures_by_detail(run, outline, asked, ended, at, count)
+
+
+def _failures_by_detail(
+    run: Run, outline: Outline, asked: Sequence[Scope], ended: str, at: str, count: int
+) -> Counter[tuple[str, str]]:
+    """Return `count` failures by their key of `WORDS`. Those during a reconnect back-off are counted apart from those
+    during the outage before it, since the server was not dead."""
+    detail, late = _detailed_outcome(run, outline, asked, ended, at), 0
+    if ended == "refused" and (attempts := sum(scope.causes.get("backing_off", 0) for scope in asked)):
+        late = round(count * attempts / max(sum(scope.attempts[ended] for scope in asked), attempts))
+        detail = (ended, at) if detail[0] == "backing_off" else detail
+    return Counter({detail: count - late}) + Counter({("backing_off", at): late})
 
 
 def _detailed_outcome(run: Run, outline: Outline, asked: Sequence[Scope], ended: str, at: str) -> tuple[str, str]:

@@ -8,10 +8,12 @@ import numpy as np
 import pytest
 from scipy.stats import ks_2samp
 
+import sim
+from sim.answer.failures import summarize_failures
 from sim.engine import Run, simulate
 from sim.model.balancing import POLICIES
 from sim.scenario import load_text
-from tests.engine.test_connections import PINNED, causes, failed, run_of, served
+from tests.engine.test_connections import PINNED, causes, failed, run_of, served, system
 from tests.validation.real.measure_grpc_reconnect import Case, simulated_delays_s
 
 GRPC = "timeout: 1s, transport: grpc-go"
@@ -114,3 +116,9 @@ def test_a_server_that_leaves_the_view_and_returns_has_no_backoff() -> None:
 def test_a_user_who_never_pauses_does_not_stop_the_clock() -> None:
     run = after_crashes(GRPC, ("api-1", 1, 0.3), duration="3s", arrivals="{closed: {users: 1, think: 0s}}")
     assert run.stopped is None and failed(run) > 0
+
+
+def test_the_answer_tells_the_outage_from_the_backoff_after_it() -> None:
+    fault = "failures: {down: {crash: api-1, at: 1050ms, for: 300ms}}"
+    text = summarize_failures(sim.run(system(GRPC, "io: 1ms", more=fault), workers=1), "baseline").sentence
+    assert "8 failed during the back-off" in text and "3 refused" in text
