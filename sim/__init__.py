@@ -22,6 +22,7 @@ if TYPE_CHECKING:
     from sim.core.errors import DsimError
     from sim.experiment import Results, load_results
     from sim.experiment import run_scenario as run
+    from sim.experiment._stepping import start
     from sim.experiment.changes import compare_results as compare
     from sim.experiment.live import follow
     from sim.experiment.live import trace_requests as trace
@@ -46,6 +47,10 @@ if TYPE_CHECKING:
     from sim.search.decisions.fault_search import find_breaking_points as breaking_points
     from sim.search.decisions.rank import rank_numbers as rank
     from sim.search.linting.lint import lint_scenario as lint
+    from sim.systems._python.autoscaler import Autoscaler
+    from sim.systems._python.fault import Fault
+    from sim.systems._python.measure import Measure
+    from sim.systems._python.policies import Balancer, Limit
     from sim.ui import report
     from sim.ui._functions import check, diff, new, play, upgrade, write_report
     from sim.ui._mcp import serve as mcp
@@ -56,7 +61,12 @@ sys.meta_path.insert(0, OldNames())
 
 # `list` and `format` are left out, because `from sim import *` would replace the built-in functions.
 __all__ = [
+    "Autoscaler",
+    "Balancer",
     "DsimError",
+    "Fault",
+    "Limit",
+    "Measure",
     "Results",
     "Scenario",
     "__version__",
@@ -89,6 +99,7 @@ __all__ = [
     "run",
     "schema",
     "site",
+    "start",
     "states",
     "structure",
     "sweep",
@@ -101,6 +112,12 @@ __all__ = [
 ]
 
 _HOMES = {
+    "Autoscaler": ("sim.systems._python.autoscaler", "Autoscaler"),
+    "Balancer": ("sim.systems._python.policies", "Balancer"),
+    "Fault": ("sim.systems._python.fault", "Fault"),
+    "Limit": ("sim.systems._python.policies", "Limit"),
+    "Measure": ("sim.systems._python.measure", "Measure"),
+    "start": ("sim.experiment._stepping", "start"),
     "DsimError": ("sim.core.errors", "DsimError"),
     "Results": ("sim.experiment", "Results"),
     "Scenario": ("sim.scenario", "Scenario"),

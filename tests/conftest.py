@@ -12,7 +12,7 @@ import pytest
 from hypothesis import settings
 
 import sim.experiment._running.jobs
-from sim.core import plugins
+from sim.core import _user_code, plugins
 from sim.engine.measures import CLAIMED, MEASURES
 from sim.model.balancing.policy import POLICIES
 from sim.model.filters.filter import FILTERS
@@ -53,7 +53,7 @@ def pytest_runtest_teardown(item: pytest.Item, nextitem: pytest.Item | None) -> 
 
 @pytest.fixture(autouse=True)
 def forget_plugins() -> Iterator[None]:
-    hooked = POLICIES, *FILTERS.values(), LIMITS, SCALERS, STRATEGIES, MEASURES, CLAIMED
+    hooked = POLICIES, *FILTERS.values(), LIMITS, SCALERS, STRATEGIES, MEASURES, CLAIMED, _user_code.definitions
     known = [(registry, dict(registry)) for registry in (*hooked, STEPS, STEP_FORMS, FAULT_FORMS, REGISTRIES, STORES)]
     loaded, modules_before = dict(plugins._loaded), len(sys.modules)
     yield
@@ -61,6 +61,7 @@ def forget_plugins() -> Iterator[None]:
     for name in added:
         if name not in islice(sys.modules, modules_before):
             sys.modules.pop(name, None)
+    _user_code._passed.intersection_update(known[len(hooked) - 1][1])
     plugins._loaded.clear()
     plugins._loaded.update(loaded)
     for registry, before in known:

@@ -9,17 +9,20 @@ from __future__ import annotations
 
 import inspect
 import keyword
+import linecache
 import sys
 import traceback
 from importlib import import_module
 from importlib.machinery import PathFinder
-from importlib.util import module_from_spec, spec_from_file_location
+from importlib.util import decode_source, module_from_spec, spec_from_file_location
 from pathlib import Path
 from pkgutil import iter_modules
 from types import CodeType, ModuleType
 from typing import NamedTuple
 
 from sim.core._confinement import refuse_if_confined
+from sim.core._user_code import release_names
+from sim.core._user_files import imported_sources
 from sim.core.errors import PluginError
 
 PLUGIN_OPTION = "--plugin"
@@ -36,6 +39,8 @@ class Plugin(NamedTuple):
 
 _loaded: dict[Path, ModuleType] = {}
 _sources: dict[Path, bytes] = {}
+_imports: dict[Path, dict[str, bytes]] = {}
+"""The sources of the user's modules that each plugin imports, as they were when it was loaded."""
 
 
 def import_all_modules(package: str) -> None:
@@ -45,25 +50,32 @@ def import_all_modules(package: str) -> None:
 
 
 def load_plugin(path: str | Path, source: bytes | None = None) -> ModuleType:
-    """Import the file as the module of its name; a file that is already loaded is not run again.
+    """Import the file as the module of its name; a loaded file runs again only if it, or a module of the user's that it
+    imports, has changed.
 
     Args:
         source: the file's contents, if the file is on another machine.
     Raises: PluginError, with the file and the line, for a file that is missing or that fails at import.
     """
     given = Path(path)
-    if given.resolve() not in _loaded:
-        refuse_if_confined(f"the plugin {given}")
     resolved = given.resolve()
-    if resolved in _loaded:
-        if source not in (None, _sources[resolved]):
-            raise PluginError(f"{given}: has changed since this process loaded it; start the process again")
+    if source is None and resolved in _loaded and not given.exists():
         return _loaded[resolved]
+    if resolved not in _loaded:
+        refuse_if_confined(f"the plugin {given}")
     source = _read_plugin_source(given) if source is None else source
+    if resolved in _loaded and source == _sources[resolved] and imported_sources(source) == _imports[resolved]:
+        return _loaded[resolved]
+    refuse_if_confined(f"the plugin {given}")
     code = _compile(given, resolved, source)
+    if _loaded.pop(resolved, None):
+        sys.modules.pop(given.stem, None)
     module = _new_module(given, resolved)
     sys.modules[module.__name__] = module
     try:
+        _reload_changed_imports(resolved, source)
+        release_names(module.__name__)
+        linecache.cache[str(resolved)] = len(source), None, decode_source(source).splitlines(True), str(resolved)
         exec(code, module.__dict__)
     except (Exception, SystemExit) as error:
         del sys.modules[module.__name__]
@@ -73,6 +85,24 @@ def load_plugin(path: str | Path, source: bytes | None = None) -> ModuleType:
         ) from error
     _loaded[resolved], _sources[resolved] = module, source
     return module
+
+
+def _reload_changed_imports(plugin: Path, source: bytes) -> None:
+    """Run a plugin's imports again if any has changed. `importlib.reload` would miss an edit within one second."""
+    sources = imported_sources(source)
+    if any(_imports.get(plugin, {}).get(name, text) != text for name, text in sources.items()):
+        for name in [name for name in sources if name in sys.modules and name != plugin.stem]:
+            release_names(name)
+            exec(
+                compile(sources[name], sys.modules[name].__file__ or name, "exec", dont_inherit=True),
+                vars(sys.modules[name]),
+            )
+    _imports[plugin] = sources
+
+
+def _reload_changed_plugins() -> None:
+    for path in list(_loaded):
+        load_plugin(path)
 
 
 def loaded_plugins() -> tuple[Plugin, ...]:

@@ -15,22 +15,25 @@ crashes treat it like any other work. Falling off the end answers ok; `request.f
 from __future__ import annotations
 
 import sys
-from collections import OrderedDict
 from collections.abc import Callable, Generator, Iterator, Sequence
-from functools import partial
-from typing import Any
+from random import Random
+from types import GeneratorType
+from typing import Any, cast
 
 import numpy as np
 import simpy
 
+from sim.core._user_code import definitions, latest
+from sim.core._user_files import user_error
+from sim.core._user_random import seeded_random
 from sim.core.compiled.draws import draw
 from sim.core.compiled.jit import KERNEL
 from sim.core.compiled.keys import USER_WORDS
 from sim.core.errors import DsimError, PluginError
 from sim.engine import loop
 from sim.engine._control.node_clocks import NodeClock
+from sim.engine._locks.tokens import REMEMBERED, LockTokens, RequestId  # noqa: F401 (re-exported)
 from sim.engine._lowering.brokers import record_broker_event
-from sim.engine._tables.lowered import KernelTables
 from sim.engine.clock import Environment
 from sim.engine.cluster import Cluster
 from sim.kernel.state import codes
@@ -44,60 +47,9 @@ VISITS = 1 << 20
 OPERATIONS = 64
 """Size of the range of operation numbers reserved for each execution of a user-written handler step. An operation's
 number selects its random draws."""
-REMEMBERED = 100_000
-"""Maximum number of requests whose distributed-lock tokens are remembered after the handlers that sent them have
-ended."""
-RequestId = tuple[int, int, int]
-"""Identifies a request by its traffic class, its sequence number in that class, and the instance that sent it."""
-
-
-class LockTokens:
-    """The tokens of distributed locks that requests carry to the services that they call.
-
-    A token propagates like a header: from the handler that holds the lock to its callees, and on to theirs. A request
-    whose caller has given up or died keeps the token that it was sent with.
-    """
-
-    def __init__(self, tables: KernelTables) -> None:
-        self._tables = tables
-        self._held: dict[int, tuple[int, Any]] = {}
-        """For each row of the task table: the generation (reuse count) of the last task that held a lock token there,
-        and that token."""
-        self._sent: OrderedDict[RequestId, Any] = OrderedDict()
-
-    def set_token(self, task: int, generation: int, holding: Any) -> Any:
-        """Set the distributed-lock token of a task, or clear it with None, and return the previous token. A task that
-        has ended holds none."""
-        tasks = self._tables.tasks
-        if tasks is None:  # the run is over, and a generator that it left is closed
-            return None
-        whose, before = self._held.pop(task, (codes.NONE, None))
-        before = before if whose == generation else None
-        if holding is None or tasks["generation"].item(task) != generation:
-            return before
-        self._held[task] = generation, holding
-        sent = tasks["source"].item(task), tasks["index"].item(task), tasks["instance"].item(task)
-        self._sent[sent] = holding
-        if len(self._sent) > REMEMBERED:
-            self._sent.popitem(last=False)
-        return before
-
-    def token_of(self, task: int) -> Any:
-        """Return the distributed-lock token of the task or of its nearest caller that has one, or None."""
-        first = self._tables.state["task"][task]
-        sent = int(first["source"]), int(first["index"]), int(first["client_instance"])
-        while task != codes.NONE:
-            row = self._tables.state["task"][task]
-            generation, holding = self._held.get(task, (codes.NONE, None))
-            if generation == int(row["generation"]):
-                return holding
-            if int(row["edge"]) == codes.NONE:
-                task = int(row["parent"])
-            elif int(row["call"]) == codes.NONE:
-                break
-            else:
-                task = int(self._tables.state["call"][int(row["call"])]["task"])
-        return self._sent.get(sent) if task != codes.NONE else None
+_GONE = object()
+"""The cause of the interrupt that ends the handler of a cancelled or killed request."""
+_NO_GENERATOR = "must be a generator: a function that yields what the request does, e.g. yield request.cpu(0.001)"
 
 
 class _HandlerFailedError(Exception):
@@ -108,14 +60,29 @@ class Request:
     """The request that a user-written handler (a behaviour) receives. It stands for one task in the kernel."""
 
     def __init__(self, owner: CustomHandlerRunner, task: int, generation: int, calls: dict[str, int]) -> None:
-        tasks = owner.env.tables.tasks
+        columns = owner._columns
         self.env: simpy.Environment = owner.env
-        self.index = tasks["index"].item(task)
+        self.index: int = columns.task_index[task]
         """Sequence number of the request within its traffic source."""
-        self._owner, self._task, self._generation, self._calls = owner, task, generation, calls
-        self._key = tasks["fresh"][task]
-        self._operations = OPERATIONS * (tasks["visit"].item(task) % VISITS)
-        self._instance: int = tasks["instance"].item(task)
+        self._owner, self._task, self._generation = owner, task, generation
+        self._calls, self._key = calls, columns.task_fresh[task]
+        self._operations = OPERATIONS * (columns.task_visit[task] % VISITS)
+        self._instance: int = columns.task_instance[task]
+        self._waiting: dict[int, simpy.Event] = {}
+        self._may_defer = False
+        """Whether the handler is a user's. The built-in ones read the kernel's tables right after their actions."""
+
+    @property
+    def random(self) -> Random:
+        """The instance's own random numbers, as a `random.Random`. Unlike `uniform`, they depend on the order of its
+        requests."""
+        streams = self._owner._streams
+        if self._instance not in streams:
+            tables = self._owner.env.tables
+            streams[self._instance] = seeded_random(
+                tables.model.run.seed, tables.replication, f"handlers:{self.instance}"
+            )
+        return streams[self._instance]
 
     @property
     def state(self) -> dict[Any, Any]:
@@ -259,12 +226,71 @@ class Request:
         return self._owner.holdings.token_of(self._task)
 
     def _start_kernel_operation(self, act: int, pc: int, amount: float) -> simpy.Event:
-        event = self.env.event()
-        self._operations += 1
-        waiting = self._owner.waiting.setdefault((self._task, self._generation), {})
-        waiting[self._operations] = event
-        self._owner.env.apply_control_action(act, self._task, self._generation, pc, self._operations, amount)
+        env, self._operations = self._owner.env, self._operations + 1
+        event = self._waiting[self._operations] = simpy.Event(env)
+        if env._deferred:
+            env._apply_deferred()
+        env._deferred = act, self._task, self._generation, pc, self._operations, amount
+        if not self._may_defer:
+            env._apply_deferred()
         return event
+
+
+class _HandlerProcess(simpy.Process):
+    """The SimPy process of one request. It starts and ends without events of its own, which would double its cost."""
+
+    env: Environment
+
+    def __init__(self, owner: CustomHandlerRunner, task: int, generation: int) -> None:
+        columns = owner._columns
+        self._handler, self._subject, calls = owner.handlers[number := columns.step_a[columns.task_pc[task]]]
+        self.env, self.callbacks = owner.env, []
+        self.request = Request(owner, task, generation, calls)
+        self.request._may_defer = owner._is_users[number]
+
+    def _start(self, event: simpy.Event) -> None:
+        self._resume(None)
+
+    def _resume(self, event: Any) -> None:
+        """Run the generator until it waits or ends. An `event` of None starts it."""
+        env, request = self.env, self.request
+        env._active_proc, succeeded = self, 0
+        try:
+            while True:
+                if event is None:
+                    self._generator = generator = self._handler(request)
+                    if type(generator) is not GeneratorType and not isinstance(generator, Generator):
+                        raise DsimError(_NO_GENERATOR)
+                    event = next(generator)
+                elif event._ok:
+                    event = self._generator.send(event._value)
+                elif isinstance(event._value, simpy.Interrupt) and event._value.cause is _GONE:
+                    self._generator.close()
+                    break
+                else:
+                    event.defused = True
+                    event = self._generator.throw(event._value)
+                if not isinstance(event, simpy.Event):
+                    raise DsimError(f"yielded {event!r}; must be an event, e.g. yield request.timeout(0.01)")
+                if event.callbacks is not None:
+                    event.callbacks.append(self._resume)
+                    self._target, env._active_proc = event, None
+                    return
+        except StopIteration:
+            succeeded = 1
+        except (_HandlerFailedError, simpy.Interrupt):
+            pass
+        except Exception as error:
+            raise user_error(self._subject, error, env.now) from error
+        self._ok, self._value, env._active_proc = True, None, None
+        if self.callbacks:
+            env.schedule(self)
+        if request._owner.processes.pop((request._task, request._generation), None):
+            if env._deferred:
+                env._apply_deferred()
+            env._deferred = loop.FINISH, request._task, request._generation, succeeded, 0, 0.0
+            if not request._may_defer:
+                env._apply_deferred()
 
 
 class CustomHandlerRunner:
@@ -273,15 +299,20 @@ class CustomHandlerRunner:
     def __init__(self, env: Environment, cluster: Cluster) -> None:
         self.env = env
         self.cluster = cluster
-        self.waiting: dict[tuple[int, int], dict[int, simpy.Event]] = {}
-        """The pending operations of each task."""
-        self.processes: dict[tuple[int, int], simpy.Process] = {}
+        self.processes: dict[tuple[int, int], _HandlerProcess] = {}
+        self._columns, self._streams = env.tables._columns, dict[int, Random]()
+        self._is_users = [isinstance(handler, str) for handler, _ in env.tables.behaviours]
         self.states: dict[tuple[int, int, int], dict[Any, Any]] = {}
         """The handlers' persistent state, by instance and number of crashes."""
         self.holdings = LockTokens(env.tables)
         self.instances = list(env.tables.instance_row)
         self.handlers = list(self._declared_handlers())
-        env.on_signals = self.read_signals
+        env.on_signals, env._take_signal = self.read_signals, self._take_signal
+
+    @property
+    def waiting(self) -> dict[tuple[int, int], dict[int, simpy.Event]]:
+        """The pending operations of each task."""
+        return {task: process.request._waiting for task, process in self.processes.items()}
 
     def _declared_handlers(self) -> Iterator[tuple[Handler, str, dict[str, int]]]:
         """Yield each handler with its name and the calls that it may make."""
@@ -312,10 +343,11 @@ class CustomHandlerRunner:
         tables.signal_count[()] = 0
         for kind, task, generation, operation, outcome in signals:
             if kind == codes.SIGNAL_START:
-                self.processes[task, generation] = self.env.process(self._run_handler(task, generation))
+                started = self.processes[task, generation] = _HandlerProcess(self, task, generation)
+                self.env._urgent_event(self.env.now).callbacks.append(started._start)
             elif kind == codes.SIGNAL_DONE:
-                event = self.waiting.get((task, generation), {}).pop(operation, None)
-                if event is not None:
+                process = self.processes.get((task, generation))
+                if process and (event := process.request._waiting.pop(operation, None)):
                     event.succeed(codes.OUTCOMES[outcome])
             elif kind == codes.SIGNAL_ENDED:
                 self.env.finish_kernel_operation(operation, codes.OUTCOMES[outcome])
@@ -328,59 +360,37 @@ class CustomHandlerRunner:
             elif kind >= codes.SIGNAL_COMMAND:
                 self.cluster.groups.handle_signal(kind, task, generation, operation, outcome)
             else:
-                self.waiting.pop((task, generation), None)
                 process = self.processes.pop((task, generation), None)
                 if process is not None and process.is_alive:
-                    process.interrupt(codes.OUTCOMES[codes.CANCELLED])
+                    process.interrupt(_GONE)
 
-    def _run_handler(self, task: int, generation: int) -> Generator[simpy.Event, Any, None]:
-        tables = self.env.tables
-        number = tables.steps["a"].item(tables.tasks["pc"].item(task))
-        handler, name, calls = self.handlers[number]
-        try:
-            yield from _run_checked_generator(handler(Request(self, task, generation, calls)))
-            succeeded = 1
-        except _HandlerFailedError:
-            succeeded = 0
-        except simpy.Interrupt:
-            return
-        except DsimError as error:
-            raise PluginError(f"{name}: {error}") from error
-        except Exception as error:
-            raise PluginError(
-                f"{name} failed at {self.env.now:.6g} s of simulated time: {type(error).__name__}: {error}"
-            ) from error
-        self.processes.pop((task, generation), None)
-        self.waiting.pop((task, generation), None)
-        self.env.apply_control_action(loop.FINISH, task, generation, pc=succeeded)
-
-
-def _run_checked_generator(generator: Any) -> Generator[simpy.Event, Any, None]:
-    """Run a user's handler, checking that it is a generator and that it yields events."""
-    if not isinstance(generator, Generator):
-        raise DsimError(
-            "must be a generator: a function that yields what the request does, e.g. yield request.cpu(0.001)"
-        )
-    resume = partial(next, generator)
-    while True:
-        try:
-            event = resume()
-        except StopIteration:
-            return
-        if not isinstance(event, simpy.Event):
-            raise DsimError(f"yielded {event!r}; must be an event, e.g. yield request.timeout(0.01)")
-        try:
-            resume = partial(generator.send, (yield event))
-        except simpy.Interrupt:
-            generator.close()
-            raise
-        except Exception as error:
-            resume = partial(generator.throw, error)
+    def _take_signal(self) -> bool:
+        """Resume a handler at once, if the kernel has stopped for that alone. No other event is due then."""
+        columns = self._columns
+        kind = columns.outbox_kind[0]
+        if kind > codes.SIGNAL_DONE or columns.outbox_length[0] != 1:
+            return False
+        columns.outbox_length[0] = 0
+        self.env._here = self.env._now, -1
+        key = task, generation = columns.outbox_task[0], columns.outbox_generation[0]
+        if kind == codes.SIGNAL_START:
+            started = self.processes[key] = _HandlerProcess(self, task, generation)
+            started._resume(None)
+        elif (process := self.processes.get(key)) and (
+            event := process.request._waiting.pop(columns.outbox_operation[0], None)
+        ):
+            event._ok, event._value = True, codes.OUTCOMES[columns.outbox_outcome[0]]
+            callbacks, event.callbacks = event.callbacks, None  # type: ignore[assignment]
+            for callback in callbacks:
+                callback(event)
+        return True
 
 
 def find_handler(function: str) -> Handler:
     """Return the generator function `module:function` of a loaded plugin."""
     module, _, name = function.partition(":")
+    if function in definitions:
+        return cast(Handler, latest(function))
     if module not in sys.modules:
         raise PluginError(
             f"behaviour {function}: no module {module!r} is loaded; give its file with --plugin {module}.py"

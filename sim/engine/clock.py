@@ -6,13 +6,17 @@ import time
 from collections.abc import Callable, Generator, Iterable, Iterator
 from contextlib import contextmanager
 from heapq import heappop, heappush
+from struct import Struct
 from threading import TIMEOUT_MAX, Event, Thread
 from typing import Any
 
+import numpy as np
 import simpy
 from simpy.core import EmptySchedule, Infinity, StopSimulation
+from simpy.events import URGENT
 
 from sim.core.compiled._wasm import IN_BROWSER
+from sim.core.compiled.addresses import address_in_python
 from sim.core.compiled.jit import KERNEL
 from sim.core.compiled.target import raised
 from sim.core.errors import DsimError, PluginError
@@ -27,6 +31,8 @@ STANDSTILL_EVENTS = 20_000_000
 """Number of events without progress in time after which a run is aborted."""
 LOOK_EVERY_S = 0.1
 """Wall-clock interval between checks for progress reports and Ctrl-C."""
+_fill_mailbox = Struct("6q3dq").pack_into
+_TOO_MANY_OPERATIONS = "the simulation starts more concurrent operations than the kernel has room for (about a million)"
 
 
 class Environment(simpy.Environment):
@@ -69,6 +75,21 @@ class Environment(simpy.Environment):
         """The scenario's time that was not simulated because steady periods are sampled (`sim.engine.sampling`)."""
         self.timetable: Callable[[float], simpy.Event] | None = None
         """In a sampled run, the function that returns an event for a time of the scenario."""
+        self._drive: Callable[[Callable[[], Any]], Any] | None = None
+        """The function through which a caller's `run` and `step` advance the simulation that owns this clock."""
+        self._end: tuple[int | None] | None = None
+        """The argument of `_stop`, once the run has ended."""
+        self._deferred: tuple[int, int, int, int, int, float] | None = None
+        """The arguments of a handler's last `apply_control_action`, which is applied before anything else happens."""
+        self._mailbox = np.zeros(10, np.int64).data
+        self._mailbox_address = address_in_python(self._mailbox.obj)
+        self._act_and_advance, self._columns = KERNEL.callable(loop._act_and_advance), tables._columns
+        self._take_signal: Callable[[], bool] = lambda: False
+        """Handles the kernel's signal without SimPy's queue of events if it can, and returns whether it has."""
+        self._callbacks: list[Any] = []
+        """The C functions of Python hooks, which must stay alive."""
+        self._hook_error: BaseException | None = None
+        """The exception of a Python hook, until the kernel has returned."""
 
     @property
     def scenario_time_s(self) -> float:
@@ -142,7 +163,28 @@ class Environment(simpy.Environment):
         self._now = event[0]
         event[4](*event[5])
 
+    def run(self, until: float | simpy.Event | None = None) -> Any:
+        """Simulate until a time or an event, as in SimPy, but at most until the run is over."""
+        if self._drive is None:
+            return super().run(until)
+        if until is None or isinstance(until, simpy.Event):
+            return self._drive(lambda: self.run(until))
+        if not until > self._now:
+            raise DsimError(f"until: got {until}; must be later than the simulated time, {self._now:g} s")
+        time_s = float(until)
+        return self._drive(lambda: self.run(self._urgent_event(time_s)))
+
+    def _urgent_event(self, time_s: float) -> simpy.Event:
+        """Return an event at exactly this time, before the ordinary ones. SimPy's own delays would round it."""
+        event = simpy.Event(self)
+        event._ok, event._value = True, None
+        heappush(self._queue, (time_s, URGENT, next(self._eid), event))
+        return event
+
     def step(self) -> None:
+        if self._drive is not None:
+            self._drive(self.step)
+            return
         agenda, queue, called_off = self._agenda, self._queue, self._called_off
         while True:
             while agenda and agenda[0][3] in called_off:
@@ -151,7 +193,12 @@ class Environment(simpy.Environment):
             is_simpy = bool(queue) and queue[0][0] <= due_s
             if is_simpy:
                 due_s = queue[0][0]
-            if due_s <= self._now or self.run_kernel(due_s):
+            if due_s > self._now:
+                if self.run_kernel(due_s):
+                    break
+            elif self._deferred:
+                self._apply_deferred()
+            else:
                 break
         if is_simpy:
             self._here = (due_s, -1)
@@ -185,17 +232,27 @@ class Environment(simpy.Environment):
     def run_kernel(self, horizon: float) -> bool:
         """Run the kernel up to `horizon` seconds. Return False if it stopped earlier, which may have scheduled
         events."""
-        status = self._advance(self.tables.entry, horizon, self.slice_events)
-        if raised:
+        if self._deferred:
+            act, row, generation, pc, operation, amount = self._deferred
+            self._deferred, entry, budget = None, self.tables.entry, self.slice_events
+            _fill_mailbox(
+                self._mailbox, 0, entry, act, row, generation, pc, operation, amount, self._now, horizon, budget
+            )
+            if (status := self._act_and_advance(self._mailbox_address)) < 0:
+                raise DsimError(_TOO_MANY_OPERATIONS)
+        else:
+            status = self._advance(self.tables.entry, horizon, self.slice_events)
+        if raised or self._hook_error:
             self._raise_hook_error()
         if status == DUE:
             if horizon == Infinity:
                 raise EmptySchedule
             return True
-        self._now = self.tables.now.item()
+        self._now = self._columns.now[0]
         self._here = (self._now, Infinity)
         if status == OUTBOX:
-            self.on_signals()
+            if not self._take_signal():
+                self.on_signals()
         elif status == SPOOL:
             self.on_spool()
         elif status == RECALLED:
@@ -204,10 +261,12 @@ class Environment(simpy.Environment):
             self._check_progress()
             self.on_look()
         else:
-            raise StopSimulation(status)
+            self._stop(status)
         return False
 
     def _raise_hook_error(self) -> None:
+        if self._hook_error:
+            raise self._hook_error
         errors = "; ".join(dict.fromkeys(raised))
         raised.clear()
         raise PluginError(f"a balancing policy failed at {self._now:.6g} s: {errors}; fix the hook that raised it")
@@ -222,7 +281,12 @@ class Environment(simpy.Environment):
                 "(users without think time, a service without cpu, io or latency); add a delay to the loop"
             )
             self.standstill = str(EarlyStop(f"at {self._now:.9g} s", why))
-            raise StopSimulation(SLICE)
+            self._stop(SLICE)
+
+    def _stop(self, status: int | None) -> None:
+        """End the run, with the kernel's status or, if its time is up, with None."""
+        self._end = (status,)
+        raise StopSimulation(status)
 
     def apply_control_action(
         self, act: int, row: int, generation: int = 0, pc: int = 0, operation: int = 0, amount: float = 0.0
@@ -232,20 +296,24 @@ class Environment(simpy.Environment):
         assert not self.is_in_past, (
             "a message exchange that is replayed for a past time must not change the kernel's state"
         )
-        tables = self.tables
-        tables.now[()] = self._now
-        done = self._control(tables.entry, act, int(row), int(generation), int(pc), int(operation), amount)
-        if raised:
+        if self._deferred:
+            self._apply_deferred()
+        self._columns.now[0] = self._now
+        done = self._control(self.tables.entry, act, int(row), int(generation), int(pc), int(operation), amount)
+        if raised or self._hook_error:
             self._raise_hook_error()
         if loop.CRASH_INSTANCE <= act <= loop.RESUME_NODE:
             self.on_life(act, row)
-        if tables.signal_count.item():
+        if self._columns.outbox_length[0]:
             self.on_signals()
         if done < 0:
-            raise DsimError(
-                "the simulation starts more concurrent operations than the kernel has room for (about a million)"
-            )
+            raise DsimError(_TOO_MANY_OPERATIONS)
         return bool(done)
+
+    def _apply_deferred(self) -> None:
+        action, self._deferred = self._deferred, None
+        if action:
+            self.apply_control_action(*action)
 
     def begin_kernel_operation(
         self, act: int, row: int, key: int, then: Callable[[str], None], pc: int = 0, amount: float = 0.0

@@ -8,8 +8,10 @@ from __future__ import annotations
 
 import numpy as np
 
-from sim.core.compiled.addresses import address_of, call_by_address
+from sim.core.compiled.addresses import address_of, call_by_address, integers_at
 from sim.core.compiled.jit import KERNEL, b1, f8, i8, kernel, u8
+from sim.core.traffic.base import POISSON
+from sim.core.traffic.kernel import next_arrival
 from sim.engine.arrivals import (  # noqa: F401 (re-exported)
     NEVER,
     choose_target,
@@ -39,9 +41,9 @@ from sim.kernel.rpc import call_completion, channels, functions
 from sim.kernel.rpc.servers import crash_instance
 from sim.kernel.state import _client_tables, codes
 from sim.kernel.state.codes import NONE, OK
-from sim.kernel.state.events import KIND_MASK, READY_MASK, pop_heap, wake_task
-from sim.kernel.state.hooks import call_compiled_unit, state_at
-from sim.kernel.state.requests import choose_client_group  # noqa: F401 (re-exported)
+from sim.kernel.state.events import KIND_MASK, READY_MASK, pop_heap, schedule, wake_task
+from sim.kernel.state.hooks import call_compiled_unit, distribution_data, state_at
+from sim.kernel.state.requests import choose_client_group, request_key, request_priority  # noqa: F401 (re-exported)
 from sim.kernel.state.rows import new_branch
 from sim.kernel.state.tables import ATTEMPTS, CAPACITY, STATE
 from sim.kernel.state.traces import trace_buffer_needs_draining
@@ -318,3 +320,42 @@ def apply_control_action(address, act, row, generation, pc, operation, amount):
     if S.queues and (CRASH_INSTANCE <= act <= RESUME_NODE or act == CHANGE_NETWORK):
         call_compiled_unit(S, S.queues, codes.CHECK_LIVENESS, 0, 0)
     return 1
+
+
+@KERNEL.entry(i8, u8, i8, f8)
+def _resume_arrivals(address, row, now):
+    """Skip the arrivals of a new process that lie before `now`, and schedule its next one."""
+    S = state_at(address)
+    arrival, time = S.source[row].arrival, -1.0
+    if arrival.code == POISSON:  # it has no memory
+        arrival.time_s = now
+    while time < now:
+        time = next_arrival(arrival, S.distribution[arrival.gap], distribution_data(S))
+    if time < NEVER:
+        schedule(S, time, codes.DATA, codes.ARRIVE, row, 0)
+    return 0
+
+
+@KERNEL.entry(u8, u8, i8, i8)
+def _request_key(address, source, index):
+    return request_key(state_at(address), source, index)
+
+
+@KERNEL.entry(i8, u8, i8, i8)
+def _request_priority(address, source, index):
+    return request_priority(state_at(address), source, index)
+
+
+@KERNEL.entry(i8, u8)
+def _act_and_advance(mailbox):
+    """Call `apply_control_action` and then `advance_until`, with the arguments in an array (`Environment._deferred`).
+
+    This takes a third of the time of two calls from Python. Return -1 if the tables are too full for the action.
+    """
+    words = integers_at(mailbox, 10)
+    address = np.uint64(words[0])
+    state_at(address).now = np.int64(words[7]).view(np.float64)
+    amount = np.int64(words[6]).view(np.float64)
+    if apply_control_action(address, words[1], words[2], words[3], words[4], words[5], amount) < 0:
+        return -1
+    return advance_until(address, np.int64(words[8]).view(np.float64), words[9])

@@ -4,10 +4,13 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable
+from contextlib import suppress
 from functools import cache
 from pathlib import Path
+from typing import Any
 
 import numpy as np
+from simpy.core import StopSimulation
 
 from sim.core._memory import collect_until_freed, watch_memory
 from sim.core.compiled._wasm import IN_BROWSER
@@ -15,6 +18,7 @@ from sim.core.compiled.jit import KERNEL
 from sim.core.errors import DsimError, PluginError
 from sim.core.names import EarlyStop
 from sim.engine import loop
+from sim.engine._callbacks import bind_python_hooks
 from sim.engine._lifecycle.episodes import fault_episodes
 from sim.engine._locks.deadlocks import find_deadlock
 from sim.engine._lowering.lower import build_kernel_tables
@@ -61,8 +65,9 @@ def prepare() -> None:
 class Simulation:
     """A replication that can be stepped, observed and changed while it runs.
 
-    `env` is its SimPy environment and `cluster` the control plane's API; processes added to `env` before `run` act on
-    the running system. With `trace_messages`, `cluster.messages.trace` lists all messages between daemons in the order
+    `env` is its SimPy environment and `cluster` the control plane's API; processes added to `env` act on the running
+    system, and `env.run(until=…)` advances it before `run` finishes it.
+    With `trace_messages`, `cluster.messages.trace` lists all messages between daemons in the order
     sent. `tracing` selects the requests that are traced (`Run.traced`).
     """
 
@@ -101,6 +106,10 @@ class Simulation:
             from sim.engine._recording.clients import ClientRecorder
 
             ClientRecorder(self.cluster)
+        self._last_s = tracing.until_s if tracing else np.inf
+        self._wall_s, self._aborted_by = 0.0, ""
+        bind_python_hooks(self.env)
+        self.env._drive = self._step
         self.env.on_spool = self._flush_record_buffers
         if progress:
             self.env.on_look = lambda: progress(self.env.scenario_time_s, int(self.tables.state["events"]))
@@ -108,34 +117,12 @@ class Simulation:
     def run(self, *, is_brief: bool = False) -> Run:
         """Simulate the measured interval, and then let the requests in flight finish. With `is_brief`, keep only what
         the web page shows: no latency histograms of servers, and a `sample` instead of `traced`."""
-        started = time.perf_counter()
         plan, state, env = self.model.run, self.tables.state, self.env
-        last_s = self.tracer.tracing.until_s if self.tracer else np.inf
-        with np.errstate(over="ignore"), self.env.periodic_interrupts():
-            self.observer = observer = MetricsObserver(self.env)
-            sampler = self._make_sampler(observer, is_brief=is_brief)
-            measure_at = sampler.measure_at if sampler else env.call_later
-            self.cluster.start_components()
-            record_adaptive_limits(self.cluster)
-            measure_at(plan.warmup_s, observer.end_warmup)
-            spans = TimeSpanRecorder(self.env, observer, measure_at)
-            for fault in self.model.faults:
-                self.env.process(self._inject_fault(fault))
-            for source in range(len(self.model.sources)):
-                self.env.apply_control_action(loop.START, source)
-            if sampler:
-                status = sampler.run_until_end(observer.finish, spans.finish)
-            else:
-                status = self.env.run(until=min(float(np.nextafter(plan.duration_s, np.inf)), last_s))
-                observer.finish()
-                spans.finish()
-            end_s = min(plan.duration_s + plan.drain_s, last_s) - env.skipped_s
-            if status is None and end_s > self.env.now:
-                state["draining"] = 1
-                status = self.env.run(until=end_s)
-                if status == DONE and self.cluster.effects:
-                    status = self.cluster.effects.settle(end_s)
-            self.env.apply_control_action(loop.FLUSH, 0)
+        self._start(may_sample=True, is_brief=is_brief)
+        status = self._advance(self._run_to_end)
+        env._drive, started = None, time.perf_counter() - self._wall_s
+        observer, spans, sampler = self.observer, self._spans, self._sampler
+        assert observer is not None
         self._log_final_state()
         if sampler:
             sampler.finish()
@@ -172,6 +159,89 @@ class Simulation:
             sampler.in_scenario_time(sample) if sampler and sample else sample,
             tuple(sampler.sampled_periods()) if sampler else (),
         )
+
+    def _start(self, *, may_sample: bool = False, is_brief: bool = False) -> None:
+        """Start the control plane, the faults and the traffic, unless they have been started."""
+        if self.observer is not None:
+            return
+        plan, env, started = self.model.run, self.env, time.perf_counter()
+        with np.errstate(over="ignore"):
+            self.observer = observer = MetricsObserver(env)
+            self._sampler = self._make_sampler(observer, is_brief=is_brief) if may_sample else None
+            measure_at = self._sampler.measure_at if self._sampler else env.call_later
+            self.cluster.start_components()
+            record_adaptive_limits(self.cluster)
+            measure_at(plan.warmup_s, observer.end_warmup)
+            self._spans = TimeSpanRecorder(env, observer, measure_at)
+            for fault in self.model.faults:
+                env.process(self._inject_fault(fault))
+            for source in range(len(self.model.sources)):
+                env.apply_control_action(loop.START, source)
+        if not self._sampler:
+            end = env._urgent_event(min(float(np.nextafter(plan.duration_s, np.inf)), self._last_s))
+            end.callbacks.append(lambda _: self._begin_drain())
+        self._wall_s += time.perf_counter() - started
+
+    @property
+    def _has_ended(self) -> bool:
+        return self.env._end is not None
+
+    @property
+    def _drain_end_s(self) -> float:
+        return min(self.model.run.duration_s + self.model.run.drain_s, self._last_s) - self.env.skipped_s
+
+    def _end_measurement(self) -> None:
+        assert self.observer is not None
+        if self.tables.state["time_series"]:
+            self.observer.finish()
+            self._spans.finish()
+
+    def _begin_drain(self) -> None:
+        """End the measured interval, and go on until its requests have finished."""
+        env = self.env
+        self._end_measurement()
+        if self._drain_end_s <= env.now:
+            env._stop(None)
+        self.tables.state["draining"] = 1
+        env._urgent_event(env.now + (self._drain_end_s - env.now)).callbacks.append(lambda _: env._stop(None))
+
+    def _run_to_end(self) -> int | None:
+        env = self.env
+        assert self.observer is not None
+        if self._sampler and self._sampler.run_until_end(self.observer.finish, self._spans.finish) is None:
+            with suppress(StopSimulation):
+                self._begin_drain()
+        while env._end is None:  # a caller's earlier `until` may still stop it
+            env.run()
+        [status] = env._end
+        self._end_measurement()
+        if status == DONE and self.cluster.effects:
+            status = self.cluster.effects.settle(self._drain_end_s)
+        env.apply_control_action(loop.FLUSH, 0)
+        return status
+
+    def _step(self, action: Callable[[], Any]) -> Any:
+        """Carry out a caller's `env.run` or `env.step`."""
+        if self._has_ended:
+            raise DsimError(f"the run has ended at {self.env.now:g} s; give the scenario a longer run.duration")
+        self._start()
+        value = self._advance(action)
+        return None if self._has_ended else value
+
+    def _advance(self, action: Callable[[], Any]) -> Any:
+        """Call a function that simulates. An exception may leave an event half done, so nothing can follow it."""
+        if self._aborted_by:
+            raise DsimError(f"the run was aborted by {self._aborted_by}, and cannot go on; start another")
+        self.env._drive, started = None, time.perf_counter()
+        try:
+            with np.errstate(over="ignore"), self.env.periodic_interrupts(), suppress(StopSimulation):
+                return action()
+        except BaseException as error:
+            self._aborted_by = type(error).__name__
+            raise
+        finally:
+            self.env._drive = self._step
+            self._wall_s += time.perf_counter() - started
 
     def _log_final_state(self) -> None:
         for log_totals in self.cluster.on_run_end:

@@ -25,6 +25,7 @@ from sim.experiment._running.execution import (
     without_recording,
 )
 from sim.experiment._running.jobs import run_groups
+from sim.experiment._running.user_code import code_version
 from sim.experiment._storage import tables
 from sim.experiment._storage.origin import ResultProvenance
 from sim.experiment._verdicts.comparison import Comparison, compare
@@ -40,6 +41,9 @@ if TYPE_CHECKING:
 
 class Results(Replications, NotebookDisplay):
     """The result of `sim.run`: all runs of an experiment, with methods that return them as pandas DataFrames."""
+
+    _code: object = None
+    """The user's code with which the runs were simulated."""
 
     def __repr__(self) -> str:
         name = next(iter(self.models.values())).scenario
@@ -239,6 +243,8 @@ def add_replications(results: Results, replications: int) -> Results:
     start = time.perf_counter()
     plans = {v: replace(results.models[v].run, replications=before + replications) for v in results.variants}
     models = [replace(scenario.resolve(variant), run=plan) for variant, plan in plans.items()]
+    if results._code not in (None, code_version(models)):
+        raise DsimError("more: the Python code of this scenario has changed since these runs; run the scenario again")
     new: list[Run] = []
     run_groups([models], lambda _, runs: new.extend(runs), first=before)
     runs = [run for variant in results.variants for run in (*results.of(variant), *new) if run.variant == variant]
@@ -255,7 +261,9 @@ def build_results(scenario: Scenario, experiment: Experiment, wall_s: float) -> 
     models = {model.variant: model_to_plain_data(model) for model in experiment.models}
     origin = ResultProvenance(scenario.files, scenario.texts, scenario.overrides, models, scenario.expectations)
     outlines = {variant: build_outline(model) for variant, model in models.items()}
-    return Results(outlines, experiment.runs, wall_s, origin=origin, warmup=experiment.warmup, scenario=scenario)
+    results = Results(outlines, experiment.runs, wall_s, origin=origin, warmup=experiment.warmup, scenario=scenario)
+    results._code = code_version(experiment.models)
+    return results
 
 
 def _run_corner(scenario: Scenario, replications: int, seed: int) -> Results:

@@ -43,6 +43,15 @@ PLUGIN_API = {
 }
 """The names that plugins import, by module."""
 
+ARGUMENTS = {
+    "sim.engine._recording.meters": ("ServiceMetrics", "Window"),
+    "sim.engine.behaviours": ("Request",),
+    "sim.engine.cluster": ("Cluster",),
+    "sim.engine.observed.run": ("Counts", "LatencyStats", "Scope"),
+    "sim.systems._python.policies": ("RequestInfo", "Response", "Server"),
+}
+"""The classes of the objects that a user's own logic receives, by module."""
+
 FUNCTIONS = """\
 # Python API: functions
 
@@ -55,7 +64,7 @@ names keep working; an outdated one gives a `DeprecationWarning` that names its 
 RESULTS = """\
 # Python API: result classes
 
-The [functions](index.md) return these objects. You do not construct them yourself.
+The [functions](index.md) return these objects, or pass them to your own logic. You do not construct them yourself.
 """
 PLUGINS = """\
 # Python API: plugins
@@ -105,6 +114,7 @@ def result_classes() -> list[type]:
     functions = [value for name in sim.__all__ if inspect.isfunction(value := getattr(sim, name))]
     functions += [Challenge.grade, Challenge.grade_folder]
     classes = {cls for function in functions if (cls := _returned_class(function))}
+    classes |= {getattr(import_module(module), name) for module, names in ARGUMENTS.items() for name in names}
     return sorted(classes, key=lambda cls: cls.__name__)
 
 

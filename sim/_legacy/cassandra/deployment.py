@@ -12,8 +12,9 @@ import simpy
 from sim._legacy.cassandra.coordinator import Coordinator
 from sim._legacy.cassandra.keyspace import Keyspace, PartitionBuckets
 from sim._legacy.cassandra.replica import Replica
+from sim.engine._locks.tokens import REMEMBERED
 from sim.engine._recording.stale_reads import StaleReadLog
-from sim.engine.behaviours import REMEMBERED, Request
+from sim.engine.behaviours import Request
 from sim.engine.cluster import Cluster
 from sim.kernel.state.codes import IN_PROCESS
 from sim.systems.stores.cassandra.failures import COORDINATED, OK, THROTTLED

@@ -22,6 +22,7 @@ from numba import types
 from numba.extending import intrinsic
 
 from sim.core.compiled import addresses, internals
+from sim.core.compiled._user_hooks import is_users, with_checks
 from sim.core.compiled.declarations import KernelSignature, declared
 from sim.core.compiled.internals import Entries
 from sim.core.compiled.target import raised
@@ -29,6 +30,8 @@ from sim.core.compiled.target import raised
 
 def compile_entries(entries: Entries) -> bytes | list[int]:
     """Compile entry points and return an object file, or their in-process addresses if object files are unavailable."""
+    for function in [known for known in _compiled_versions if is_users(known) and known not in declared]:
+        del _compiled_versions[function]  # the values that it has frozen may have changed
     was_enabled = gc.isenabled()
     gc.disable()  # the compiler allocates much and frees little: a seventh of its time
     try:
@@ -127,8 +130,11 @@ def compiled_version(function: Any) -> Any:
 
 def _jit_function(function: Any) -> Any:
     own = declared.get(function)
+    if own is None and is_users(function):
+        options = _numba_options(function, inner=True) | {"boundscheck": True}
+        return numba.njit(**options)(_with_compiled_globals(with_checks(function)))
     options, source = _numba_options(function, inner=True), _with_compiled_globals(function)
-    if own is None:  # a plugin's function
+    if own is None:  # a built-in hook
         return numba.njit(**options)(source)
     if not own.arguments:  # its types follow from each call
         inlining = {"forceinline": True} if internals.pipeline() else {"inline": "always"}

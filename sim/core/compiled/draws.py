@@ -48,11 +48,14 @@ def derive(key, salt):
     return z ^ (z >> _S33)
 
 
+_GOLDEN_INT, _A1_INT, _A2_INT = int(GOLDEN), int(_A1), int(_A2)
+
+
 def draw(key: np.uint64 | int, k: int) -> float:
     """Return the same value as `uniform`, computed with Python integers for use outside compiled code."""
-    z = int(key) + (k + 1) * int(GOLDEN) & MASK
-    z = (z ^ z >> 30) * int(_A1) & MASK
-    z = (z ^ z >> 27) * int(_A2) & MASK
+    z = int(key) + (k + 1) * _GOLDEN_INT & MASK
+    z = (z ^ z >> 30) * _A1_INT & MASK
+    z = (z ^ z >> 27) * _A2_INT & MASK
     return (((z ^ z >> 31) >> 12) + 0.5) * _SCALE
 
 

@@ -95,6 +95,26 @@ class SpareInstances:
         names = [name for name, owner in self._service.items() if owner.name == service and name not in self._other]
         return [name for name in names if (self._cluster.hosts.find_host(name).is_wanted if on else name in self._off)]
 
+    def _make_elastic(self, service: str) -> None:
+        """Allow all instances of a service to be stopped."""
+        model = next(one for one in self._cluster.env.tables.model.services if one.name == service)
+        self._service = {instance.name: model for instance in model.all_instances} | self._service
+
+    def _resize(self, service: str, count: int) -> None:
+        """Start or stop instances until `count` are wanted, as far as there are any. The last ones stop first."""
+        cluster = self._cluster
+        if service in self.updates:
+            self.updates[service].resize(count)
+        elif service in cluster.pods.services:
+            cluster.pods.resize(service, count)
+        else:
+            names = (name for name in cluster.instances_of(service) if name not in self.canaries)
+            more = count - sum(cluster.hosts.find_host(name).is_wanted for name in names)
+            for name in self.scalable_instances(service, on=False)[: max(more, 0)]:
+                cluster.start_instance(name)
+            for name in self.scalable_instances(service, on=True)[::-1][: max(-more, 0)]:
+                cluster.stop_instance(name)
+
     def begin_update(self, service: str, update: ActiveRollout) -> None:
         """Hand a service's instances over to a rollout; the autoscaler then only sets the rollout's target size."""
         self.updates[service] = update

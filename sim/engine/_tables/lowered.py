@@ -11,6 +11,7 @@ import numpy as np
 from sim.core.compiled.addresses import release_addresses
 from sim.core.distributions import Distribution, DistributionTable
 from sim.core.names import CallerName, Endpoint
+from sim.engine._tables.columns import Columns
 from sim.engine._tables.devices import check_table_capacity
 from sim.engine._tables.network import LinkTables
 from sim.kernel.state.codes import NONE
@@ -113,6 +114,10 @@ class KernelTables:
         self.epochs: Any = state["epoch"]
 
     @cached_property
+    def _columns(self) -> Any:
+        return Columns(self.state)
+
+    @cached_property
     def client_groups(self) -> list[tuple[ClientGroup, int]]:
         """The client group of each row in the kernel's traffic table, with the index of its traffic class in the
         model."""
@@ -190,6 +195,8 @@ class KernelTables:
     def release_memory(self) -> None:
         """Free the tables' memory now. A run's other objects form reference cycles, and stay until the next garbage
         collection."""
+        if "_columns" in vars(self):
+            self._columns.release()
         self.state = self.entry = self.wires = self.now = self.recalled = self.signals = self.signal_count = None
         self.tasks = self.steps = self.replicas = self.epochs = None
         release_addresses(self.data, self.bins, *self.kept, *self.broker_tables.values())

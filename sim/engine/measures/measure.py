@@ -226,8 +226,9 @@ _Kind = TypeVar("_Kind", bound=type[Measure])
 def register(kind: _Kind, *arguments: Any) -> _Kind:
     """Register a measure: as a class decorator, or with the arguments of one member of a family."""
     measure = kind(*arguments)
-    if measure.name in MEASURES or measure.claim in CLAIMED:
-        raise ValueError(f"there is already a measure called {measure.name} or {measure.claim}")
+    for known in filter(None, (MEASURES.get(measure.name), CLAIMED.get(measure.claim))):
+        if type(known) is kind or repr(type(known)) != repr(kind):  # a new definition of a class replaces the old one
+            raise ValueError(f"there is already a measure called {measure.name} or {measure.claim}")
     MEASURES[measure.name] = measure
     if measure.claim:
         CLAIMED[measure.claim] = measure

@@ -4,7 +4,10 @@ from __future__ import annotations
 
 import numpy as np
 
+from sim.core.compiled.jit import KERNEL
+from sim.core.errors import DsimError
 from sim.core.traffic import Closed, Diurnal
+from sim.core.traffic.base import CLOSED, CONSTANT, EVERY, TRACE, lower_arrivals
 from sim.core.traffic.varying import PiecewiseLinearRate
 from sim.engine import loop
 from sim.engine.clock import Environment
@@ -92,6 +95,26 @@ def retime_arrivals(env: Environment, weight: int) -> None:
         _cancel_next_arrival(env, row)
         arrival["time_s"] = now_s
         env.apply_control_action(loop.START, row)
+
+
+def _replace_arrivals(env: Environment, rows: list[int], load: float) -> None:
+    """From now on, let some traffic classes arrive at `load` times their rate in the model."""
+    tables = env.tables
+    for source in (tables.model.sources[row] for row in rows):
+        if source.arrivals.code in (CLOSED, TRACE):
+            text = f"the {source.arrivals.name} arrivals of {source.name} have no rate"
+            raise DsimError(f"set_load: {text}; name another class with traffic=")
+    for row in rows:
+        _cancel_next_arrival(env, row)
+        if load > 0.0:
+            state = tables.state["source"][row]
+            arrival, index = state["arrival"], int(state["arrival"]["index"])
+            arrivals = tables.model.sources[row].arrivals.scaled(load)
+            lower_arrivals(arrival, arrivals, state["key"], tables.distributions)
+            tables.update_distributions()
+            # The index is a position in time for regular arrivals, and selects fresh draws for the others.
+            arrival["index"] = 0 if arrivals.code in (CONSTANT, EVERY) else index
+            KERNEL.callable(loop._resume_arrivals)(tables.entry, row, env.now)
 
 
 def _cancel_next_arrival(env: Environment, source_row: int) -> None:

@@ -61,17 +61,12 @@ def _source_files() -> Iterator[str]:
 
 
 def code_digest() -> str | None:
-    """Return a digest of the engine and the loaded plugins.
+    """Return a digest of the engine, or None if a user has extended it.
 
-    It is None if a class was registered from elsewhere, such as a notebook, since that code may change unnoticed.
+    A user's Python may read modules, files and variables that change unnoticed, so its results are never reused.
     """
-    known = {"sim", *(plugin.path.stem for plugin in loaded_plugins())}
-    if any(kind.__module__.partition(".")[0] not in known for registry in REGISTERED for kind in registry.values()):
-        return None
-    digest = hashlib.sha256(engine_digest().encode())
-    for plugin in loaded_plugins():
-        digest.update(plugin.path.stem.encode() + b"\0" + hashlib.sha256(plugin.source).digest())
-    return digest.hexdigest()
+    packages = {kind.__module__.partition(".")[0] for registry in REGISTERED for kind in registry.values()}
+    return engine_digest() if packages == {"sim"} and not loaded_plugins() else None
 
 
 def model_digest(model: Model) -> str:

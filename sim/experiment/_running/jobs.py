@@ -14,12 +14,13 @@ from threading import Lock
 
 from sim.core.compiled.jit import KERNEL
 from sim.core.errors import DsimError
-from sim.core.plugins import Plugin, load_plugin, loaded_plugins
+from sim.core.plugins import Plugin, _reload_changed_plugins, load_plugin, loaded_plugins
 from sim.engine.fault_free import FaultFreeRun
 from sim.engine.observed.run import Run
 from sim.experiment._running.fingerprint import code_digest, engine_digest, model_digest
 from sim.experiment._running.pool import Report, Take, Watch, run_jobs
 from sim.experiment._running.run_store import open_store
+from sim.experiment._running.user_code import PackedCode, UserCode, code_used_by
 from sim.model import Model
 
 WORTH_PROCESSES_S = 4.0
@@ -85,7 +86,9 @@ def _replication_jobs(models: Sequence[Model], folder: Path | None, first: int) 
 
 def _load_or_simulate_jobs(jobs: Sequence[ReplicationJob], take: Take[Run], workers: Workers, watch: Watch) -> int:
     store = open_store() if jobs else None
-    keys = _store_keys(jobs) if store else {}
+    _reload_changed_plugins()
+    code = code_used_by({id(job.model): job.model for job in jobs}.values())
+    keys = _store_keys(jobs) if store and not code else {}
     left, done, simulated_s, events = [], 0, 0.0, 0
     for number, job in enumerate(jobs):
         run = store.load_run(keys[number]) if store and number in keys else None
@@ -109,6 +112,7 @@ def _load_or_simulate_jobs(jobs: Sequence[ReplicationJob], take: Take[Run], work
             take_new,
             workers,
             offset_progress_callback(watch, done, simulated_s, events),
+            code,
         )
     return done
 
@@ -131,12 +135,18 @@ def offset_progress_callback(watch: Watch, done: int, simulated_s: float, events
     return lambda jobs, seconds, number: watch(done + jobs, simulated_s + seconds, events + number)
 
 
-def _simulate(jobs: Sequence[ReplicationJob], take: Take[Run], workers: Workers, watch: Watch) -> None:
-    """Simulate the jobs: in threads if the compiled kernel does the work, in processes if much Python code runs."""
+def _simulate(jobs: Sequence[ReplicationJob], take: Take[Run], workers: Workers, watch: Watch, code: UserCode) -> None:
+    """Simulate the jobs: in threads if the compiled kernel does the work, in processes if much Python code runs.
+
+    A program's or notebook's own `code` stays in this thread unless workers are asked for, so that it can be debugged.
+    """
     _precompile_kernel(jobs, workers if isinstance(workers, int) else available_cores(), watch)
-    if isinstance(workers, Executor):
-        remote = [RemoteJob(job, engine_digest(), loaded_plugins()) for job in jobs]
-        run_jobs(simulate_remote, remote, take, workers, watch)
+    if code and workers in (None, 1):
+        run_jobs(simulate_job, jobs, take, 1, watch)
+    elif code or isinstance(workers, Executor):
+        packed = PackedCode.pack(code) if code else None
+        remote = [RemoteJob(job, engine_digest(), loaded_plugins(), packed) for job in jobs]
+        run_jobs(simulate_remote, remote, take, workers or 1, watch)
     elif not loaded_plugins() and not any(job.model.components for job in jobs):
         run_jobs(simulate_job, jobs, take, workers or available_cores(), watch, "threads")
     elif workers is not None:
@@ -196,6 +206,7 @@ class RemoteJob:
     job: ReplicationJob
     engine: str
     plugins: tuple[Plugin, ...]
+    code: PackedCode | None = None
 
 
 _preparing = Lock()
@@ -213,5 +224,7 @@ def simulate_remote(remote: RemoteJob, report: Report) -> Run:
     with _preparing:  # a worker may have several threads
         for path, source in remote.plugins:
             load_plugin(path, source)
+        if remote.code:
+            remote.code.install()
         prepare()
     return simulate_job(remote.job, report)

@@ -9,10 +9,14 @@ from __future__ import annotations
 import inspect
 import re
 from collections.abc import Mapping
+from dis import get_instructions
+from pathlib import Path
 from typing import Any, ClassVar, NamedTuple, TypeVar
 
 import numpy as np
 
+from sim.core._user_files import is_user_file
+from sim.core.compiled._user_hooks import fingerprint, is_users
 from sim.core.compiled.draws import derive
 from sim.core.compiled.jit import CompilationUnit, kernel
 from sim.core.compiled.keys import LIMIT
@@ -241,20 +245,34 @@ def register_hook_plugin(kind: Kind, into: dict[str, Kind]) -> Kind:
 
 
 _address_cache: dict[type[HookPlugin], dict[str, int]] = {}
+_fingerprints: dict[type[HookPlugin], bytes] = {}
+"""What the compiled hooks of each user's class depended on."""
 
 
 def compiled_hook_addresses(kind: type[HookPlugin]) -> dict[str, int]:
     """Return the address of each hook (0 if undefined), compiling on first use. Raise PluginError if that fails."""
+    own = [hook for hook in kind.hooks if getattr(kind, hook, None) is not None]
+    if not own:
+        return dict.fromkeys(kind.hooks, 0)
+    if is_users(kind):
+        try:
+            source = fingerprint(getattr(kind, hook) for hook in own)
+        except PluginError as error:
+            raise PluginError(f"{kind.noun} {kind.name}: {error}") from None
+        source += repr((kind.client_fields(), kind.server_state, kind.found, kind.request)).encode()
+        if _fingerprints.get(kind) != source:
+            _address_cache.pop(kind, None)
+        _fingerprints[kind] = source
     if kind not in _address_cache:
         # Prebuilt code is found by this name, and filters of different stages can share theirs, such as `envoy`.
-        name = f"{kind.noun}-{kind.name}-{kind.__name__}"
-        unit = CompilationUnit(re.sub(r"\W", "-", name, flags=re.ASCII), class_source_code(kind))
-        own = [hook for hook in kind.hooks if getattr(kind, hook, None) is not None]
+        name = re.sub(r"\W", "-", f"{kind.noun}-{kind.name}-{kind.__name__}", flags=re.ASCII)
+        unit = CompilationUnit(name, _fingerprints.get(kind) or class_source_code(kind))
         entries = {hook: unit.entry(*HOOK)(_make_hook_adapter(kind, hook)) for hook in own}
         try:
             _address_cache[kind] = {hook: unit.address(entries[hook]) if hook in entries else 0 for hook in kind.hooks}
         except Exception as error:  # Numba leaks internal errors, such as KeyError for an unknown field
-            raise PluginError(f"{kind.noun} {kind.name}: {_explain_compile_error(error)}") from error
+            reason = _explain_compile_error(error, [getattr(kind, hook) for hook in own])
+            raise PluginError(f"{kind.noun} {kind.name}: {reason}") from error
     return _address_cache[kind]
 
 
@@ -274,11 +292,23 @@ def _make_hook_adapter(kind: type[HookPlugin], hook: str) -> Any:
     return names[hook]
 
 
-def _explain_compile_error(error: Exception) -> str:
-    """Return one sentence that explains why a hook does not compile."""
+def _explain_compile_error(error: Exception, hooks: list[Any]) -> str:
+    """Return one sentence that explains why a hook does not compile, with its line if that is known."""
     for cause in (error, error.__cause__, error.__context__):
         if isinstance(cause, KeyError):
-            return f"a hook uses the undeclared field {cause.args[0]!r}; declare it in client_state or server_state"
-    lines = [line.strip() for line in str(error).splitlines() if line.strip()]
-    detail = next((line for line in lines[1:] if not line.startswith(("File ", ">>>", "During"))), "".join(lines[:1]))
-    return f"a hook does not compile: {detail[:200]}; hooks are Numba code and cannot allocate arrays"
+            uses = (
+                f" ({Path(hook.__code__.co_filename).name}:{step.positions.lineno})"
+                for hook in hooks
+                for step in get_instructions(hook)
+                if step.positions and step.argval == cause.args[0]
+            )
+            advice = f"declare it in client_state or server_state{next(uses, '')}"
+            return f"a hook uses the undeclared field {cause.args[0]!r}; {advice}"
+    text = re.sub(r"\x1b\[\d+m", "", str(error))
+    lines = [line.strip() for line in text.splitlines() if line.strip()]
+    lines = [line for line in lines if not line.startswith(("Failed in", "File ", ">>>", "During"))]
+    found = re.findall(r'File "(.+?)", line (\d+)', text) + re.findall(r" at (\S+) \((\d+)\)", text)
+    places = [(file, line) for file, line in found if file != "<string>" and is_user_file(str(Path(file).resolve()))]
+    file, line = places[0] if places else (hooks[0].__code__.co_filename, hooks[0].__code__.co_firstlineno)
+    reason = f"{''.join(lines[:1])[:200]} ({Path(file).name}:{line})"
+    return f"a hook does not compile: {reason}; hooks are Numba code, which computes with numbers and allocates nothing"

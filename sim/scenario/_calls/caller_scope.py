@@ -8,6 +8,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
+from sim.core._user_code import definitions
 from sim.core.distributions import Distribution
 from sim.core.distributions.composed import Scaled
 from sim.core.plugins import PLUGIN_OPTION, loaded_plugins
@@ -132,6 +133,8 @@ class CallerScope:
             raise MistakesError([InputProblem((), unknown("store", store, names, advice))] if can_judge else [])
 
     def check_function(self, function: str) -> None:
+        if function in definitions:
+            return
         module_name, _, name = function.partition(":")
         plugins = {plugin.path.stem for plugin in loaded_plugins()}
         if module_name not in plugins:

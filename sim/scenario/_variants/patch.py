@@ -8,6 +8,7 @@ from contextlib import suppress
 from dataclasses import replace
 from typing import Any
 
+from sim.core._user_code import is_user_code, scenario_value
 from sim.core.errors import ScenarioErrors
 from sim.core.words import listed
 from sim.model.forms import MistakeError, MistakesError, show, suggestion, unknown
@@ -234,6 +235,7 @@ def override_texts(changes: Iterable[str] | Mapping[str, Any]) -> tuple[str, ...
     """Return overrides as `key=value` strings."""
     if not isinstance(changes, Mapping):
         return tuple(changes)
+    changes = {key: scenario_value(value) if is_user_code(value) else value for key, value in changes.items()}
     return tuple(
         f"{key}={to_inline_yaml(value) if isinstance(value, bool | None) else value}" for key, value in changes.items()
     )

@@ -96,20 +96,7 @@ class Scaler(HookPlugin):
     def scale_to(self, count: int) -> None:
         """Scale the service to `count` instances, limited by the switched-off instances that it has in reserve. When
         scaling down, the last instances stop first."""
-        if self.service in self.cluster.spares.updates:
-            self.cluster.spares.updates[self.service].resize(count)
-            return
-        if self.service in self.cluster.pods.services:
-            self.cluster.pods.resize(self.service, count)
-            return
-        more = count - self.running
-        for name in self._spare_instances(on=False)[: max(more, 0)]:
-            self.cluster.start_instance(name)
-        for name in self._spare_instances(on=True)[::-1][: max(-more, 0)]:
-            self.cluster.stop_instance(name)
-
-    def _spare_instances(self, *, on: bool) -> list[str]:
-        return self.cluster.spares.scalable_instances(self.service, on=on)
+        self.cluster.spares._resize(self.service, count)
 
     def repeat(self, act: Callable[[], None], every_s: float, name: str) -> None:
         """Call `act` every `every_s`, with a random phase drawn from the stream `name`."""

@@ -12,6 +12,7 @@ from hashlib import sha256
 from pathlib import Path
 from typing import Any
 
+from sim.core._user_code import definitions
 from sim.core.errors import DsimError, ScenarioErrors
 from sim.core.plugins import loaded_plugins
 from sim.scenario import Scenario, _links
@@ -59,7 +60,7 @@ class LinkedSource:
 
     def __init__(self, carried: LinkContent) -> None:
         """Load the link's scenario. Raises: DsimError."""
-        if loaded_plugins():  # the scenario could name what they define
+        if loaded_plugins() or definitions:  # the scenario could name what they define
             raise DsimError(
                 "A link runs no plugin, but this dsim process has loaded one. Open it with: dsim play 'LINK'"
             )

@@ -4,9 +4,6 @@ from __future__ import annotations
 
 from pathlib import Path
 
-import pytest
-
-from sim.core.errors import PluginError
 from sim.core.plugins import load_plugin, loaded_plugins
 from sim.experiment import run_scenario
 from sim.scenario import load_text
@@ -28,8 +25,6 @@ def test_contents_are_enough(tmp_path: Path) -> None:
     assert run.scope("source", "users").cohort.outcomes["ok"] > 50
 
 
-def test_a_worker_does_not_mix_versions(tmp_path: Path) -> None:
-    load_plugin(tmp_path / "mine.py", b"A = 1\n")
-    load_plugin(tmp_path / "mine.py", b"A = 1\n")
-    with pytest.raises(PluginError, match="has changed since this process loaded it"):
-        load_plugin(tmp_path / "mine.py", b"A = 2\n")
+def test_a_worker_runs_the_version_of_each_job(tmp_path: Path) -> None:
+    assert load_plugin(tmp_path / "mine.py", b"A = 1\n") is load_plugin(tmp_path / "mine.py", b"A = 1\n")
+    assert load_plugin(tmp_path / "mine.py", b"A = 2\n").A == 2

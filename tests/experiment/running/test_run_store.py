@@ -200,15 +200,13 @@ def test_the_key_depends_on_file_contents_not_paths(tmp_path: Path) -> None:
     assert digest("a.csv", "0\n1\n") == digest("b.csv", "0\n1\n") != digest("b.csv", "0\n1.5\n")
 
 
-def test_plugins_are_part_of_the_key(tmp_path: Path) -> None:
-    def digest(source: str) -> str | None:
-        file = tmp_path / f"plugin_{len(files(tmp_path))}.py"
-        file.write_text(source)
-        load_plugin(file)
-        return code_digest()
-
-    before = code_digest()
-    assert len({before, digest("A = 1\n"), digest("A = 2\n")}) == 3
+def test_runs_with_plugins_are_not_stored(tmp_path: Path) -> None:
+    """A plugin may read modules, files and variables that change."""
+    assert code_digest() is not None
+    (tmp_path / "plugin.py").write_text("A = 1\n")
+    load_plugin(tmp_path / "plugin.py")
+    run()
+    assert code_digest() is None and run().stored == 0
 
 
 def test_classes_of_a_notebook_are_not_stored(simulated: list[tuple[str, int]]) -> None:

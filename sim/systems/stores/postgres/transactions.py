@@ -20,7 +20,8 @@ import simpy
 
 from sim.engine._locks.lock_table import LockName, LockOwner, LockRequest, LockTable
 from sim.engine._locks.lock_usage import LockUsage
-from sim.engine.behaviours import LockTokens, Request
+from sim.engine._locks.tokens import LockTokens
+from sim.engine.behaviours import Request
 from sim.engine.cluster import Cluster
 from sim.model.steps.transaction import Transaction
 

@@ -1,0 +1,71 @@
+"""Tell a user's own source files from libraries, and locate errors in them."""
+
+from __future__ import annotations
+
+import ast
+import sysconfig
+import traceback
+from collections.abc import Iterator
+from contextlib import suppress
+from importlib.util import find_spec, resolve_name
+from pathlib import Path
+
+from sim.core.errors import DsimError, PluginError
+
+_LIBRARIES = Path(__file__).parents[1], Path(sysconfig.get_path("stdlib"))
+
+
+def is_user_file(name: str | None) -> bool:
+    """Return whether a file belongs to neither dsim, Python nor an installed package."""
+    if not name or name.startswith("<frozen") or "site-packages" in name or "dist-packages" in name:
+        return False
+    return not any(map(Path(name).is_relative_to, _LIBRARIES))
+
+
+def user_error(subject: str, error: BaseException, time_s: float | None = None) -> PluginError:
+    """Return the error that reports an exception of a user's code, with the lines of that code."""
+    frames = [frame for frame in traceback.extract_tb(error.__traceback__) if is_user_file(frame.filename)]
+    lines = [f"\n  {Path(frame.filename).name}:{frame.lineno}, in {frame.name}: {frame.line}" for frame in frames[-5:]]
+    when = "" if time_s is None else f" at {time_s:.6g} s of simulated time"
+    reason = f": {error}" if isinstance(error, DsimError) else f" failed{when}: {type(error).__name__}: {error}"
+    reported = PluginError(subject + reason + "".join(line.removesuffix(": ") for line in lines))
+    reported.__cause__ = error
+    return reported
+
+
+def imported_sources(source: bytes) -> dict[str, bytes]:
+    """Return the sources of the user's modules that some code imports, directly or not, each after its own imports."""
+    found: dict[str, bytes] = {}
+    visited = {"__main__"}
+
+    def visit(text: bytes, package: str | None) -> None:
+        for name in _imported_names(text, package):
+            if name in visited:
+                continue
+            visited.add(name)
+            with suppress(ImportError, ValueError, OSError):
+                if (path := _user_module_path(name)) is not None:
+                    visit(own := path.read_bytes(), name if path.stem == "__init__" else name.rpartition(".")[0])
+                    found[name] = own
+
+    visit(source, None)
+    return found
+
+
+def _user_module_path(name: str) -> Path | None:
+    top = find_spec(name.partition(".")[0])
+    if top is None or not is_user_file(top.origin or next(iter(top.submodule_search_locations or ()), None)):
+        return None
+    spec = find_spec(name)
+    return Path(spec.origin) if spec and spec.origin and spec.origin.endswith(".py") else None
+
+
+def _imported_names(source: bytes, package: str | None) -> Iterator[str]:
+    """Yield the names that may be imported modules. Running the code reports its errors."""
+    with suppress(SyntaxError, ImportError):
+        for node in ast.walk(ast.parse(source)):
+            if isinstance(node, ast.Import):
+                yield from (alias.name for alias in node.names)
+            elif isinstance(node, ast.ImportFrom):
+                module = resolve_name("." * node.level + (node.module or ""), package)
+                yield from (module, *(f"{module}.{alias.name}" for alias in node.names))

@@ -1,0 +1,39 @@
+"""Fast access from Python to single values in the kernel's tables."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import numpy as np
+
+_FIELDS = "now", "arena", "member", "outbox_length"
+_COLUMNS = {
+    "task": ("index", "fresh", "visit", "instance", "source", "pc", "generation"),
+    "call": ("source", "index"),
+    "channel": ("client", "listing"),
+    "listing": ("start", "count"),
+    "cell": ("client",),
+    "outbox": ("kind", "task", "generation", "operation", "outcome"),
+    "step": ("a",),
+}
+
+
+class Columns:
+    """Memory views, which are several times as fast as NumPy for one value.
+
+    `columns.task_index[row]` is `state["task"]["index"][row]`, and `columns.now[0]` is `state["now"]`.
+    """
+
+    __slots__ = (*_FIELDS, *(f"{table}_{name}" for table, names in _COLUMNS.items() for name in names))
+
+    def __init__(self, state: Any) -> None:
+        state = np.asarray(state)
+        for name in _FIELDS:
+            setattr(self, name, state[name].reshape(-1).data)
+        for table, names in _COLUMNS.items():
+            for name in names:
+                setattr(self, f"{table}_{name}", state[table][name].data)
+
+    def release(self) -> None:
+        for name in self.__slots__:
+            getattr(self, name).release()

@@ -1,0 +1,94 @@
+"""Find the code of a program or notebook that models use, and send it to other processes."""
+
+from __future__ import annotations
+
+import json
+import os
+import pickle
+import sys
+from collections.abc import Iterable
+from typing import Any, NamedTuple
+from uuid import uuid4
+
+from sim.core import _user_code
+from sim.core._user_files import is_user_file
+from sim.core.errors import DsimError
+from sim.core.plugins import _imports, _reload_changed_plugins, loaded_plugins
+from sim.experiment._running.fingerprint import REGISTERED
+from sim.model import Model
+
+UserCode = dict[tuple[int | None, str], Any]
+"""Functions and classes, by the position of their table in `REGISTERED` (None: `definitions`) and their name."""
+_TOKEN = uuid4().hex
+
+
+def code_used_by(models: Iterable[Model]) -> UserCode:
+    """Return the code that the models name and that no plugin file provides."""
+    from sim.scenario.resolved import model_to_plain_data
+
+    plugins = {plugin.path.stem for plugin in loaded_plugins()}
+    found: UserCode = {
+        (None, name): _user_code.latest(name)
+        for name, known in _user_code.definitions.items()
+        if name in _user_code._passed or known.__module__ not in plugins
+    }
+    for number, table in enumerate(REGISTERED):
+        found |= {(number, name): kind for name, kind in table.items() if _package(kind) not in ("sim", *plugins)}
+    text = json.dumps([model_to_plain_data(model) for model in models]) if found else ""
+    return {key: code for key, code in found.items() if json.dumps(key[1]) in text}
+
+
+def code_version(models: Iterable[Model]) -> object:
+    """Return a value that changes if a plugin is edited, or if code that the models use is defined again."""
+    _reload_changed_plugins()
+    return loaded_plugins(), dict(_imports), {key: id(code) for key, code in code_used_by(models).items()}
+
+
+def _package(kind: type) -> str:
+    return kind.__module__.partition(".")[0]
+
+
+class PackedCode(NamedTuple):
+    """User code with the present values of the variables that it reads, also in the user's own modules."""
+
+    sender: tuple[str, int]
+    pickled: bytes
+
+    @classmethod
+    def pack(cls, code: UserCode) -> PackedCode:
+        import cloudpickle
+
+        by_value = cloudpickle.list_registry_pickle_by_value()
+        own = [
+            module
+            for name, module in list(sys.modules.items())
+            if (path := getattr(module, "__dict__", {}).get("__file__") or "").endswith(".py")
+            and is_user_file(path)
+            and name == module.__name__
+            and name not in by_value
+        ]
+        for module in own:
+            cloudpickle.register_pickle_by_value(module)
+        try:
+            return cls((_TOKEN, os.getpid()), cloudpickle.dumps(code))
+        except Exception as error:
+            names = ", ".join(name for _, name in code)
+            raise DsimError(f"{names} cannot be sent to other processes: {error}; run it with workers=1") from error
+        finally:
+            for module in own:
+                cloudpickle.unregister_pickle_by_value(module)
+
+    def install(self) -> None:
+        """Define the code in this process, unless it came from here."""
+        if self.sender == (_TOKEN, os.getpid()):
+            return
+        token = _user_code.is_restoring.set(True)
+        try:
+            code: UserCode = pickle.loads(self.pickled)
+        finally:
+            _user_code.is_restoring.reset(token)
+        for (table, name), definition in code.items():
+            if table is None:
+                _user_code.install(name, definition)
+            else:
+                REGISTERED[table][name] = definition  # type: ignore[index]

@@ -1,0 +1,6 @@
+"""The base classes of a user's own logic in plain Python, each with its adapter to the built-in kind.
+
+- `base`: parameters, and the clock and random numbers of an object.
+- `policies`: `sim.Balancer` and `sim.Limit`, which the kernel calls back.
+- `autoscaler`, `fault`, `measure`: `sim.Autoscaler`, `sim.Fault` and `sim.Measure`.
+"""
