@@ -48,8 +48,6 @@ nav:
           - guide/sweeps.md
       - guide/challenges.md
       - guide/site.md
-      - guide/own-logic.md
-      - guide/stepping.md
       - guide/extending.md
       - guide/mcp.md
   - Gallery: gallery/index.md  # from results/

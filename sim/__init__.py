@@ -20,6 +20,7 @@ from sim.core.version import __version__
 if TYPE_CHECKING:
     from sim.core._confinement import confined
     from sim.core.errors import DsimError
+    from sim.engine._processes.messages import CallError
     from sim.experiment import Results, load_results
     from sim.experiment import run_scenario as run
     from sim.experiment._stepping import start
@@ -51,6 +52,7 @@ if TYPE_CHECKING:
     from sim.systems._python.fault import Fault
     from sim.systems._python.measure import Measure
     from sim.systems._python.policies import Balancer, Limit
+    from sim.systems._python.process import Process
     from sim.ui import report
     from sim.ui._functions import check, diff, new, play, upgrade, write_report
     from sim.ui._mcp import serve as mcp
@@ -63,10 +65,12 @@ sys.meta_path.insert(0, OldNames())
 __all__ = [
     "Autoscaler",
     "Balancer",
+    "CallError",
     "DsimError",
     "Fault",
     "Limit",
     "Measure",
+    "Process",
     "Results",
     "Scenario",
     "__version__",
@@ -112,6 +116,8 @@ __all__ = [
 ]
 
 _HOMES = {
+    "Process": ("sim.systems._python.process", "Process"),
+    "CallError": ("sim.engine._processes.messages", "CallError"),
     "Autoscaler": ("sim.systems._python.autoscaler", "Autoscaler"),
     "Balancer": ("sim.systems._python.policies", "Balancer"),
     "Fault": ("sim.systems._python.fault", "Fault"),

@@ -18,6 +18,7 @@ from sim.model.balancing.policy import POLICIES
 from sim.model.filters.filter import FILTERS
 from sim.model.forms import STEP_FORMS
 from sim.model.limits.limit import LIMITS
+from sim.model.steps._process import PROCESSES
 from sim.model.steps.hooked import STEPS
 from sim.search import confirmation
 from sim.systems.failures import FAULT_FORMS
@@ -53,7 +54,17 @@ def pytest_runtest_teardown(item: pytest.Item, nextitem: pytest.Item | None) -> 
 
 @pytest.fixture(autouse=True)
 def forget_plugins() -> Iterator[None]:
-    hooked = POLICIES, *FILTERS.values(), LIMITS, SCALERS, STRATEGIES, MEASURES, CLAIMED, _user_code.definitions
+    hooked = (
+        POLICIES,
+        *FILTERS.values(),
+        LIMITS,
+        SCALERS,
+        STRATEGIES,
+        MEASURES,
+        CLAIMED,
+        PROCESSES,
+        _user_code.definitions,
+    )
     known = [(registry, dict(registry)) for registry in (*hooked, STEPS, STEP_FORMS, FAULT_FORMS, REGISTRIES, STORES)]
     loaded, modules_before = dict(plugins._loaded), len(sys.modules)
     yield

@@ -63,7 +63,7 @@ def own_errors(account: Account, services: Iterable[str], phrase: str, count: fl
     """Return `Resource.failures` for errors that a mechanism raises inside the handlers of some services. If a handler
     can also fail by itself, the mechanism's `count` per run must cover most of the errors."""
     errors = {name: account.outcomes(name, "error") for name in services}
-    fallible = {name for name, _ in account.steps("fail", "guard", "idempotent", "behaviour")}
+    fallible = {name for name, _ in account.steps("fail", "guard", "idempotent", "behaviour", "run_process")}
     fallible |= {name for name, service, keys in account.written_services() if "fail" in keys or service.version}
     is_main = count > sum(errors.values()) / 2
     return {f"error in {name}": phrase for name in errors if is_main or name not in fallible}

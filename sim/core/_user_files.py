@@ -15,6 +15,10 @@ from sim.core.errors import DsimError, PluginError
 _LIBRARIES = Path(__file__).parents[1], Path(sysconfig.get_path("stdlib"))
 
 
+def package_of(module: str) -> str:
+    return module.partition(".")[0]
+
+
 def is_user_file(name: str | None) -> bool:
     """Return whether a file belongs to neither dsim, Python nor an installed package."""
     if not name or name.startswith("<frozen") or "site-packages" in name or "dist-packages" in name:
@@ -53,7 +57,7 @@ def imported_sources(source: bytes) -> dict[str, bytes]:
 
 
 def _user_module_path(name: str) -> Path | None:
-    top = find_spec(name.partition(".")[0])
+    top = find_spec(package_of(name))
     if top is None or not is_user_file(top.origin or next(iter(top.submodule_search_locations or ()), None)):
         return None
     spec = find_spec(name)

@@ -14,7 +14,7 @@ from sim.kernel.state.codes import DATA, NONE
 from sim.kernel.state.events import schedule
 from sim.kernel.state.hooks import call_compiled_unit, distribution_data
 from sim.kernel.state.requests import choose_client_group
-from sim.kernel.state.rows import new_call
+from sim.kernel.state.rows import new_call, signal_control_plane
 from sim.kernel.state.tables import STATE
 from sim.kernel.state.traces import REQUESTED
 
@@ -38,11 +38,12 @@ def choose_target(S, source_row, number, key):
     return target
 
 
-@kernel(void, STATE, i8, i8, i8, u8)
-def issue_request(S, source_row, user, index, key):
+@kernel(i8, STATE, i8, i8, i8, u8, i8, inline=True)
+def _new_request(S, source_row, user, index, key, position):
+    """Return the call of a new request to the endpoint at a position of the traffic's mix; with -1 it is drawn."""
     source = S.source[source_row]
     group = source_row if source.client_groups < 2 else choose_client_group(S, source_row, user, key)
-    target = choose_target(S, group, source.issued, key)
+    target = choose_target(S, group, source.issued, key) if position == NONE else S.source[group].targets + position
     measured = 1 if S.cohort_start <= S.now <= S.cohort_end else 0
     call_row = new_call(S, NONE, group, S.branch[target].pc)
     call = S.call[call_row]
@@ -52,7 +53,6 @@ def issue_request(S, source_row, user, index, key):
     call.index = index
     call.fresh = key
     call.kept = key
-    source.issued += 1
     S.in_flight += 1
     if S.in_flight > S.in_flight_limit:
         S.unchecked = 0
@@ -61,7 +61,24 @@ def issue_request(S, source_row, user, index, key):
     call_compiled_unit(S, S.queues, codes.REQUESTED, call_row, 0)
     call_compiled_unit(S, S.clients_unit, _client_tables.REQUESTED, call_row, 0)
     call_compiled_unit(S, S.effects_unit, _effect_tables.REQUESTED, call_row, 0)
-    calls.start_call(S, call_row)
+    return call_row
+
+
+@kernel(void, STATE, i8, i8, i8, u8)
+def issue_request(S, source_row, user, index, key):
+    if S.source[source_row].is_driven:
+        signal_control_plane(S, codes._SIGNAL_DUE, source_row, user, index, codes.OK)
+    else:
+        calls.start_call(S, _new_request(S, source_row, user, index, key, NONE))
+    S.source[source_row].issued += 1
+
+
+@kernel(void, STATE, i8, i8, i8, i8, i8, i8)
+def _issue_message(S, source_row, user, index, position, message, pinned):
+    """Send a request of a traffic class that Python drives."""
+    row = _new_request(S, source_row, user, index, derive(S.source[source_row].key, np.uint64(index)), position)
+    S.call[row].message, S.call[row].pinned = message, pinned
+    calls.start_call(S, row)
 
 
 @kernel(void, STATE, i8)

@@ -16,9 +16,10 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Callable, Generator, Iterator, Sequence
+from inspect import isawaitable
 from random import Random
 from types import GeneratorType
-from typing import Any, cast
+from typing import TYPE_CHECKING, Any, cast
 
 import numpy as np
 import simpy
@@ -34,11 +35,16 @@ from sim.engine import loop
 from sim.engine._control.node_clocks import NodeClock
 from sim.engine._locks.tokens import REMEMBERED, LockTokens, RequestId  # noqa: F401 (re-exported)
 from sim.engine._lowering.brokers import record_broker_event
+from sim.engine._processes.messages import CallError
 from sim.engine.clock import Environment
 from sim.engine.cluster import Cluster
 from sim.kernel.state import codes
 from sim.kernel.state.requests import key_of_task, priority_of_task
+from sim.model.steps._process import RunProcess
 from sim.model.steps.draws import step_random_key
+
+if TYPE_CHECKING:
+    from sim.engine._processes.runtime import ProcessRuntime
 
 Handler = Callable[["Request"], Generator[simpy.Event, Any, Any]]
 BODY = "body"
@@ -59,6 +65,8 @@ class _HandlerFailedError(Exception):
 class Request:
     """The request that a user-written handler (a behaviour) receives. It stands for one task in the kernel."""
 
+    _entered: Any = None
+
     def __init__(self, owner: CustomHandlerRunner, task: int, generation: int, calls: dict[str, int]) -> None:
         columns = owner._columns
         self.env: simpy.Environment = owner.env
@@ -71,6 +79,13 @@ class Request:
         self._waiting: dict[int, simpy.Event] = {}
         self._may_defer = False
         """Whether the handler is a user's. The built-in ones read the kernel's tables right after their actions."""
+
+    @property
+    def process(self) -> Any:
+        """The instance's operations of `sim.Process`, such as `send` and `disk`. Yield what a process would await."""
+        life, activity = self._owner._runtime_on_demand().enter(self._task, self._generation)
+        self._entered = self._entered or (life, activity)
+        return life.process
 
     @property
     def random(self) -> Random:
@@ -248,6 +263,13 @@ class _HandlerProcess(simpy.Process):
         self.request = Request(owner, task, generation, calls)
         self.request._may_defer = owner._is_users[number]
 
+    def _event_for(self, yielded: Any) -> simpy.Event:
+        if not isawaitable(yielded):
+            raise DsimError(f"yielded {yielded!r}; must be an event, e.g. yield request.timeout(0.01)")
+        request, runtime = self.request, self.request._owner._runtime_on_demand()
+        request._entered = request._entered or runtime.enter(request._task, request._generation)
+        return runtime.event_for(yielded, *request._entered)
+
     def _start(self, event: simpy.Event) -> None:
         self._resume(None)
 
@@ -271,18 +293,20 @@ class _HandlerProcess(simpy.Process):
                     event.defused = True
                     event = self._generator.throw(event._value)
                 if not isinstance(event, simpy.Event):
-                    raise DsimError(f"yielded {event!r}; must be an event, e.g. yield request.timeout(0.01)")
+                    event = self._event_for(event)
                 if event.callbacks is not None:
                     event.callbacks.append(self._resume)
                     self._target, env._active_proc = event, None
                     return
         except StopIteration:
             succeeded = 1
-        except (_HandlerFailedError, simpy.Interrupt):
+        except (_HandlerFailedError, simpy.Interrupt, CallError):
             pass
         except Exception as error:
             raise user_error(self._subject, error, env.now) from error
         self._ok, self._value, env._active_proc = True, None, None
+        if request._entered:
+            request._entered[1].row = codes.NONE
         if self.callbacks:
             env.schedule(self)
         if request._owner.processes.pop((request._task, request._generation), None):
@@ -308,20 +332,29 @@ class CustomHandlerRunner:
         self.instances = list(env.tables.instance_row)
         self.handlers = list(self._declared_handlers())
         env.on_signals, env._take_signal = self.read_signals, self._take_signal
+        self._runtime: ProcessRuntime | None = None
+        if any(isinstance(handler, RunProcess) for handler, _ in env.tables.behaviours):
+            self._runtime_on_demand()
+
+    def _runtime_on_demand(self) -> ProcessRuntime:
+        from sim.engine._processes.runtime import ProcessRuntime  # asyncio takes long to import
+
+        self._runtime = self._runtime or ProcessRuntime(self.cluster)
+        return self._runtime
 
     @property
     def waiting(self) -> dict[tuple[int, int], dict[int, simpy.Event]]:
         """The pending operations of each task."""
         return {task: process.request._waiting for task, process in self.processes.items()}
 
-    def _declared_handlers(self) -> Iterator[tuple[Handler, str, dict[str, int]]]:
+    def _declared_handlers(self) -> Iterator[tuple[Any, str, dict[str, int]]]:
         """Yield each handler with its name and the calls that it may make."""
         for handler, entries in self.env.tables.behaviours:
             if isinstance(handler, str):
                 yield find_handler(handler), f"behaviour {handler}", self._call_rows_by_target(entries)
             else:
                 yield (
-                    handler.handle,
+                    getattr(handler, "handle", None),  # a process has none
                     f"step {type(handler).__name__.lower()}",
                     dict(zip(getattr(handler, "operations", (BODY,)), entries, strict=False)),
                 )
@@ -342,6 +375,8 @@ class CustomHandlerRunner:
         signals = tables.signals[: tables.signal_count.item()].tolist()
         tables.signal_count[()] = 0
         for kind, task, generation, operation, outcome in signals:
+            if self._runtime and self._runtime.take(kind, task, generation, operation, outcome):
+                continue
             if kind == codes.SIGNAL_START:
                 started = self.processes[task, generation] = _HandlerProcess(self, task, generation)
                 self.env._urgent_event(self.env.now).callbacks.append(started._start)
@@ -363,17 +398,24 @@ class CustomHandlerRunner:
                 process = self.processes.pop((task, generation), None)
                 if process is not None and process.is_alive:
                     process.interrupt(_GONE)
+                    if process.request._entered:
+                        process.request._entered[1].row = codes.NONE
+        if self._runtime and self._runtime.scheduler.runnable:
+            self.env.call_later(0.0, self._runtime.scheduler.run)
 
     def _take_signal(self) -> bool:
         """Resume a handler at once, if the kernel has stopped for that alone. No other event is due then."""
         columns = self._columns
         kind = columns.outbox_kind[0]
-        if kind > codes.SIGNAL_DONE or columns.outbox_length[0] != 1:
+        if codes.SIGNAL_DONE < kind < codes._SIGNAL_MESSAGE or columns.outbox_length[0] != 1:
             return False
         columns.outbox_length[0] = 0
         self.env._here = self.env._now, -1
         key = task, generation = columns.outbox_task[0], columns.outbox_generation[0]
-        if kind == codes.SIGNAL_START:
+        runtime = self._runtime
+        if runtime and runtime.take(kind, task, generation, columns.outbox_operation[0], columns.outbox_outcome[0]):
+            runtime.scheduler.run()
+        elif kind == codes.SIGNAL_START:
             started = self.processes[key] = _HandlerProcess(self, task, generation)
             started._resume(None)
         elif (process := self.processes.get(key)) and (

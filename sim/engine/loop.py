@@ -14,6 +14,7 @@ from sim.core.traffic.base import POISSON
 from sim.core.traffic.kernel import next_arrival
 from sim.engine.arrivals import (  # noqa: F401 (re-exported)
     NEVER,
+    _issue_message,
     choose_target,
     end_think_time,
     handle_arrival,
@@ -37,7 +38,7 @@ from sim.kernel.resources.pauses import pause_instance, pause_node, release_defe
 from sim.kernel.resources.processors import finish_burst, start_burst, update_speed
 from sim.kernel.resources.scheduler import handle_scheduler_event
 from sim.kernel.resources.timeouts import stop_deadline_timer
-from sim.kernel.rpc import call_completion, channels, functions
+from sim.kernel.rpc import _messages, call_completion, channels, functions
 from sim.kernel.rpc.servers import crash_instance
 from sim.kernel.state import _client_tables, codes
 from sim.kernel.state.codes import NONE, OK
@@ -209,6 +210,7 @@ SET_SPEED, SET_OWN_SPEED, SET_CORES, WEIGH = range(10, 14)
 BURST, CALL, FINISH = range(14, 17)
 PROBE, WRITE, RENEW_VIEW = range(17, 20)
 TELL_MEMBER, SIGN_OFF, CUT_SESSIONS, SET_PACE, CHANGE_NETWORK, FUNCTION_STARTED, _COMPUTE = range(20, 27)
+_MESSAGE, _WORK, _ISSUE, _GIVE_UP = range(27, 31)
 
 
 @KERNEL.entry(i8, u8, i8, i8, i8, i8, i8, f8)
@@ -219,6 +221,8 @@ def apply_control_action(address, act, row, generation, pc, operation, amount):
     - PROBE: along edge `row`, from client `pc` (an instance, or -1 - source), to endpoint `amount`.
     - WRITE: `amount` bytes to the disk of node `row`. _COMPUTE: `amount` core-seconds at instance `row`.
     - CUT_SESSIONS: reset the connections of channel `row` to instance `pc`.
+    - _MESSAGE, _WORK, _ISSUE, _GIVE_UP: `operation` is a message (`sim.kernel.rpc._messages`). The upper half of `pc`
+      selects the random draws, and the lower one the callee.
 
     For PROBE and WRITE, `operation` is the id reported at the end, and `generation` the key of the random draws.
     """
@@ -276,8 +280,17 @@ def apply_control_action(address, act, row, generation, pc, operation, amount):
         check_memory_limits(S, row)
     elif act == RENEW_VIEW:
         channels.notify_view_change(S, row)
-    elif act in (PROBE, WRITE, _COMPUTE) and events_until_capacity_check(S) == 0:
+    elif act in (PROBE, WRITE, _COMPUTE, _MESSAGE, _WORK, _ISSUE) and events_until_capacity_check(S) == 0:
         return -1
+    elif act == _MESSAGE:
+        branch = _messages.new_operation(S, row, generation, pc >> 32)
+        _messages.send_message(S, branch, pc & 0xFFFFFFFF, operation, int(amount))
+    elif act == _WORK:
+        _messages.start_work(S, _messages.new_operation(S, row, generation, pc >> 32), operation, amount)
+    elif act == _ISSUE:
+        _issue_message(S, row, generation, pc >> 32, pc & 0xFFFFFFFF, operation, int(amount))
+    elif act == _GIVE_UP:
+        _messages.give_up(S, operation, pc, amount)
     elif act == PROBE:
         send_probe_request(S, row, pc, operation, int(amount), np.uint64(generation))
     elif act == WRITE:

@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable
-from contextlib import suppress
+from contextlib import nullcontext, redirect_stdout, suppress
+from dataclasses import replace
 from functools import cache
 from pathlib import Path
+from threading import current_thread, main_thread
 from typing import Any
 
 import numpy as np
@@ -124,6 +126,8 @@ class Simulation:
         observer, spans, sampler = self.observer, self._spans, self._sampler
         assert observer is not None
         self._log_final_state()
+        if self.behaviours._runtime:
+            self.behaviours._runtime.close()
         if sampler:
             sampler.finish()
         scopes = collect.collect_scopes(self.tables, observer, is_brief=is_brief)
@@ -233,8 +237,9 @@ class Simulation:
         if self._aborted_by:
             raise DsimError(f"the run was aborted by {self._aborted_by}, and cannot go on; start another")
         self.env._drive, started = None, time.perf_counter()
+        processes = self.behaviours._runtime.advancing() if self.behaviours._runtime else nullcontext()
         try:
-            with np.errstate(over="ignore"), self.env.periodic_interrupts(), suppress(StopSimulation):
+            with np.errstate(over="ignore"), self.env.periodic_interrupts(), processes, suppress(StopSimulation):
                 return action()
         except BaseException as error:
             self._aborted_by = type(error).__name__
@@ -344,6 +349,26 @@ def simulate(
         run = simulation.run()
     finally:
         simulation.tables.release_memory()
+    first_messages = simulation.behaviours._runtime and simulation.behaviours._runtime.network.first_messages
     del simulation
     collect_until_freed(memory)  # a component may keep a view of a table
+    if first_messages and replication == 0:
+        _check_repeats(model, first_messages)
     return run
+
+
+def _check_repeats(model: Model, expected: list[tuple[float, str]]) -> None:
+    """Simulate the first messages of processes again. Raises: PluginError if they differ."""
+    again = Simulation(replace(model, run=replace(model.run, record="none")))
+    runtime = again.behaviours._runtime_on_demand()
+    with redirect_stdout(None) if current_thread() is main_thread() else nullcontext():
+        again.env.run(until=float(np.nextafter(expected[-1][0], np.inf)))
+        runtime._kill()
+    again.tables.release_memory()
+    for (time_s, first), second in zip(expected, [*runtime.network.first_messages, None], strict=False):
+        if (time_s, first) != second:
+            other = f"at {second[0]:.9g} s {second[1]}" if second else "that did not happen"
+            raise PluginError(
+                f"the run does not repeat: at {time_s:.9g} s {first}, but with the same seed {other}. Keep state on "
+                "self, not in a class or a module, and draw from self.random"
+            )

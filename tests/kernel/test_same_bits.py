@@ -20,6 +20,7 @@ from sim.experiment import run_scenario
 from sim.model.steps import KINDS
 from sim.model.steps._crash import Crash
 from sim.model.steps._effects.base import EffectStep
+from sim.model.steps._process import RunProcess
 from sim.model.steps.guard import Guard
 from sim.model.steps.leads import Leads
 from sim.model.steps.lock import Lock
@@ -80,11 +81,11 @@ EFFECT_STEPS = [kind for kind in KINDS if issubclass(kind, EffectStep)]
 
 def test_the_everything_scenario_uses_every_feature() -> None:
     """The scenario uses each step, arrival process and distribution that is registered, but for those that need a
-    store: its daemons cut runs into slices of their own. `tests/engine` compares replicated writes. A mutex runs in
-    Python, like the scenario's behaviour."""
+    store: its daemons cut runs into slices of their own. `tests/engine` compares replicated writes. A mutex and a
+    process run in Python, like the scenario's behaviour."""
     found = list(all_in([everything().resolve(variant) for variant in ("as_it_is", "batched")]))
     classes = {type(thing) for thing in found}
-    written = [kind for kind in KINDS if kind not in (*NEED_A_STORE, Mutex, Crash, *EFFECT_STEPS)]
+    written = [kind for kind in KINDS if kind not in (*NEED_A_STORE, Mutex, RunProcess, Crash, *EFFECT_STEPS)]
     unused = [cls.__name__ for cls in (*written, *ARRIVALS.values(), *DISTRIBUTIONS.values()) if cls not in classes]
     assert not unused
 

@@ -23,6 +23,7 @@ BANNED = {
 """Calls that no file of the package makes, by dotted name or prefix."""
 
 ALLOWED = {
+    ("sim/engine/_processes/isolation.py", "time.time"),  # its own simulated replacement
     ("sim/core/_user_random.py", "random.Random"),  # for users' code, and seeded by a named stream
     ("sim/ui/cli/simulate.py", "datetime.datetime.now"),  # names the folder of results
 }

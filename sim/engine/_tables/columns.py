@@ -8,7 +8,7 @@ import numpy as np
 
 _FIELDS = "now", "arena", "member", "outbox_length"
 _COLUMNS = {
-    "task": ("index", "fresh", "visit", "instance", "source", "pc", "generation"),
+    "task": ("index", "fresh", "visit", "instance", "source", "pc", "carries"),
     "call": ("source", "index"),
     "channel": ("client", "listing"),
     "listing": ("start", "count"),

@@ -11,7 +11,7 @@ from typing import Any, NamedTuple
 from uuid import uuid4
 
 from sim.core import _user_code
-from sim.core._user_files import is_user_file
+from sim.core._user_files import is_user_file, package_of
 from sim.core.errors import DsimError
 from sim.core.plugins import _imports, _reload_changed_plugins, loaded_plugins
 from sim.experiment._running.fingerprint import REGISTERED
@@ -33,7 +33,9 @@ def code_used_by(models: Iterable[Model]) -> UserCode:
         if name in _user_code._passed or known.__module__ not in plugins
     }
     for number, table in enumerate(REGISTERED):
-        found |= {(number, name): kind for name, kind in table.items() if _package(kind) not in ("sim", *plugins)}
+        found |= {
+            (number, name): kind for name, kind in table.items() if package_of(kind.__module__) not in ("sim", *plugins)
+        }
     text = json.dumps([model_to_plain_data(model) for model in models]) if found else ""
     return {key: code for key, code in found.items() if json.dumps(key[1]) in text}
 
@@ -42,10 +44,6 @@ def code_version(models: Iterable[Model]) -> object:
     """Return a value that changes if a plugin is edited, or if code that the models use is defined again."""
     _reload_changed_plugins()
     return loaded_plugins(), dict(_imports), {key: id(code) for key, code in code_used_by(models).items()}
-
-
-def _package(kind: type) -> str:
-    return kind.__module__.partition(".")[0]
 
 
 class PackedCode(NamedTuple):

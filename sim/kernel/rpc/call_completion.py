@@ -21,7 +21,14 @@ from sim.kernel.state.events import schedule, wake_task
 from sim.kernel.state.hooks import call_compiled_unit, distribution_data
 from sim.kernel.state.lists import singly_linked_list
 from sim.kernel.state.requests import request_key, request_priority
-from sim.kernel.state.rows import count_retry, free_call, free_task, schedule_disconnect, signal_operation_ended
+from sim.kernel.state.rows import (
+    count_retry,
+    free_call,
+    free_task,
+    schedule_disconnect,
+    signal_control_plane,
+    signal_operation_ended,
+)
 from sim.kernel.state.tables import CAPACITY, STATE, annex
 
 SPOOL_LIMIT = CAPACITY["spool"] - 1
@@ -129,6 +136,8 @@ def finish_call(S, call_row, outcome):
         caches.finish_cached_call(S, call_row, outcome)
     traces.trace_event(S, traces.OVER, call_row, outcome)
     count_outcome(S, edge.stat, outcome, call.measured, S.now - call.started, edge.slo, edge.other_bins)
+    if call.message & 1 == 0:
+        signal_control_plane(S, codes._SIGNAL_MESSAGE, call.answerer, call.attempt, call.message, outcome)
     if call.task == NONE and call.ticket < NONE:  # a queue's message, or a copy
         call_compiled_unit(S, S.queues, codes.ACKNOWLEDGE, call_row, outcome)
     elif call.task == NONE and call.ticket != NONE:
@@ -179,6 +188,7 @@ def end_attempt(S, call_row, row, failure):
     edge = S.edge[call.edge]
     outcome = codes.TIMEOUT if failure == codes.CONNECT_TIMEOUT else failure
     edge.attempt[outcome] += 1
+    call.answerer = row
     if outcome != OK:
         call_compiled_unit(S, S.effects_unit, ATTEMPT_FAILED, call_row, outcome)
     else:
@@ -224,6 +234,8 @@ def cancel_call(S, call_row, notify):
         caches.finish_cached_call(S, call_row, codes.CANCELLED)
     traces.trace_event(S, traces.OVER, call_row, codes.CANCELLED)
     count_outcome(S, edge.stat, codes.CANCELLED, call.measured, S.now - call.started, edge.slo, -1)
+    if notify and call.message & 1 == 0:
+        signal_control_plane(S, codes._SIGNAL_MESSAGE, NONE, call.attempt, call.message, codes.CANCELLED)
     free_call(S, call_row)
 
 

@@ -84,6 +84,7 @@ def send_attempt(S, call_row, endpoint, attempt_key):
     task.sent = S.now
     task.state = codes.FLYING
     task.call = call_row
+    task.carries = call.message
     task.edge = call.edge
     service = S.service[edge.service]
     task.picked = endpoint
@@ -138,6 +139,10 @@ def choose_server(S, call_row, attempt_key):
     pick.
     """
     call = S.call[call_row]
+    if call.pinned != NONE:
+        if S.channel[call.channel].client == 0:
+            reset_channel(S, call.channel)
+        return call.pinned
     if call.attempt == 0 and call.endpoint != NONE:
         return call.endpoint
     if S.clients_unit and call.source != NONE and annex(S).client_class[call.source].over != NONE:

@@ -166,12 +166,14 @@ def end_branch(S, row, succeeded):
         if S.carries_versions and succeeded:
             S.task_versions[parent].received = S.task_versions[row].received
             versions.add_to_response(S, parent, S.task_versions[row].response)
-        if operation != NONE:
+        if operation > NONE:
             if succeeded == codes.BODY:
                 S.task[row].result = OK
             elif not succeeded and S.task[row].result == OK:
                 S.task[row].result = codes.ERROR
             send_behaviour_signal(S, codes.SIGNAL_DONE, row, S.task[row].result)
+    if operation < codes._UNREPORTED:
+        signal_control_plane(S, codes._SIGNAL_MESSAGE, NONE, 0, codes._UNREPORTED - operation, OK)
     free_task(S, row)
     if parent == NONE or operation != NONE:
         return

@@ -206,7 +206,7 @@ flight; a policy picked a nonexistent server; Python interrupted it."""
 
 SIGNAL_START, SIGNAL_DONE, SIGNAL_GONE, SIGNAL_FULL, SIGNAL_ENDED = range(5)
 SIGNAL_COMMAND, SIGNAL_APPLIED, SIGNAL_ANSWERED, SIGNAL_TERM, SIGNAL_HANGS, SIGNAL_CAUGHT_UP = range(5, 11)
-SIGNAL_NEWS, SIGNAL_COLD_START = 11, 12
+SIGNAL_NEWS, SIGNAL_COLD_START, _SIGNAL_MESSAGE, _SIGNAL_DUE = range(11, 15)
 """Signals from the kernel to the control plane.
 
 - START, DONE, GONE: a behaviour's task starts; one of its operations has ended; the task has died.
@@ -239,3 +239,6 @@ PENDING = 16
 FOUND_FRESH, FOUND_TO_REVALIDATE, FOUND_USABLE_ON_ERROR, FOUND_EXPIRED = range(1, 5)
 """What a lookup in a shared cache found, if not nothing (0): an entry within its TTL; a stale entry within
 `stale_while_revalidate`; one within `stale_if_error`; an entry that is too old for any use."""
+
+_UNREPORTED = -2
+"""The `operation` of a branch whose end needs no signal. With `_UNREPORTED - n`, its end is that of the message n."""

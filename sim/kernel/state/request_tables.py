@@ -39,7 +39,7 @@ TASK = row(
     ("result", "i4"),  # outcome that travels in its response
     ("operation", "i4"),  # behaviours: number of the operation that this branch carries out
     ("carries", "i4"),  # I/O job: the task, packet or replica that waits for it; work item: the
-    # task that waits for its reply; -1
+    # task that waits for its reply; attempt: its call's message; -1
     ("carries_generation", "i4"),  # generation of that row when the I/O job started
     ("source", "i4"),  # class of the request
     ("picked", "i4"),  # an attempt's server as its client counts it, by ordinal; a connection may lead it elsewhere
@@ -68,6 +68,9 @@ CALL = row(
     ("task", "i4"),  # waiting task; -1: the source, or the control plane
     ("client", "i4"),  # instance that sends it; -1: a source
     ("ticket", "i4"),  # number by which the control plane waits for it; -1
+    ("message", "i4"),  # number of the data that it carries (`sim.kernel.rpc._messages`); -1: none
+    ("pinned", "i4"),  # ordinal of the server of all its attempts; -1: the balancer picks
+    ("answerer", "i4"),  # with a message: task row of the attempt that ended last
     ("first_attempt", "i4"),  # task row of the oldest attempt that it waits for, linked by sibling_next; -1
     ("edge", "i4"),
     ("channel", "i4"),  # the client's balancer state towards the callee
@@ -169,6 +172,7 @@ SOURCE = row(
     ("scripted", "i4"),  # trace with endpoints: where in the data each request's target number stands; -1
     ("users", "i4"),  # closed: number of users; 0: open
     ("first_user", "i4"),
+    ("is_driven", "i4"),  # 1: its arrivals are only signalled, and Python issues the requests
     ("key", "u8"),
     ("key_start", "i8"),  # offset of its key distribution in the data
     ("key_count", "i8"),  # 0: each request has a key of its own; -1: as recorded, one a request; else the ranges

@@ -81,6 +81,8 @@ def new_call(S, client, source, edge):
     call = S.call[row]
     call.task = NONE
     call.ticket = NONE
+    call.message = NONE
+    call.pinned = NONE
     call.endpoint = NONE
     call.user = NONE
     call.held = 0
@@ -118,6 +120,7 @@ def free_call(S, row):
     _forget_tried_servers(S, row)
     count_retry(S, row, 0)
     S.call[row].ticket = NONE
+    S.call[row].message = NONE
     S.call[row].generation += 1
     free_row(S.calls, S.call, row)
 

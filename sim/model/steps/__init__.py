@@ -17,6 +17,7 @@ from sim.kernel.state.tables import STATE
 from sim.model.forms import STEP_FORMS
 from sim.model.steps import (
     _crash,
+    _process,
     batch,
     behaviour,
     cached,
@@ -62,6 +63,7 @@ KINDS |= {
     fail.Fail: fail,
     _crash.Crash: _crash,
     behaviour.Behaviour: behaviour,
+    _process.RunProcess: behaviour,
     lock.Lock: lock,
     mutex.Mutex: mutex,
     transaction.Transaction: transaction,

@@ -65,7 +65,7 @@ def lower(step: Behaviour, program: StepProgramBuilder, path: str, level: int) -
         entries = [
             program.emit_terminated_sequence([made], f"{path}/behaviour/{n}", 0) for n, made in enumerate(step.calls)
         ]
-        program.rows[row]["a"] = program.names.behaviour(step.function, entries)
+        program.rows[row]["a"] = program.names.behaviour(step.function or step, entries)
 
     program.defer(calls)
 

@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from sim.core.words import listed
 from sim.model.forms import STEP_FORMS, MistakeError, MistakesError
 from sim.model.forms.base import InputProblem, suggestion, unknown
+from sim.model.steps._process import PROCESSES
 from sim.scenario._sections.service_parts import EndpointParts
 from sim.scenario._sections.services import INLINE, ServiceForm
 from sim.scenario.findings import Findings
@@ -33,6 +34,7 @@ class EndpointDirectory:
         """
         self.brokers = brokers or {}
         self.findings = findings
+        self.processes = [name for name, form in services.items() if form.process]
         self._endpoints = {name: dict.fromkeys(names, EndpointParts(())) for name, (names, _) in answering.items()}
         self._endpoints |= {name: declared_endpoints(form) for name, form in services.items()}
         self.running = {name: count for name, (_, count) in answering.items()}
@@ -95,4 +97,5 @@ def declared_endpoints(form: ServiceForm) -> dict[str, EndpointParts]:
     if form.steps is not None:
         return {MAIN: EndpointParts(form.steps)}
     inline = [(key, getattr(form, key)) for key in INLINE if getattr(form, key) is not None]
-    return {MAIN: EndpointParts(tuple(STEP_FORMS[key].model_construct(**{key: value}) for key, value in inline))}
+    parts = EndpointParts(tuple(STEP_FORMS[key].model_construct(**{key: value}) for key, value in inline))
+    return dict.fromkeys(PROCESSES[form.process.name].endpoints if form.process else [MAIN], parts)

@@ -24,6 +24,8 @@ def check_disks(form: ScenarioForm, services: Sequence[Service], placement: Plac
         needs = _disk_needs(service)
         if needs:
             _check_service_disks(form, service, needs, nodes, findings)
+        if any(isinstance(step, Behaviour) for step in walk_steps(service.steps)):  # its code may use the disk
+            needs = {"bytes", "sync"}
         for group in form.services[service.name].nodes or ():
             asked.setdefault(group, set()).update(needs)
     for group, pool in form.nodes.items():

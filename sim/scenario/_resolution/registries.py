@@ -10,6 +10,7 @@ from sim.model import Component, Directory, Endpoint, Goroutines, HealthCheck, I
 from sim.model.forms import MistakeError, MistakesError
 from sim.model.forms.base import Location
 from sim.model.machines import ReadinessProbe
+from sim.model.steps._process import BACKGROUND
 from sim.model.steps.cached import Cached
 from sim.model.steps.guard import Guard
 from sim.model.steps.leads import Leads
@@ -51,7 +52,7 @@ class RegistryContext:
 
     def health_endpoint(self, service: str) -> str:
         names = [endpoint.name for endpoint in self.described[service].endpoints]
-        return next((name for name in ("health", "main") if name in names), names[0])
+        return next((name for name in ("health", BACKGROUND, "main") if name in names), names[0])
 
     def readiness(self, service: str) -> ReadinessProbe | None:
         return self.described[service].readiness

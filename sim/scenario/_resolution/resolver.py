@@ -12,6 +12,7 @@ from sim.kernel.state.codes import LOOP_DEPTH
 from sim.model import Component, Endpoint, Model, ServerConnectionLimits, Service, Source, Target
 from sim.model.forms import MistakeError, MistakesError, shares
 from sim.model.limits import bounded
+from sim.model.steps._process import BACKGROUND
 from sim.model.steps.step import max_loop_depth
 from sim.scenario._calls.caller_scope import CallerScope, contention_factor, cpu_wait_factor
 from sim.scenario._calls.calls import CallPolicyResolver, shared_caches
@@ -20,6 +21,7 @@ from sim.scenario._calls.cycles import unconditional_call_cycles
 from sim.scenario._calls.elections import leadership_steps, resolve_elections
 from sim.scenario._calls.endpoints import EndpointDirectory
 from sim.scenario._calls.localities import check_localities
+from sim.scenario._calls.processes import process_steps
 from sim.scenario._calls.queues import connect_consumers, resolve_consumed_queues
 from sim.scenario._infrastructure.billing import check_prices, with_billing
 from sim.scenario._infrastructure.network import ZoneSites
@@ -210,10 +212,13 @@ def _resolve_endpoints(
     """
     first, service = leadership_steps(name, scope, sessions), scope.caller
     last = () if service.batch is None else (service.batch,)
+    code = process_steps(scope)
+    if code:
+        parts = {**parts, BACKGROUND: EndpointParts(())}
     return tuple(
         Endpoint(
             endpoint,
-            (*first, *scope.steps(definition.steps), *last),
+            (*first, *scope.steps(definition.steps), *code.get(endpoint, ()), *last),
             definition.request or service.request or DEFAULT_BYTES,
             definition.response or service.response or DEFAULT_BYTES,
         )

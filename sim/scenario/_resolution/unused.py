@@ -91,6 +91,7 @@ def _check_scales(form: ScenarioForm, services: Sequence[Service], findings: Fin
             if key in written.given:
                 wanted = kinds if written.cpu_share is None else (Cpu, Io)
                 applies = any(isinstance(step, wanted) for step in walk_steps(service.steps))
+                applies |= bool(written.process) and key in ("cpu_scale", "core_contention", "speed_variation")
                 text = f"{service.name} has no {kind} step; remove it"
                 findings.record_setting_effect(form, ("services", service.name, key), applies, text)
 

@@ -55,6 +55,7 @@ from sim.model.machines import (
     Stop,
     Threads,
 )
+from sim.model.steps._process import PROCESSES
 from sim.model.steps.batch import Batching
 from sim.scenario._sections.machines import MAX_NODES
 from sim.scenario._sections.processors import CoresField, SchedulerField
@@ -76,7 +77,10 @@ EVERY_CALLEE = "default"
 """The key of `calls` that applies to all callees, so no service may have this name."""
 INLINE = ("cpu", "io", "fail")
 """The step keys that may be written directly in a service, in the order in which they run."""
-_ONLY_BATCH = {"allOf": [{"required": ["batch"]}], "not": at_least_one_key_rule("endpoints", "steps", *INLINE)}
+_ONLY_BATCH = {
+    "allOf": [{"required": ["batch"]}],
+    "not": at_least_one_key_rule("endpoints", "steps", "process", *INLINE),
+}
 """The schema of a service without steps. A plain `required` would make a variant's `batch` replace the steps."""
 
 
@@ -157,6 +161,9 @@ class ServiceForm(Form):
         "mapping of names to lists of steps", "{read: [{cpu: 2ms}, {io: 5ms}]}"
     )
     steps: Steps | None = declare_optional("one endpoint, `main`, as a list of steps", "[{cpu: 2ms}, {io: 5ms}]")
+    process: Annotated[PluginChoice | None, *plugin_choice_field(PROCESSES, "process")] = declare_optional(
+        "a subclass of `sim.Process`, whose coroutines are the endpoints; `cpu`, `io` and `fail` precede each", "none"
+    )
     cpu: DistributionField | None = declare_optional("CPU time per request", "exponential(8ms)")
     io: DistributionField | None = declare_optional("I/O wait per request", "exponential(20ms)")
     fail: Probability | None = declare_optional("the share of requests that fail", "0.1%")
@@ -257,7 +264,14 @@ class ServiceForm(Form):
     )
 
     rules = (
-        {"oneOf": [{"required": ["endpoints"]}, {"required": ["steps"]}, at_least_one_key_rule(*INLINE), _ONLY_BATCH]},
+        {
+            "oneOf": [
+                {"required": ["endpoints"]},
+                {"required": ["steps"]},
+                at_least_one_key_rule(*INLINE, "process"),
+                _ONLY_BATCH,
+            ]
+        },
         {"not": {"required": ["nodes", "zone"]}},
         {"properties": {"endpoints": {"minProperties": 1}}},
     )
@@ -304,9 +318,10 @@ class ServiceForm(Form):
     def problems(self) -> Iterator[InputProblem]:
         yield from self._autoscale_problems()
         for kind, probe in (*self.probes.items(), ("readiness", self.readiness_probe)):
-            if probe and probe.endpoint and probe.endpoint not in (names := self.endpoints or ["main"]):
+            names = PROCESSES[self.process.name].endpoints if self.process else self.endpoints or ["main"]
+            if probe and probe.endpoint and probe.endpoint not in names:
                 yield InputProblem((f"{kind}_probe", "endpoint"), unknown("endpoint", probe.endpoint, names))
-        inline = [key for key in INLINE if key in self.given]
+        inline = [key for key in INLINE if key in self.given] + (["process"] if self.process else [])
         styles = [key for key in ("endpoints", "steps") if key in self.given] + ([listed(inline)] if inline else [])
         if not styles and self.batch is None:
             text = "has nothing to do; must have endpoints:, steps:, or some of cpu:, io: and fail:"

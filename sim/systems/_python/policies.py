@@ -57,11 +57,12 @@ class RequestInfo:
     """The request that a balancer or a limit decides about."""
 
     __slots__ = "_env", "_seed", "_source", "index"
+    index: int
+    """The number of the request in its traffic class."""
 
     def __init__(self, env: Environment, source: int, index: int, seed: int) -> None:
         self._env, self._source, self._seed = env, source, seed
         self.index = index
-        """The number of the request in its traffic class."""
 
     @property
     def key(self) -> int:

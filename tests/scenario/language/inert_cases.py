@@ -172,6 +172,12 @@ from sim.core.distributions import Parameter
 from sim.model.filters import SEND, SHED, Filter, refuse, register
 from sim.systems.scaling import Scaler, register as register_scaler
 
+import sim
+
+class Busy(sim.Process):
+    async def main(self):
+        await self.cpu(0.002)
+
 @register
 class Odd(Filter):
     name = "odd"
@@ -502,6 +508,7 @@ SERVICES = {
     "ServiceForm.cpu_scale": case(PLAIN, "services.api.cpu_scale", "50%", "150%"),
     "ServiceForm.io_scale": case(PLAIN, "services.api.io_scale", "50%", "150%", also="services.api.io=1ms"),
     "ServiceForm.cpu_share": case(PLAIN, "services.api.cpu_share", "0%", "60%", also="services.api.cores=0.5"),
+    "ServiceForm.process": case(PLAIN, "services.api.process", "busy"),
     "ServiceForm.fail": case(PLAIN, "services.api.fail", "10%", "50%"),
     "ServiceForm.memory": case(
         HOLDING, "services.api.memory", "{limit: 40MB, per_request: 12MB}", "{per_request: 30MB}"

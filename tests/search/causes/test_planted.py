@@ -22,6 +22,7 @@ CANNOT_DELAY = {
 }
 ONLY_THROUGH_ANOTHER = {
     "step": "behaviour",  # its calls, cores and workers
+    "service": "process",  # likewise
     "node": "clock first_zone",  # timeouts; faults
     "store": "nodes controller_nodes coordinator_nodes dcs_nodes sentinel_nodes brokers coordinators servers wal "
     # Details of a failover, for which the fault and the main timers are reported:

@@ -1,0 +1,65 @@
+"""The storage of a process, which loses unsynced writes in a crash."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, MutableMapping
+from typing import Any
+
+from sim.engine._processes.event_loop import ProcessLoop
+from sim.engine._processes.messages import freeze, thaw
+
+UNKNOWN_BYTES = 1000
+
+
+class Disk(MutableMapping[Any, Any]):
+    """A dict that keeps what was synced when its process crashes. Values are copied in and out.
+
+    A crash loses all unsynced writes, as a power failure may. Each sync is atomic.
+    """
+
+    def __init__(self, loop: ProcessLoop, durable: dict[Any, Any], flush: Callable[[float, Any], None]) -> None:
+        self._loop, self._durable, self._flush = loop, durable, flush
+        self._cached, self._unsynced = dict(durable), list[tuple[Any, Any]]()
+        self._synced = self._submitted = 0
+        """The numbers of writes that are durable, and that the device has been given."""
+
+    def __getitem__(self, key: Any) -> Any:
+        return thaw(self._cached[key])
+
+    def __setitem__(self, key: Any, value: Any) -> None:
+        self._cached[key] = freeze(value)
+        self._unsynced.append((key, self._cached[key]))
+
+    def __delitem__(self, key: Any) -> None:
+        del self._cached[key]
+        self._unsynced.append((key, None))
+
+    def __iter__(self) -> Iterator[Any]:
+        return iter(self._cached)
+
+    def __len__(self) -> int:
+        return len(self._cached)
+
+    def __repr__(self) -> str:
+        return f"Disk({dict(self)!r})"
+
+    async def sync(self) -> None:
+        """Wait until all earlier writes are durable. This takes the time of the node's `disk`, and none without one."""
+        done, end = self._loop.create_future(), self._synced + len(self._unsynced)
+
+        def written() -> None:
+            count = max(end - self._synced, 0)
+            for key, frozen in self._unsynced[:count]:
+                if frozen is None:
+                    del self._durable[key]
+                else:
+                    self._durable[key] = frozen
+            del self._unsynced[:count]
+            self._synced += count
+            self._loop.resolve(done, None, None)
+            self._loop.scheduler.run()
+
+        if self._unsynced and not self._loop.is_closed():
+            new, self._submitted = self._unsynced[self._submitted - self._synced :], end
+            self._flush(sum(len(frozen) if type(frozen) is bytes else UNKNOWN_BYTES for _, frozen in new) or 1, written)
+            await done

@@ -1,0 +1,266 @@
+"""asyncio in simulated time: an event loop for each life of an instance, and the scheduler that gives them turns."""
+
+from __future__ import annotations
+
+import asyncio
+from collections import deque
+from collections.abc import Callable, Coroutine
+from contextlib import suppress
+from contextvars import Context, copy_context
+from itertools import count
+from random import Random
+from typing import Any, NoReturn
+
+from sim.core._user_files import user_error
+from sim.core.errors import DsimError
+from sim.engine._control.hosts import Host
+from sim.engine._processes.messages import CallError
+from sim.engine.clock import Environment
+
+MIN_DELAY_S = 1e-6
+"""The shortest wait of a timer. Code that sleeps for the rounding error of its last wait would otherwise never end."""
+FREE_ROUNDS, MAX_POLL_S = 1000, 1e-3
+"""A loop that is still busy after so many rounds is polling. Its further rounds take time, doubling up to a limit."""
+STANDSTILL_TURNS = 300_000
+"""The turns at one simulated time after which a run is aborted, besides those for a message between all pairs."""
+
+
+class Scheduler:
+    """Runs the loops that have work, one at a time."""
+
+    def __init__(self, env: Environment) -> None:
+        self.env, self.runnable = env, deque["ProcessLoop"]()
+        self.current: ProcessLoop | None = None
+        self.error: BaseException | None = None
+        """A mistake that ends the run after this turn, even if the user's code has caught it."""
+        self.after_turn: list[Callable[[str], None]] = []
+        """Functions that get the name of an instance whenever its code has run."""
+        self.turns = 0
+        self._instant = 0.0, 0
+        self._most_turns = STANDSTILL_TURNS + 4 * len(env.tables.instance_row) ** 2
+
+    def run(self) -> None:
+        while self.runnable and self.current is None:
+            loop = self.current = self.runnable.popleft()
+            self.turns += 1
+            outer = asyncio._get_running_loop()
+            asyncio._set_running_loop(loop)
+            try:
+                loop.run_turn()
+            finally:
+                asyncio._set_running_loop(outer)
+                self.current = None
+            if not self.turns & 0xFFF:
+                self._check_progress(loop)
+            if self.error:
+                raise self.error
+            for listener in self.after_turn:
+                listener(loop.host.name)
+
+    def _check_progress(self, loop: ProcessLoop) -> None:
+        if self._instant[0] != self.env.now:
+            self._instant = self.env.now, self.turns
+        elif self.turns - self._instant[1] > self._most_turns:
+            advice = "give the network a latency, or await asyncio.sleep(…) or self.cpu(…) in the loop"
+            loop.fail(DsimError(f"simulated time stands still in an endless loop of messages; {advice}"))
+
+
+class _Future(asyncio.Future[Any]):
+    """A future whose place in a set does not depend on its address, so that `asyncio.wait` repeats."""
+
+    number: int
+
+    def __hash__(self) -> int:
+        return self.number
+
+
+class _Task(asyncio.Task[Any]):
+    def __init__(self, coroutine: Any, loop: ProcessLoop, **options: Any) -> None:
+        self.number = next(loop.numbers)
+        super().__init__(coroutine, loop=loop, **options)
+
+    def __hash__(self) -> int:
+        return self.number
+
+
+class _Handle(asyncio.Handle):
+    """A handle without the bookkeeping of asyncio's debug mode."""
+
+    __slots__ = ()
+    _source_traceback = _repr = None
+
+    def __init__(self, callback: Any, args: Any, context: Context | None) -> None:
+        self._callback, self._args, self._cancelled = callback, args, False
+        self._context = copy_context() if context is None else context
+
+    def cancel(self) -> None:
+        self._cancelled = True
+
+
+class _Timer(asyncio.TimerHandle):
+    __slots__ = ("event",)
+    event: int | None
+
+
+class ProcessLoop(asyncio.BaseEventLoop):
+    """Its callbacks wait while the instance is paused, and are dropped when it dies."""
+
+    def __init__(self, scheduler: Scheduler, host: Host, subject: str, random: Random) -> None:
+        self._is_dead = True  # the base class must not see a running loop
+        super().__init__()
+        self._debug = False
+        self.scheduler, self.host, self.subject, self.random = scheduler, host, subject, random
+        self.numbers = count(hash((host.number, host.incarnation)) >> 8)
+        self.tasks: dict[asyncio.Task[Any], None] = {}
+        self._env, self._incarnation, self._is_dead = scheduler.env, host.incarnation, False
+        self._handles = deque[Any]()
+        self._is_runnable = self._is_polling = False
+        self._poll_s = 0.0
+        self._failed: list[tuple[Any, float]] = []
+        """The tasks that have raised, with their times. Their exceptions may still be awaited."""
+
+    def time(self) -> float:
+        return float(self._env._now * self.host.clock.rate)
+
+    def is_running(self) -> bool:
+        return not self._is_dead
+
+    def is_closed(self) -> bool:
+        return self._is_dead
+
+    def __del__(self) -> None:  # type: ignore[override]
+        """There is nothing to close."""
+
+    def create_future(self) -> asyncio.Future[Any]:
+        future = _Future(loop=self)
+        future.number = next(self.numbers)
+        return future
+
+    def create_task(self, coro: Any, **options: Any) -> asyncio.Task[Any]:
+        task = _Task(coro, self, **options)
+        task._log_destroy_pending = False  # type: ignore[attr-defined]
+        self.tasks[task] = None
+        task.add_done_callback(self._on_task_done)
+        return task
+
+    def call_soon(self, callback: Any, *args: Any, context: Context | None = None) -> asyncio.Handle:  # type: ignore[override]
+        self._handles.append(handle := _Handle(callback, args, context))
+        if not self._is_runnable:
+            self._is_runnable = True
+            self.scheduler.runnable.append(self)
+        return handle
+
+    call_soon_threadsafe = call_soon
+
+    def call_at(self, when: float, callback: Any, *args: Any, context: Context | None = None) -> asyncio.TimerHandle:  # type: ignore[override]
+        timer, host = _Timer(when, callback, args, self, context), self.host
+        time_s = max(self._env._now + MIN_DELAY_S, host.clock.time_s(when))
+        timer.event = self._env.call_at(time_s, host.rank, self._fire, timer)
+        return timer
+
+    def _timer_handle_cancelled(self, timer: _Timer) -> None:
+        if timer.event is not None:
+            self._env.cancel_call(timer.event)
+
+    def _fire(self, timer: _Timer) -> None:
+        timer.event = None
+        self._handles.append(timer)
+        self._wake()
+
+    def _wake(self) -> None:
+        if not self._is_runnable:
+            self._is_runnable = True
+            self.scheduler.runnable.append(self)
+        self.scheduler.run()
+
+    @staticmethod
+    def resolve(future: asyncio.Future[Any], value: Any, error: CallError | None) -> None:
+        if not future.done():
+            future.set_exception(error) if error else future.set_result(value)
+
+    def run_turn(self) -> None:
+        """Run the callbacks that are ready, and those that they make ready."""
+        handles, rounds = self._handles, 1 if self._poll_s else FREE_ROUNDS
+        if self.host.paused:
+            self.host.call_when_running(self._wake, self._incarnation)
+            rounds = 0
+        while handles and rounds and not self._is_dead:
+            rounds -= 1
+            for _ in range(len(handles)):
+                handle = handles.popleft()
+                if not (handle._cancelled or self._is_dead or self.scheduler.error):
+                    try:
+                        handle._context.run(handle._callback, *handle._args)
+                    except (Exception, Forbidden, SystemExit) as error:
+                        self.fail(error)
+        self._is_runnable = self._is_dead
+        if not handles:
+            self._poll_s = 0.0
+        elif not (self._is_polling or self._is_dead or self.host.paused):
+            self._is_polling, self._poll_s = True, min(2.0 * self._poll_s or MIN_DELAY_S, MAX_POLL_S)
+            self.call_later(self._poll_s, setattr, self, "_is_polling", False)
+
+    # Errors and the end
+
+    def fail(self, error: BaseException, time_s: float | None = None) -> None:
+        """End the run with an exception of the user's code."""
+        if not self._is_dead and self.scheduler.error is None:
+            time_s = self._env.now if time_s is None else time_s
+            subject = f"{self.subject} at {time_s:.6g} s" if isinstance(error, DsimError) else self.subject
+            self.scheduler.error = user_error(subject, error, time_s)
+
+    def call_exception_handler(self, context: dict[str, Any]) -> None:
+        """Ignore asyncio's reports, which the garbage collector causes at arbitrary times. `kill` makes them."""
+
+    def _on_task_done(self, task: Any) -> None:
+        self.tasks.pop(task, None)
+        if isinstance(task._exception, Forbidden):
+            self.fail(task._exception)
+        elif task._log_traceback and not is_call_failure(task._exception):
+            self._failed = [(other, time_s) for other, time_s in self._failed if other._log_traceback]
+            self._failed.append((task, self._env.now))
+
+    def kill(self) -> None:
+        """Report an exception that nobody has awaited, and discard all tasks. Their clean-up code can do nothing."""
+        for task, time_s in self._failed:
+            if task._log_traceback:
+                self.fail(task.exception(), time_s)
+        self._is_dead = self._is_runnable = True
+        outer = asyncio._get_running_loop()
+        asyncio._set_running_loop(self)
+        while self.tasks:
+            task = self.tasks.popitem()[0]
+            task._log_destroy_pending = False
+            with suppress(Exception, asyncio.CancelledError, BaseExceptionGroup):
+                task.get_coro().close()
+        asyncio._set_running_loop(outer)
+
+    def run_in_executor(self, *args: Any) -> NoReturn:  # type: ignore[override]
+        raise Forbidden(
+            "started a thread, which runs in real time; call the function, and await self.cpu(…) for its cost"
+        )
+
+
+class Forbidden(BaseException):
+    """Something that simulated code cannot do. `except Exception` does not hide it."""
+
+
+def is_call_failure(error: BaseException | None) -> bool:
+    """Return whether an exception reports only failed calls and timeouts, and no mistake."""
+    if isinstance(error, BaseExceptionGroup):
+        return all(map(is_call_failure, error.exceptions))
+    return isinstance(error, CallError | TimeoutError)
+
+
+async def drive(generator: Any) -> Any:
+    """Run a generator that yields what a coroutine would await."""
+    resume, value = generator.send, None
+    while True:
+        try:
+            awaitable: Coroutine[Any, Any, Any] = resume(value)
+        except StopIteration as stop:
+            return stop.value
+        try:
+            resume, value = generator.send, await awaitable
+        except (Exception, asyncio.CancelledError) as error:
+            resume, value = generator.throw, error

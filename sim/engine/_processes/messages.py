@@ -1,0 +1,85 @@
+"""The data of calls between processes, and how such calls fail."""
+
+from __future__ import annotations
+
+import pickle
+from collections.abc import Callable
+from copy import deepcopy
+from typing import Any
+
+from sim.core.errors import DsimError
+from sim.engine._control.control_messages import MessageRecord
+
+NOT_DELIVERED = frozenset({"refused", "shed", "unavailable", "too_deep"})
+
+
+class CallError(Exception):
+    """A call that has failed. In an endpoint, `raise CallError("not the leader", is_definite=True)` fails the request.
+
+    One that timed out is also a `TimeoutError`.
+    """
+
+    def __init__(self, detail: Any = None, *, is_definite: bool = False, outcome: str = "error") -> None:
+        super().__init__(outcome if detail is None else detail)
+        self.detail = detail
+        """The value that the endpoint gave, or None."""
+        self.is_definite = is_definite
+        """Whether the call is known to have had no effect. After a timeout or a reset it may have happened."""
+        self.outcome = outcome
+        """`error`, `timeout`, `refused`, `reset`, `shed` …"""
+        self._is_received = False
+
+
+class _CallTimeoutError(CallError, TimeoutError):
+    pass
+
+
+def freeze(value: Any) -> Any:
+    """Return a snapshot of a value, from which `thaw` makes copies."""
+    try:
+        return pickle.dumps(value, 5)
+    except Exception:  # for example an object of a local class
+        try:
+            return [deepcopy(value)]
+        except Exception as error:
+            raise DsimError(f"cannot copy {value!r:.80} ({error}); send and store only data") from None
+
+
+def thaw(snapshot: Any) -> Any:
+    return pickle.loads(snapshot) if type(snapshot) is bytes else deepcopy(snapshot[0])
+
+
+class Message:
+    """A call or a one-way message. With retries, several attempts may deliver it."""
+
+    __slots__ = "arguments", "is_duplicated", "record", "responses", "sender", "then"
+
+    def __init__(self, sender: str, arguments: Any, then: Then | None) -> None:
+        self.sender, self.arguments, self.then, self.is_duplicated = sender, arguments, then, False
+        self.responses: dict[int, tuple[Any, bool, MessageRecord | None]] = {}
+        """The frozen result or error detail of each attempt, whether its error is definite, and its trace record; by
+        the attempt's row in the kernel."""
+        self.record: MessageRecord | None = None
+
+    def end(self, outcome: str, attempt: int, attempts: int, now_s: float) -> None:
+        """Tell the sender how the call has ended. `attempt` is the row of the deciding one of so many `attempts`."""
+        then, self.then = self.then, None
+        if then is None:
+            return
+        value, is_definite = None, outcome in NOT_DELIVERED
+        if outcome in ("ok", "error") and attempt in self.responses:
+            frozen, is_definite, record = self.responses[attempt]
+            value = thaw(frozen)
+            if record:
+                record.arrived_s = now_s
+        if outcome == "ok":
+            then(value, None)
+            return
+        kind = _CallTimeoutError if outcome == "timeout" else CallError
+        error = kind(value, is_definite=is_definite and attempts <= 1 and not self.is_duplicated, outcome=outcome)
+        error._is_received = True
+        then(None, error)
+
+
+Then = Callable[[Any, CallError | None], object]
+"""Receives the result of a call, or its error."""

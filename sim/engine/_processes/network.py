@@ -1,0 +1,163 @@
+"""Carry the messages of processes through the kernel: find their routes, and keep their data while they travel."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Sequence
+from typing import Any, NamedTuple
+
+from sim.core.errors import DsimError
+from sim.core.names import Endpoint
+from sim.core.words import listed
+from sim.engine import loop as kernel
+from sim.engine._processes.event_loop import Scheduler
+from sim.engine._processes.messages import CallError, Message, freeze, thaw
+from sim.engine._tables.lowered import KernelTables
+from sim.engine.cluster import Cluster
+from sim.engine.daemons import BROKEN_AFTER_S
+from sim.kernel.state import codes
+
+FIRST_MESSAGES = 300
+"""The number of messages that are compared to check that a run repeats."""
+_FEWEST_KEPT = 1024
+
+
+class Invocation(NamedTuple):
+    """The content of a traced request."""
+
+    endpoint: str
+    args: tuple[Any, ...]
+    kwargs: dict[str, Any]
+
+
+class Reply(NamedTuple):
+    """The content of a traced response: a result, or the detail of an error."""
+
+    is_ok: bool
+    value: Any
+
+
+class Routes:
+    """The calls that one endpoint may make. `entries` are their rows in the kernel's program."""
+
+    def __init__(self, tables: KernelTables, entries: Sequence[int]) -> None:
+        self._tables, self._found = tables, dict[tuple[str, str | None], tuple[int, int, str]]()
+        self._steps: dict[str, dict[str, int]] = {}
+        for entry in entries:
+            edge = tables.edges[tables._columns.step_a[entry]]
+            self._steps.setdefault(edge.service, {})[edge.endpoint] = entry
+
+    def find(self, to: str, endpoint: str | None) -> tuple[int, int, str]:
+        """Return the step for a call to a service or an instance, the instance's ordinal or -1, and the endpoint."""
+        if not isinstance(to, str) or not (endpoint is None or isinstance(endpoint, str)):
+            raise DsimError(
+                f'got {to!r:.40}, {endpoint!r:.40}; must be two names, as in self.call("kv-1", "read", key)'
+            )
+        if (to, endpoint) not in self._found:
+            self._found[to, endpoint] = self._resolve(to, endpoint)
+        return self._found[to, endpoint]
+
+    def _resolve(self, to: str, endpoint: str | None) -> tuple[int, int, str]:
+        tables, pinned = self._tables, codes.NONE
+        service, endpoint = Endpoint.parse(to) if endpoint is None else (to, endpoint)
+        if (row := tables.instance_row.get(service)) is not None:
+            number = tables.state["instance"]["service"][row]
+            service, pinned = (
+                tables.model.services[number].name,
+                row - int(tables.state["service"]["first_instance"][number]),
+            )
+        if service not in self._steps:
+            if any(known.name == service for known in tables.model.services):
+                raise DsimError(f"dsim did not expect a call to {service}; list it under the caller's `calls`")
+            raise DsimError(f"got the unknown destination {to!r}; must be {listed(self._steps, 'or')}, or an instance")
+        steps = self._steps[service]
+        endpoint = endpoint or (next(iter(steps)) if len(steps) == 1 else "main")
+        if endpoint not in steps:
+            raise DsimError(f"{service} has no endpoint {endpoint!r}; must be {listed(steps, 'or')}")
+        return steps[endpoint], pinned, endpoint
+
+
+class MessageNetwork:
+    def __init__(self, cluster: Cluster) -> None:
+        self.cluster, self.env, self.scheduler = cluster, cluster.env, Scheduler(cluster.env)
+        self.messages: dict[int, Message] = {}
+        self.serving: dict[int, Any] = {}
+        """The activity of each request that a process is serving, by its task's row."""
+        self.interfere: Callable[[Any, str, int, Callable[[int], None]], None] | None = None
+        """During a fault: gets the sender, the destination, a message's number, and what transmits a number."""
+        self.first_messages: list[tuple[float, str]] = []
+        self.measured_messages = 0
+        """The requests, responses and one-way messages that processes have sent each other or a service in the measured
+        interval. Retries and retransmissions do not count."""
+        self._number, self._collect_at, self._is_expiring = 0, _FEWEST_KEPT, False
+        self._control, self._plan = cluster.messages, cluster.env.tables.model.run
+
+    def act(self, *action: Any) -> None:
+        """Apply a control action before anything else happens."""
+        if self.env._deferred:
+            self.env._apply_deferred()
+        self.env._deferred = action
+
+    def add(self, message: Message) -> int:
+        """Keep a message, and return its number."""
+        if len(self.messages) > self._collect_at:
+            self._collect()
+        self._number = self._number % (2**31 - 8) + 2
+        number = self._number + (message.then is None)
+        self.messages[number] = message
+        if number & 1 and not self._is_expiring:
+            self._is_expiring = True
+            self.env.call_later(BROKEN_AFTER_S, self._expire)
+        return number
+
+    def _collect(self) -> None:
+        """Drop the messages that nobody awaits, and that no attempt can still deliver."""
+        self.env._apply_deferred()
+        state = self.env.tables.state
+        tasks, calls = state["task"][: state["tasks"]["length"]], state["call"][: state["calls"]["length"]]
+        live = {*tasks["carries"][tasks["state"] != codes.FREE].tolist(), *calls["message"].tolist()}
+        self.messages = {number: kept for number, kept in self.messages.items() if kept.then or number in live}
+        self._collect_at = 2 * len(self.messages) + max(_FEWEST_KEPT, len(tasks) // 8)
+
+    def _expire(self) -> None:
+        """Stop retransmitting old one-way messages, as a broken connection does."""
+        self.act(kernel._GIVE_UP, 0, 0, codes.TIMEOUT, codes.NONE, self.env.now - BROKEN_AFTER_S)
+        self.env.call_later(1.0, self._expire)
+
+    def give_up(self, number: int, outcome: str) -> None:
+        """End a call at its sender. Its request may still be served."""
+        if (message := self.messages.get(number)) and message.then:
+            message.end(outcome, codes.NONE, 1, self.env.now)
+            self.act(kernel._GIVE_UP, 0, 0, codes.OUTCOMES.index(outcome), number, 0.0)
+
+    def forget_sender(self, name: str) -> None:
+        for message in self.messages.values():
+            if message.sender == name:
+                message.then = None
+
+    def on_sent(self, message: Message, to: str, endpoint: str) -> None:
+        self._count(message)
+        if self._control.trace is not None:
+            message.record = self._control.record_message(
+                message.sender, to, Invocation(endpoint, *thaw(message.arguments))
+            )
+        if len(self.first_messages) < FIRST_MESSAGES:
+            args, kwargs = thaw(message.arguments)
+            self._remember(f"{message.sender} sent {endpoint}{args!r}{kwargs or ''} to {to}")
+
+    def keep_response(self, message: Message, attempt: int, server: str, result: Any, error: CallError | None) -> None:
+        """Keep an attempt's response. An error that a handler has only passed on says nothing about its own effects."""
+        self._count(message)
+        frozen, record = freeze(error.detail if error else result), None
+        if self._control.trace is not None:
+            record = self._control.record_message(server, message.sender, Reply(error is None, thaw(frozen)))
+        if len(self.first_messages) < FIRST_MESSAGES:
+            self._remember(f"{server} returned {error or result!r} to {message.sender}")
+        message.responses[attempt] = frozen, error is not None and error.is_definite and not error._is_received, record
+
+    def _count(self, message: Message) -> None:
+        if self._plan.warmup_s <= self.env._now <= self._plan.duration_s:
+            self.measured_messages += message.sender in self.env.tables.instance_row
+
+    def _remember(self, text: str) -> None:
+        self.first_messages.append((self.env.now, re.sub(" at 0x[0-9a-fA-F]+", "", text)[:300]))

@@ -1,0 +1,112 @@
+"""What the code of a process can use."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable
+from contextlib import suppress
+from functools import partial
+from inspect import isawaitable
+from random import Random
+from typing import Any
+
+from sim.core.errors import DsimError
+from sim.engine._control.node_clocks import NodeClock
+from sim.engine._processes.disk import Disk
+from sim.engine._processes.host import ACTIVITY, Life
+from sim.engine._processes.messages import CallError
+from sim.model import Service
+
+
+class Operations:
+    name: str
+    """The name of this instance, such as `kv-2`."""
+    members: list[str]
+    """The instances with which its service starts, in the same order for all."""
+    peers: list[str]
+    """The other members."""
+    disk: Disk
+    """A dict that keeps, in a crash, what `await self.disk.sync()` has made durable."""
+    clock: NodeClock
+    """The node's clocks, which may drift and jump: `clock.monotonic()` and `clock.wall()`, in seconds."""
+    random: Random
+    """This process's own seeded random numbers."""
+    _life: Life
+
+    @property
+    def sender(self) -> str | None:
+        """The instance or client whose message is being handled, or None if that is no process or workload."""
+        return ACTIVITY.get(self._life.background).sender
+
+    async def on_start(self) -> None:
+        """Called at each start, also after a crash. Requests are served as soon as it first waits."""
+
+    async def on_stop(self) -> None:
+        """Called when a graceful stop begins. The process ends after its service's `drain`."""
+
+    async def call(
+        self, to: str, endpoint: str | None = None, /, *args: Any, timeout: float | None = None, **kwargs: Any
+    ) -> Any:
+        """Call an endpoint of an instance, or of a service through its balancer, and return a copy of the result.
+
+        The service's call policies apply. `timeout` is in seconds, for all attempts together. A built-in service or
+        store ignores the arguments, and returns None.
+
+        Raises: CallError.
+        """
+        life = self._life
+        future: asyncio.Future[Any] = asyncio.Future(loop=life.loop)
+        number = life.send(to, endpoint, (args, kwargs), partial(life.loop.resolve, future))
+        timer = None if timeout is None else life.loop.call_later(timeout, life.network.give_up, number, "timeout")
+        try:
+            return await future
+        except asyncio.CancelledError:
+            life.network.give_up(number, "cancelled")
+            raise
+        finally:
+            if timer:
+                timer.cancel()
+
+    def send(self, to: str, endpoint: str | None = None, /, *args: Any, **kwargs: Any) -> None:
+        """Send a one-way message: a call whose result or failure nobody learns."""
+        self._life.send(to, endpoint, (args, kwargs), None)
+
+    async def cpu(self, work_s: float) -> None:
+        """Use so many core-seconds of this instance. Python code itself takes no simulated time."""
+        await self._life.cpu(work_s)
+
+    def after(self, delay_s: float, function: Callable[..., Any], *args: Any) -> asyncio.Task[None]:
+        """Call a function or coroutine function after a delay. `cancel()` on the result stops that."""
+        return self._life.loop.create_task(_call_later(delay_s, function, args))
+
+    def every(self, period_s: float, function: Callable[..., Any], *args: Any) -> asyncio.Task[None]:
+        """Call a function repeatedly, `period_s` after its previous call has ended. The first call has a random phase.
+
+        A failed call or a timeout ends only that round. `cancel()` on the result stops the timer.
+        """
+        if not period_s > 0.0:
+            raise DsimError(f"every: got {period_s!r}; must be more than 0 seconds")
+
+        async def repeat(delay_s: float) -> None:
+            while True:
+                await _call_later(delay_s, function, args)
+                delay_s = period_s
+
+        return self._life.loop.create_task(repeat(period_s * self._life.loop.random.random()))
+
+    def instances(self, service: str) -> list[str]:
+        """Return the instances of a service that this one knows now, from its registry if there is one."""
+        return list(self._life.network.cluster.view(self._life.name, service))
+
+
+async def _call_later(delay_s: float, function: Callable[..., Any], args: tuple[Any, ...]) -> None:
+    await asyncio.sleep(delay_s)
+    with suppress(CallError, TimeoutError):
+        if isawaitable(result := function(*args)):
+            await result
+
+
+def attributes_of(life: Life, service: Service) -> dict[str, Any]:
+    members = [instance.name for instance in service.instances]
+    names = {"name": life.name, "members": members, "peers": [name for name in members if name != life.name]}
+    return names | {"disk": life.disk, "clock": life.loop.host.clock, "random": life.loop.random, "_life": life}

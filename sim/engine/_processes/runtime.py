@@ -1,0 +1,194 @@
+"""The processes of one run, and the kernel's signals to them."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from dataclasses import replace
+from functools import cached_property, partial
+from types import FunctionType
+from typing import Any
+
+import simpy
+
+from sim.engine import loop as kernel
+from sim.engine._processes.host import Activity, Life, ProcessHost
+from sim.engine._processes.isolation import isolated, namespaces_of
+from sim.engine._processes.messages import Message, Then, freeze
+from sim.engine._processes.network import MessageNetwork, Routes
+from sim.engine._processes.operations import Operations, attributes_of
+from sim.engine.cluster import Cluster
+from sim.kernel.state import codes
+from sim.model.steps._process import BACKGROUND, PROCESSES, RunProcess
+
+
+class ProcessRuntime:
+    """It is `cluster.components["processes"]` in a run that has any."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self.cluster, self.env, self.network = cluster, cluster.env, MessageNetwork(cluster)
+        self.scheduler, tables = self.network.scheduler, cluster.env.tables
+        self.hosts: dict[str, ProcessHost] = {}
+        self._on_due: dict[int, Callable[[int, int], None]] = {}
+        self._columns, self._names = tables._columns, list(tables.instance_row)
+        self._endpoints = [
+            (step.endpoint, Routes(tables, entries), PROCESSES[step.process.name].may_wait(step.endpoint))
+            if isinstance(step, RunProcess)
+            else None
+            for step, entries in tables.behaviours
+        ]
+        self._routes: dict[int, Routes] = {}
+        self._classes: dict[type, None] = {}
+        numbers = {id(step): number for number, (step, _) in enumerate(tables.behaviours)}
+        for service in tables.model.services:
+            for version, instance in service.versioned_instances:
+                for step in (step for one in version.endpoints if one.name == BACKGROUND for step in one.steps):
+                    if isinstance(step, RunProcess) and (found := self._endpoints[numbers[id(step)]]):
+                        kind = PROCESSES[step.process.name]
+                        create, subject = (
+                            partial(kind.create, service, step.process.params),
+                            f"{instance.name} ({kind.__name__})",
+                        )
+                        self.hosts[instance.name] = ProcessHost(
+                            self.network, instance.name, subject, create, found[1], step.cpu_scale
+                        )
+                        self._classes |= dict.fromkeys(kind.user_class.__mro__)
+        cluster.components["processes"] = self
+
+    @property
+    def processes(self) -> dict[str, Any]:
+        """The object of each instance that is up."""
+        return {
+            name: host.life.process for name, host in self.hosts.items() if host.life and host.life.process is not None
+        }
+
+    @cached_property
+    def _namespaces(self) -> list[dict[str, Any]]:
+        members = (getattr(member, "__wrapped__", member) for kind in self._classes for member in vars(kind).values())
+        return namespaces_of(member for member in members if isinstance(member, FunctionType))
+
+    @contextmanager
+    def advancing(self) -> Iterator[None]:
+        """The context in which the simulation may run."""
+        with isolated(self.scheduler, self._namespaces):
+            try:
+                yield
+            except BaseException:
+                self._kill()
+                raise
+
+    def close(self) -> None:
+        """Discard all tasks. Raises: PluginError for an exception that nobody has awaited."""
+        with self.advancing():
+            self._kill()
+        if self.scheduler.error:
+            raise self.scheduler.error
+
+    def _kill(self) -> None:
+        for host in self.hosts.values():
+            if host.life:
+                host.life.loop.kill()
+
+    def take(self, kind: int, row: int, generation: int, number: int, outcome: int) -> bool:
+        """Handle a signal if it is for a process, and return whether it was. Call `scheduler.run` next."""
+        network = self.network
+        if kind == codes._SIGNAL_MESSAGE:
+            if message := network.messages.get(number):
+                message.end(codes.OUTCOMES[outcome], row, generation, self.env._now)
+                if outcome == codes.OK and generation <= 1:  # no other attempt can still deliver it
+                    network.messages.pop(number, None)
+        elif kind == codes.SIGNAL_START and (
+            found := self._endpoints[self._columns.step_a[self._columns.task_pc[row]]]
+        ):
+            self._serve(*found, row, generation)
+        elif kind == codes.SIGNAL_GONE and (activity := network.serving.pop(row, None)):
+            activity.row = codes.NONE
+            activity.task.cancel()
+            for work in activity.work:
+                network.give_up(work, "cancelled")
+        elif kind == codes._SIGNAL_DUE:
+            self._on_due[row](number, generation)
+        else:
+            return False
+        return True
+
+    def _serve(self, endpoint: str, routes: Routes, may_wait: bool, row: int, generation: int) -> None:
+        life = self.hosts[self._names[self._columns.task_instance[row]]].life
+        message = self.network.messages.get(self._columns.task_carries[row])
+        if message and (record := message.record):
+            if record.arrived_s is not None:  # a retry, or a duplicate
+                self.cluster.messages.trace.append(record := replace(record))  # type: ignore[union-attr]
+            record.receiver, record.arrived_s = self._names[self._columns.task_instance[row]], self.env.now
+        if life:
+            life.serve(
+                endpoint, Activity(routes, row, generation, message.sender if message else None), message, may_wait
+            )
+
+    # For workloads
+
+    def take_over(self, source: int, on_due: Callable[[int, int], None]) -> None:
+        """Let a traffic class send nothing itself. `on_due(index, user)` is called at each of its arrivals, with the
+        request's number and the row of its closed-loop user or -1. It may `issue` that request."""
+        self._on_due[source] = on_due
+        self.env.tables.state["source"]["is_driven"][source] = 1
+
+    def issue(
+        self,
+        source: int,
+        target: int,
+        args: tuple[Any, ...],
+        then: Then,
+        *,
+        client: str,
+        index: int,
+        user: int = codes.NONE,
+        server: int = codes.NONE,
+    ) -> None:
+        """Send a request of a traffic class to the endpoint at position `target` of its mix, now.
+
+        `index` selects its random numbers, `client` names its sender, and `server` is an instance's ordinal, or -1 for
+        the balancer's choice.
+        """
+        message, callee = (
+            Message(client, freeze((args, {})), then),
+            self.env.tables.model.sources[source].targets[target],
+        )
+        self.network.on_sent(message, callee.service, callee.endpoint)
+        self.network.act(kernel._ISSUE, source, user, index << 32 | target, self.network.add(message), server)
+
+    # For generator handlers
+
+    def enter(self, row: int, generation: int) -> tuple[Life, Activity]:
+        """Return the life of the instance that runs a generator handler, and an activity for the handler's request."""
+        instance, number = (
+            self._names[self._columns.task_instance[row]],
+            self._columns.step_a[self._columns.task_pc[row]],
+        )
+        if number not in self._routes:
+            self._routes[number] = Routes(self.env.tables, self.env.tables.behaviours[number][1])
+        if instance not in self.hosts:
+            self.hosts[instance] = ProcessHost(
+                self.network, instance, instance, self._bare_process, self._routes[number], 1.0
+            )
+            self.hosts[instance].started()
+        life = self.hosts[instance].life
+        assert life is not None
+        life.process = life.process or self._bare_process(life)
+        life.background.routes = self._routes[number]  # a generator runs outside the tasks, and may `send`
+        return life, Activity(self._routes[number], row, generation)
+
+    def event_for(self, awaitable: Any, life: Life, activity: Activity) -> simpy.Event:
+        """Return an event for the result of something that a generator handler has yielded instead of awaiting it."""
+        event = self.env.event()
+        event.defused = True
+        life.spawn(
+            lambda: awaitable, lambda result, error: event.fail(error) if error else event.succeed(result), activity
+        )
+        self.scheduler.run()
+        return event
+
+    def _bare_process(self, life: Life) -> Any:
+        tables = self.env.tables
+        service = tables.model.services[tables.state["instance"]["service"][tables.instance_row[life.name]]]
+        vars(process := Operations()).update(attributes_of(life, service))
+        return process

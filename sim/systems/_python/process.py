@@ -1,0 +1,86 @@
+"""`sim.Process`: the code of a service in ordinary `async` Python."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dis import get_instructions
+from inspect import CO_COROUTINE, iscoroutinefunction, isgeneratorfunction, unwrap
+from types import CodeType, FunctionType
+from typing import Any, ClassVar
+
+from sim.core._user_code import Extension
+from sim.engine._processes.host import Life
+from sim.engine._processes.operations import Operations, attributes_of
+from sim.kernel.rpc.hooked import HookPlugin
+from sim.model import Service
+from sim.model.steps._process import PROCESSES
+from sim.systems._python.base import Simulated, adapter, create
+
+
+class Process(Operations, Simulated, Extension):
+    """The code of a service. Each instance gets its own object, and a new one after a crash.
+
+    Its public coroutines are the service's endpoints. asyncio's tasks, timeouts, locks and queues, and the modules
+    `time` and `random`, work in simulated time. Pass the class as a service's `process`; a scenario file names it in
+    snake case.
+    """
+
+    _taken, _required = PROCESSES, "on_start"
+
+    @classmethod
+    def _register(cls, name: str, definition: Any) -> None:
+        kind = PROCESSES[name] = adapter(_ProcessKind, name, definition)
+        own = [base for base in reversed(cls.__mro__) if base not in Process.__mro__]
+        members = {key: member for base in own for key, member in vars(base).items()}
+        kind.user_class = cls
+        kind.endpoints = tuple(key for key, member in members.items() if _is_endpoint(key, member))
+        kind.strings = frozenset(_strings_in([list(vars(owner).values()) for owner in (*own, definition)]))
+
+
+def _is_endpoint(name: str, member: Any) -> bool:
+    if name.startswith("_") or name in ("on_start", "on_stop") or not isinstance(member, FunctionType):
+        return False
+    return iscoroutinefunction(member) or iscoroutinefunction(unwrap(member)) or isgeneratorfunction(member)
+
+
+def _strings_in(value: Any) -> Iterator[str]:
+    if isinstance(value, str):
+        yield value
+    elif isinstance(value, FunctionType):
+        function = unwrap(value)
+        code = getattr(function, "__code__", value.__code__)
+        variables = (getattr(function, "__globals__", {}).get(name) for name in code.co_names)
+        yield from _strings_in([code, *(text for text in variables if isinstance(text, str))])
+    elif isinstance(value, CodeType | list | tuple):
+        for item in value.co_consts if isinstance(value, CodeType) else value:
+            yield from _strings_in(item)
+
+
+class _ProcessKind(HookPlugin):
+    noun = "process"
+    definition: ClassVar[Any]
+    user_class: ClassVar[type]
+    endpoints: ClassVar[tuple[str, ...]]
+    strings: ClassVar[frozenset[str]]
+    """The string constants of the class, among which are the names of the services that it calls."""
+
+    @classmethod
+    def contradiction(cls, given: Mapping[str, Any]) -> str:
+        if not cls.endpoints:
+            return f"{cls.__name__} has no endpoint; define a public coroutine, such as async def main(self)"
+        taken = [
+            name for name in cls.endpoints if name in Operations.__annotations__ or name in ("call", "send", "cpu")
+        ]
+        return f"{cls.__name__} has an endpoint {taken[0]}, but sim.Process uses that name; rename it" if taken else ""
+
+    @classmethod
+    def may_wait(cls, endpoint: str) -> bool:
+        """Return whether an endpoint's code can suspend."""
+        method = getattr(cls.user_class, endpoint)
+        if endpoint not in cls.endpoints or not method.__code__.co_flags & CO_COROUTINE:
+            return True
+        return any(step.opname == "YIELD_VALUE" for step in get_instructions(method))
+
+    @classmethod
+    def create(cls, service: Service, params: Mapping[str, Any], life: Life) -> Any:
+        return create(cls.definition, params, life.network.env, life.name, **attributes_of(life, service))
