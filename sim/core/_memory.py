@@ -13,8 +13,6 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-import numpy as np
-
 from sim.core.errors import DsimError
 
 _HAS_GENERIC_FLAGS = sys.platform == "linux" and platform.machine() in ("x86_64", "aarch64")
@@ -41,6 +39,8 @@ def reserve_zeroed(size: int, huge_page_ranges: Iterable[tuple[int, int]] = ()) 
 
 def _map_zeroed(size: int, huge_page_ranges: Iterable[tuple[int, int]]) -> mmap.mmap | memoryview:
     if not hasattr(mmap, "MADV_HUGEPAGE"):
+        import numpy as np  # `dsim --version` imports this module
+
         return np.zeros(size, "u1").data
     memory = mmap.mmap(-1, size, flags=mmap.MAP_PRIVATE | mmap.MAP_ANONYMOUS | MAP_NORESERVE)
     with suppress(OSError):  # only a hint, which a kernel without transparent huge pages refuses: madvise(2)
