@@ -150,7 +150,7 @@ class ProcessLoop(asyncio.BaseEventLoop):
             self.scheduler.runnable.append(self)
         return handle
 
-    call_soon_threadsafe = call_soon
+    call_soon_threadsafe = call_soon  # type: ignore[assignment]
 
     def call_at(self, when: float, callback: Any, *args: Any, context: Context | None = None) -> asyncio.TimerHandle:  # type: ignore[override]
         timer, host = _Timer(when, callback, args, self, context), self.host
@@ -229,7 +229,7 @@ class ProcessLoop(asyncio.BaseEventLoop):
         outer = asyncio._get_running_loop()
         asyncio._set_running_loop(self)
         while self.tasks:
-            task = self.tasks.popitem()[0]
+            task: Any = self.tasks.popitem()[0]
             task._log_destroy_pending = False
             with suppress(Exception, asyncio.CancelledError, BaseExceptionGroup):
                 task.get_coro().close()

@@ -31,7 +31,7 @@ class ProcessRuntime:
         self.hosts: dict[str, ProcessHost] = {}
         self._on_due: dict[int, Callable[[int, int], None]] = {}
         self._columns, self._names = tables._columns, list(tables.instance_row)
-        self._endpoints = [
+        self._endpoints: list[tuple[str, Routes, bool] | None] = [
             (step.endpoint, Routes(tables, entries), PROCESSES[step.process.name].may_wait(step.endpoint))
             if isinstance(step, RunProcess)
             else None
@@ -100,7 +100,7 @@ class ProcessRuntime:
         elif kind == codes.SIGNAL_START and (
             found := self._endpoints[self._columns.step_a[self._columns.task_pc[row]]]
         ):
-            self._serve(*found, row, generation)
+            self._serve(found[0], found[1], found[2], row, generation)
         elif kind == codes.SIGNAL_GONE and (activity := network.serving.pop(row, None)):
             activity.row = codes.NONE
             activity.task.cancel()
