@@ -73,6 +73,7 @@ nav:
           - reference/scenario/experiments.md
       - Python API:
           - Functions: reference/python/index.md
+          - Building a system: reference/python/builder.md
           - Result classes: reference/python/results.md
           - Plugins: reference/python/plugins.md
       - Behaviour:

@@ -11,6 +11,7 @@ The names below are imported when they are first used, so that `import sim` cost
 from __future__ import annotations
 
 import sys
+from collections.abc import Sequence
 from importlib import import_module
 from typing import TYPE_CHECKING, Any
 
@@ -18,6 +19,7 @@ from sim.core.moved import OldNames, current_path
 from sim.core.version import __version__
 
 if TYPE_CHECKING:
+    from sim import build as build
     from sim.core._confinement import confined
     from sim.core.errors import DsimError
     from sim.engine._processes.messages import CallError
@@ -36,6 +38,7 @@ if TYPE_CHECKING:
     from sim.importers.fitting.fit import fit_traces as fit
     from sim.model import network
     from sim.scenario import Scenario, load, load_text
+    from sim.scenario._builder.system import System
     from sim.scenario.analysis import explain_scenario as explain
     from sim.scenario.schema import schema
     from sim.search.capacity.highest_load import find_capacity as capacity
@@ -53,11 +56,14 @@ if TYPE_CHECKING:
     from sim.systems._python.measure import Measure
     from sim.systems._python.policies import Balancer, Limit
     from sim.systems._python.process import Process
-    from sim.ui import report
+    from sim.ui import _functions, report
     from sim.ui._functions import check, diff, new, play, upgrade, write_report
     from sim.ui._mcp import serve as mcp
     from sim.ui._site.build import write_site as site
     from sim.ui.page.structure import structure_of as structure
+
+    format = _functions.format_files
+    list = _functions.list_entries
 
 sys.meta_path.insert(0, OldNames())
 
@@ -73,6 +79,7 @@ __all__ = [
     "Process",
     "Results",
     "Scenario",
+    "System",
     "__version__",
     "advise",
     "break_",
@@ -116,6 +123,7 @@ __all__ = [
 ]
 
 _HOMES = {
+    "System": ("sim.scenario._builder.system", "System"),
     "Process": ("sim.systems._python.process", "Process"),
     "CallError": ("sim.engine._processes.messages", "CallError"),
     "Autoscaler": ("sim.systems._python.autoscaler", "Autoscaler"),
@@ -168,7 +176,9 @@ _HOMES = {
 }
 
 
-def __getattr__(name: str) -> Any:
+def _import_name(name: str) -> Any:
+    if name == "build":
+        return import_module("sim.build")
     if current_path(f"sim.{name}") != f"sim.{name}":  # `network`, `report`, and the other paths of earlier releases
         return import_module(f"sim.{name}")
     if name not in _HOMES:
@@ -179,5 +189,9 @@ def __getattr__(name: str) -> Any:
     return value
 
 
-def __dir__() -> list[str]:
+if not TYPE_CHECKING:  # type checkers would accept every misspelled name
+    __getattr__ = _import_name
+
+
+def __dir__() -> Sequence[str]:
     return sorted({*__all__, *_HOMES})

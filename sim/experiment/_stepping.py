@@ -6,7 +6,6 @@ from collections.abc import Mapping
 from dataclasses import replace
 from datetime import timedelta
 from numbers import Real
-from pathlib import Path
 from typing import TYPE_CHECKING, Any, Self
 
 from sim.core._user_code import scenario_value
@@ -31,6 +30,7 @@ from sim.experiment.results import Results, build_results
 from sim.model.forms import MistakeError, unknown
 from sim.model.forms.parameters import read_value
 from sim.scenario import Scenario, scenario_of
+from sim.scenario.loader import ScenarioLike
 
 if TYPE_CHECKING:
     import simpy
@@ -42,7 +42,7 @@ Duration = str | float | timedelta
 
 
 def start(
-    scenario: Scenario | str | Path,
+    scenario: ScenarioLike,
     *,
     variant: str | None = None,
     replication: int = 0,

@@ -14,8 +14,9 @@ from sim.experiment.runner import run_scenario
 from sim.experiment.store import is_results_folder, load_results
 from sim.scenario import Scenario, scenario_of
 from sim.scenario._editing.pairing import BEFORE, NOW, pair_scenarios
+from sim.scenario.loader import ScenarioLike
 
-Compared: TypeAlias = "Results | Scenario | str | Path"
+Compared: TypeAlias = "Results | ScenarioLike"
 
 
 def compare_results(before: Compared, now: Compared | None = None, variant: str | None = None) -> Comparison:

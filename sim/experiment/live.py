@@ -7,7 +7,6 @@ import time
 from collections.abc import Callable
 from dataclasses import replace
 from functools import partial
-from pathlib import Path
 from typing import TYPE_CHECKING
 
 from sim.core._memory import collect_until_freed, watch_memory
@@ -19,9 +18,10 @@ from sim.engine.observed.traces import Traced, Tracing
 from sim.engine.simulation import Simulation
 from sim.experiment._running.pool import JobCancelled
 from sim.model import Model
+from sim.scenario.loader import ScenarioLike
 
 if TYPE_CHECKING:
-    from sim.scenario import Scenario
+    pass
 
 EVERY_S = 0.04
 """Wall time between two callbacks with new windows, in seconds."""
@@ -33,7 +33,7 @@ plane."""
 
 
 def follow(
-    model: Model | Scenario | str | Path,
+    model: Model | ScenarioLike,
     watch: Callable[[Series], None],
     replication: int = 0,
     *,
@@ -86,7 +86,7 @@ def follow(
 
 
 def trace_requests(
-    scenario: Scenario | str | Path,
+    scenario: ScenarioLike,
     variant: str | None = None,
     replication: int = 0,
     *,

@@ -24,13 +24,14 @@ from sim.experiment._storage.folder import atomic_output_folder
 from sim.experiment._storage.unfinished import ScratchFolder
 from sim.experiment.results import Results, add_replications, build_results  # noqa: F401 (re-exported)
 from sim.experiment.store import save_results
+from sim.scenario.loader import ScenarioLike
 
 if TYPE_CHECKING:
-    from sim.scenario import Scenario
+    pass
 
 
 def run_scenario(
-    scenario: Scenario | str | Path,
+    scenario: ScenarioLike,
     *,
     variants: Sequence[str] | None = None,
     replications: int | None = None,

@@ -11,7 +11,6 @@ import math
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
-from pathlib import Path
 from typing import TYPE_CHECKING
 
 import numpy as np
@@ -26,7 +25,8 @@ from sim.experiment._running.execution import check_plan
 from sim.experiment._storage.tables import make_data_frame, record_to_row
 from sim.experiment.display import NotebookDisplay
 from sim.model import Fault, Model, Renewal
-from sim.scenario import Scenario, scenario_of
+from sim.scenario import scenario_of
+from sim.scenario.loader import ScenarioLike
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -167,7 +167,7 @@ class States(NotebookDisplay):
 
 
 def failure_states(
-    scenario: Scenario | str | Path,
+    scenario: ScenarioLike,
     variant: str | None = None,
     *,
     years: float | None = None,

@@ -10,7 +10,6 @@ from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from concurrent.futures import Executor
 from dataclasses import dataclass, field, replace
 from itertools import product
-from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from sim.core.errors import ScenarioErrors
@@ -32,6 +31,7 @@ from sim.experiment.results import build_results
 from sim.model import Model
 from sim.scenario import Scenario, scenario_of
 from sim.scenario._variants.ranges import KeyRange, attribute_errors_to_ranges, read_ranges
+from sim.scenario.loader import ScenarioLike
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -131,7 +131,7 @@ class Sweep(NotebookDisplay):
 
 
 def run_sweep(
-    scenario: Scenario | str | Path,
+    scenario: ScenarioLike,
     over: Mapping[str, Any] | Iterable[str],
     *,
     variants: Sequence[str] | None = None,

@@ -9,6 +9,7 @@ saturation load. `diagnostics` lists settings that have no effect.
 - `_infrastructure`: Resolve nodes and networks, and place the instances.
 - `_calls`: Resolve what services do: steps, calls and queues.
 - `_resolution`: Validate a variant and assemble its `Model`.
+- `_builder`: Build scenarios in Python.
 - `_editing`: Compare and rewrite loaded scenarios.
 """
 

@@ -3,12 +3,12 @@ once."""
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
 from contextlib import nullcontext
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, Protocol, TypeAlias
 
 from sim.core.errors import DsimError, ScenarioErrors
 from sim.core.plugins import load_plugin
@@ -16,6 +16,7 @@ from sim.model import Model
 from sim.model.claims import Expectation
 from sim.model.forms import unknown
 from sim.model.forms.named_files import record_named_files, restrict_files
+from sim.model.forms.parameters import as_identifier
 from sim.model.forms.spellings import is_recording_spellings
 from sim.scenario._resolution.corners import (
     Assignment,
@@ -38,8 +39,9 @@ from sim.scenario._variants.includes import Document, read_document
 from sim.scenario._variants.patch import apply_override, apply_variant, override_texts, read_overrides, read_variants
 from sim.scenario._variants.unknowns import CORNERS, Corner, Unknown, read_unknowns, unknowns_still_varying
 from sim.scenario._yaml.files import manifest_kind, read_scenario
+from sim.scenario._yaml.python_values import document_text, plain_value
 from sim.scenario._yaml.reader import Problem
-from sim.scenario._yaml.tree import SourceMark, YamlMapping, copy_tree, section_entry_names, without_keys
+from sim.scenario._yaml.tree import SourceMark, YamlMapping, copy_tree, path_text, section_entry_names, without_keys
 from sim.scenario.findings import Finding
 from sim.scenario.gallery import locate_scenario_file, plugins_of
 from sim.scenario.notes import Note
@@ -56,6 +58,13 @@ class ScenarioSource:
     folder: Path | None
     is_foreign: bool = False
     """Whether the text comes from an untrusted source, so that neither it nor an override may name a file."""
+    _locate: Callable[[Any], str] | None = None
+    """If the text was generated from Python values: describes a key's path in messages, instead of its line."""
+
+    def _prefix(self, mark: SourceMark) -> str:
+        if self._locate is None or mark.file:
+            return mark.message_prefix(self.name)
+        return f"{path_text(mark.path) if mark.origin else self._locate(mark.path)}: " if mark.path else ""
 
 
 class AssignedVariant(NamedTuple):
@@ -225,8 +234,8 @@ class Scenario:
         culprits = unknowns_with_errors(judgement.findings, values)
         in_file = self._validate_tree(without_keys(self.file.document.tree, *FILE_ONLY), values, variant).findings
         if not culprits or set(in_file) & set(judgement.findings):
-            name, advice = self.file.name, "(with the values under unknowns:; --set unknowns=null ignores them)"
-            errors = [finding.mark.message_prefix(name) + finding.text for finding in judgement.findings]
+            advice = "(with the values under unknowns:; --set unknowns=null ignores them)"
+            errors = [self.file._prefix(finding.mark) + finding.text for finding in judgement.findings]
             raise ScenarioErrors(errors if culprits else [f"{error} {advice}" for error in errors])
         rest = self.assigned(variant, {entry: corner for entry, corner in values.items() if entry not in culprits})
         return rest._replace(skipped=(*culprits, *rest.skipped))
@@ -237,15 +246,29 @@ class Scenario:
             return resolve_with_unknown_values(tree, values, variant, self.file.folder, self.forms[variant])
 
 
-def load(path: str | Path, overrides: Overrides = (), *, plugins: Iterable[str | Path] = ()) -> Scenario:
-    """Read a scenario file, or a scenario of the gallery by its name: `load("quickstart")`.
+class _System(Protocol):
+    def to_scenario(self) -> Scenario: ...
+
+
+ScenarioLike: TypeAlias = _System | Scenario | Mapping[str, Any] | str | Path
+"""A `System`, a `Scenario`, a dict with the keys of a scenario file, a path, or the name of a gallery scenario."""
+
+
+def load(path: ScenarioLike, overrides: Overrides = (), *, plugins: Iterable[str | Path] = ()) -> Scenario:
+    """Read a scenario file, a dict, a `System`, or a scenario of the gallery by its name: `load("quickstart")`.
 
     Args:
-        overrides: `key=value` texts, or a mapping of dotted keys to values as YAML, applied to every variant:
-            {"services.api.instances": "3"}.
+        overrides: `key=value` texts, or a mapping of dotted keys to values, applied to every variant:
+            {"services.api.instances": 3}. A string is read as YAML.
         plugins: Python files to load first, with policies and behaviours that the scenario names.
     Raises: ScenarioErrors with one message for each error; PluginError.
     """
+    if not isinstance(path, str | Path):
+        for plugin in plugins:
+            load_plugin(plugin)
+        if isinstance(path, Mapping):
+            return _load_document(path, overrides=overrides)
+        return scenario_of(path).changed(overrides) if overrides else scenario_of(path)
     file = locate_scenario_file(path)
     for plugin in (*plugins_of(file), *plugins):
         load_plugin(plugin)
@@ -258,14 +281,29 @@ def load(path: str | Path, overrides: Overrides = (), *, plugins: Iterable[str |
         raise
 
 
-def scenario_of(given: Scenario | str | Path) -> Scenario:
-    """Return a scenario as it is, or load it from a path or a gallery name. Raises: DsimError."""
-    if isinstance(given, str | Path):
+def scenario_of(given: ScenarioLike) -> Scenario:
+    """Return a scenario as it is, or load it. Raises: DsimError."""
+    if isinstance(given, str | Path | Mapping):
         return load(given)
+    if hasattr(given, "to_scenario"):
+        return given.to_scenario()
     if not hasattr(given, "resolve"):
-        expected = "must be a scenario, the path of its file, or the name of a gallery scenario"
+        expected = "must be a scenario, the path of its file, a System, a dict, or the name of a gallery scenario"
         raise DsimError(f"scenario: got {type(given).__name__}; {expected}")
     return given
+
+
+def _load_document(
+    document: Mapping[str, Any],
+    folder: Path | None = None,
+    locate: Callable[[Any], str] = path_text,
+    overrides: Overrides = (),
+) -> Scenario:
+    """Load a scenario from Python values."""
+    name = f"{as_identifier(str(document.get('scenario', ''))) or 'scenario'}.yaml"
+    text = document_text({"scenario": "scenario"} | plain_value(document))
+    file = ScenarioSource(read_document(text, name, folder), name, folder, _locate=locate)
+    return _build_scenario(file, override_texts(overrides))
 
 
 def load_text(
@@ -299,7 +337,7 @@ def _build_scenario(
     document, name, folder = file.document, file.name, file.folder
 
     def as_messages(findings: Iterable[Finding]) -> list[str]:
-        return [finding.mark.message_prefix(name) + finding.text for finding in findings]
+        return [file._prefix(finding.mark) + finding.text for finding in findings]
 
     evidence, changes, wrong_evidence = _apply_evidence_overrides(document.tree, read_overrides(given))
     patches, problems = read_variants(document.tree)

@@ -19,6 +19,7 @@ from sim.experiment.checking import CheckResult, check_scenario
 from sim.scenario import Scenario, scenario_of
 from sim.scenario._editing.changes import ComparedVariant, KeyChange, diff_documents
 from sim.scenario._editing.editing import with_overrides
+from sim.scenario.loader import ScenarioLike
 from sim.ui.cli.list import KINDS, _folder_to_list, _gallery_folder, _gallery_scenarios, _scenarios_in_folder
 from sim.ui.cli.new import _create_scenario
 from sim.ui.cli.options import RunOptions
@@ -28,7 +29,7 @@ from sim.ui.cli.upgrade import _apply_rewrite, _with_current_names, _with_standa
 
 
 def check(
-    scenario: Scenario | str | Path,
+    scenario: ScenarioLike,
     *,
     budget: str = "60s",
     replications: int | None = None,
@@ -56,14 +57,12 @@ def check(
     return check_scenario(scenario, run, allowed)
 
 
-def diff(
-    before: Scenario | str | Path, now: Scenario | str | Path | None = None, variant: str | None = None
-) -> list[KeyChange]:
+def diff(before: ScenarioLike, now: ScenarioLike | None = None, variant: str | None = None) -> list[KeyChange]:
     """Return the keys that another scenario or a variant changes, each with its `path`, `old` and `new` value."""
     if now is None and variant is None:
         raise DsimError("got one scenario; give a second one to compare it with, or a variant")
 
-    def side(given: Scenario | str | Path, name: str | None) -> dict[str, Any]:
+    def side(given: ScenarioLike, name: str | None) -> dict[str, Any]:
         scenario = scenario_of(given)
         name = name or scenario.baseline
         written = with_overrides(scenario, name, {}) if scenario.overrides else scenario

@@ -17,7 +17,7 @@ ABOUT_OLD_NAMES = ("tests/compatibility/", "tests/tidy/test_boundary.py", "sim/c
 
 
 def unmarked(paths: Iterable[str]) -> list[str]:
-    known = {*released_entries(), *PLUGIN_API}
+    known = {*released_entries(), "sim.build", *PLUGIN_API}
     return [path for path in paths if path not in known and not is_internal(path)]
 
 

@@ -11,7 +11,7 @@ from typer.main import get_group
 import sim
 from sim.core.moved import MOVED_MEMBERS
 from sim.ui.cli import app
-from tools.reference import DOCS, api, generate
+from tools.reference import DOCS, api, builder, generate
 from tools.reference.markdown import from_docstring, table
 
 
@@ -21,6 +21,11 @@ def read(page: str) -> str:
 
 def test_generated_pages_are_current() -> None:
     stale = [str(path.relative_to(DOCS)) for path, text in generate().items() if path.read_text("utf-8") != text]
+    assert not stale, "run `make reference`"
+
+
+def test_the_generated_builder_is_current() -> None:
+    stale = [path.name for path, text in builder.modules().items() if path.read_text("utf-8") != text]
     assert not stale, "run `make reference`"
 
 

@@ -14,6 +14,7 @@ PAGES = {
     "reference/commands.md": (commands.commands_page, "the help texts"),
     "reference/formats.md": (formats.formats_page, "the table of formats"),
     "reference/python/index.md": (api.functions_page, "the docstrings"),
+    "reference/python/builder.md": (api.builder_page, "the declarations of the keys"),
     "reference/python/results.md": (api.results_page, "the docstrings"),
     "reference/python/plugins.md": (api.plugins_page, "the docstrings"),
     "reference/modelled.md": (modelled.features_page, "modelled.toml"),

@@ -58,8 +58,16 @@ FUNCTIONS = """\
 All names on this page are available after `import sim`. The functions return the [result classes](results.md).
 `sim.__version__` is the version of dsim, as a string. Each command has a function of its name (`break_` for `break`).
 
-These three pages list the public interface. Anything with a leading underscore in its path is internal. Other released
+A `ScenarioLike` is a [`System`](builder.md), a `Scenario`, a dict with the keys of a scenario file, a path, or the name
+of a gallery scenario.
+
+These pages list the public interface. Anything with a leading underscore in its path is internal. Other released
 names keep working; an outdated one gives a `DeprecationWarning` that names its replacement.
+"""
+BUILDER = """\
+# Python API: building a system
+
+The arguments are the keys of scenario files. Your editor, or `help(sim.System.service)`, also shows their types.
 """
 RESULTS = """\
 # Python API: result classes
@@ -82,6 +90,8 @@ def functions_page() -> str:
     for name, value in values.items():
         if (first := next(other for other in values if values[other] is value)) != name:
             blocks += [f"## `{name}`", f"The same as `{first}`."]
+        elif value is sim.System:
+            blocks += [f"## `{name}`", "See [building a system](builder.md)."]
         elif inspect.isclass(value) and value not in result_classes():
             blocks += _class("##", name, value)
         elif inspect.isfunction(value):
@@ -94,6 +104,22 @@ def functions_page() -> str:
             blocks += [f"## `{name}`", from_docstring(value.__doc__)]
             blocks += [block for member in value.__all__ for block in _member(name, value, member)]
     return page(blocks)
+
+
+def builder_page() -> str:
+    def described(title: str, function: Any) -> list[str]:
+        parameters = [each for each in inspect.signature(function).parameters.values() if each.name != "self"]
+        names = [each.name for each in parameters if each.kind is not each.KEYWORD_ONLY]
+        signature = ", ".join([*names, "…"] if len(names) < len(parameters) else names)
+        return [f"### `{title}({signature})`", from_docstring(inspect.getdoc(function))]
+
+    blocks = [BUILDER, "## `sim.System`", from_docstring(sim.System.__doc__), *described("System", sim.System.__init__)]
+    for name in dir(sim.System):
+        blocks += [] if name.startswith("_") else described(f"System.{name}", getattr(sim.System, name))
+    blocks += ["## `sim.build`", from_docstring(sim.build.__doc__)]
+    return page(
+        [*blocks, *(block for name in sim.build.__all__ for block in described(name, getattr(sim.build, name)))]
+    )
 
 
 def results_page() -> str:

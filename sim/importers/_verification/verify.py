@@ -20,13 +20,14 @@ from sim.importers.fitting.fit import parse_option
 from sim.importers.loadtests._rate_limits import admitted_load
 from sim.importers.loadtests.stage import Stage
 from sim.scenario import Scenario, scenario_of
+from sim.scenario.loader import ScenarioLike
 
 MINOR_CPU_SHARE = 0.1
 """Share of all measured CPU time below which that of a service is not compared."""
 
 
 def verify(
-    scenario: Scenario | str | Path,
+    scenario: ScenarioLike,
     *files: str | Path | Iterable[str | Path],
     variant: str | None = None,
     sampled: str | float | None = None,

@@ -16,14 +16,15 @@ from sim.importers.calibration.single_service import NOTE, single_service_scenar
 from sim.importers.loadtests._rate_limits import admitted_load
 from sim.importers.loadtests.reading import NEEDED, read_load_tests
 from sim.importers.loadtests.stage import Stage
-from sim.scenario import Scenario, scenario_of
+from sim.scenario import scenario_of
 from sim.scenario._editing.editing import edited_scenario
+from sim.scenario.loader import ScenarioLike
 
 Progress = Callable[[str, float], None]
 
 
 def calibrate_file(
-    scenario: Scenario | str | Path,
+    scenario: ScenarioLike,
     *load_tests: str | Path | Stage | Iterable[str | Path | Stage],
     progress: Progress = lambda doing, share: None,
 ) -> Calibration:

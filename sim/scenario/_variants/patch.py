@@ -8,14 +8,13 @@ from contextlib import suppress
 from dataclasses import replace
 from typing import Any
 
-from sim.core._user_code import is_user_code, scenario_value
 from sim.core.errors import ScenarioErrors
 from sim.core.words import listed
 from sim.model.forms import MistakeError, MistakesError, show, suggestion, unknown
 from sim.model.forms.fields import read_identifier
-from sim.model.forms.scalar import to_inline_yaml
 from sim.scenario._variants.kinds import SchemaNode, scenario_node
 from sim.scenario._variants.renames import rename_path
+from sim.scenario._yaml.python_values import value_text
 from sim.scenario._yaml.reader import Problem, parse_yaml_value
 from sim.scenario._yaml.tree import (
     Path,
@@ -235,10 +234,7 @@ def override_texts(changes: Iterable[str] | Mapping[str, Any]) -> tuple[str, ...
     """Return overrides as `key=value` strings."""
     if not isinstance(changes, Mapping):
         return tuple(changes)
-    changes = {key: scenario_value(value) if is_user_code(value) else value for key, value in changes.items()}
-    return tuple(
-        f"{key}={to_inline_yaml(value) if isinstance(value, bool | None) else value}" for key, value in changes.items()
-    )
+    return tuple(f"{key}={value_text(value, key)}" for key, value in changes.items())
 
 
 def read_overrides(changes: Iterable[str]) -> list[tuple[str, Any, SourceMark]]:

@@ -11,6 +11,7 @@ import re
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from decimal import Decimal
+from itertools import islice
 from math import floor, log10, prod
 from typing import Any
 
@@ -20,6 +21,7 @@ from sim.core.errors import DsimError, ScenarioErrors
 from sim.core.units import MEASURES, PREFIXES
 from sim.model.forms import MistakeError
 from sim.scenario._variants.patch import OPTION as SET
+from sim.scenario._yaml.python_values import plain_value, value_text
 from sim.scenario._yaml.syntax import compose_yaml_node
 
 OPTION = "--over"
@@ -92,9 +94,10 @@ def read_range(key: str, given: Any, *, fine: bool = False) -> KeyRange:
 
     With `fine`, a range without a number of points gets the points of a slider.
     """
-    if isinstance(given, list | tuple):
-        return _range_from_list(key, given)
-    text = str(given).strip()
+    if isinstance(given, Iterable) and not isinstance(given, str | Mapping):
+        items = plain_value(given, key) if isinstance(given, set | frozenset) else islice(given, MAX_POINTS + 1)
+        return _range_from_list(key, [value_text(item, key) for item in items])
+    text = value_text(given, key).strip()
     if text.startswith("["):
         return _range_from_list(key, _list_items_as_written(text))
     logarithmic = _LOG.fullmatch(text)

@@ -7,7 +7,6 @@ Lazowska, Zahorjan, Graham & Sevcik, Quantitative System Performance, 1984, chap
 from __future__ import annotations
 
 from dataclasses import replace
-from pathlib import Path
 from typing import TYPE_CHECKING
 
 from sim.scenario.analysis import words
@@ -16,16 +15,17 @@ from sim.scenario.analysis.explanation import (
 )
 from sim.scenario.analysis.operational import Loads, OperationalAnalysis, analyse_loads, analyse_model, explain  # noqa: F401 (re-exported)
 from sim.scenario.analysis.outlook import outlook
+from sim.scenario.loader import ScenarioLike
 
 if TYPE_CHECKING:
-    from sim.scenario import Scenario
+    pass
 
 NOTICEABLE = 0.05
 """Threshold for mentioning CPU contention in the output of `dsim explain`: the fraction by which contention must lower
 the saturation load."""
 
 
-def explain_scenario(scenario: Scenario | str | Path, variant: str | None = None) -> Explanation:
+def explain_scenario(scenario: ScenarioLike, variant: str | None = None) -> Explanation:
     """Explain one variant of a scenario, by default its baseline. Raises: DsimError for an unknown variant."""
     from sim.scenario import scenario_of
 

@@ -7,7 +7,6 @@ from collections.abc import Callable, Sequence
 from concurrent.futures import Executor
 from dataclasses import replace
 from functools import partial
-from pathlib import Path
 
 import numpy as np
 
@@ -25,6 +24,7 @@ from sim.scenario._variants.unknowns import CORNERS, Corner
 from sim.scenario.analysis import Explanation, explain, words
 from sim.scenario.analysis.outlook import Outlook, outlook
 from sim.scenario.analysis.ranges import saturation_point
+from sim.scenario.loader import ScenarioLike
 from sim.search.budget import RunBudget
 from sim.search.capacity.goals import CapacityGoal, read_goals
 from sim.search.capacity.load_search import (
@@ -49,7 +49,7 @@ twice as large, up to a half."""
 
 
 def find_capacity(
-    scenario: Scenario | str | Path,
+    scenario: ScenarioLike,
     claim: str,
     *,
     variants: Sequence[str] | None = None,

@@ -10,7 +10,6 @@ from collections.abc import Callable, Mapping, Sequence
 from concurrent.futures import Executor
 from dataclasses import dataclass, field, replace
 from functools import partial
-from pathlib import Path
 
 from sim.answer.claims import claim_sentence
 from sim.answer.failures import summarize_failures
@@ -18,11 +17,12 @@ from sim.experiment._running.execution import check_plan, check_workers
 from sim.experiment._verdicts.judging import ClaimJudgement
 from sim.experiment.bottleneck import FULL, MeasuredStation, stations
 from sim.experiment.results import Results
-from sim.scenario import Scenario, scenario_of
+from sim.scenario import scenario_of
 from sim.scenario._variants.ranges import KeyRange, read_ranges
 from sim.scenario._variants.unknowns import Corner, Unknown
 from sim.scenario.analysis.outlook import outlook
 from sim.scenario.analysis.ranges import describe_unknown_dependence
+from sim.scenario.loader import ScenarioLike
 from sim.search.budget import RunBudget
 from sim.search.capacity.load_search import SCOUT_REPLICATIONS
 from sim.search.confirmation import ClaimTrials, Confirmation, runs_to_confirm
@@ -130,7 +130,7 @@ def _rejection_sentences(tried: TriedValue) -> list[str]:
 
 
 def find_least(
-    scenario: Scenario | str | Path,
+    scenario: ScenarioLike,
     claim: str,
     over: str,
     *,

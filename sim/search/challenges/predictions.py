@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import math
 from dataclasses import dataclass
-from pathlib import Path
 
 from sim.answer.claims import space_before_unit
 from sim.core.errors import DsimError
@@ -16,6 +15,7 @@ from sim.experiment.display import NotebookDisplay
 from sim.model.claims import Claim
 from sim.model.forms import unknown
 from sim.scenario import Scenario, scenario_of
+from sim.scenario.loader import ScenarioLike
 from sim.search.objectives import parse_single_variant_claims, read_metric
 
 TOLERANCE = 0.25
@@ -60,7 +60,7 @@ class PredictionCheck(NotebookDisplay):
 
 
 def check_prediction(
-    simulated: Results | Scenario | str | Path,
+    simulated: Results | ScenarioLike,
     metric: str,
     predicted: str | float,
     *,

@@ -6,12 +6,12 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from concurrent.futures import Executor
 from contextlib import suppress
 from dataclasses import dataclass, replace
-from pathlib import Path
 from typing import Any
 
 from sim.core.errors import DsimError, ScenarioErrors
 from sim.experiment._running.execution import check_plan, check_workers
-from sim.scenario import Scenario, scenario_of
+from sim.scenario import scenario_of
+from sim.scenario.loader import ScenarioLike
 from sim.search.budget import BudgetSpentError, RunBudget
 from sim.search.confirmation import (
     EVENTS,
@@ -39,7 +39,7 @@ NOT_MONOTONIC = (
 
 
 def find_cheapest_design(
-    scenario: Scenario | str | Path,
+    scenario: ScenarioLike,
     claim: str,
     vary: str | Iterable[str] | Mapping[str, Any],
     *,

@@ -12,11 +12,11 @@ from concurrent.futures import Executor
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from itertools import islice
-from pathlib import Path
 
 from sim.core.errors import DsimError
 from sim.experiment._running.execution import check_plan, check_workers
-from sim.scenario import Scenario, scenario_of
+from sim.scenario import scenario_of
+from sim.scenario.loader import ScenarioLike
 from sim.search.budget import BudgetSpentError, RunBudget
 from sim.search.causes.why import prove_cause
 from sim.search.confirmation import fresh_seed
@@ -50,7 +50,7 @@ OBSERVATION_S = 300.0
 
 
 def find_breaking_points(
-    scenario: Scenario | str | Path,
+    scenario: ScenarioLike,
     claim: str = DEFAULT_CLAIM,
     *,
     variant: str | None = None,

@@ -13,7 +13,6 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from concurrent.futures import Executor
 from contextlib import suppress
 from dataclasses import dataclass, replace
-from pathlib import Path
 from typing import Any
 
 import numpy as np
@@ -29,6 +28,7 @@ from sim.model import Model
 from sim.scenario import Scenario, scenario_of
 from sim.scenario._variants.unknowns import Corner
 from sim.scenario._yaml.tree import YamlList, YamlMapping
+from sim.scenario.loader import ScenarioLike
 from sim.search.budget import BudgetSpentError, RunBudget
 from sim.search.confirmation import fresh_seed
 from sim.search.decisions.ranking import STEP, NumberEffect, Ranking
@@ -60,7 +60,7 @@ class Factor:
 
 
 def rank_numbers(
-    scenario: Scenario | str | Path,
+    scenario: ScenarioLike,
     metric: str,
     *,
     variant: str | None = None,

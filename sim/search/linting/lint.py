@@ -15,7 +15,8 @@ from sim.experiment._budget import parse_budget
 from sim.experiment._running.execution import check_plan, check_workers
 from sim.experiment.display import NotebookDisplay
 from sim.model.forms import unknown
-from sim.scenario import Scenario, scenario_of
+from sim.scenario import scenario_of
+from sim.scenario.loader import ScenarioLike
 from sim.search.linting import _causes
 from sim.search.linting.budget import LintBudget
 from sim.search.linting.proof import DroppedSuspicion, LintFinding, TrialRunner
@@ -68,7 +69,7 @@ class Lint(NotebookDisplay):
 
 
 def lint_scenario(
-    scenario: Scenario | str | Path,
+    scenario: ScenarioLike,
     *,
     variant: str | None = None,
     rules: Sequence[str] | None = None,
@@ -103,7 +104,7 @@ def lint_scenario(
     check_workers(workers, executor)
     read = scenario_of(scenario)
     assert read.file is not None
-    name = file or (read.file.name if isinstance(scenario, Scenario) else str(scenario))
+    name = file or (str(scenario) if isinstance(scenario, str | Path) else read.file.name)
     system = LintedSystem(read, variant or read.baseline, name)
     suspected = [suspicion for suspicion in collect_suspicions(system) if not rules or suspicion.rule in rules]
     suspected.sort(key=lambda suspicion: suspicion.rule == OBVIOUS_RULE)

@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from math import ceil
-from pathlib import Path
 from typing import Any, Literal
 
 from sim.core.names import NumberedName
 from sim.model import Directory, Instance, Model, Node, Service
 from sim.model.steps.step import calls_in
-from sim.scenario import Scenario, scenario_of
+from sim.scenario import scenario_of
 from sim.scenario._sections.machines import DEFAULT_ZONE
 from sim.scenario.analysis.grouping import ServiceGrouping, group_services
+from sim.scenario.loader import ScenarioLike
 
 Kind = Literal["service", "store", "queue", "registry"]
 MOST_CELLS = 200
@@ -128,7 +128,7 @@ def _shallow_field_dict(part: Any) -> dict[str, Any]:
     return {name: getattr(part, name) for name in part.__slots__}
 
 
-def structure_of(scenario: Scenario | str | Path, variant: str | None = None) -> SystemLayout:
+def structure_of(scenario: ScenarioLike, variant: str | None = None) -> SystemLayout:
     """Return the structure of a variant, by default the baseline. Raises: DsimError for an unknown variant."""
     scenario = scenario_of(scenario)
     return build_structure(scenario.resolve(variant or scenario.baseline))
