@@ -177,8 +177,8 @@ _HOMES = {
 
 
 def _import_name(name: str) -> Any:
-    if name == "build":
-        return import_module("sim.build")
+    if name in ("build", "workloads"):
+        return import_module(f"sim.{name}")
     if current_path(f"sim.{name}") != f"sim.{name}":  # `network`, `report`, and the other paths of earlier releases
         return import_module(f"sim.{name}")
     if name not in _HOMES:

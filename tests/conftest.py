@@ -21,6 +21,7 @@ from sim.model.limits.limit import LIMITS
 from sim.model.steps._process import PROCESSES
 from sim.model.steps.hooked import STEPS
 from sim.search import confirmation
+from sim.systems._workloads.base import WORKLOADS
 from sim.systems.failures import FAULT_FORMS
 from sim.systems.registries import REGISTRIES, STORES
 from sim.systems.rollouts import STRATEGIES
@@ -63,6 +64,7 @@ def forget_plugins() -> Iterator[None]:
         MEASURES,
         CLAIMED,
         PROCESSES,
+        WORKLOADS,
         _user_code.definitions,
     )
     known = [(registry, dict(registry)) for registry in (*hooked, STEPS, STEP_FORMS, FAULT_FORMS, REGISTRIES, STORES)]

@@ -58,6 +58,10 @@ def claim_text(judged: ClaimJudgement, *, several: bool) -> str:
 def claim_sentence(judged: ClaimJudgement) -> str:
     """Return the measured value together with the limit that the claim sets."""
     claim = judged.claim
+    if claim.text.isidentifier():  # a workload's guarantee
+        verb = "is undecided" if judged.status == "undecided" else judged.status
+        reason = judged.reason or f"no violation in {judged.runs} run{'s' if judged.runs != 1 else ''}"
+        return f"{claim.text} {verb}: {reason}"
     subject = f"{claim.source}.{claim.metric}" if claim.source else claim.metric
     if judged.status == "holds" and math.isfinite(judged.value.value):
         limit = f"{_SIGNS[claim.op]} {_limit_text(judged)}"

@@ -32,7 +32,9 @@ class Extension:
 
     def __init_subclass__(cls, **kwargs: Any) -> None:
         super().__init_subclass__(**kwargs)
-        if Extension not in cls.__bases__ and not is_restoring.get():
+        if name := vars(cls).get("_builtin_name"):  # one of dsim's own, which is no user code
+            cls._register(name, cls)
+        elif Extension not in cls.__bases__ and not is_restoring.get():
             frame = sys._getframe(1)
             while frame.f_back and frame.f_code.co_name in ("__init_subclass__", "__new__"):
                 frame = frame.f_back
@@ -84,6 +86,8 @@ def release_names(module: str) -> None:
 
 
 def _name_of(definition: Any) -> str:
+    if isinstance(definition, type) and "_builtin_name" in vars(definition):
+        return str(vars(definition)["_builtin_name"])
     name = next((name for name, known in definitions.items() if known is definition), None) or _define(definition)
     _passed.add(name)
     return name
@@ -112,7 +116,13 @@ def _preferred_name(definition: Any) -> str:
         parts = getattr(definition, "__module__", None) or "__main__", getattr(definition, "__name__", "handler")
         return ":".join(re.sub(r"\W", "_", part) for part in parts)
     name: str = vars(kind).get("name") or re.sub(r"(?<=[a-z0-9])(?=[A-Z])", "_", kind.__name__).lower().strip("_")
-    return f"my_{name}" if name in kind._taken and name not in definitions else name
+    return f"my_{name}" if name in kind._taken and not _is_users(name, kind) else name
+
+
+def _is_users(name: str, kind: type[Extension]) -> bool:
+    """Return whether a taken name belongs to a user's definition, and to no built-in class."""
+    taken = kind._taken.get(name) if isinstance(kind._taken, dict) else None
+    return name in definitions and "_builtin_name" not in vars(getattr(taken, "definition", object))
 
 
 def _redefines(new: Any, old: Any) -> bool:

@@ -41,7 +41,15 @@ POSIX_NAMES = re.compile(
 MARKS = re.compile(r"\b(TO" r"DO|FIX" r"ME|XX" r"X)\b")
 MACHINE_PATH = re.compile(r"/(?<![\w.~$}]/)(?:wo" r"rk|ro" r"ot|ho" r"me|op" r"t|Us" r"ers|m" r"nt)/\w")
 
-ENTRIES = {"sim", "sim.__main__", "sim.ui._mcp.worker", "sim.ui.cli", "sim.ui.report.sliders", "sim.ui.testing"}
+ENTRIES = {
+    "sim.workloads",
+    "sim",
+    "sim.__main__",
+    "sim.ui._mcp.worker",
+    "sim.ui.cli",
+    "sim.ui.report.sliders",
+    "sim.ui.testing",
+}
 """Modules that nobody imports because they are where everything begins."""
 KEPT = {"sim.answer.metrics", "sim.answer.without_effect"}
 """Modules that only programs written against an earlier release import."""

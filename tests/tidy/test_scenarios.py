@@ -8,8 +8,12 @@ from pathlib import Path
 
 import pytest
 
+from sim.engine.measures import CLAIMED, MEASURES
+from sim.engine.measures._workloads import guarantees
 from sim.model.balancing import POLICIES
+from sim.model.steps._process import PROCESSES
 from sim.scenario import schema
+from sim.systems._workloads.base import WORKLOADS
 from tests.tidy.sources import ROOT
 
 FOLDER = ROOT / "scenarios"
@@ -28,4 +32,12 @@ def test_the_schema_is_up_to_date(monkeypatch: pytest.MonkeyPatch) -> None:
     for name, policy in list(POLICIES.items()):
         if not policy.__module__.startswith("sim."):
             monkeypatch.delitem(POLICIES, name)
+    for registry in PROCESSES, WORKLOADS:  # other test modules define some
+        for name, kind in list(registry.items()):
+            if not kind.definition.__module__.startswith("sim."):
+                monkeypatch.delitem(registry, name)
+    for name, measure in guarantees().items():
+        if not any(name in kind.guarantees for kind in WORKLOADS.values()):
+            monkeypatch.delitem(MEASURES, measure.name)
+            monkeypatch.delitem(CLAIMED, measure.claim)
     assert json.loads(SCHEMA.read_text()) == schema(), "run: dsim schema --out scenarios/schema.json"

@@ -21,6 +21,16 @@ from sim.search.challenges.challenge import Challenge
 from tools.reference.markdown import code, from_docstring, page, table
 
 PLUGIN_API = {
+    "sim.workloads": (
+        "KeyValue",
+        "Broadcast",
+        "Counter",
+        "UniqueIds",
+        "Workload",
+        "Operation",
+        "Violation",
+        "check_linearizable",
+    ),
     "sim.model.balancing": ("Policy", "register", "uniform", "NOBODY"),
     "sim.model.filters": ("Filter", "register", "refuse", "SEND", "SHED", "CONNECT_TIMEOUT"),
     "sim.model.limits": ("Limit", "register", "TAKE", "TAKE_NEWEST", "REFUSE", "DROP_OLDEST"),

@@ -52,7 +52,7 @@ def thaw(snapshot: Any) -> Any:
 class Message:
     """A call or a one-way message. With retries, several attempts may deliver it."""
 
-    __slots__ = "arguments", "is_duplicated", "record", "responses", "sender", "then"
+    __slots__ = "arguments", "is_duplicated", "operation", "record", "responses", "sender", "then"
 
     def __init__(self, sender: str, arguments: Any, then: Then | None) -> None:
         self.sender, self.arguments, self.then, self.is_duplicated = sender, arguments, then, False
@@ -60,6 +60,8 @@ class Message:
         """The frozen result or error detail of each attempt, whether its error is definite, and its trace record; by
         the attempt's row in the kernel."""
         self.record: MessageRecord | None = None
+        self.operation: Any = None
+        """The operation of a workload that it carries."""
 
     def end(self, outcome: str, attempt: int, attempts: int, now_s: float) -> None:
         """Tell the sender how the call has ended. `attempt` is the row of the deciding one of so many `attempts`."""

@@ -120,6 +120,8 @@ class ProcessRuntime:
                 self.cluster.messages.trace.append(record := replace(record))  # type: ignore[union-attr]
             record.receiver, record.arrived_s = self._names[self._columns.task_instance[row]], self.env.now
         if life:
+            if message and message.operation:
+                message.operation.instance = life.name
             life.serve(
                 endpoint, Activity(routes, row, generation, message.sender if message else None), message, may_wait
             )
@@ -143,7 +145,7 @@ class ProcessRuntime:
         index: int,
         user: int = codes.NONE,
         server: int = codes.NONE,
-    ) -> None:
+    ) -> Message:
         """Send a request of a traffic class to the endpoint at position `target` of its mix, now.
 
         `index` selects its random numbers, `client` names its sender, and `server` is an instance's ordinal, or -1 for
@@ -155,6 +157,7 @@ class ProcessRuntime:
         )
         self.network.on_sent(message, callee.service, callee.endpoint)
         self.network.act(kernel._ISSUE, source, user, index << 32 | target, self.network.add(message), server)
+        return message
 
     # For generator handlers
 

@@ -18,6 +18,7 @@ from sim.core.compiled.histogram import quantile
 from sim.core.statistics import Estimate, Latencies, Samples, slower_share
 from sim.core.statistics.means import CONFIDENCE
 from sim.engine.measures import CLAIMED, Measure
+from sim.engine.measures._workloads import GuaranteeViolations
 from sim.engine.observed.run import Run
 from sim.experiment._metrics.estimates import Estimates
 from sim.experiment._metrics.replications import Replications
@@ -74,6 +75,9 @@ def judge_claim(results: Replications, claim: Claim, variant: str, *, confidence
             return replace(
                 judged, status="fails", reason=f"{len(sentences)} of {len(runs)} runs {problem}: {sentences[0]}"
             )
+    if isinstance(measure, GuaranteeViolations) and (claim.op, claim.limit, claim.of) == ("<=", 0, None):
+        status, reason = measure.judge(runs)
+        return replace(judged, status=status, reason=reason)
     if claim.of is None:
         above = _excess_over_limit_interval(claim, samples, value, confidence)
     elif claim.of not in results.variants or claim.of in results.unstable():

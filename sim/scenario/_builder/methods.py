@@ -11,7 +11,7 @@ from abc import ABC, abstractmethod
 from sim.scenario._builder.arguments import UNCHANGED, given_keys
 
 if TYPE_CHECKING:
-    from sim.scenario._builder.types import Arrivals, Balance, Breaker, Cache, CallForm, CallPolicyForm, Cgroup, ChannelForm, ChaosForm, ChaosFormPatch, Claim, DefaultsForm, DefaultsFormPatch, Distribution, Duration, EffectsForm, EffectsFormPatch, Eject, ElectedForm, Endpoint, FailureOutageDict, FaultPatch, Filters, FromForm, Group, Health, Hedge, Instances, Integer, Keys, Limit, Limits, LinkNameForm, Locality, LongLivedForm, MirrorForm, NetworkForm, NetworkFormPatch, Nodes, NodesAutoscaleDict, NodesClockDict, NodesDiskDict, Number, OneWayForm, PoolFormPatch, PricesForm, PricesFormPatch, Process, RecordedForm, Registry, RegistryPatch, Retry, RolloutFormPatch, RunForm, RunFormVariant, Scaler, Scheduler, ServiceBatchDict, ServiceConcurrencyDict, ServiceConsumeEntryDict, ServiceCoreContentionDict, ServiceDisruptionBudgetDict, ServiceFormPatch, ServiceLivenessProbeDict, ServiceMemoryDict, ServiceReadinessProbeDict, ServiceSchedulerDict, ServiceSlowdownItemDict, ServiceSpeedVariationDict, ServiceStartDict, ServiceStopDict, SloForm, Step, Stick, StorePatch, Strategy, Subset, SystemOriginsEntryDict, SystemUnknownsEntryDict, Targets, TrafficFormPatch, Transport, UserCode, WorkersForm
+    from sim.scenario._builder.types import Arrivals, Balance, Breaker, Cache, CallForm, CallPolicyForm, Cgroup, ChannelForm, ChaosForm, ChaosFormPatch, Claim, DefaultsForm, DefaultsFormPatch, Distribution, Duration, EffectsForm, EffectsFormPatch, Eject, ElectedForm, Endpoint, FailureOutageDict, FaultPatch, Filters, FromForm, Group, Health, Hedge, Instances, Integer, Keys, Limit, Limits, LinkNameForm, Locality, LongLivedForm, MirrorForm, NetworkForm, NetworkFormPatch, Nodes, NodesAutoscaleDict, NodesClockDict, NodesDiskDict, Number, OneWayForm, PoolFormPatch, PricesForm, PricesFormPatch, Process, RecordedForm, Registry, RegistryPatch, Retry, RolloutFormPatch, RunForm, RunFormVariant, Scaler, Scheduler, ServiceBatchDict, ServiceConcurrencyDict, ServiceConsumeEntryDict, ServiceCoreContentionDict, ServiceDisruptionBudgetDict, ServiceFormPatch, ServiceLivenessProbeDict, ServiceMemoryDict, ServiceReadinessProbeDict, ServiceSchedulerDict, ServiceSlowdownItemDict, ServiceSpeedVariationDict, ServiceStartDict, ServiceStopDict, SloForm, Step, Stick, StorePatch, Strategy, Subset, SystemOriginsEntryDict, SystemUnknownsEntryDict, Targets, TrafficFormPatch, Transport, UserCode, WorkersForm, Workload
 
 
 class SystemMethods(ABC):
@@ -242,6 +242,7 @@ class SystemMethods(ABC):
         health: Health | None = None,
         filters: Filters | None = None,
         key: Keys | None = None,
+        workload: Workload | UserCode | None = None,
         priority: Integer | Mapping[Any, Number | str] | None = None,
         labels: str | Sequence[str] | None = None,
         from_: FromForm | None = None,
@@ -274,6 +275,7 @@ class SystemMethods(ABC):
             health: how the caller probes the instances that it calls; in YAML e.g. `haproxy@2.6`
             filters: your own filters, the outermost first; in YAML e.g. `[my_filter]`
             key: the distribution of request keys, for caches and hashing; in YAML e.g. `zipf(100000)`
+            workload: operations with data for a service with a `process`, and checks of their results; in YAML e.g. `none`
             priority: an integer, higher is more important; in YAML e.g. `{0: 90%, 2: 10%}`
             labels: names for its requests; in YAML e.g. `[mobile, beta]`
             from_: where the clients are; in YAML e.g. `{zone: a}`

@@ -50,6 +50,7 @@ from sim.scenario._resolution.registries import (
 )
 from sim.scenario._resolution.unused import check_unused_settings
 from sim.scenario._resolution.versions import RolloutResolver
+from sim.scenario._resolution.workloads import resolve_workloads, with_time_for_final_reads, workload_targets
 from sim.scenario._sections.document import ScenarioForm
 from sim.scenario._sections.processors import has_synchronized_users, requested_cores, with_default_scheduler
 from sim.scenario._sections.service_parts import EndpointParts
@@ -132,6 +133,7 @@ def resolve(form: ScenarioForm, variant: str, findings: Findings) -> Model | Non
     check_clocks(form, services, placement, findings)
     check_prices(form, findings)
     effects = resolve_effects(form, everything, sources, findings)
+    workloads = resolve_workloads(form, services, sources, run.duration_s, findings)
     if len(findings):
         return None
     nodes = tuple(placement.nodes.values())
@@ -154,6 +156,7 @@ def resolve(form: ScenarioForm, variant: str, findings: Findings) -> Model | Non
             *_resolve_autoscalers(form, placement),
             *versions.rollouts,
             *_varying_speeds(form, services),
+            *workloads,
         ),
         directories=tuple(added.directories),
         probes=(*added.probes, *(probe for health in checks for probe in health.probes)),
@@ -161,7 +164,7 @@ def resolve(form: ScenarioForm, variant: str, findings: Findings) -> Model | Non
     )
     if "drain" not in form.run.model_fields_set:
         model = with_default_drain(model)
-    return with_billing(model, form, findings)
+    return with_billing(with_time_for_final_reads(model, workloads), form, findings)
 
 
 def _resolve_service(name: str, scope: CallerScope, placement: Placement, sessions: Sequence[str]) -> Service:
@@ -309,7 +312,7 @@ def _resolve_source(
     sites: Sites,
     findings: Findings,
 ) -> Source:
-    targets = _resolve_targets(form, callees, findings)
+    targets = (workload_targets if form.workload else _resolve_targets)(form, callees, findings)
     _check_trace(form, targets, findings)
     site: str | None = None
     regions: tuple[tuple[str, float], ...] = ()

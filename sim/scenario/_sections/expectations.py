@@ -15,6 +15,7 @@ from typing import Annotated, Any, cast
 from sim.core.distributions import Parameter
 from sim.core.units import format_duration
 from sim.engine.measures import CLAIMED
+from sim.engine.measures._workloads import guarantees
 from sim.model import Model, RunPlan
 from sim.model.claims import Claim, Expectation, Op
 from sim.model.forms import Form, MistakeError, MistakesError, inside, show, unknown
@@ -83,6 +84,7 @@ def claim_schema() -> dict[str, Any]:
     quantities = [rf"{name}\s*[<>]=?\s*{quantity_pattern(measure.limit)}" for name, measure in claimed.items()]
     share = rf"(?:{'|'.join(claimed)})\s*[<>]=?\s*{quantity_pattern(_FACTOR)}\s+of\s+{IDENTIFIER.pattern}"
     one = rf"(?:[^\s.<>=]+\.)?(?:{'|'.join([*quantities, share])})"
+    one = rf"(?:{one}|{'|'.join(guarantees())})"
     return pattern_schema(rf"(?:{one}(?:\s+and\s+(?=\S)|(?=\s*$)))+", f"a claim such as {_EXAMPLE}")
 
 
@@ -128,9 +130,13 @@ def with_claim_time_ranges(model: Model, expectations: Iterable[Expectation]) ->
 
 
 def _parse_claim(text: str) -> Claim:
+    if measure := guarantees().get(text):
+        return Claim(text, measure.claim, "<=", 0)
     match = _SHAPE.fullmatch(re.sub(r"\b([pP]99)\.9\b", r"\g<1>9", text).replace("≥", ">=").replace("≤", "<="))
     if match is None:
         allowed = "must be a metric, then <, <=, > or >=, then a quantity"
+        if text.isidentifier() and resolve_name(text, CLAIMED) not in CLAIMED:
+            allowed += f", or a workload's guarantee ({', '.join(guarantees())})"
         raise MistakeError(f"got {show(text)}; {allowed}; write e.g. {_EXAMPLE}")
     source, metric, op, quantity = match.groups()
     metric = resolve_name(metric, CLAIMED)

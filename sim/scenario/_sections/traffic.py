@@ -6,6 +6,7 @@ from collections.abc import Iterator, Mapping
 from typing import Annotated, Any, ClassVar
 
 from sim.core.words import listed
+from sim.model import PluginChoice
 from sim.model.forms import ArrivalsField, CallPolicyForm, Form, KeysField, MistakeError, shares, show
 from sim.model.forms.base import InputProblem, read_each
 from sim.model.forms.fields import (
@@ -19,11 +20,13 @@ from sim.model.forms.fields import (
     read_reference,
     require,
 )
+from sim.model.forms.hooked import plugin_choice_field
 from sim.model.forms.names import Names, Vertex
 from sim.model.forms.parameters import IDENTIFIER_SCHEMA
 from sim.model.forms.schemas import at_least_one_key_rule, exactly_one_key_rule
 from sim.model.forms.weights import Priorities, Weight, read_weight, shares_schema
 from sim.scenario._sections.long_lived import LongLivedForm
+from sim.systems._workloads.base import WORKLOADS
 
 
 def _read_regions(value: Any) -> dict[str, float]:
@@ -112,6 +115,9 @@ class TrafficForm(CallPolicyForm):
         "the distribution of request keys, for caches and hashing",
         "zipf(100000)",
         left_out="a unique key for each request",
+    )
+    workload: Annotated[PluginChoice | None, *plugin_choice_field(WORKLOADS, "workload")] = declare_optional(
+        "operations with data for a service with a `process`, and checks of their results", "none"
     )
     priority: Priorities = declare_optional("an integer, higher is more important", "{0: 90%, 2: 10%}", "0")
     labels: Names = declare_optional("names for its requests", "[mobile, beta]", ())

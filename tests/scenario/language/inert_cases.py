@@ -178,6 +178,9 @@ class Busy(sim.Process):
     async def main(self):
         await self.cpu(0.002)
 
+    async def generate(self):
+        await self.cpu(0.004)
+
 @register
 class Odd(Filter):
     name = "odd"
@@ -508,6 +511,9 @@ SERVICES = {
     "ServiceForm.cpu_scale": case(PLAIN, "services.api.cpu_scale", "50%", "150%"),
     "ServiceForm.io_scale": case(PLAIN, "services.api.io_scale", "50%", "150%", also="services.api.io=1ms"),
     "ServiceForm.cpu_share": case(PLAIN, "services.api.cpu_share", "0%", "60%", also="services.api.cores=0.5"),
+    "TrafficForm.workload": case(
+        PLAIN.replace("{cpu:", "{process: busy, cpu:"), "traffic.users.workload", "unique_ids"
+    ),
     "ServiceForm.process": case(PLAIN, "services.api.process", "busy"),
     "ServiceForm.fail": case(PLAIN, "services.api.fail", "10%", "50%"),
     "ServiceForm.memory": case(

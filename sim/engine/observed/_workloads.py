@@ -1,0 +1,52 @@
+"""The results of the checks of workloads, which a run keeps in its journal."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from sim.engine.observed.run import Run
+
+COMPONENT, CHECKED, STATISTICS = "workload", "history_checked", "history_statistics"
+
+
+class Witness(NamedTuple):
+    """An operation that shows a violation."""
+
+    session: str
+    text: str
+    called_s: float
+    returned_s: float
+
+
+class CheckOutcome(NamedTuple):
+    """The result of one check or invariant for one service."""
+
+    guarantee: str
+    violations: int
+    text: str = ""
+    """The first violation; without one, the reason why the check is undecided, if it is."""
+    time_s: float = 0.0
+    witnesses: Sequence[Witness] = ()
+
+
+def check_outcomes(run: Run, guarantee: str | None = None) -> list[CheckOutcome]:
+    found = (CheckOutcome(**json.loads(line.detail)) for line in run.logged(CHECKED))
+    return [
+        outcome._replace(witnesses=[Witness(*witness) for witness in outcome.witnesses])
+        for outcome in found
+        if guarantee in (None, outcome.guarantee)
+    ]
+
+
+def first_violation(runs: Sequence[Run], guarantee: str | None = None) -> tuple[Run, CheckOutcome] | None:
+    for run in runs:
+        if found := [outcome for outcome in check_outcomes(run, guarantee) if outcome.violations]:
+            return run, min(found, key=lambda outcome: outcome.time_s)
+    return None
+
+
+def workload_statistics(run: Run, name: str) -> list[float]:
+    """Return a statistic of each service whose workload has it."""
+    return [values[name] for line in run.logged(STATISTICS) if name in (values := json.loads(line.detail))]

@@ -1,0 +1,77 @@
+"""Resolve the `workload` of traffic classes."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from math import inf
+
+from sim.core._user_files import user_error
+from sim.core.errors import DsimError
+from sim.core.words import listed
+from sim.model import Model, PluginChoice, Service, Source, Target
+from sim.scenario._calls.endpoints import EndpointDirectory
+from sim.scenario._sections.document import ScenarioForm
+from sim.scenario._sections.traffic import TrafficForm
+from sim.scenario.findings import Findings
+from sim.systems._python.base import create
+from sim.systems._workloads.base import WORKLOADS
+from sim.systems._workloads.clients import FINAL_READS_S, ServiceWorkload
+from sim.systems._workloads.script import read_script
+
+LEAST_SHARE = 1e-15
+"""The share of an endpoint that is only for final reads, since a target's must be positive."""
+
+
+def workload_targets(form: TrafficForm, callees: EndpointDirectory, findings: Findings) -> tuple[Target, ...]:
+    """Return the endpoints that a workload calls, in the order of its mix."""
+    assert form.workload
+    service, kind = next(iter(form.to)), WORKLOADS[form.workload.name]
+    if len(form.to) > 1 or service not in callees.processes:
+        allowed = "with a workload it must be one service that has a `process`, without an endpoint"
+        findings.add(form, ("to",), f"got {listed(form.to)}; {allowed}")
+        return ()
+    try:
+        mix = dict(create(kind.definition, form.workload.params, None, "").mix())  # type: ignore[arg-type]
+        if not (0.0 < (total := sum(mix.values())) < inf and min(mix.values()) >= 0.0):
+            raise DsimError(f"mix returned {mix}; must be weights of at least 0, with a positive sum")
+        if missing := [endpoint for endpoint in mix if endpoint not in callees.endpoints(service)]:
+            raise DsimError(f"calls {listed(missing)}, which {service} lacks; define async def {missing[0]}(self, …)")
+    except Exception as error:
+        findings.add(form, ("workload",), str(user_error(kind.__name__, error)))
+        return ()
+    return tuple(Target(service, endpoint, max(weight / total, LEAST_SHARE)) for endpoint, weight in mix.items())
+
+
+def resolve_workloads(
+    form: ScenarioForm, services: Sequence[Service], sources: Sequence[Source], duration_s: float, findings: Findings
+) -> list[ServiceWorkload]:
+    choices: dict[str, dict[str, PluginChoice]] = {}
+    for source in sources:
+        if (choice := form.traffic[source.name].workload) and source.targets:
+            service = next(service for service in services if service.name == source.targets[0].service)
+            choices.setdefault(service.name, {})[source.name] = choice
+            try:
+                if (first := next(iter(choices[service.name].values())).name) != choice.name:
+                    raise DsimError(f"got {choice.name}; must be {first}, as all clients of a service share a history")
+                if source.policy.filters.get("cache"):
+                    raise DsimError("this traffic has a cache, which keeps no data; write cache: none")
+                _check_script(choice.params["script"], source, service, duration_s)
+            except DsimError as error:
+                findings.add(form, ("traffic", source.name, "workload"), str(error))
+    return [ServiceWorkload(f"workload of {name}", name, clients) for name, clients in choices.items()]
+
+
+def _check_script(script: str, source: Source, service: Service, duration_s: float) -> None:
+    endpoints, instances = [one.endpoint for one in source.targets], [one.name for one in service.all_instances]
+    for line in read_script(script):
+        for given, known in (line.endpoint, endpoints), (line.instance, instances):
+            if given and given not in known:
+                raise DsimError(f"script: got {given} in {line}; must be {listed(known, 'or')}")
+        if line.time_s > duration_s:
+            raise DsimError(f"script: got {line}, but the run ends at {duration_s:g} s; raise run.duration")
+
+
+def with_time_for_final_reads(model: Model, workloads: Sequence[ServiceWorkload]) -> Model:
+    drain_s = max([model.run.drain_s, *(workload.settle_s + FINAL_READS_S for workload in workloads)])
+    return replace(model, run=replace(model.run, drain_s=drain_s))

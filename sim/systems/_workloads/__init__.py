@@ -1,0 +1,10 @@
+"""The implementation of `sim.workloads`.
+
+- `base`: the class `Workload`. `key_value`, `broadcast`, `counter`, `unique_ids`: the built-in ones.
+- `history`: operations and violations. `register`: the checks of one key. `script`: operations as text.
+- `clients`: sends the operations in a run. `checking`: runs checks and invariants, and logs their results.
+"""
+
+from sim.systems._workloads import broadcast, counter, key_value, unique_ids
+
+__all__ = ["broadcast", "counter", "key_value", "unique_ids"]

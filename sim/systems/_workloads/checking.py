@@ -1,0 +1,97 @@
+"""Run the checks and the invariants of a workload, and log their results."""
+
+from __future__ import annotations
+
+import json
+import traceback
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from math import inf
+from typing import TYPE_CHECKING, Any
+
+from sim.core._user_files import user_error
+from sim.core.errors import DsimError
+from sim.engine.observed._workloads import CHECKED, COMPONENT, STATISTICS, CheckOutcome, Witness
+from sim.systems._workloads.base import Workload
+from sim.systems._workloads.history import Operation, Violation
+
+if TYPE_CHECKING:
+    from sim.engine.cluster import Cluster
+
+MOST_WITNESSES = 10
+
+
+@contextmanager
+def user_code(workload: Workload) -> Iterator[None]:
+    try:
+        yield
+    except Exception as error:
+        raise user_error(f"workload {type(workload).__name__}", error, workload.now) from error
+
+
+class Checker:
+    def __init__(self, cluster: Cluster, service: str, workload: Workload, history: Sequence[Operation]) -> None:
+        self._cluster, self._service, self._workload, self._history = cluster, service, workload, history
+        self._runtime = cluster.components["processes"]
+        self._invariants = {name: CheckOutcome(name, 0) for name in workload._methods("invariant_")}
+        self._broken: set[str] = set()
+        cluster.on_run_end.append(self._log)
+        if self._invariants:
+            self._runtime.scheduler.after_turn.append(self._check_invariants)
+
+    def _check_invariants(self, instance: str) -> None:
+        """Count each change of an invariant from true to false."""
+        processes = self._runtime.processes
+        with user_code(self._workload):
+            for name, known in self._invariants.items():
+                if not (reason := self._failure(name, processes)):
+                    self._broken.discard(name)
+                elif name not in self._broken:
+                    self._broken.add(name)
+                    text = f"{reason}, after {instance} ran"
+                    first = known if known.violations else CheckOutcome(name, 0, text, self._cluster.env.now)
+                    self._invariants[name] = first._replace(violations=known.violations + 1)
+
+    def _failure(self, name: str, processes: dict[str, Any]) -> str:
+        try:
+            holds = getattr(self._workload, f"invariant_{name}")(processes)
+        except AssertionError as error:
+            line = traceback.extract_tb(error.__traceback__)[-1].line
+            return str(error).partition("\n")[0] or f"{line or 'an assertion'} failed"
+        if holds not in (None, True, False):
+            raise DsimError(f"invariant_{name} returned {holds!r:.40}; must use assert, or return True or False")
+        return "" if holds is None or holds else f"invariant_{name} returned False"
+
+    def _check(self, name: str) -> CheckOutcome:
+        returned = getattr(self._workload, f"check_{name}")(self._history)
+        if isinstance(returned, bool | str | Violation):
+            raise DsimError(f"check_{name} returned {returned!r:.40}; must yield each violation")
+        found = [one if isinstance(one, Violation) else Violation(str(one)) for one in returned or ()]
+        if certain := [violation for violation in found if not violation.is_undecided]:
+            first = min(certain, key=self._time_s)
+            witnesses = [
+                Witness(one.session, str(one), one.called_s, _last_seen_s(one))
+                for one in first.operations[-MOST_WITNESSES:]
+            ]
+            return CheckOutcome(name, len(certain), first.text, self._time_s(first), witnesses)
+        if not any(one.status == "ok" and not one.is_final for one in self._history):
+            return CheckOutcome(name, 0, "no operation succeeded")
+        return CheckOutcome(name, 0, found[0].text if found else "")
+
+    def _time_s(self, violation: Violation) -> float:
+        return _last_seen_s(violation.operations[-1]) if violation.operations else self._cluster.env.now
+
+    def _log(self) -> None:
+        with user_code(self._workload):
+            outcomes = [*map(self._check, self._workload._methods("check_")), *self._invariants.values()]
+            statistics = self._workload._statistics(self._history)
+        warmup_s = self._cluster.env.tables.model.run.warmup_s
+        statistics["operations"] = sum(one.called_s >= warmup_s and not one.is_final for one in self._history)
+        statistics["messages"] = self._runtime.network.measured_messages
+        self._cluster.record(COMPONENT, STATISTICS, self._service, json.dumps(statistics))
+        for outcome in outcomes:
+            self._cluster.record(COMPONENT, CHECKED, self._service, json.dumps(outcome._asdict()))
+
+
+def _last_seen_s(operation: Operation) -> float:
+    return operation.returned_s if operation.returned_s < inf else operation.called_s

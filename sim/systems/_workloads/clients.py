@@ -1,0 +1,161 @@
+"""Send the operations of workloads to one service, and record their history."""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Callable
+from dataclasses import dataclass
+from functools import partial
+from itertools import count
+from math import inf, nextafter
+from typing import TYPE_CHECKING, Any
+
+from sim.core.errors import DsimError
+from sim.model import Component, PluginChoice
+from sim.systems._python.base import create
+from sim.systems._workloads.base import WORKLOADS, Workload
+from sim.systems._workloads.checking import Checker, user_code
+from sim.systems._workloads.history import Operation
+from sim.systems._workloads.script import ScriptedOperation, read_script
+
+if TYPE_CHECKING:
+    from sim.engine.cluster import Cluster
+
+FINAL_READS_S = 10.0
+"""The time after which unanswered final reads are abandoned."""
+FINAL_TRIES, FINAL_RETRY_S = 3, 0.2
+FINAL_ROUNDS, MIN_FINAL_READERS = 20, 8
+"""An instance gets its final reads in about so many rounds, because one burst could overload it."""
+_FINAL_STREAM = 1 << 30
+
+
+@dataclass(frozen=True, slots=True)
+class ServiceWorkload(Component):
+    """The traffic classes that send a workload to one service. They share one history."""
+
+    name: str
+    service: str
+    sources: dict[str, PluginChoice]
+
+    @property
+    def settle_s(self) -> float:
+        return float(max(choice.params["settle"] for choice in self.sources.values()))
+
+    @property
+    def guarantees(self) -> tuple[str, ...]:
+        return tuple(WORKLOADS[next(iter(self.sources.values())).name].guarantees)
+
+    def start(self, cluster: Cluster) -> None:
+        cluster.components[self.name] = WorkloadRun(cluster, self)
+
+
+class WorkloadRun:
+    def __init__(self, cluster: Cluster, settings: ServiceWorkload) -> None:
+        self.env, self.runtime, model = cluster.env, cluster.components["processes"], cluster.env.tables.model
+        service = next(service for service in model.services if service.name == settings.service)
+        self.instances, self.initial_count = [one.name for one in service.all_instances], len(service.instances)
+        self.history: list[Operation] = []
+        self.positions, self.values = count(), count(1)
+        self.clients = [Clients(self, name, choice) for name, choice in settings.sources.items()]
+        self.checker = Checker(cluster, settings.service, self.clients[0].workload, self.history)
+        self._readers = 0
+        if type(self.clients[0].workload).final_reads is not Workload.final_reads:
+            self.env.tables.state["cohort_open"] += 1  # the run goes on until `_release`
+            self.env.call_later(nextafter(model.run.duration_s + settings.settle_s, inf), self._begin_final_reads)
+
+    def _begin_final_reads(self) -> None:
+        with user_code(workload := self.clients[0].workload):
+            calls = list(workload.final_reads(self.history))
+        running, readers = self.runtime.processes, min(max(len(calls) // FINAL_ROUNDS, MIN_FINAL_READERS), len(calls))
+        queues = {name: deque((call, 1) for call in calls) for name in self.instances if name in running}
+        self._readers = 1 + readers * len(queues)
+        for name in list(queues) * readers:
+            self._read_next(name, queues[name])
+        self._release(1)
+        self.env.call_later(FINAL_READS_S, lambda: self._release(self._readers))
+
+    def _read_next(self, instance: str, queue: deque[tuple[Any, int]]) -> None:
+        if not queue:
+            self._release(1)
+            return
+        call, tries = queue.popleft()
+
+        def then(operation: Operation) -> None:
+            again = operation.status != "ok" and tries < FINAL_TRIES
+            if again:
+                queue.append((call, tries + 1))
+            self.env.call_later(FINAL_RETRY_S if again else 0.0, self._read_next, instance, queue)
+
+        stream = _FINAL_STREAM + len(self.history)
+        self.clients[0].send(ScriptedOperation(self.env.now, -1, instance, call[0], tuple(call[1:]), stream), then=then)
+
+    def _release(self, readers: int) -> None:
+        if self._readers == readers > 0:
+            self.env.tables.state["cohort_open"] -= 1
+            self.env.tables.state["unchecked"] = 0
+        self._readers -= readers
+
+
+class Clients:
+    """The sessions of one traffic class."""
+
+    def __init__(self, run: WorkloadRun, name: str, choice: PluginChoice) -> None:
+        self.name, self._run, self._model = name, run, run.env.tables.model
+        self._row = [source.name for source in self._model.sources].index(name)
+        self._endpoints = [target.endpoint for target in self._model.sources[self._row].targets]
+        self.workload = create(
+            WORKLOADS[choice.name].definition, choice.params, run.env, f"workload:{name}", _values=run.values
+        )
+        self._weights = list(self.workload.mix().values())
+        self.sent: list[tuple[ScriptedOperation, Operation]] = []
+        run.runtime.take_over(self._row, (lambda index, user: None) if choice.params["script"] else self._on_arrival)
+        for position, line in enumerate(read_script(choice.params["script"])):
+            run.env.call_later(line.time_s, self.send, line._replace(stream=position) if line.stream is None else line)
+
+    def _on_arrival(self, index: int, user: int) -> None:
+        run, workload = self._run, self.workload
+        if run.env.now > self._model.run.duration_s:
+            return
+        if user < 0:
+            session = workload.random.randrange(workload.sessions or run.initial_count)
+        else:
+            session = user - int(run.env.tables.state["source"]["first_user"][self._row])
+        [endpoint] = workload.random.choices(self._endpoints, self._weights)
+        with user_code(workload):
+            if not isinstance(args := workload.arguments(endpoint), tuple | list):
+                raise DsimError(f"arguments returned {args!r:.40}; must return a tuple")
+        self.send(ScriptedOperation(run.env.now, session, None, endpoint, tuple(args), index), user)
+
+    def send(self, line: ScriptedOperation, user: int = -1, then: Callable[[Operation], None] | None = None) -> None:
+        """Send an operation now. The session -1 is for final reads."""
+        run, is_final = self._run, line.session < 0
+        if line.endpoint not in self._endpoints:
+            raise DsimError(f"{type(self.workload).__name__} calls {line.endpoint!r}; add that endpoint to its mix")
+        session = f"final@{line.instance}" if is_final else f"{self.name}.c{line.session + 1}"
+        operation = Operation(session, line.endpoint, line.args, run.env.now, next(run.positions), is_final=is_final)
+        run.history.append(operation)
+        if not is_final:
+            self.sent.append((line, operation))
+        server = line.session % run.initial_count if self.workload.sticky else -1
+        message = run.runtime.issue(
+            self._row,
+            self._endpoints.index(line.endpoint),
+            line.args,
+            partial(self._on_end, operation, then),
+            client=session,
+            index=line.stream,
+            user=user,
+            server=run.instances.index(line.instance) if line.instance else server,
+        )
+        message.operation = operation
+
+    def _on_end(self, operation: Operation, then: Callable[[Operation], None] | None, result: Any, error: Any) -> None:
+        operation.returned_s = self._run.env.now
+        if error is None:
+            operation.status, operation.result, operation.end = "ok", result, next(self._run.positions)
+        elif error.is_definite:
+            operation.status = "failed"
+        with user_code(self.workload):
+            self.workload.on_response(operation)
+        if then:
+            then(operation)
