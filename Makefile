@@ -14,7 +14,7 @@
 #   make lock       renew requirements-dev.lock; UPGRADE=--upgrade takes the newest versions
 #   make digests    renew the stored digests of seeded results
 #   make docs       build the manual as a searchable site in build/site; fails on broken links
-#   make reference  regenerate the parts of docs/ that come from the code
+#   make reference  regenerate the typed builder, and the parts of docs/ that come from the code
 #   make results    run the gallery and write results/
 #   make reports    build the gallery's interactive reports, which the next `make docs` includes
 #   make pictures   retake the screenshots of the page; needs Chromium

@@ -46,6 +46,12 @@ nav:
           - guide/correctness.md
           - guide/ticketing.md
           - guide/sweeps.md
+      - Python:
+          - guide/python.md
+          - guide/from-simpy.md
+          - guide/own-logic.md
+          - guide/stepping.md
+          - guide/processes.md
       - guide/challenges.md
       - guide/site.md
       - guide/extending.md

@@ -70,6 +70,8 @@ def call(
 ) -> BuiltStep:
     """Return the step `call`.
 
+    `call: ENDPOINT`: a failed call fails the handler, unless `optional: true`.
+
     Args:
         call: in YAML e.g. `orders.place`
         cache: caches responses, so that calls need not be made; in YAML e.g. `{local: {entries: 10k}}`
@@ -101,6 +103,8 @@ def choose(
     draw: Literal['attempt', 'request'] | None = None,
 ) -> BuiltStep:
     """Return the step `choose`.
+
+    `choose: [{weight: 90%, steps: […]}, …]`: one branch; `steps: []` does nothing.
 
     Args:
         choose: in YAML e.g. `[{weight: 90%, steps: []}, {weight: 10%, steps: [{io: 5ms}]}]`
@@ -146,6 +150,8 @@ def cpu(
 ) -> BuiltStep:
     """Return the step `cpu`.
 
+    `cpu`, `io`: a distribution of CPU time, or of waiting.
+
     Args:
         cpu: in YAML e.g. `exponential(8ms)`
         draw: in YAML e.g. `request`
@@ -157,6 +163,8 @@ def crash(
     crash: Number | str,
 ) -> BuiltStep:
     """Return the step `crash`.
+
+    `crash: 1%`: kills the process, also in the request's retries; it restarts as after running out of memory.
 
     Args:
         crash: the share of requests that kill the process; their retries do so too; in YAML e.g. `1%`
@@ -188,6 +196,8 @@ def disk(
 ) -> BuiltStep:
     """Return the step `disk`.
 
+    `disk: 4kB`, `disk: sync`, `disk: {bytes: 4kB, sync: true}`: an operation of the node's disk, a flush, or both.
+
     Args:
         disk: in YAML e.g. `{bytes: 4kB, sync: true}`
         draw: in YAML e.g. `request`
@@ -216,6 +226,8 @@ def effect(
     effect: str,
 ) -> BuiltStep:
     """Return the step `effect`.
+
+    `effect`, `undo`, `transaction`, `idempotent`, `outbox`, `relay`, `saga`, `two_phase_commit`: business effects, and the patterns that keep them consistent.
 
     Args:
         effect: records a business effect; in a transaction, once that commits; in YAML e.g. `charge`
@@ -287,6 +299,8 @@ def fail(
 ) -> BuiltStep:
     """Return the step `fail`.
 
+    `fail: 0.1%`: ends the handler with an error.
+
     Args:
         fail: in YAML e.g. `0.1%`
         draw: in YAML e.g. `request`
@@ -313,6 +327,8 @@ def guard(
     fencing: bool | str,
 ) -> BuiltStep:
     """Return the step `guard`.
+
+    `guard: {resource: ledger, fencing: true}`: accepts a write by a lock's holder; with `fencing` it refuses tokens older than the newest it has seen; without it accepts and counts them.
 
     Args:
         resource: in YAML e.g. `ledger`
@@ -362,6 +378,8 @@ def idempotent(
 ) -> BuiltStep:
     """Return the step `idempotent`.
 
+    `effect`, `undo`, `transaction`, `idempotent`, `outbox`, `relay`, `saga`, `two_phase_commit`: business effects, and the patterns that keep them consistent.
+
     Args:
         steps: the steps that a duplicate skips; in YAML e.g. `[{effect: charge}]`
         store: the database or cache that holds the keys; in YAML e.g. `db`
@@ -377,6 +395,8 @@ def io(
     draw: Literal['attempt', 'request'] | None = None,
 ) -> BuiltStep:
     """Return the step `io`.
+
+    `cpu`, `io`: a distribution of CPU time, or of waiting.
 
     Args:
         io: in YAML e.g. `exponential(5ms)`
@@ -397,6 +417,8 @@ def lock(
     attempts: Integer | str | None = None,
 ) -> BuiltStep:
     """Return the step `lock`.
+
+    `lock: {store: locks, key: orders, steps: […]}`: runs the steps while the process holds the lock; `lease` (`60s`) is how long the lock outlives a silent process; after `wait` (no limit, or the store's own) the step fails. In `postgres` it is a transaction.
 
     Args:
         store: in YAML e.g. `locks`
@@ -447,6 +469,8 @@ def mutex(
 ) -> BuiltStep:
     """Return the step `mutex`.
 
+    `mutex: {key: index, steps: […]}`: runs the steps under a lock of the instance's own process, in order of arrival; `mode: shared` is the read side of a read-write lock; after `wait` (no limit) the step fails.
+
     Args:
         key: the name of the mutex; each instance of the service has its own; in YAML e.g. `index`
         steps: the steps that run under the mutex; in YAML e.g. `[{cpu: 1ms}]`
@@ -474,6 +498,8 @@ def outbox(
 ) -> BuiltStep:
     """Return the step `outbox`.
 
+    `effect`, `undo`, `transaction`, `idempotent`, `outbox`, `relay`, `saga`, `two_phase_commit`: business effects, and the patterns that keep them consistent.
+
     Args:
         outbox: in a transaction: inserts a row for the `relay` step of this endpoint; in YAML e.g. `relay`
     """
@@ -489,6 +515,12 @@ def parallel(
     optional: bool | str | None = None,
 ) -> BuiltStep:
     """Return the step `parallel`.
+
+    `parallel: [BRANCH, …]`: all at once; a branch is a step or a list of steps.
+
+    `parallel: {of: […], need: 1, rest: cancel}`: a race; by default `need` is all and `rest` is `continue`.
+
+    `parallel: {times: 100, of: [{call: shard}]}`: a fan-out: each branch runs that many times.
 
     Args:
         of: in YAML e.g. `[{call: cart}, {call: price}]`
@@ -608,6 +640,8 @@ def publish(
 ) -> BuiltStep:
     """Return the step `publish`.
 
+    `publish: jobs.mail`: a message for a queue; waits until the broker has confirmed it, unless `confirm: false`.
+
     Args:
         publish: in YAML e.g. `jobs.mail`
         confirm: in YAML e.g. `false`
@@ -644,6 +678,8 @@ def relay(
 ) -> BuiltStep:
     """Return the step `relay`.
 
+    `effect`, `undo`, `transaction`, `idempotent`, `outbox`, `relay`, `saga`, `two_phase_commit`: business effects, and the patterns that keep them consistent.
+
     Args:
         store: the database that has the outbox; in YAML e.g. `db`
         steps: the steps for each row, one row at a time; in YAML e.g. `[{publish: events.orders}]`
@@ -672,6 +708,8 @@ def repeat(
     steps: Sequence[Step],
 ) -> BuiltStep:
     """Return the step `repeat`.
+
+    `repeat: {times: 3, steps: […]}`: sequentially; at most 4 levels deep. `times: 2..8` draws the number, `times: {1: 70%, 2..8: 30%}` with weights.
 
     Args:
         times: in YAML e.g. `3`
@@ -705,6 +743,8 @@ def saga(
 ) -> BuiltStep:
     """Return the step `saga`.
 
+    `effect`, `undo`, `transaction`, `idempotent`, `outbox`, `relay`, `saga`, `two_phase_commit`: business effects, and the patterns that keep them consistent.
+
     Args:
         stages: the stages, in order; in YAML e.g. `[{steps: [{effect: reserve}], compensate: [{undo: reserve}]}]`
         log: the database that keeps its progress; in YAML e.g. `db`
@@ -736,6 +776,8 @@ def select(
 ) -> BuiltStep:
     """Return the step `select`.
 
+    `select: {send: CHANNEL, timeout: 10ms, else: […]}`: a `send` to one of several channels, which runs `else` after `timeout` (by default at once) if none is ready.
+
     Args:
         send: in YAML e.g. `jobs`
         reply: in YAML e.g. `true`
@@ -751,6 +793,8 @@ def send(
     reply: bool | str | None = None,
 ) -> BuiltStep:
     """Return the step `send`.
+
+    `send: CHANNEL`: waits until a channel of the service takes the work; with `reply: true`, until it and all forwarded work have ended, and then fails if any of it failed.
 
     Args:
         send: in YAML e.g. `jobs`
@@ -828,6 +872,8 @@ def transaction(
 ) -> BuiltStep:
     """Return the step `transaction`.
 
+    `effect`, `undo`, `transaction`, `idempotent`, `outbox`, `relay`, `saga`, `two_phase_commit`: business effects, and the patterns that keep them consistent.
+
     Args:
         store: the database; in YAML e.g. `db`
         steps: the steps whose effects and outbox rows are committed together; in YAML e.g. `[{effect: order}]`
@@ -843,6 +889,8 @@ def two_phase_commit(
 ) -> BuiltStep:
     """Return the step `two_phase_commit`.
 
+    `effect`, `undo`, `transaction`, `idempotent`, `outbox`, `relay`, `saga`, `two_phase_commit`: business effects, and the patterns that keep them consistent.
+
     Args:
         stores: the databases that take part; in YAML e.g. `[db]`
         steps: the steps whose transactions commit together; in YAML e.g. `[{call: stock}]`
@@ -857,6 +905,8 @@ def undo(
     barrier: bool | str | None = None,
 ) -> BuiltStep:
     """Return the step `undo`.
+
+    `effect`, `undo`, `transaction`, `idempotent`, `outbox`, `relay`, `saga`, `two_phase_commit`: business effects, and the patterns that keep them consistent.
 
     Args:
         undo: reverses this effect of the request, if it has happened; in YAML e.g. `charge`

@@ -7,12 +7,14 @@ import re
 import time
 from collections.abc import Iterator
 from dataclasses import KW_ONLY, dataclass, replace
+from datetime import timedelta
 
 from sim.core.errors import DsimError
 from sim.core.statistics.means import CONFIDENCE
 from sim.core.units import UnitError, parse_duration
 from sim.experiment._running.execution import check_plan
 from sim.scenario._sections.document import MAX_REPLICATIONS
+from sim.scenario._yaml.python_values import value_text
 
 FIRST_LOOK = 5
 MOST_REPLICATIONS = 160
@@ -56,9 +58,9 @@ class Budget:
                 return
 
 
-def parse_budget(given: str | int, *, is_unit_optional: bool = False) -> Budget:
+def parse_budget(given: str | int | timedelta, *, is_unit_optional: bool = False) -> Budget:
     """Parse `200runs`, `60s` or `5x`. With `is_unit_optional`, a plain number counts runs. Raises: DsimError."""
-    text = str(given).strip()
+    text = value_text(given, "budget").strip()
     if (count := re.fullmatch(r"([-+]?\d(?:_?\d){0,30})(?:\.0)? ?(runs?)?", text)) and (count[2] or is_unit_optional):
         if not 1 <= int(count[1]) <= MAX_BUDGET:
             raise DsimError(f"budget: got {text}; must be a number of runs from 1 to {MAX_BUDGET:,}")
@@ -76,7 +78,7 @@ def parse_budget(given: str | int, *, is_unit_optional: bool = False) -> Budget:
     return Budget(work=amount) if text.endswith("x") else Budget(seconds=amount)
 
 
-def sequential_budget(given: str | None, replications: int | None) -> Budget:
+def sequential_budget(given: str | timedelta | None, replications: int | None) -> Budget:
     """Return the budget of `check` or `compare`; by default 60 s and 160 replications. Raises: DsimError."""
     check_plan(replications, None)
     if replications == 1:

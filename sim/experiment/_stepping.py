@@ -30,6 +30,7 @@ from sim.experiment.results import Results, build_results
 from sim.model.forms import MistakeError, unknown
 from sim.model.forms.parameters import read_value
 from sim.scenario import Scenario, scenario_of
+from sim.scenario._yaml.python_values import plain_value
 from sim.scenario.loader import ScenarioLike
 
 if TYPE_CHECKING:
@@ -229,7 +230,7 @@ def _known(noun: str, given: Any, names: Mapping[str, Any]) -> str:
 
 def _read(argument: str, value: Any, rule: Parameter) -> float:
     """Return a duration in seconds or a factor, from a number, a `timedelta` or a scenario's text."""
-    value = value.total_seconds() if isinstance(value, timedelta) else value
+    value = plain_value(value, argument)
     if isinstance(value, Real):
         value = f"{float(value):.15f}s" if rule.kind == "duration" else f"{100.0 * float(value):.12f}%"
     try:

@@ -6,6 +6,7 @@ import math
 import time
 from collections.abc import Callable
 from dataclasses import replace
+from datetime import timedelta
 from functools import partial
 from typing import TYPE_CHECKING
 
@@ -90,8 +91,8 @@ def trace_requests(
     variant: str | None = None,
     replication: int = 0,
     *,
-    from_s: float = 0.0,
-    to_s: float = math.inf,
+    from_s: float | timedelta = 0.0,
+    to_s: float | timedelta = math.inf,
     one_in: int = 1,
 ) -> Traced:
     """Run one replication and trace every attempt of every call that its requests cause.
@@ -109,6 +110,7 @@ def trace_requests(
 
     scenario = scenario_of(scenario)
     model = scenario.resolve(variant or scenario.baseline)
+    from_s, to_s = (at.total_seconds() if isinstance(at, timedelta) else at for at in (from_s, to_s))
     end_s = model.run.duration_s
     if not 0.0 <= from_s < min(to_s, end_s):
         raise DsimError(f"trace: got from_s={from_s:g}, to_s={to_s:g}; must be a part of the run, 0 to {end_s:g}")

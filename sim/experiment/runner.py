@@ -59,6 +59,7 @@ def run_scenario(
 
     check_plan(replications, seed)
     scenario = scenario_of(scenario)
+    variants = [variants] if isinstance(variants, str) else variants
     models = resolve_variant_models(scenario, variants, replications, seed)
     records = any(model.run.record != "none" for model in models)
     runners = check_workers(workers, executor, records=records)

@@ -196,7 +196,7 @@ def failure_states(
             f"failures: no fault of {model.variant} takes instances down at random; must have one with mtbf and mttr; "
             "write e.g. dies: {crash: app-2, mtbf: exponential(30d), mttr: exponential(10min)}"
         )
-    seed = model.run.seed if seed is None else seed
+    seed = model.run.seed if seed is None else int(seed)
     per_s = sum(
         1.0 / (_renewal_schedule(fault).mtbf.mean() + _renewal_schedule(fault).mttr.mean()) for fault in counted
     )

@@ -153,6 +153,7 @@ def run_sweep(
     runners = check_workers(workers, executor)
     ranges = read_ranges(over)
     scenario = scenario_of(scenario)
+    variants = [variants] if isinstance(variants, str) else variants
     names = tuple(dict.fromkeys(variants or scenario.variants))
     for name in names:
         scenario.resolve(name)

@@ -39,9 +39,10 @@ from sim.scenario._variants.includes import Document, read_document
 from sim.scenario._variants.patch import apply_override, apply_variant, override_texts, read_overrides, read_variants
 from sim.scenario._variants.unknowns import CORNERS, Corner, Unknown, read_unknowns, unknowns_still_varying
 from sim.scenario._yaml.files import manifest_kind, read_scenario
+from sim.scenario._yaml.python_messages import dict_message
 from sim.scenario._yaml.python_values import document_text, plain_value
 from sim.scenario._yaml.reader import Problem
-from sim.scenario._yaml.tree import SourceMark, YamlMapping, copy_tree, path_text, section_entry_names, without_keys
+from sim.scenario._yaml.tree import SourceMark, YamlMapping, copy_tree, section_entry_names, without_keys
 from sim.scenario.findings import Finding
 from sim.scenario.gallery import locate_scenario_file, plugins_of
 from sim.scenario.notes import Note
@@ -58,13 +59,13 @@ class ScenarioSource:
     folder: Path | None
     is_foreign: bool = False
     """Whether the text comes from an untrusted source, so that neither it nor an override may name a file."""
-    _locate: Callable[[Any], str] | None = None
-    """If the text was generated from Python values: describes a key's path in messages, instead of its line."""
+    _describe: Callable[[SourceMark, str], str] | None = None
+    """Words an error, if the text was generated from Python values."""
 
-    def _prefix(self, mark: SourceMark) -> str:
-        if self._locate is None or mark.file:
-            return mark.message_prefix(self.name)
-        return f"{path_text(mark.path) if mark.origin else self._locate(mark.path)}: " if mark.path else ""
+    def _message(self, finding: Finding) -> str:
+        if self._describe is None or finding.mark.file:
+            return finding.mark.message_prefix(self.name) + finding.text
+        return self._describe(finding.mark, finding.text)
 
 
 class AssignedVariant(NamedTuple):
@@ -235,7 +236,7 @@ class Scenario:
         in_file = self._validate_tree(without_keys(self.file.document.tree, *FILE_ONLY), values, variant).findings
         if not culprits or set(in_file) & set(judgement.findings):
             advice = "(with the values under unknowns:; --set unknowns=null ignores them)"
-            errors = [self.file._prefix(finding.mark) + finding.text for finding in judgement.findings]
+            errors = [self.file._message(finding) for finding in judgement.findings]
             raise ScenarioErrors(errors if culprits else [f"{error} {advice}" for error in errors])
         rest = self.assigned(variant, {entry: corner for entry, corner in values.items() if entry not in culprits})
         return rest._replace(skipped=(*culprits, *rest.skipped))
@@ -296,13 +297,13 @@ def scenario_of(given: ScenarioLike) -> Scenario:
 def _load_document(
     document: Mapping[str, Any],
     folder: Path | None = None,
-    locate: Callable[[Any], str] = path_text,
+    describe: Callable[[SourceMark, str], str] = dict_message,
     overrides: Overrides = (),
 ) -> Scenario:
     """Load a scenario from Python values."""
     name = f"{as_identifier(str(document.get('scenario', ''))) or 'scenario'}.yaml"
     text = document_text({"scenario": "scenario"} | plain_value(document))
-    file = ScenarioSource(read_document(text, name, folder), name, folder, _locate=locate)
+    file = ScenarioSource(read_document(text, name, folder), name, folder, _describe=describe)
     return _build_scenario(file, override_texts(overrides))
 
 
@@ -337,7 +338,7 @@ def _build_scenario(
     document, name, folder = file.document, file.name, file.folder
 
     def as_messages(findings: Iterable[Finding]) -> list[str]:
-        return [file._prefix(finding.mark) + finding.text for finding in findings]
+        return [file._message(finding) for finding in findings]
 
     evidence, changes, wrong_evidence = _apply_evidence_overrides(document.tree, read_overrides(given))
     patches, problems = read_variants(document.tree)

@@ -6,6 +6,7 @@ import math
 import time
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
+from datetime import timedelta
 
 from sim.core.errors import DsimError
 from sim.core.numbers import format_configured_duration
@@ -57,7 +58,9 @@ class RunBudget:
     _simulating_s: float = 0.0
 
     @classmethod
-    def parse(cls, given: int | str, default: int, workers: Workers, progress: Callable[[str], None]) -> RunBudget:
+    def parse(
+        cls, given: int | str | timedelta, default: int, workers: Workers, progress: Callable[[str], None]
+    ) -> RunBudget:
         """Return the budget for `200`, `200runs`, `60s`, or `5x` the `default` number of runs. Raises: DsimError."""
         budget = parse_budget(given, is_unit_optional=True)
         if math.isinf(budget.seconds):

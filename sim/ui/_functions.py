@@ -5,9 +5,10 @@ from __future__ import annotations
 import atexit
 import subprocess
 import sys
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from concurrent.futures import Executor
 from dataclasses import asdict
+from datetime import timedelta
 from pathlib import Path
 from typing import Any
 
@@ -17,11 +18,13 @@ from sim.experiment._budget import sequential_budget
 from sim.experiment._running.execution import check_workers, run_experiments
 from sim.experiment.checking import CheckResult, check_scenario
 from sim.scenario import Scenario, scenario_of
+from sim.scenario._builder.system import System
 from sim.scenario._editing.changes import ComparedVariant, KeyChange, diff_documents
 from sim.scenario._editing.editing import with_overrides
+from sim.scenario._variants.ranges import read_ranges
 from sim.scenario.loader import ScenarioLike
 from sim.ui.cli.list import KINDS, _folder_to_list, _gallery_folder, _gallery_scenarios, _scenarios_in_folder
-from sim.ui.cli.new import _create_scenario
+from sim.ui.cli.new import _create_scenario, _scenario_name
 from sim.ui.cli.options import RunOptions
 from sim.ui.cli.play import _open_scenario_source, listen_on_loopback
 from sim.ui.cli.report import _write_report
@@ -31,7 +34,7 @@ from sim.ui.cli.upgrade import _apply_rewrite, _with_current_names, _with_standa
 def check(
     scenario: ScenarioLike,
     *,
-    budget: str = "60s",
+    budget: str | timedelta = "60s",
     replications: int | None = None,
     seed: int | None = None,
     workers: int | None = None,
@@ -90,11 +93,19 @@ def list_entries(subject: str | Path | None = None) -> list[dict[str, Any]]:
     return [asdict(entry) for entry in found or _scenarios_in_folder(_folder_to_list(str(subject)))]
 
 
-def new(name: str | Path, source: str | Path = "minimal") -> Path:
+def new(name: str | Path, source: ScenarioLike = "minimal") -> Path:
     """Write `NAME.yaml` from a template, a scenario or an input of `sim.fit`, and return its path.
 
     Raises: DsimError if it exists.
     """
+    if not isinstance(source, str | Path):
+        path = Path(f"{str(name).removesuffix('.yaml')}.yaml")
+        if path.exists():
+            raise DsimError(f"{path}: already exists; nothing is overwritten, choose another name")
+        system = System.load(source)
+        system.set({"scenario": _scenario_name(path)})
+        system.to_yaml(path)
+        return path
 
     def write_fitted(file: Path) -> None:
         from sim.importers.fitting.fit import fit_traces
@@ -123,26 +134,29 @@ def play(file: str | Path, *, port: int | None = None, browser: bool = True) -> 
 
 
 def write_report(
-    file: str | Path,
+    file: ScenarioLike | Results,
     out: str | Path | None = None,
     *,
-    over: Sequence[str] = (),
+    over: Sequence[str] | Mapping[str, Any] = (),
     ask: bool = False,
     replications: int | None = None,
     seed: int | None = None,
     workers: int | None = None,
 ) -> Path:
-    """Write the page of a scenario file or a results folder as one HTML file, and return its path.
+    """Write the page of a scenario, of results or of their folder as one HTML file, and return its path.
 
-    `sim.report(…)` does the same. `over` adds sliders, each as `KEY=RANGE`; `ask` shows the question first.
+    `sim.report(…)` does the same. `over` adds sliders, with ranges as for `sim.sweep`; `ask` shows the question first.
     """
-    if not isinstance(file, str | Path):
-        raise DsimError(f"file: got {type(file).__name__}; must be the path of a scenario or of a folder of results")
+    source = Path(file) if isinstance(file, str | Path) else file if isinstance(file, Results) else scenario_of(file)
+    if isinstance(source, Results) and (over or replications is not None or seed is not None):
+        raise DsimError("over, replications and seed need new runs; pass the scenario instead of its results")
+    if isinstance(over, Mapping):
+        over = [f"{span.key}=[{', '.join(span.values)}]" for span in read_ranges(over)] if over else []
 
     def run_all(groups: Any, finish: Any) -> None:
         run_experiments(groups, finish, check_workers(workers, None))
 
     options = RunOptions(replications, seed, workers, quiet=True)
     return _write_report(
-        Path(file), [over] if isinstance(over, str) else over, ask, Path(out) if out else None, options, run_all
+        source, [over] if isinstance(over, str) else over, ask, Path(out) if out else None, options, run_all
     )

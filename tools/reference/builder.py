@@ -11,7 +11,8 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from sim.core.parameters import Parameterized
-from sim.scenario._yaml.python_values import METHODS, argument_name
+from sim.scenario._yaml.python_messages import argument_name
+from sim.scenario._yaml.python_values import METHODS
 from tools.reference.builder_types import FAMILIES, Types, class_name, entry_schema
 from tools.reference.keys import _below
 
@@ -127,6 +128,8 @@ def _entry_method(types: Types, section: str, method: str, schema: Any) -> str:
         positional = [Argument("fault", "UserCode | Mapping[str, Any]", meaning, "None")]
     elif section == "variants":
         keys = {key: argument._replace(default="UNCHANGED") for key, argument in keys.items() if key != "checks"}
+        meaning = "values by dotted key, as for `set`"
+        positional = [Argument("changes", "Mapping[str, Any]", meaning, "UNCHANGED")]
         given = "given_keys(locals(), UNCHANGED)"
         summary += "\n\nThe arguments are merged into the system; None deletes. The first variant is the baseline."
     parameters = ["self", "name: str", *positional, "*", *keys.values()]
@@ -143,7 +146,14 @@ def _steps(types: Types) -> Iterator[tuple[str, str]]:
             del keys[kind]
         first, *others = (nested | keys).values()
         body = f'return cast("BuiltStep", step_value("{kind}", locals(), {tuple(nested)}))'
-        yield kind, _function(kind, [first, "*", *others], "BuiltStep", f"Return the step `{kind}`.", body)
+        yield kind, _function(kind, [first, "*", *others], "BuiltStep", _step_summary(kind), body)
+
+
+def _step_summary(kind: str) -> str:
+    """Return what the manual's table of steps says about a kind."""
+    page = re.sub(r"\[([^][]+)\]\([^)]+\)", r"\1", (ROOT / "docs/reference/scenario/steps.md").read_text("utf-8"))
+    rows = re.findall(rf"^\| ([^|]*`{kind}[:`][^|]*) \|[^|]*\| (.*) \|$", page, re.MULTILINE)
+    return "\n\n".join([f"Return the step `{kind}`.", *(f"{syntax}: {meaning}." for syntax, meaning in rows)])
 
 
 def _named_values(types: Types) -> Iterator[tuple[str, str]]:

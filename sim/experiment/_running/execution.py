@@ -110,7 +110,7 @@ def check_workers(workers: int | None, executor: Executor | None, *, records: bo
     """Return the worker count or the executor to use. Raises: DsimError for an invalid combination."""
     _check_number("workers", workers, 1)
     if executor is None:
-        return workers
+        return None if workers is None else int(workers)
     if workers is not None:
         raise DsimError(f"workers: got {workers} beside an executor, which has workers of its own; leave one out")
     if records:
@@ -122,7 +122,7 @@ def check_workers(workers: int | None, executor: Executor | None, *, records: bo
 
 
 def _check_number(name: str, given: int | None, least: int, most: int | None = None) -> None:
-    if given is not None and given < least:
+    if given is not None and (not hasattr(given, "__index__") or given < least):
         raise DsimError(f"{name}: got {given}; must be an integer of at least {least}")
     if given is not None and most is not None and given > most:
         raise DsimError(f"{name}: got {given}; must be an integer of at most {most:,}")
@@ -132,7 +132,7 @@ def resolve_variant_models(
     scenario: Scenario, variants: Sequence[str] | None, replications: int | None, seed: int | None
 ) -> list[Model]:
     given = {"replications": replications, "seed": seed}
-    changes: dict[str, Any] = {key: value for key, value in given.items() if value is not None}
+    changes: dict[str, Any] = {key: int(value) for key, value in given.items() if value is not None}
     models = [scenario.resolve(variant) for variant in dict.fromkeys(variants or scenario.variants)]
     return [replace(model, run=replace(model.run, **changes)) for model in models]
 

@@ -56,7 +56,7 @@ _CALL = re.compile(r"\s*([A-Za-z_][A-Za-z0-9_-]*)\s*(?:\((.*)\)\s*)?", re.DOTALL
 _PERCENTILE = re.compile(r"[pP][0-9][0-9._]*|[0-9.]+(?:%|th)|[mM]edian")
 _SPACED = re.compile(r"\s*([A-Za-z_][A-Za-z0-9_-]*)\s+([0-9].*)", re.DOTALL)
 _TIME = r"([0-9][0-9., ]*[a-zµμ]*)"
-_FROM_TO = re.compile(rf"\s*{_TIME}\s*(?:\.\.|[-–…]|to)\s*{_TIME}\s*")
+_FROM_TO = re.compile(rf"\s*{_TIME}\s*(?:\.\.|(?<![0-9.][eE])-|[–…]|to)\s*{_TIME}\s*")
 _TIME_ABOVE_0 = Parameter("duration", above=0.0)
 _PLUS_MINUS = re.compile(rf"\s*{_TIME}\s*(?:±|\+/?-)\s*{_TIME}\s*")
 

@@ -391,6 +391,7 @@ class SystemMethods(ABC):
     def variant(
         self,
         name: str,
+        changes: Mapping[str, Any] = UNCHANGED,
         *,
         title: str | Sequence[str] | None = UNCHANGED,
         run: RunFormVariant | None = UNCHANGED,
@@ -414,6 +415,7 @@ class SystemMethods(ABC):
         The arguments are merged into the system; None deletes. The first variant is the baseline.
 
         Args:
+            changes: values by dotted key, as for `set`
             title: free text, or a list of lines
             nodes: machines, in groups
             network: latency, loss and bandwidth between nodes, zones and regions

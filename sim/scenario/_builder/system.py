@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import copy
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
 from pathlib import Path
+from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Any, Self
 
 from sim.core._user_code import is_user_code
@@ -14,7 +16,8 @@ from sim.scenario._builder.sources import editable_document, graph_document, wit
 from sim.scenario._calls.endpoints import MAIN
 from sim.scenario._editing.editing import text_for_other_folder
 from sim.scenario._sections.services import EVERY_CALLEE
-from sim.scenario._yaml.python_values import METHODS, argument_text, document_text, plain_value
+from sim.scenario._yaml.python_messages import system_message
+from sim.scenario._yaml.python_values import METHODS, document_text, plain_value
 from sim.scenario.loader import Scenario, ScenarioLike, _load_document, scenario_of
 
 if TYPE_CHECKING:
@@ -30,6 +33,7 @@ class System(SystemMethods):
     replaces its entry, so a notebook's cell can run twice. The system is validated when it is used.
     """
 
+    _document: dict[str, Any]
     _folder: Path | None = None
     """The folder that the names of data files are relative to; by default the working directory."""
 
@@ -87,7 +91,7 @@ class System(SystemMethods):
                 target = next(iter(self._document.get("services") or self._document["stores"]))
                 example = f'traffic("users", to="{target}", arrivals=poisson("100/s"))'
                 raise ScenarioErrors([f"the system has no traffic; add e.g. {example}"])
-        return _load_document(self.to_dict(), self._folder, argument_text)
+        return _load_document(self.to_dict(), self._folder, system_message)
 
     def __repr__(self) -> str:
         counts = (f"{key}: {len(self._document[key])}" for key in METHODS if self._document.get(key))
@@ -104,19 +108,19 @@ class System(SystemMethods):
     def _begin(self, keys: dict[str, Any]) -> None:
         if not isinstance(name := keys.pop("name", None), str) or name.endswith((".yaml", ".yml")):
             raise DsimError("System: the first argument must be a name; to start from a scenario, call System.load(…)")
-        self._document: dict[str, Any] = plain_value({"scenario": name} | keys)
+        self._document = plain_value({"scenario": name} | keys)
 
     def _add(self, section: str, keys: dict[str, Any]) -> str:
         name = keys.pop("name", None)
+        if section == "variants":
+            keys = _merged(f'variant("{name}")', keys.pop("changes", None) or {}, keys)
         if "fault" in keys:
             fault = plain_value(keys.pop("fault"), section, name)
             if not isinstance(fault, dict):
                 raise DsimError(
                     f'failure("{name}"): got {fault}; must be an object with a target, as in MyFault("db-1")'
                 )
-            if twice := sorted(fault.keys() & keys.keys()):
-                raise DsimError(f'failure("{name}"): got {twice[0]} both in the fault and as an argument; remove one')
-            keys = fault | keys
+            keys = _merged(f'failure("{name}")', fault, keys)
         return self._put(section, name, _with_handlers(name, keys) if section == "services" else keys)
 
     def _put(self, section: str, name: Any, entry: Any) -> str:
@@ -129,6 +133,23 @@ class System(SystemMethods):
         claim = plain_value(keys["that"] if list(keys) == ["that"] else keys, "expect")
         if claim not in self._document.setdefault("expect", []):
             self._document["expect"].append(claim)
+
+
+@contextmanager
+def scenario_file(given: ScenarioLike) -> Iterator[Path]:
+    """Write a scenario to a temporary file, for a function that reads only files."""
+    scenario = scenario_of(given)
+    with TemporaryDirectory() as folder:
+        System.load(scenario).to_yaml(path := Path(folder, f"{scenario.name}.yaml"))
+        yield path
+
+
+def _merged(call: str, positional: object, keys: dict[str, Any]) -> dict[str, Any]:
+    if not isinstance(positional, Mapping):
+        raise DsimError(f"{call}: got {positional!r} after the name; must be a dict")
+    if twice := sorted(positional.keys() & keys.keys()):
+        raise DsimError(f"{call}: got {twice[0]} twice; remove one")
+    return {**positional, **keys}
 
 
 def _with_handlers(name: str, keys: dict[str, Any]) -> dict[str, Any]:

@@ -233,7 +233,7 @@ def value_at_dotted_key(tree: YamlMapping, key: str) -> Any:
 def override_texts(changes: Iterable[str] | Mapping[str, Any]) -> tuple[str, ...]:
     """Return overrides as `key=value` strings."""
     if not isinstance(changes, Mapping):
-        return tuple(changes)
+        return (changes,) if changes and isinstance(changes, str) else tuple(changes)
     return tuple(f"{key}={value_text(value, key)}" for key, value in changes.items())
 
 

@@ -64,6 +64,7 @@ def attribute_errors_to_ranges(error: ScenarioErrors, ranges: Iterable[KeyRange]
 
 def read_ranges(over: Iterable[str] | Mapping[str, Any]) -> tuple[KeyRange, ...]:
     """Parse `KEY=RANGE` strings, or a mapping of keys to ranges or lists of values. Raises: DsimError."""
+    over = [over] if isinstance(over, str) else over
     given = over.items() if isinstance(over, Mapping) else [_key_and_range(text) for text in over]
     ranges = []
     for key, text in given:
@@ -96,7 +97,9 @@ def read_range(key: str, given: Any, *, fine: bool = False) -> KeyRange:
     """
     if isinstance(given, Iterable) and not isinstance(given, str | Mapping):
         items = plain_value(given, key) if isinstance(given, set | frozenset) else islice(given, MAX_POINTS + 1)
-        return _range_from_list(key, [value_text(item, key) for item in items])
+        if len(values := [value_text(item, key) for item in items]) > MAX_POINTS:
+            raise MistakeError(f"got more than {MAX_POINTS:,} values; must be at most {MAX_POINTS:,}")
+        return _range_from_list(key, values)
     text = value_text(given, key).strip()
     if text.startswith("["):
         return _range_from_list(key, _list_items_as_written(text))

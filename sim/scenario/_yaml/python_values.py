@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import keyword
 import math
 import os
 import sys
@@ -105,16 +104,3 @@ def document_text(document: Mapping[str, Any]) -> str:
         else:
             lines += entry_lines(key, value, 0, STEP)
     return "\n".join(lines).lstrip() + "\n"
-
-
-def argument_name(key: str) -> str:
-    """Return the Python argument for a scenario key: `for_` for `for`, and `p99_9` for `p99.9`."""
-    return f"{key}_" if keyword.iskeyword(key) else key.replace(".", "_")
-
-
-def argument_text(path: Path) -> str:
-    """Return the call and the argument of `System` that set a key: `service("db"), steps[0].cpu`."""
-    if len(path) < 2 or path[0] not in METHODS:
-        return path_text(path)
-    call = f'{METHODS[str(path[0])]}("{path[1]}")'
-    return f"{call}, {path_text((argument_name(str(path[2])), *path[3:]))}" if path[2:] else call

@@ -75,6 +75,7 @@ def find_capacity(
     check_plan(replications, seed)
     runners = check_workers(workers, executor)
     scenario = scenario_of(scenario)
+    variants = [variants] if isinstance(variants, str) else variants
     names = list(dict.fromkeys(variants or scenario.variants))
     models = {name: scenario.resolve(name) for name in names}
     goals = {

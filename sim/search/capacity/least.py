@@ -10,9 +10,11 @@ from collections.abc import Callable, Mapping, Sequence
 from concurrent.futures import Executor
 from dataclasses import dataclass, field, replace
 from functools import partial
+from typing import Any
 
 from sim.answer.claims import claim_sentence
 from sim.answer.failures import summarize_failures
+from sim.core.errors import DsimError
 from sim.experiment._running.execution import check_plan, check_workers
 from sim.experiment._verdicts.judging import ClaimJudgement
 from sim.experiment.bottleneck import FULL, MeasuredStation, stations
@@ -132,7 +134,7 @@ def _rejection_sentences(tried: TriedValue) -> list[str]:
 def find_least(
     scenario: ScenarioLike,
     claim: str,
-    over: str,
+    over: str | Mapping[str, Any],
     *,
     variant: str | None = None,
     replications: int | None = None,
@@ -147,14 +149,16 @@ def find_least(
 
     Args:
         claim: `[source.]metric < quantity`, several joined by `and`.
-        over: a key and its range, such as `services.api.instances=4..40`, in increasing order.
+        over: a key and its range, such as `services.api.instances=4..40` or `{key: range(4, 41)}`, in increasing order.
         variant: by default the scenario's baseline.
         replications, seed, workers, executor: see `run_scenario`.
         progress: called with each value that is tried.
     Raises: DsimError for a claim or a range that cannot be read.
     """
     scenario = scenario_of(scenario)
-    (span,) = read_ranges([over])
+    span, *others = read_ranges([over] if isinstance(over, str) else over)
+    if others:
+        raise DsimError(f"over: got {len(others) + 1} keys; must be one; sim.advise varies several")
     key, values = span.key, candidate_values(span)
     claims = parse_single_variant_claims(claim)
     name = variant or scenario.baseline

@@ -12,9 +12,10 @@ from sim.core.errors import DsimError
 from sim.experiment._running.execution import check_plan, check_workers
 from sim.experiment.display import NotebookDisplay
 from sim.scenario import Scenario
+from sim.scenario._builder.system import scenario_file
 from sim.scenario._editing.editing import parse_value, set_value_in_text
 from sim.scenario._variants.patch import override_texts
-from sim.scenario.loader import Overrides, load_untrusted_text
+from sim.scenario.loader import Overrides, ScenarioLike, load_untrusted_text
 from sim.search.challenges._links import is_link, read_solution
 from sim.search.challenges.class_results import ClassResults, grade_submissions
 from sim.search.challenges.definition import ChallengeDefinition, catalog_files, read_challenge
@@ -91,7 +92,7 @@ class Challenge(NotebookDisplay):
 
     def grade(
         self,
-        solution: str | Path | None = None,
+        solution: ScenarioLike | None = None,
         *,
         changes: Overrides = (),
         seed: int | None = None,
@@ -102,13 +103,18 @@ class Challenge(NotebookDisplay):
         """Grade a solution on fresh seeds, without faults and under each fault of the challenge.
 
         Args:
-            solution: the path of a scenario file, or a link from the page.
+            solution: a scenario, the path of its file, or a link from the page.
             changes: instead of a file, changes to the starting scenario: `{"services.api.instances": 3}`.
             seed: the seed of the grading; by default one that the scenario does not use.
             workers, executor: as for `sim.run`.
             progress: called repeatedly with a line about the state of the grading.
         Raises: DsimError if the file cannot be read. An invalid solution is `rejected` instead.
         """
+        if not isinstance(solution, str | Path | None):
+            with scenario_file(solution) as file:
+                return self.grade(
+                    file, changes=changes, seed=seed, workers=workers, executor=executor, progress=progress
+                )
         check_plan(None, seed)
         if solution is not None and (changes or not isinstance(solution, str | Path)):
             raise DsimError("grade: give either the path of a solution, or changes={KEY: VALUE}")

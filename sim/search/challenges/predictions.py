@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 from dataclasses import dataclass
+from datetime import timedelta
 
 from sim.answer.claims import space_before_unit
 from sim.core.errors import DsimError
@@ -15,6 +16,7 @@ from sim.experiment.display import NotebookDisplay
 from sim.model.claims import Claim
 from sim.model.forms import unknown
 from sim.scenario import Scenario, scenario_of
+from sim.scenario._yaml.python_values import plain_value
 from sim.scenario.loader import ScenarioLike
 from sim.search.objectives import parse_single_variant_claims, read_metric
 
@@ -62,7 +64,7 @@ class PredictionCheck(NotebookDisplay):
 def check_prediction(
     simulated: Results | ScenarioLike,
     metric: str,
-    predicted: str | float,
+    predicted: str | float | timedelta,
     *,
     variant: str | None = None,
     tolerance: float = TOLERANCE,
@@ -86,7 +88,7 @@ def check_prediction(
     if name not in results.variants:
         raise DsimError(f"variant: {unknown('variant', name, results.variants)}")
     measure, _ = read_metric(metric, [source.name for source in results.models[name].sources])
-    claim = _prediction_as_claim(metric, measure, predicted)
+    claim = _prediction_as_claim(metric, measure, plain_value(predicted, "prediction"))
     value = judge_claim(results, claim, name).value
     if math.isnan(value.value):
         raise DsimError(

@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from concurrent.futures import Executor
 from contextlib import suppress
 from dataclasses import dataclass, replace
+from datetime import timedelta
 from typing import Any
 
 from sim.core.errors import DsimError, ScenarioErrors
@@ -44,7 +45,7 @@ def find_cheapest_design(
     vary: str | Iterable[str] | Mapping[str, Any],
     *,
     variant: str | None = None,
-    budget: int | str = DEFAULT_BUDGET,
+    budget: int | str | timedelta = DEFAULT_BUDGET,
     replications: int | None = None,
     seed: int | None = None,
     workers: int | None = None,

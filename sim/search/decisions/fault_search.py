@@ -11,6 +11,7 @@ from collections.abc import Callable, Sequence
 from concurrent.futures import Executor
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
+from datetime import timedelta
 from itertools import islice
 
 from sim.core.errors import DsimError
@@ -54,7 +55,7 @@ def find_breaking_points(
     claim: str = DEFAULT_CLAIM,
     *,
     variant: str | None = None,
-    budget: int | str = DEFAULT_BUDGET,
+    budget: int | str | timedelta = DEFAULT_BUDGET,
     replications: int | None = None,
     seed: int | None = None,
     workers: int | None = None,

@@ -13,6 +13,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from concurrent.futures import Executor
 from contextlib import suppress
 from dataclasses import dataclass, replace
+from datetime import timedelta
 from typing import Any
 
 import numpy as np
@@ -64,7 +65,7 @@ def rank_numbers(
     metric: str,
     *,
     variant: str | None = None,
-    budget: int | str = DEFAULT_BUDGET,
+    budget: int | str | timedelta = DEFAULT_BUDGET,
     seed: int | None = None,
     workers: int | None = None,
     executor: Executor | None = None,

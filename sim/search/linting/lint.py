@@ -6,6 +6,7 @@ import math
 from collections.abc import Callable, Sequence
 from concurrent.futures import Executor
 from dataclasses import dataclass
+from datetime import timedelta
 from functools import partial
 from pathlib import Path
 
@@ -73,7 +74,7 @@ def lint_scenario(
     *,
     variant: str | None = None,
     rules: Sequence[str] | None = None,
-    budget: str | None = None,
+    budget: str | timedelta | None = None,
     budget_s: float | None = None,
     work: float = 1.0,
     seed: int | None = None,
@@ -101,6 +102,7 @@ def lint_scenario(
     _check_arguments(rules or (), budget_s, work)
     given = None if budget is None else parse_budget(budget)
     check_plan(None, seed)
+    seed = None if seed is None else int(seed)
     check_workers(workers, executor)
     read = scenario_of(scenario)
     assert read.file is not None

@@ -9,6 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from sim.core.errors import DsimError
+from sim.scenario.loader import ScenarioLike
 from sim.ui._site import content, pages, runtime
 from sim.ui.page.bundle import WEB
 
@@ -17,7 +18,7 @@ PAGES = ("index.html", "play.html")
 UNUSED_ASSETS = ("index.html", "play.js", "report.js", "report.css")
 
 
-def write_site(folder: str | Path, *files: str | Path, progress: Callable[[str], None] = lambda text: None) -> Path:
+def write_site(folder: str | Path, *files: ScenarioLike, progress: Callable[[str], None] = lambda text: None) -> Path:
     """Write a static site that simulates in the browser, and return the path of its home page.
 
     `files` are the scenarios and challenges to list; by default all that come with dsim. An earlier site in the folder

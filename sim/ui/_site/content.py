@@ -10,9 +10,11 @@ from pathlib import Path
 
 from sim.core.errors import DsimError
 from sim.scenario import load
+from sim.scenario._builder.system import scenario_file
 from sim.scenario._yaml.files import read_scenario
 from sim.scenario._yaml.reader import read_tree
 from sim.scenario.gallery import gallery_scenarios, locate_scenario_file, plugins_of
+from sim.scenario.loader import ScenarioLike
 from sim.search.challenges.definition import catalog_files
 from sim.ui._gallery_folders import GALLERY_FOLDERS
 from sim.ui._site.challenges import challenge_in
@@ -34,7 +36,7 @@ class SiteEntry:
     file: LinkContent | None
 
 
-def read_entries(given: Sequence[str | Path]) -> list[SiteEntry]:
+def read_entries(given: Sequence[ScenarioLike]) -> list[SiteEntry]:
     """Read scenarios and challenges by name or path; by default all that come with dsim. Raises: DsimError."""
     entries = [_read_entry(one) for one in given or (*catalog_files(), *gallery_scenarios().values())]
     names = [entry.name.casefold() for entry in entries]
@@ -48,7 +50,10 @@ def read_entries(given: Sequence[str | Path]) -> list[SiteEntry]:
     return entries
 
 
-def _read_entry(given: str | Path) -> SiteEntry:
+def _read_entry(given: ScenarioLike) -> SiteEntry:
+    if not isinstance(given, str | Path):
+        with scenario_file(given) as written:
+            return _read_entry(written)
     path = catalog_files().get(str(given)) or locate_scenario_file(given)
     name = str(given) if str(given) in catalog_files() else path.stem
     file = LinkContent(f"{name}.yaml", read_scenario(path), ())

@@ -60,25 +60,40 @@ def report(
 
 
 def _write_report(
-    file: Path, over: Sequence[str] | None, ask: bool, out: Path | None, given: options.RunOptions, run_all: RunAll
+    file: Path | Scenario | Results,
+    over: Sequence[str] | None,
+    ask: bool,
+    out: Path | None,
+    given: options.RunOptions,
+    run_all: RunAll,
 ) -> Path:
     """Write the report of a scenario or a folder of results, and return its path. Raises: DsimError."""
+    from sim.experiment import Results
     from sim.experiment._storage.folder import check_file_writable, write_atomically
+    from sim.scenario import load
     from sim.ui.page.report import report as written
 
     plan = {"replications": given.replications, "seed": given.seed}
     fixed = [*(given.changes or ()), *(f"run.{key}={value}" for key, value in plan.items() if value is not None)]
-    if file.is_dir():
+    if isinstance(file, Results):
+        precomputed, results = _report_from_results(file)
+    elif isinstance(file, Path) and file.is_dir():
         precomputed, results = _report_from_results(
             load_saved_results(file, replace(given, workers=None), {"over": over or None})
         )
     else:
-        scenario = options.load_command_scenario(file, fixed, given.plugins, strict=given.strict)
+        scenario = (
+            options.load_command_scenario(file, fixed, given.plugins, strict=given.strict)
+            if isinstance(file, Path)
+            else load(file, fixed)
+        )
         check_file_writable(out or Path(f"{scenario.name}.html"))
         precomputed, results = _report_from_scenario(scenario, over or (), run_all, quiet=given.quiet)
     given_options = {"--over": over, "--set": fixed, "--plugin": map(_without_folder, given.plugins or ())}
     words = [word for name, values in given_options.items() for value in values or () for word in (name, str(value))]
-    command = shlex.join(["dsim", "report", _without_folder(file), *words, *(["--ask"] if ask else [])])
+    command = "sim.report(…)"
+    if isinstance(file, Path):
+        command = shlex.join(["dsim", "report", _without_folder(file), *words, *(["--ask"] if ask else [])])
     target = out or Path(f"{precomputed.scenario.name}.html")
     write_atomically(target, written(precomputed, results, command, ask=ask).encode())
     return target
