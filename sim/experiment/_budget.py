@@ -80,7 +80,7 @@ def parse_budget(given: str | int | timedelta, *, is_unit_optional: bool = False
 
 def sequential_budget(given: str | timedelta | None, replications: int | None) -> Budget:
     """Return the budget of `check` or `compare`; by default 60 s and 160 replications. Raises: DsimError."""
-    check_plan(replications, None)
+    replications, _ = check_plan(replications, None)
     if replications == 1:
         raise DsimError("--replications: got 1; must be at least 2, since one run gives no confidence interval")
     budget = Budget(BUDGET_S) if given is None else parse_budget(given)

@@ -60,7 +60,7 @@ def start(
 
     Raises: DsimError if the scenario or an argument is invalid.
     """
-    check_plan(None, seed)
+    _, seed = check_plan(None, seed)
     _check_number("replication", replication, 0)
     _reload_changed_plugins()
     scenario = scenario_of(scenario)

@@ -57,7 +57,7 @@ def run_scenario(
     """
     from sim.scenario import scenario_of
 
-    check_plan(replications, seed)
+    replications, seed = check_plan(replications, seed)
     scenario = scenario_of(scenario)
     variants = [variants] if isinstance(variants, str) else variants
     models = resolve_variant_models(scenario, variants, replications, seed)

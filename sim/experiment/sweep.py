@@ -149,7 +149,7 @@ def run_sweep(
         variants, replications, seed, workers, executor, progress: as for `sim.run`.
     Raises: DsimError if no point can be run.
     """
-    check_plan(replications, seed)
+    replications, seed = check_plan(replications, seed)
     runners = check_workers(workers, executor)
     ranges = read_ranges(over)
     scenario = scenario_of(scenario)

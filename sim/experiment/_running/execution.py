@@ -97,13 +97,14 @@ def _find_warmups(groups: Sequence[Sequence[Model]], workers: Workers, watch: Wa
     return found, offset_progress_callback(watch, *reached)
 
 
-def check_plan(replications: int | None, seed: int | None) -> None:
-    """Check that overrides of the replications and the seed are within the scenario's limits. Raises: DsimError."""
+def check_plan(replications: int | None, seed: int | None) -> tuple[int | None, int | None]:
+    """Return overrides of the replications and the seed as plain integers, if they are valid. Raises: DsimError."""
     from sim.model.forms.fields import LARGEST_SEED  # workers need no language
     from sim.scenario._sections.document import MAX_REPLICATIONS
 
     _check_number("replications", replications, 1, MAX_REPLICATIONS)
     _check_number("seed", seed, 0, LARGEST_SEED)
+    return None if replications is None else int(replications), None if seed is None else int(seed)
 
 
 def check_workers(workers: int | None, executor: Executor | None, *, records: bool = False) -> Workers:
@@ -122,7 +123,7 @@ def check_workers(workers: int | None, executor: Executor | None, *, records: bo
 
 
 def _check_number(name: str, given: int | None, least: int, most: int | None = None) -> None:
-    if given is not None and (not hasattr(given, "__index__") or given < least):
+    if given is not None and (not hasattr(given, "__float__") or given % 1 != 0 or given < least):
         raise DsimError(f"{name}: got {given}; must be an integer of at least {least}")
     if given is not None and most is not None and given > most:
         raise DsimError(f"{name}: got {given}; must be an integer of at most {most:,}")
@@ -132,7 +133,7 @@ def resolve_variant_models(
     scenario: Scenario, variants: Sequence[str] | None, replications: int | None, seed: int | None
 ) -> list[Model]:
     given = {"replications": replications, "seed": seed}
-    changes: dict[str, Any] = {key: int(value) for key, value in given.items() if value is not None}
+    changes: dict[str, Any] = {key: value for key, value in given.items() if value is not None}
     models = [scenario.resolve(variant) for variant in dict.fromkeys(variants or scenario.variants)]
     return [replace(model, run=replace(model.run, **changes)) for model in models]
 

@@ -11,7 +11,8 @@ from sim.scenario._yaml.reader import parse_yaml_value
 from sim.scenario._yaml.tree import Path, SourceMark, path_text
 
 _EXAMPLE = re.compile(
-    r"(^|e\.g\. | or | (?=\w+: ))(?:(\w+): )?([\[{].*[\]}]|\w+\([^()]*\)|(?(2)\w|\d)[\w./%-]*)(?=$|[,;]| (?:or|and|for) )"
+    r"(^|e\.g\. | or | (?=\w+: ))(?:(\w+): )?"
+    r"([\[{].*[\]}]|\w+\([^()]*\)|(?(2)\w|\d)[\w./%-]*)(?=$|[,;]| (?:or|and|for) )"
 )
 """A YAML value in a message's advice, with what introduces it and its key."""
 

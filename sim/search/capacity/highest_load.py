@@ -72,7 +72,7 @@ def find_capacity(
 
     Raises: DsimError for a claim that cannot be searched for, or if no variant has a capacity.
     """
-    check_plan(replications, seed)
+    replications, seed = check_plan(replications, seed)
     runners = check_workers(workers, executor)
     scenario = scenario_of(scenario)
     variants = [variants] if isinstance(variants, str) else variants

@@ -163,7 +163,7 @@ def find_least(
     claims = parse_single_variant_claims(claim)
     name = variant or scenario.baseline
     scenario.resolve(name)  # raises for an unknown variant
-    check_plan(replications, seed)
+    replications, seed = check_plan(replications, seed)
     trials = ClaimTrials(scenario, claims, RunBudget(workers=check_workers(workers, executor)))
     search = _MinimumValueSearch(trials, name, key, values, replications, seed, progress)
     enough = search.first_confirmed_index(0)

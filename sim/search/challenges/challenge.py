@@ -115,7 +115,7 @@ class Challenge(NotebookDisplay):
                 return self.grade(
                     file, changes=changes, seed=seed, workers=workers, executor=executor, progress=progress
                 )
-        check_plan(None, seed)
+        _, seed = check_plan(None, seed)
         if solution is not None and (changes or not isinstance(solution, str | Path)):
             raise DsimError("grade: give either the path of a solution, or changes={KEY: VALUE}")
         text = self.solution_text(changes) if solution is None else read_solution(solution)
@@ -133,7 +133,7 @@ class Challenge(NotebookDisplay):
         progress: Callable[[str], None] = lambda text: None,
     ) -> ClassResults:
         """Grade every file in a folder and its subfolders with the same seed. Raises: DsimError if there is none."""
-        check_plan(None, seed)
+        _, seed = check_plan(None, seed)
         seed = grading_seed(self.definition, seed)
         return grade_submissions(self.definition, Path(folder), seed, check_workers(workers, executor), progress)
 

@@ -69,7 +69,7 @@ def find_cheapest_design(
         progress: called repeatedly with a line about the state of the search.
     Raises: DsimError if the claim, a key or a range is invalid.
     """
-    check_plan(replications, seed)
+    replications, seed = check_plan(replications, seed)
     runs = RunBudget.parse(budget, DEFAULT_BUDGET, check_workers(workers, executor), progress)
     runs.activity = "measuring the file's design"
     if runs.limit < (least := 2 * LOOKS[-1] + max(replications or 0, FEWEST_RUNS)):

@@ -75,7 +75,7 @@ def find_breaking_points(
         progress: called repeatedly with a line about the state of the search.
     Raises: DsimError if the claim or the budget is invalid.
     """
-    check_plan(replications, seed)
+    replications, seed = check_plan(replications, seed)
     runs = RunBudget.parse(budget, DEFAULT_BUDGET, check_workers(workers, executor), progress)
     confirming_runs = replications or CONFIRMING_RUNS
     if runs.limit < (least := 3 * confirming_runs + 2 * MINIMIZING_RUNS):

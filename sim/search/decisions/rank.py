@@ -83,7 +83,7 @@ def rank_numbers(
         progress: called repeatedly with a line about the state of the search.
     Raises: DsimError if the metric is unknown, or cannot be measured in this scenario.
     """
-    check_plan(None, seed)
+    _, seed = check_plan(None, seed)
     runs = RunBudget.parse(budget, DEFAULT_BUDGET, check_workers(workers, executor), progress)
     runs.activity = "measuring the file's design"
     scenario = scenario_of(scenario)

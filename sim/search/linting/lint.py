@@ -101,8 +101,7 @@ def lint_scenario(
 
     _check_arguments(rules or (), budget_s, work)
     given = None if budget is None else parse_budget(budget)
-    check_plan(None, seed)
-    seed = None if seed is None else int(seed)
+    _, seed = check_plan(None, seed)
     check_workers(workers, executor)
     read = scenario_of(scenario)
     assert read.file is not None

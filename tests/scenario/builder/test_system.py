@@ -213,6 +213,6 @@ def test_searches_and_reports_take_python_values(shop, tmp_path: Path) -> None:
     assert len(sim.trace(shop, to_s=timedelta(seconds=1)).spans) == len(sim.trace(shop, to_s=1.0).spans)
     assert sim.run(sim.load(shop, "run.seed=2"), variants="baseline", workers=1).runs[0].seed == 2
     as_text = sim.least(shop, "p50 < 1s", "services.db.instances=1..2", workers=1)
-    assert str(sim.least(shop, "p50 < 1s", sizes, workers=1)) == str(as_text)
+    assert str(sim.least(shop, "p50 < 1s", sizes, seed=np.int64(1), workers=1)) == str(as_text)
     assert "services.db.instances" in sim.report(shop, tmp_path / "a.html", over=sizes, workers=1).read_text("utf-8")
     assert "shop" in sim.report(sim.run(shop, workers=1), tmp_path / "b.html").read_text("utf-8")

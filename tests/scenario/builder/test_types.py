@@ -15,7 +15,14 @@ import pytest
 from tools.reference import DOCS
 
 PAGES = ("python", "from-simpy", "own-logic", "stepping", "processes")
-START = "import sim\nfrom sim.build import call, cpu, exponential, poisson\nshop = sim.System()\n"
+START = """\
+import sim
+from sim.build import call, cpu, exponential, poisson
+from sim.workloads import KeyValue
+shop = sim.System()
+shop.traffic("clients", to="kv", arrivals=poisson("200/s"), workload=KeyValue(keys=5, reads=0.8))
+shop.expect("linearizable")
+"""
 MISTAKES = (
     'shop.service("db", instanses=3)',
     'shop.servise("db")',

@@ -30,7 +30,7 @@ sim.ui.report.style.DPI = 30
 %config InlineBackend.print_figure_kwargs = {{"dpi": 30, "bbox_inches": None}}
 
 def run(scenario, *, replications=None, **options):
-    own = next(iter(scenario.models.values())).run.replications
+    own = next(iter(sim.load(scenario).models.values())).run.replications
     return run_scenario(scenario, replications=min(replications or own, {most}), **{{"workers": 1, **options}})
 
 sim.run = run
