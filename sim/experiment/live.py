@@ -19,10 +19,9 @@ from sim.engine.observed.traces import Traced, Tracing
 from sim.engine.simulation import Simulation
 from sim.experiment._running.pool import JobCancelled
 from sim.model import Model
-from sim.scenario.loader import ScenarioLike
 
 if TYPE_CHECKING:
-    pass
+    from sim.scenario import ScenarioLike
 
 EVERY_S = 0.04
 """Wall time between two callbacks with new windows, in seconds."""

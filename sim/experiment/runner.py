@@ -24,10 +24,9 @@ from sim.experiment._storage.folder import atomic_output_folder
 from sim.experiment._storage.unfinished import ScratchFolder
 from sim.experiment.results import Results, add_replications, build_results  # noqa: F401 (re-exported)
 from sim.experiment.store import save_results
-from sim.scenario.loader import ScenarioLike
 
 if TYPE_CHECKING:
-    pass
+    from sim.scenario import ScenarioLike
 
 
 def run_scenario(

@@ -13,7 +13,7 @@ saturation load. `diagnostics` lists settings that have no effect.
 - `_editing`: Compare and rewrite loaded scenarios.
 """
 
-from sim.scenario.loader import Scenario, load, load_text, scenario_of
+from sim.scenario.loader import Scenario, ScenarioLike, load, load_text, scenario_of
 from sim.scenario.schema import schema
 
-__all__ = ["Scenario", "load", "load_text", "scenario_of", "schema"]
+__all__ = ["Scenario", "ScenarioLike", "load", "load_text", "scenario_of", "schema"]

@@ -38,6 +38,7 @@ def test_no_code_outside_its_folder_names_a_store() -> None:
         f"{module} names {word}; declare it in sim/systems/stores/{owners[word]}, and use it through Store"
         for module, path in modules().items()
         if module not in MAY_NAME and not module.startswith("sim.systems.registries.redis.")
+        if module != "sim.scenario._builder.types"  # generated from the stores' own declarations
         if re.search("|".join(owners), path.read_text().lower())  # much faster than parsing every file
         for word in sorted(set(words_in(tree_of(path))) & owners.keys())
         if not f"{module}.".startswith((f"sim.systems.stores.{owners[word]}.", f"sim._legacy.{owners[word]}."))

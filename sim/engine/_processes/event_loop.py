@@ -229,7 +229,7 @@ class ProcessLoop(asyncio.BaseEventLoop):
         outer = asyncio._get_running_loop()
         asyncio._set_running_loop(self)
         while self.tasks:
-            task: Any = self.tasks.popitem()[0]
+            task = self.tasks.popitem()[0]
             task._log_destroy_pending = False
             with suppress(Exception, asyncio.CancelledError, BaseExceptionGroup):
                 task.get_coro().close()

@@ -97,9 +97,9 @@ def read_range(key: str, given: Any, *, fine: bool = False) -> KeyRange:
     """
     if isinstance(given, Iterable) and not isinstance(given, str | Mapping):
         items = plain_value(given, key) if isinstance(given, set | frozenset) else islice(given, MAX_POINTS + 1)
-        if len(values := [value_text(item, key) for item in items]) > MAX_POINTS:
+        if len(texts := [value_text(item, key) for item in items]) > MAX_POINTS:
             raise MistakeError(f"got more than {MAX_POINTS:,} values; must be at most {MAX_POINTS:,}")
-        return _range_from_list(key, values)
+        return _range_from_list(key, texts)
     text = value_text(given, key).strip()
     if text.startswith("["):
         return _range_from_list(key, _list_items_as_written(text))

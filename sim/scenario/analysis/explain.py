@@ -15,10 +15,9 @@ from sim.scenario.analysis.explanation import (
 )
 from sim.scenario.analysis.operational import Loads, OperationalAnalysis, analyse_loads, analyse_model, explain  # noqa: F401 (re-exported)
 from sim.scenario.analysis.outlook import outlook
-from sim.scenario.loader import ScenarioLike
 
 if TYPE_CHECKING:
-    pass
+    from sim.scenario import ScenarioLike
 
 NOTICEABLE = 0.05
 """Threshold for mentioning CPU contention in the output of `dsim explain`: the fraction by which contention must lower
