@@ -222,6 +222,7 @@ class ProcessLoop(asyncio.BaseEventLoop):
 
     def kill(self) -> None:
         """Report an exception that nobody has awaited, and discard all tasks. Their clean-up code can do nothing."""
+        task: Any
         for task, time_s in self._failed:
             if task._log_traceback:
                 self.fail(task.exception(), time_s)

@@ -18,6 +18,7 @@ from sim.build import call, cpu, exponential, poisson
 from sim.scenario._variants.ranges import read_ranges
 from sim.scenario.gallery import gallery_scenarios
 from sim.scenario.resolved import model_to_plain_data
+from tests.ui.page.test_report import held
 from tools.reference import builder
 
 TEXT = """\
@@ -214,5 +215,6 @@ def test_searches_and_reports_take_python_values(shop, tmp_path: Path) -> None:
     assert sim.run(sim.load(shop, "run.seed=2"), variants="baseline", workers=1).runs[0].seed == 2
     as_text = sim.least(shop, "p50 < 1s", "services.db.instances=1..2", workers=1)
     assert str(sim.least(shop, "p50 < 1s", sizes, seed=np.int64(1), workers=1)) == str(as_text)
-    assert "services.db.instances" in sim.report(shop, tmp_path / "a.html", over=sizes, workers=1).read_text("utf-8")
+    page = sim.report(shop, tmp_path / "a.html", over=sizes, workers=1)
+    assert "services.db.instances" in str(held(page.read_text("utf-8")))
     assert "shop" in sim.report(sim.run(shop, workers=1), tmp_path / "b.html").read_text("utf-8")
