@@ -41,13 +41,13 @@ if TYPE_CHECKING:
     from sim.scenario._builder.system import System
     from sim.scenario.analysis import explain_scenario as explain
     from sim.scenario.schema import schema
+    from sim.search._counterexamples.search import break_
     from sim.search.capacity.highest_load import find_capacity as capacity
     from sim.search.capacity.least import find_least as least
     from sim.search.causes.why import find_causes as why
     from sim.search.challenges.challenge import load_challenge as challenge
     from sim.search.challenges.predictions import check_prediction
     from sim.search.decisions.advise import find_cheapest_design as advise
-    from sim.search.decisions.fault_search import find_breaking_points as break_
     from sim.search.decisions.fault_search import find_breaking_points as breaking_points
     from sim.search.decisions.rank import rank_numbers as rank
     from sim.search.linting.lint import lint_scenario as lint
@@ -136,7 +136,7 @@ _HOMES = {
     "Results": ("sim.experiment", "Results"),
     "Scenario": ("sim.scenario", "Scenario"),
     "advise": ("sim.search.decisions.advise", "find_cheapest_design"),
-    "break_": ("sim.search.decisions.fault_search", "find_breaking_points"),
+    "break_": ("sim.search._counterexamples.search", "break_"),
     "breaking_points": ("sim.search.decisions.fault_search", "find_breaking_points"),
     "calibrate": ("sim.importers.calibration.files", "calibrate_file"),
     "capacity": ("sim.search.capacity.highest_load", "find_capacity"),

@@ -12,6 +12,7 @@ from sim.core.errors import DsimError
 from sim.core.statistics.means import CONFIDENCE
 from sim.engine.observed.outline import build_outline
 from sim.engine.observed.run import Run
+from sim.experiment._events import EventLog, violation_log, violation_to_show, window_log
 from sim.experiment._metrics.availability import availability_reports, availability_table, burn_table, downtime_table
 from sim.experiment._metrics.blast_radius import aggregate_blast_radii, blast_radius_table, fault_impacts, impact_table
 from sim.experiment._metrics.downtime import DOWN_BELOW
@@ -64,6 +65,33 @@ class Results(Replications, NotebookDisplay):
         """
 
         return add_replications(self, replications)
+
+    def events(
+        self,
+        variant: str | None = None,
+        replication: int | None = None,
+        *,
+        from_s: float | None = None,
+        until_s: float | None = None,
+    ) -> EventLog:
+        """Simulate a run again, and return its messages, state changes and faults in a window.
+
+        By default that surrounds the first violation that a workload has found, or else is the first measured second.
+        Replications count from 0.
+
+        Raises: DsimError if the results were loaded from a folder, or their code has changed.
+        """
+        runs = [run for run in (self.of(variant) if variant else self.runs) if replication in (None, run.replication)]
+        if not runs:
+            raise DsimError(f"events: got replication {replication}; must be from 0 to {self.runs[-1].replication}")
+        if self.scenario is None:
+            raise DsimError("events: got results from a folder; run the scenario again")
+        models = {name: self.scenario.resolve(name) for name in self.variants}
+        if self._code not in (None, code_version(models.values())):
+            raise DsimError("events: the Python code of this scenario has changed since these runs; run it again")
+        if from_s is None and until_s is None and (found := violation_to_show(self, runs)):
+            return violation_log(models[found[0].variant], *found)
+        return window_log(models[runs[0].variant], runs[0], from_s, until_s)
 
     def summary(self) -> pd.DataFrame:
         """Return the main metrics, one row per variant and traffic class (index: `variant`, `source`).

@@ -54,6 +54,7 @@ PLUGIN_API = {
 """The names that plugins import, by module."""
 
 ARGUMENTS = {
+    "sim.search._counterexamples.result": ("Counterexamples", "Counterexample"),
     "sim.engine._recording.meters": ("ServiceMetrics", "Window"),
     "sim.engine.behaviours": ("Request",),
     "sim.engine.cluster": ("Cluster",),

@@ -28,8 +28,10 @@ from sim.model.steps._process import BACKGROUND
 class Activity:
     """A request that is being served, or background work. The tasks that it creates belong to it too."""
 
-    __slots__ = "generation", "operations", "routes", "row", "sender", "task", "work"
+    __slots__ = "generation", "operations", "record", "routes", "row", "sender", "task", "work"
     task: Any
+    record: Any
+    """The trace record of the request; only set while messages are traced."""
 
     def __init__(self, routes: Routes, row: int = codes.NONE, generation: int = 0, sender: str | None = None) -> None:
         self.routes, self.row, self.generation, self.sender = routes, row, generation, sender
@@ -84,6 +86,8 @@ class Life:
     def serve(self, endpoint: str, activity: Activity, message: Message | None, may_wait: bool) -> None:
         """Run an endpoint for a request. One of a built-in step or of plain traffic has no message."""
         self.network.serving[activity.row] = activity
+        if message and message.record:
+            activity.record = message.record
         if may_wait:
             handle = partial(self._invoke, endpoint, activity, message)
             activity.task = self.spawn(handle, partial(self._respond, activity, message), activity)
@@ -114,6 +118,7 @@ class Life:
             del network.serving[row]
             if message and message.then:
                 network.keep_response(message, row, self.name, result, error)
+            activity.record = None  # tasks that outlive the request are background work
             network.act(kernel.FINISH, row, activity.generation, error is None, 0, 0.0)
 
     def _plain_arguments(self, method: Any, activity: Activity) -> dict[str, Any]:

@@ -29,12 +29,21 @@ class Invocation(NamedTuple):
     args: tuple[Any, ...]
     kwargs: dict[str, Any]
 
+    def __str__(self) -> str:
+        arguments = [*map(repr, self.args), *(f"{key}={value!r}" for key, value in self.kwargs.items())]
+        return f"{self.endpoint}({', '.join(arguments)})"
+
 
 class Reply(NamedTuple):
     """The content of a traced response: a result, or the detail of an error."""
 
     is_ok: bool
     value: Any
+
+    def __str__(self) -> str:
+        if self.is_ok:
+            return f"returns {self.value!r}"
+        return "fails" if self.value is None else f"fails: {self.value!r}"
 
 
 class Routes:

@@ -12,7 +12,8 @@ from typing import Any
 import simpy
 
 from sim.engine import loop as kernel
-from sim.engine._processes.host import Activity, Life, ProcessHost
+from sim.engine._control.control_messages import MessageRecord
+from sim.engine._processes.host import ACTIVITY, Activity, Life, ProcessHost
 from sim.engine._processes.isolation import isolated, namespaces_of
 from sim.engine._processes.messages import Message, Then, freeze
 from sim.engine._processes.network import MessageNetwork, Routes
@@ -125,6 +126,10 @@ class ProcessRuntime:
             life.serve(
                 endpoint, Activity(routes, row, generation, message.sender if message else None), message, may_wait
             )
+
+    def handled_message(self) -> MessageRecord | None:
+        """Return the trace record of the request that the running code is serving, if any."""
+        return getattr(ACTIVITY.get(None), "record", None)
 
     # For workloads
 

@@ -63,7 +63,7 @@ class LinearizationSearch:
     """Depth-first search for a linearization of one object's operations, which are in call order.
 
     `apply` returns the state after an operation, or None if its output is impossible. Unanswered operations with the
-    same `signature` are equivalent.
+    same `signature` are equivalent. `required_state` is the only state that such an operation can change, or None.
     """
 
     def __init__(
@@ -73,14 +73,16 @@ class LinearizationSearch:
         apply: Callable[[Any, Any], Any],
         is_read_only: Callable[[Any], bool],
         signature: Callable[[Any], Hashable],
+        required_state: Callable[[Any], Hashable] = lambda operation: None,
     ) -> None:
         self.initial, self.apply, self.is_read_only = initial, apply, is_read_only
         self.answered = [o for o in operations if o.output is not UNKNOWN]
         self.unanswered = [o for o in operations if o.output is UNKNOWN]
-        self.equivalent: dict[Hashable, int] = {}
-        """A bit mask of the unanswered operations for each signature."""
-        for index, key in enumerate(map(signature, self.unanswered)):
-            self.equivalent[key] = self.equivalent.get(key, 0) | 1 << index
+        self.equivalent: dict[Hashable, dict[Hashable, int]] = {None: {}}
+        """A bit mask of the unanswered operations for each required state and signature."""
+        for index, operation in enumerate(self.unanswered):
+            masks, key = self.equivalent.setdefault(required_state(operation), {}), signature(operation)
+            masks[key] = masks.get(key, 0) | 1 << index
         self.bits = _assign_bits(self.answered)
         self.turns = _order_responses(self.answered, self.unanswered)
         self.turn_of = {turn.operation: number for number, turn in enumerate(self.turns)}
@@ -144,7 +146,7 @@ class LinearizationSearch:
                     yield self.with_read_only_applied(
                         number, _SearchConfiguration(c.done | self.bits[index], c.guessed, state)
                     )
-        for mask in self.equivalent.values():
+        for mask in (*self.equivalent.get(c.state, {}).values(), *self.equivalent[None].values()):
             unused = mask & ~c.guessed
             if 0 <= (index := (unused & -unused).bit_length() - 1) < turn.guesses:
                 state = self.apply(c.state, self.unanswered[index])

@@ -21,7 +21,7 @@ from sim.experiment._storage.tables import make_data_frame
 from sim.experiment._verdicts.judging import ClaimJudgement, judge_claim
 from sim.experiment.display import NotebookDisplay
 from sim.experiment.results import Results
-from sim.scenario import load_text
+from sim.scenario import Scenario, load_text
 from sim.scenario._editing.editing import text_for_other_folder
 from sim.scenario._sections.document import TEXTS
 from sim.scenario._yaml.layout import STEP, entry_lines
@@ -255,17 +255,10 @@ class BreakingPoints(NotebookDisplay):
     def scenario_text(self, finding: BreakingPoint, folder: Path) -> str:
         """Return a scenario that reproduces a finding when it is saved in `folder`. `dsim check` judges its claim."""
         scenario, variant = self.system.scenario, self.system.variant
-        assert scenario.file is not None
-        tree = LintedSystem(scenario.changed(finding.changes, [variant]), variant, "").yaml_tree
         is_lasting = finding.collapsed_runs and finding.plan
         claims = [self.claim, *([f"recovery < {ascii_duration(finding.observed_s)}"] if is_lasting else [])]
         title = finding.describe_harm(self.claim)
-        entries = {"scenario": scenario.name, "title": title} | {k: v for k, v in tree.items() if k not in TEXTS}
-        lines = [
-            line for key, value in (entries | {"expect": claims}).items() for line in entry_lines(key, value, 0, STEP)
-        ]
-        written = load_text("\n".join(lines) + "\n", scenario.file.name, folder=scenario.file.folder)
-        return text_for_other_folder(written, folder)
+        return _finding_text(scenario.changed(finding.changes, [variant]), variant, title, claims, folder)
 
     def save(self, folder: str | Path) -> list[Path]:
         """Write one scenario per finding into a new or empty folder, and return their paths. Raises: DsimError."""
@@ -278,3 +271,15 @@ class BreakingPoints(NotebookDisplay):
             for name, text in texts.items():
                 (partial / name).write_text(text, encoding="utf-8")
         return [Path(folder) / name for name in texts]
+
+
+def _finding_text(scenario: Scenario, variant: str, title: str, claims: Sequence[str], folder: Path) -> str:
+    """Return one variant with its overrides as a scenario of its own, to be saved in `folder`."""
+    assert scenario.file is not None
+    tree = LintedSystem(scenario, variant, "").yaml_tree
+    entries = {"scenario": scenario.name, "title": title} | {k: v for k, v in tree.items() if k not in TEXTS}
+    lines = [
+        line for key, value in (entries | {"expect": list(claims)}).items() for line in entry_lines(key, value, 0, STEP)
+    ]
+    written = load_text("\n".join(lines) + "\n", scenario.file.name, folder=scenario.file.folder)
+    return text_for_other_folder(written, folder)

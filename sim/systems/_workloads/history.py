@@ -88,6 +88,17 @@ def check_linearizable(
     matches any. Naming the operations that change no state makes the search faster. It is undecided after 200,000
     states and 50 more per operation.
     """
+    return search_order(history, initial, apply, is_read_only, lambda operation: None)
+
+
+def search_order(
+    history: Iterable[Operation],
+    initial: Hashable,
+    apply: Callable[..., tuple[Hashable, Any]],
+    is_read_only: Callable[[Operation], bool],
+    required_state: Callable[[Operation], tuple[Any, ...] | None],
+) -> Iterator[Violation]:
+    """`required_state` returns the only state that an operation can change, in a tuple, or None."""
 
     def step(state: tuple[Hashable], call: Any) -> tuple[Hashable] | None:
         after, result = apply(state[0], call.input.endpoint, *call.input.args)
@@ -103,7 +114,12 @@ def check_linearizable(
         for number, one in enumerate(sorted(kept, key=lambda one: one.start))
     ]
     search = LinearizationSearch(
-        calls, (initial,), step, lambda call: is_read_only(call.input), lambda call: (call.kind, repr(call.input.args))
+        calls,
+        (initial,),
+        step,
+        lambda call: is_read_only(call.input),
+        lambda call: (call.kind, repr(call.input.args)),
+        lambda call: required_state(call.input),
     )
     verdict = search.run(BUDGET + BUDGET_PER_OPERATION * len(calls))
     if verdict is None:

@@ -9,23 +9,34 @@ import typer
 
 from sim.ui.cli import options
 from sim.ui.cli.errors import ExitStatus, exit_status
-from sim.ui.cli.output import print_answer, print_json
+from sim.ui.cli.output import escape_control_characters, print_answer, print_json
 
 if TYPE_CHECKING:
+    from sim.search._counterexamples.result import Counterexamples
     from sim.search.decisions.breaking_points import BreakingPoints
 
 
 @options.with_run_options()
 def break_(
     file: options.ScenarioFile,
-    claim: Annotated[str, typer.Argument(help="The claim to violate, e.g. 'p99 < 300ms'.")] = "errors < 1%",
+    claim: Annotated[
+        str | None,
+        typer.Argument(
+            help="The claim to violate, e.g. 'p99 < 300ms' or linearizable.",
+            show_default="a workload's guarantees, or errors < 1%",
+        ),
+    ] = None,
     variant: options.OneVariant = None,
-    budget: options.RunLimit = "200runs",
+    budget: options.RunLimit = "1x",
     *,
     given: options.RunOptions,
     out: Annotated[
         Path | None,
         typer.Option(help="Save each finding as a scenario in this new folder.", metavar="DIR", show_default=False),
+    ] = None,
+    faults: Annotated[
+        str | None,
+        typer.Option(help="For a guarantee: only these kinds of fault, e.g. crash,partition.", metavar="KINDS"),
     ] = None,
     plot: options.PlotFile = None,
     as_json: options.AsJson = False,
@@ -35,10 +46,15 @@ def break_(
     Faults from which the system never recovers come first. Each finding is
     confirmed on fresh runs; --replications sets their number. The exit status
     is 1 with findings, and 4 without any if the budget was too small.
+
+    For a workload's guarantee, it searches seeds and faults for a violation,
+    shrinks it, and prints the command that replays it. A budget of 1x is then
+    500 runs, and otherwise 200.
     """
     with exit_status() as stage:
         from sim.experiment._storage.folder import check_output_folder_free
-        from sim.search.decisions.fault_search import find_breaking_points
+        from sim.search._counterexamples import search as searches
+        from sim.search._counterexamples.result import Counterexamples
         from sim.ui.cli.progress import search_arguments
 
         if out is not None:
@@ -46,21 +62,35 @@ def break_(
         options.check_plot_file(plot)
         scenario = given.load_scenario(file, variant)
         with search_arguments(given, stage) as search:
-            found = find_breaking_points(
+            found = searches.break_(
                 scenario,
                 claim,
                 variant=variant,
                 budget=budget,
+                faults=faults,
                 **search,
                 **given.run_arguments,
             )
         saved = found.save(out) if out is not None and found.findings and not found.is_interrupted else []
-        _print_result(found, saved, as_json=as_json, quiet=given.quiet)
+        if isinstance(found, Counterexamples):
+            _print_counterexamples(found, saved, as_json=as_json, quiet=given.quiet)
+            plot = plot if found.findings else None
+        else:
+            _print_result(found, saved, as_json=as_json, quiet=given.quiet)
         if found.is_interrupted:
             raise KeyboardInterrupt
         options.write_plot(plot, found.plot)
         if found.findings or not found.is_complete:
             raise typer.Exit(ExitStatus.VIOLATED if found.findings else ExitStatus.UNDECIDED)
+
+
+def _print_counterexamples(found: Counterexamples, saved: list[Path], *, as_json: bool, quiet: bool) -> None:
+    if as_json:
+        print_json(found._document() | {"files": list(map(str, saved))})
+    elif not quiet:
+        print_answer([*"\n".join(found.sentences).splitlines(), *(f"Saved as {path}" for path in saved)])
+        for command in filter(None, (finding.command for finding in found.findings)):
+            print(f"\nReplay it:\n{escape_control_characters(command)}")
 
 
 def _print_result(found: BreakingPoints, saved: list[Path], *, as_json: bool, quiet: bool) -> None:

@@ -3,16 +3,21 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from html import escape
 from typing import Any
 
 from matplotlib.figure import Figure
 
+from sim.core.errors import DsimError
+from sim.engine.observed._workloads import first_violation
 from sim.experiment import Results
+from sim.experiment._events import EventLog
 from sim.experiment._verdicts.comparison import Comparison
 from sim.experiment.display import NotebookDisplay
 from sim.experiment.states import States
 from sim.experiment.sweep import Sweep
 from sim.importers.fitting.fit import Fit
+from sim.search._counterexamples.result import Counterexamples
 from sim.search.capacity.results import Capacities
 from sim.search.challenges.challenge import Challenge
 from sim.search.challenges.class_results import ClassResults
@@ -22,6 +27,7 @@ from sim.search.decisions.advice import Advice
 from sim.search.decisions.breaking_points import BreakingPoints
 from sim.search.decisions.ranking import Ranking
 from sim.search.linting.lint import Lint
+from sim.ui.report._space_time import event_log_html, space_time
 from sim.ui.report.breaking_points import breaking_points_html, plot_breaking_points
 from sim.ui.report.capacity import capacity_html
 from sim.ui.report.challenges import class_results_html, grade_html, sentences_html
@@ -33,6 +39,22 @@ from sim.ui.report.states import states_html
 from sim.ui.report.summary import results_html
 from sim.ui.report.sweep import sweep_html
 
+
+def _results_html(results: Results) -> str:
+    """Return the summary, and the diagram of the first violation that a workload has found."""
+    try:
+        diagram = event_log_html(results.events()) if first_violation(results.runs) else ""
+    except DsimError as error:
+        diagram = f"<p>No diagram of the violation: {escape(str(error))}</p>"
+    return results_html(results) + diagram
+
+
+def _counterexamples_html(result: Counterexamples) -> str:
+    replays = [f"Replay: {found.command or 'sim.run(result.findings[0].scenario)'}" for found in result.findings]
+    text = "<br>".join(map(escape, [*result.sentences, *replays]))
+    return f"<p>{text}</p>" + "".join(event_log_html(found.events()) for found in result.findings)
+
+
 RENDERERS: dict[type, Callable[[Any], str]] = {
     Advice: advice_html,
     BreakingPoints: breaking_points_html,
@@ -40,18 +62,21 @@ RENDERERS: dict[type, Callable[[Any], str]] = {
     Challenge: sentences_html,
     ClassResults: class_results_html,
     Comparison: comparison_html,
+    Counterexamples: _counterexamples_html,
+    EventLog: event_log_html,
     Fit: fit_html,
     Grade: grade_html,
     Lint: lint_html,
     PredictionCheck: sentences_html,
     Ranking: ranking_html,
-    Results: results_html,
+    Results: _results_html,
     States: states_html,
     Sweep: sweep_html,
 }
 PLOTS: dict[type, Callable[[Any], Figure]] = {
     Advice: plot_advice,
     BreakingPoints: plot_breaking_points,
+    EventLog: space_time,
     Ranking: plot_ranking,
 }
 

@@ -1,0 +1,153 @@
+"""The result of a search for a counterexample."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+from sim.core.errors import DsimError
+from sim.core.plugins import loaded_plugins
+from sim.core.words import listed
+from sim.engine._event_log import record_events
+from sim.engine.observed._workloads import CheckOutcome
+from sim.experiment._events import AFTERMATH_S, EventLog
+from sim.experiment._running.user_code import code_used_by
+from sim.experiment._storage.folder import atomic_output_folder
+from sim.experiment.display import NotebookDisplay
+from sim.scenario import Scenario
+from sim.search._counterexamples.trials import EXCEPTION, Trial
+from sim.search.decisions.breaking_points import _finding_text
+from sim.systems._workloads.history import Operation
+
+if TYPE_CHECKING:
+    from matplotlib.figure import Figure
+
+MOST_STEPS_SHOWN = 30
+
+
+@dataclass(frozen=True, repr=False)
+class Counterexample:
+    """A few faults and operations that violate a guarantee."""
+
+    scenario: Scenario
+    """The scenario that replays it: `sim.run(counterexample.scenario)`."""
+    _trial: Trial
+    _violation: CheckOutcome
+
+    def __repr__(self) -> str:
+        return f"<Counterexample: {self.text}>"
+
+    @property
+    def guarantee(self) -> str | None:
+        """The violated guarantee, or None if the protocol has raised an exception."""
+        return None if self._violation.guarantee.startswith(EXCEPTION) else self._violation.guarantee
+
+    @property
+    def text(self) -> str:
+        """The violation in a sentence."""
+        return f"{self.guarantee} fails: {self._violation.text}" if self.guarantee else self._violation.text
+
+    @property
+    def operations(self) -> list[Operation]:
+        """The clients' operations, without the final reads."""
+        return [operation for _, operation in self._trial.sent]
+
+    @property
+    def faults(self) -> list[tuple[float, str]]:
+        """The time in seconds and the description of each fault."""
+        return sorted((fault.at_s, f"{fault.text} for {fault.for_s:g} s") for fault in self._trial.plan.faults)
+
+    @property
+    def command(self) -> str | None:
+        """The shell command that replays it, or None if the scenario or its code is in no file."""
+        file, model = self.scenario.file, self._trial.model
+        if file is None or file.folder is None or code_used_by([model]):
+            return None
+        path = Path(file.name) if Path(file.name).is_file() else file.folder / Path(file.name).name
+        words = ["dsim", "run", _short_path(path), "--variant", model.variant]
+        words += [word for plugin in loaded_plugins() for word in ("--plugin", _short_path(plugin.path))]
+        words += [word for change in self.scenario.overrides for word in ("--set", change)]
+        return shlex.join(words) if path.is_file() else None
+
+    def events(self) -> EventLog:
+        """Replay it, and return its event log."""
+        window = 0.0, self._violation.time_s + AFTERMATH_S
+        return EventLog(record_events(self._trial.model, 0, [window], may_fail=True), self.text, self._violation)
+
+    def _steps(self) -> list[str]:
+        calls = {(one.called_s, f"{one.session}: {one}") for one in self.operations}
+        calls |= {(one.called_s, f"{one.session}: {one.text}") for one in self._violation.witnesses}
+        steps = [f"{time_s:.4f} s  {text}" for time_s, text in sorted([*self.faults, *calls])]
+        if len(steps) > MOST_STEPS_SHOWN:
+            steps[:-MOST_STEPS_SHOWN] = [f"{len(steps) - MOST_STEPS_SHOWN:,} earlier steps"]
+        return steps
+
+
+@dataclass(frozen=True, repr=False)
+class Counterexamples(NotebookDisplay):
+    """The result of `sim.break_` for the guarantees of a workload."""
+
+    guarantees: Sequence[str]
+    findings: tuple[Counterexample, ...]
+    """The smallest counterexample that was found, or nothing."""
+    runs: int
+    """All runs, including those for shrinking."""
+    undecided: Sequence[str]
+    """The reason for each run of the search in which a check was undecided."""
+    fault_kinds: Sequence[str]
+    """The kinds of fault that were injected."""
+    is_interrupted: bool = False
+
+    def __repr__(self) -> str:
+        return "\n".join(self.sentences)
+
+    @property
+    def is_complete(self) -> bool:
+        """Whether the search has ended by itself, and most of its runs were decided."""
+        return not self.is_interrupted and 2 * len(self.undecided) < self.runs
+
+    @property
+    def sentences(self) -> list[str]:
+        """The answer, and a line for each fault and operation."""
+        for found in self.findings:
+            size = f"{_counted(len(found.faults), 'fault')} and {_counted(len(found.operations), 'operation')}"
+            return [found.text, f"Shrunk to {size}, in {_counted(self.runs, 'run')} in all:", *found._steps()]
+        tried = f"{_counted(self.runs, 'run')} with {listed(self.fault_kinds) or 'no faults'}"
+        lines = [f"No violation of {listed(self.guarantees, 'or')} in {tried}. That is no proof."]
+        return lines + [f"Undecided in {len(self.undecided)} of them; first: {why}." for why in self.undecided[:1]]
+
+    def plot(self) -> Figure:
+        """Draw the counterexample's space-time diagram. Raises: DsimError if there is none."""
+        if not self.findings:
+            raise DsimError("no violation was found, so there is no diagram")
+        return self.findings[0].events().plot()
+
+    def save(self, folder: str | Path) -> list[Path]:
+        """Write the counterexample as a scenario into a new or empty folder, and return the paths."""
+        with atomic_output_folder(Path(folder)) as partial:
+            for found in self.findings:
+                title = found.text.partition("\n")[0]
+                text = _finding_text(found.scenario, found._trial.model.variant, title, self.guarantees, Path(folder))
+                (partial / "counterexample.yaml").write_text(text, encoding="utf-8")
+        return [Path(folder) / "counterexample.yaml" for _ in self.findings]
+
+    def _document(self) -> dict[str, Any]:
+        findings = [
+            {key: getattr(found, key) for key in ("guarantee", "text", "faults", "command")}
+            | {"operations": [(one.called_s, str(one)) for one in found.operations]}
+            | {"overrides": found.scenario.overrides}
+            for found in self.findings
+        ]
+        facts = {"is_complete": self.is_complete, "runs": self.runs, "undecided_runs": len(self.undecided)}
+        return {"claim": " and ".join(self.guarantees), "answer": self.sentences, "findings": findings} | facts
+
+
+def _counted(count: int, noun: str) -> str:
+    return f"{count:,} {noun}{'' if count == 1 else 's'}"
+
+
+def _short_path(path: Path) -> str:
+    return str(path.relative_to(Path.cwd()) if path.is_relative_to(Path.cwd()) else path)
