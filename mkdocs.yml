@@ -52,6 +52,8 @@ nav:
           - guide/own-logic.md
           - guide/stepping.md
           - guide/processes.md
+          - guide/workloads.md
+          - guide/counterexamples.md
       - guide/challenges.md
       - guide/site.md
       - guide/extending.md

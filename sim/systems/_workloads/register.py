@@ -86,7 +86,7 @@ class Register:
         The operations on one value must be adjacent in a linearization. One such group precedes another if its first
         response precedes the other's last call, and any cycle of that relation contains one of length two.
         """
-        groups = defaultdict(list)
+        groups: dict[Operation, list[Operation]] = defaultdict(list)
         for one, write in self.acknowledged + self.reads:
             groups[write] += one, write
         spans = [(min(ops, key=lambda one: one.end), max(ops, key=lambda one: one.start)) for ops in groups.values()]

@@ -8,6 +8,7 @@ import sim
 from sim.answer.claims import claim_lines
 from sim.engine import simulate
 from sim.engine.observed._workloads import check_outcomes, workload_statistics
+from sim.experiment.store import save_results
 from sim.systems._workloads import history
 from sim.workloads import Broadcast, Counter, KeyValue, UniqueIds, Workload
 from tests.systems.python.stores import Replicated, Spreading, lab
@@ -120,3 +121,17 @@ def test_a_service_that_never_answers_passes_no_check():
 def test_mistakes_name_their_cause(workload, changes, message):
     with pytest.raises(sim.DsimError, match=message):
         run_of(Replicated, workload, changes)
+
+
+@pytest.mark.slow
+def test_violations_are_swept_compared_and_stored(tmp_path):
+    metric, key = "linearizability_violations", "services.kv.process.replicated.local_reads"
+    scenario = lab(Replicated(local_reads=False), KeyValue(keys=1), expect="linearizable")
+    assert list(sim.sweep(scenario, {key: [False, True]}, workers=1).to_frame()[metric] > 0) == [False, True]
+    results = sim.run(scenario.beside({key: True}, "baseline", "local"), replications=4, workers=1)
+    save_results(results, tmp_path)
+    assert "linearizability violations rise from 0" in results.compare()._repr_html_()
+    assert "<img" in results._repr_html_()
+    stored = sim.load_results(tmp_path)
+    assert list(stored.summary()[metric]) == list(results.summary()[metric])
+    assert "is stale" in stored._repr_html_()
