@@ -12,6 +12,7 @@ from tempfile import TemporaryDirectory
 
 import llvmlite.binding as llvm
 
+import sim
 from sim.engine import Simulation
 from sim.model import Model
 from sim.scenario import Scenario, load
@@ -21,8 +22,20 @@ FOLDER = Path(__file__).parent / "digested"
 STORED = FOLDER / "digests.json"
 
 
+def define_process() -> None:
+    """Define the class of `processes.yaml`. Each test forgets it."""
+
+    class Relay(sim.Process):
+        async def main(self, hops=2):
+            await self.cpu(self.random.expovariate(500))
+            if hops:
+                self.send("relay", "main", 0)
+                await self.call(self.random.choice(self.peers), "main", hops - 1, timeout=0.1)
+
+
 @cache
 def scenarios() -> dict[str, Scenario]:
+    define_process()
     return {path.stem: load(path) for path in sorted(FOLDER.glob("*.yaml"))}
 
 
@@ -33,6 +46,7 @@ def names() -> list[str]:
 
 def model(name: str) -> Model:
     stem, _, variant = name.partition(":")
+    define_process()
     return scenarios()[stem].resolve(variant) if stem in scenarios() else model_of(name)
 
 

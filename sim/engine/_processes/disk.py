@@ -34,6 +34,9 @@ class Disk(MutableMapping[Any, Any]):
         del self._cached[key]
         self._unsynced.append((key, None))
 
+    def __contains__(self, key: object) -> bool:
+        return key in self._cached
+
     def __iter__(self) -> Iterator[Any]:
         return iter(self._cached)
 

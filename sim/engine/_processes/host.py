@@ -52,6 +52,7 @@ class Life:
         self.loop = ProcessLoop(self.network.scheduler, host._at, host.subject, random)
         self.disk, self.background = Disk(self.loop, host.kept, host.flush), host.background
         self.process: Any = None
+        self._uniform = host.uniform
         self.cpu_scale, self._row = host.cpu_scale, tables.instance_row[self.name]
 
     def spawn(self, function: Callable[[], Any], then: Then | None = None, activity: Activity | None = None) -> Any:
@@ -163,11 +164,31 @@ class Life:
         message = Message(self.name, freeze(arguments), then)
         number = network.add(message)
         network.on_sent(message, to, endpoint)
-        if network.interfere is None:
-            self._transmit(activity, step, pinned, number)
+        if network.faults:
+            self._transmit_with_faults(message, partial(self._transmit, activity, step, pinned), number)
         else:
-            network.interfere(self, to, number, partial(self._transmit, activity, step, pinned))
+            self._transmit(activity, step, pinned, number)
         return number
+
+    def _transmit_with_faults(self, message: Message, transmit: Callable[[int], None], number: int) -> None:
+        def transmit_copy() -> None:
+            copy = Message(message.sender, message.arguments, None)
+            copy.record = message.record
+            transmit(self.network.add(copy))
+
+        delay_s = 0.0
+        for is_duplicate, probability, within_s in self.network.faults:
+            if self._uniform() >= probability:
+                continue
+            if is_duplicate:
+                message.is_duplicated = True
+                self.loop.call_later(within_s * self._uniform(), transmit_copy)
+            else:
+                delay_s += within_s * self._uniform()
+        if delay_s:  # the network may meanwhile forget a message that nobody awaits
+            self.loop.call_later(delay_s, lambda: transmit(number) if message.then else transmit_copy())
+        else:
+            transmit(number)
 
     def _transmit(self, activity: Activity, step: int, pinned: int, number: int) -> None:
         row, generation, operation = self._owner(self.background if number & 1 else activity)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from typing import Any, NamedTuple
 
 from sim.core.errors import DsimError
@@ -92,8 +92,8 @@ class MessageNetwork:
         self.messages: dict[int, Message] = {}
         self.serving: dict[int, Any] = {}
         """The activity of each request that a process is serving, by its task's row."""
-        self.interfere: Callable[[Any, str, int, Callable[[int], None]], None] | None = None
-        """During a fault: gets the sender, the destination, a message's number, and what transmits a number."""
+        self.faults: list[tuple[bool, float, float]] = []
+        """For each active fault: whether it duplicates or delays messages, their share, and the longest delay in s."""
         self.first_messages: list[tuple[float, str]] = []
         self.measured_messages = 0
         """The requests, responses and one-way messages that processes have sent each other or a service in the measured

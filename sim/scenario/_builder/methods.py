@@ -295,6 +295,9 @@ class SystemMethods(ABC):
         for_: Duration | None = None,
         mtbf: Distribution | None = None,
         mttr: Distribution | None = None,
+        duplicate: Number | str | None = None,
+        within: Duration | None = None,
+        reorder: Number | str | None = None,
         common_cause: Number | str | None = None,
         clock_jump: Nodes | None = None,
         by: Duration | None = None,
@@ -335,6 +338,9 @@ class SystemMethods(ABC):
             for_: how long it lasts; in YAML e.g. `20s`
             mtbf: the distribution of the time from the end of one episode to the next; in YAML e.g. `exponential(10min)`
             mttr: a distribution: how long an episode lasts; in YAML e.g. `exponential(30s)`
+            duplicate: each is delivered a second time with this probability; in YAML e.g. `5%`
+            within: the longest delay; in YAML e.g. `100ms`
+            reorder: each is held back with this probability, so that later ones overtake it; in YAML e.g. `5%`
             common_cause: the share of each target's failures that affect all targets at once; in YAML e.g. `10%`
             clock_jump: the node's wall clock jumps, and jumps back at the end; in YAML e.g. `app-2`
             by: how far ahead; in YAML e.g. `-500ms`

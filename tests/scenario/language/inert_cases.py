@@ -38,6 +38,7 @@ failures:
   app fails: {at: 800ms, crash: app-2, for: 300ms}
 """
 """Two services that call over a network, overloaded, with failures of every kind."""
+WITH_PROCESS = SYSTEM.replace("io: exponential(20ms)", "process: busy")
 SLOWED = SYSTEM.replace("io: exponential(20ms)", "cpu: exponential(20ms)")
 
 
@@ -177,6 +178,8 @@ import sim
 class Busy(sim.Process):
     async def main(self):
         await self.cpu(0.002)
+        if not self.sender:
+            await self.call(self.name, "main")
 
     async def generate(self):
         await self.cpu(0.004)
@@ -426,6 +429,10 @@ FAULTS = {
     **faults("PartitionForm", "partition: [{zone: a}, {zone: b}]", *PARTITIONS),
     "OneWayForm.from": case(ONE_WAY, "failures.x.partition.from", *SENDERS),
     "OneWayForm.to": case(ONE_WAY, "failures.x.partition.to", *RECEIVERS),
+    **faults("DuplicateForm", "duplicate: 50%", "10%", "100%", text=WITH_PROCESS),
+    **faults("ReorderForm", "reorder: 50%", "10%", "100%", text=WITH_PROCESS),
+    "DuplicateForm.within": case(entry("duplicate: 50%, at: 800ms", WITH_PROCESS), "failures.x.within", "1ms"),
+    "ReorderForm.within": case(entry("reorder: 50%, at: 800ms", WITH_PROCESS), "failures.x.within", "1ms"),
     **faults("LossForm", "loss: 50%", "10%", "100%"),
     **ways("LossForm", "loss: 50%"),
     **faults("LatencyForm", "latency: 5ms", "50ms", "exponential(5ms)"),

@@ -70,7 +70,12 @@ def test_the_valid_scenarios_cover_every_model_class() -> None:
     assert declared | set(ARRIVALS.values()) <= seen, declared - seen
     kinds = {key for model in models() for key in keys_in(model_to_plain_data(model))}
     written_otherwise = {"publish", "select"}  # as a call to a broker, and as sends
-    assert {*STEP_FORMS, *FAULT_FORMS} - {"behaviour", "clock_jump"} - written_otherwise <= kinds
+    assert {*STEP_FORMS, *FAULT_FORMS} - {
+        "behaviour",
+        "clock_jump",
+        "duplicate",
+        "reorder",
+    } - written_otherwise <= kinds
 
 
 def test_the_resolved_model_is_plain_data() -> None:

@@ -147,6 +147,23 @@ def test_a_one_way_message_outlasts_only_a_short_partition(length, transport, co
     assert len(processes(script, {"failures.x": fault, "network.transport": transport})["kv-2"].received) == count
 
 
+@pytest.mark.parametrize("fault, copies", [("duplicate", 1.3), ("reorder", 1.0)])
+def test_a_share_of_the_messages_arrives_twice_or_late(fault, copies):
+    async def script(self):
+        await asyncio.sleep(2)
+        for number in range(2000):
+            self.send("kv-2", "echo", number)
+        return await asyncio.gather(*(self.call("kv-3", "echo", number) for number in range(20)))
+
+    found = processes(script, {"failures.x": {fault: "30%", "within": "1s", "at": "1s"}})
+    times_s, _, numbers = zip(*found["kv-2"].received, strict=True)
+    assert set(numbers) == set(range(2000)) and found["kv-1"].result == list(range(20))
+    four_sigma = 4 * (2000 * 0.3 * 0.7) ** 0.5
+    assert (len(numbers), sum(2.005 < t <= 3.005 for t in times_s)) == pytest.approx(
+        (2000 * copies, 600), abs=four_sigma
+    )
+
+
 def test_a_crash_loses_memory_timers_and_unsynced_writes():
     async def script(self):
         if self.now:

@@ -82,9 +82,9 @@ def test_story(path: Path) -> None:
 
 
 def test_every_kind_of_fault_has_a_worked_example() -> None:
-    """But for jumps of the wall clock, which only behaviours see (tests/engine/machines)."""
+    """But for those that only a user's code sees (tests/engine/machines, tests/systems/python)."""
     told_of = set()
     for path in STORIES:
         for fault in (read(path).get("scenario") or {}).get("failures", {}).values():
             told_of |= set(fault)
-    assert set(FAULT_FORMS) - told_of == {"clock_jump"}
+    assert set(FAULT_FORMS) - told_of == {"clock_jump", "duplicate", "reorder"}
