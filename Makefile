@@ -5,7 +5,7 @@
 #   make lint       ruff, import-linter and mypy only
 #   make notebooks  run the notebooks
 #   make outputs    renew the outputs that are stored in the notebooks
-#   make browser    test the page and the site in Chromium; needs npm
+#   make browser    test the page, the site and JupyterLab in Chromium; needs npm
 #   make bundle     build the page's scripts from frontend/; needs npm
 #   make frontend   type check and lint frontend/, and fail if the built scripts are out of date
 #   make lowest     run the quickstart with the lowest allowed version of each dependency

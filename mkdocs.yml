@@ -30,6 +30,7 @@ nav:
       - guide/reading-results.md
       - guide/recipes.md
       - guide/page.md
+      - guide/notebooks.md
       - Model your system:
           - guide/traces.md
           - guide/manifests.md

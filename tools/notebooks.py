@@ -7,6 +7,7 @@ no time stamps.
 from __future__ import annotations
 
 import base64
+import os
 import re
 import sys
 from io import BytesIO
@@ -32,7 +33,9 @@ def renew_outputs(path: Path) -> None:
     """Run a notebook in a new kernel and overwrite it. It stays unchanged if a cell fails."""
     notebook = nbformat.read(path, as_version=4)
     options = {"record_timing": False, "store_widget_state": False, "coalesce_streams": True}
-    NotebookClient(notebook, timeout=600, resources={"metadata": {"path": path.parent}}, **options).execute()
+    NotebookClient(notebook, timeout=600, resources={"metadata": {"path": path.parent}}, **options).execute(
+        env=os.environ | {"DSIM_PROGRESS": "0"}
+    )
     notebook.metadata = nbformat.from_dict(METADATA)
     for cell in notebook.cells:
         if cell.cell_type == "code":

@@ -18,7 +18,18 @@ function notices(inputs) {
   return [...packages].map(([licence, names]) => `/*! @license ${names.join(", ")}\n\n${licence}\n*/\n`).join("");
 }
 
-for (const entry of ["play", "report", "canvas", "site/site", "site/worker", "site/home"]) {
+const ENTRIES = [
+  "play",
+  "report",
+  "canvas",
+  "site/site",
+  "site/worker",
+  "site/home",
+  "notebook/notebook",
+  "notebook/widget",
+];
+
+for (const entry of ENTRIES) {
   const { outputFiles, metafile } = await build({
     entryPoints: [`src/${entry}.ts`],
     outdir: "../sim/ui/page/web",

@@ -12,7 +12,10 @@ const MODES = {
 };
 const MAX_PARTS = 40; // larger systems open in the replay, which folds them around the cause
 
-export function liveTools(page: Page, source: LiveSource) {
+const besideThisScript = (name: string) => new URL(name, import.meta.url).href;
+
+// `address` returns the URL of one of the canvas's files.
+export function liveTools(page: Page, source: LiveSource, address = besideThisScript) {
   const hash = location.hash;
   const buttons = Object.entries(MODES).map(([value, [label, title]]) =>
     make("button", { value, title, onclick: () => choose(value) }, label),
@@ -35,7 +38,9 @@ export function liveTools(page: Page, source: LiveSource) {
     page.emit("clock");
     if (canvas !== "absent" || !(isWaiting || loadStored("sessionStorage", draftKey(page.info.file.id)))) return;
     canvas = "loading";
-    const loaded = await loadCanvas().catch(() => page.notice("The canvas could not be loaded. Reload the page."));
+    const loaded = await loadCanvas(address).catch(() =>
+      page.notice("The canvas could not be loaded. Reload the page."),
+    );
     await loaded?.mountCanvas(page, source, hash === "#new");
     canvas = loaded ? "ready" : "loading";
     show(loaded ? chosen : "replay");
@@ -52,8 +57,7 @@ export function liveTools(page: Page, source: LiveSource) {
   return [make("div", { className: "variants modes", role: "group", "aria-label": "View of the page" }, ...buttons)];
 }
 
-async function loadCanvas(): Promise<typeof import("./canvas")> {
-  const address = (name: string) => new URL(name, import.meta.url).href;
+async function loadCanvas(address: (name: string) => string): Promise<typeof import("./canvas")> {
   const styled = new Promise((onload, onerror) =>
     document.head.append(make("link", { rel: "stylesheet", href: address("canvas.css"), onload, onerror })),
   );

@@ -26,6 +26,12 @@ class InputProblem(NamedTuple):
 class DsimError(ValueError):
     """Invalid input. The message is shown without a traceback, and the exit status is 2."""
 
+    def _render_traceback_(self) -> list[str]:
+        """Return the lines that IPython shows instead of a traceback."""
+        from sim.core._ipython import short_traceback
+
+        return short_traceback(self)
+
 
 class ScenarioErrors(DsimError):
     """All validation errors of a scenario, one message each."""

@@ -2,10 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
-if TYPE_CHECKING:
-    from matplotlib.figure import Figure
+from typing import Any
 
 
 class NotebookDisplay:
@@ -18,7 +15,7 @@ class NotebookDisplay:
 
         return render_result_html(self)
 
-    def _figure(self) -> Figure:
-        from sim.ui.report.notebook import PLOTS
+    def _figure(self, ax: Any) -> Any:
+        from sim.ui.report.notebook import _plot_result
 
-        return PLOTS[type(self)](self)
+        return _plot_result(self, ax=ax)

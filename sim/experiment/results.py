@@ -33,6 +33,7 @@ from sim.experiment._verdicts.comparison import Comparison, compare
 from sim.experiment.display import NotebookDisplay
 
 if TYPE_CHECKING:
+    import networkx as nx
     import pandas as pd
 
     from sim.scenario import Scenario
@@ -53,7 +54,7 @@ class Results(Replications, NotebookDisplay):
     @property
     def plot(self) -> ResultPlots:
         """Return the plots of these results, such as `results.plot.latency_ccdf()`. Each returns a matplotlib
-        Figure. `results.plot()` draws the picture that answers the scenario's question."""
+        Figure, or draws into `ax=`. `results.plot()` draws the picture that answers the scenario's question."""
         from sim.ui.report.plots import plots_of
 
         return plots_of(self)
@@ -128,8 +129,23 @@ class Results(Replications, NotebookDisplay):
         return tables.concat_runs(self.runs, lambda run: tables.make_data_frame(run.gauges))
 
     def timeseries(self) -> pd.DataFrame:
-        """Return the time series of all runs, one row per run, time window and measured object."""
-        return tables.concat_runs(self.runs, lambda run: run.series)
+        """Return the time series of all runs, one row per run, time window and measured object.
+
+        `warmup` is true for the windows that begin during the warm-up, which the other metrics exclude.
+        """
+        return tables.concat_runs(self.runs, lambda run: tables.mark_warmup(run, run.series, "window_start_s"))
+
+    def to_networkx(self, variant: str | None = None) -> nx.DiGraph:
+        """Return the call graph of a variant, by default the first, measured over all runs after the warm-up.
+
+        Nodes have the `kind` `source` or `service`; a traffic class with a service's name is called `traffic.NAME`.
+        Nodes and edges have `offered_per_s`, `ok_share`, and the `latency_mean_s` of successes. An edge counts calls,
+        not their retries. Services also have their initial `instances`, and the mean CPU `utilization` of those.
+        """
+        from sim.experiment._graph import measured_graph
+
+        runs = self.of(self.variants[0] if variant is None else variant)
+        return measured_graph(self.models[runs[0].variant], runs)
 
     def control(self) -> pd.DataFrame:
         """Return the log of control-plane events, one row per event.
@@ -170,11 +186,13 @@ class Results(Replications, NotebookDisplay):
         return {variant: texts for variant, texts in found.items() if texts}
 
     def requests(self) -> pd.DataFrame:
-        """Return the recorded requests, one row each. Raises: DsimError if `run.record` is `none`."""
+        """Return the recorded requests, with `warmup` marked. Raises: DsimError if `run.record` is `none`."""
         recorded = [run for run in self.runs if run.requests is not None]
         if not recorded:
             raise DsimError("run.record: none, so no request was recorded; set it to sample or all")
-        return tables.concat_runs(recorded, tables.recorded_requests_table)
+        return tables.concat_runs(
+            recorded, lambda run: tables.mark_warmup(run, tables.recorded_requests_table(run), "intended_s")
+        )
 
     def availability(self, *, down_below: float = DOWN_BELOW) -> pd.DataFrame:
         """Return availability, one row per variant and traffic class (kind `source`) or service (as its callers see

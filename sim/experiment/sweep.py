@@ -10,11 +10,11 @@ from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from concurrent.futures import Executor
 from dataclasses import dataclass, field, replace
 from itertools import product
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Literal
 
-from sim.core.errors import ScenarioErrors
+from sim.core.errors import DsimError, ScenarioErrors
 from sim.core.statistics import Estimate
-from sim.engine.measures import measures_of
+from sim.engine.measures import MEASURES, measures_of
 from sim.engine.observed.outline import SourceOutline
 from sim.experiment._metrics.groups import OutlierGroup, endpoint_groups, outlier_groups
 from sim.experiment._running.execution import (
@@ -26,16 +26,17 @@ from sim.experiment._running.execution import (
     run_experiments,
 )
 from sim.experiment._storage.tables import estimate_columns, make_data_frame
+from sim.experiment._swept_values import with_numeric_keys
 from sim.experiment.display import NotebookDisplay
 from sim.experiment.results import build_results
 from sim.model import Model
+from sim.model.forms import unknown
 from sim.scenario import Scenario, scenario_of
 from sim.scenario._variants.ranges import KeyRange, attribute_errors_to_ranges, read_ranges
 from sim.scenario.loader import ScenarioLike
 
 if TYPE_CHECKING:
     import pandas as pd
-    from matplotlib.figure import Figure
 
 
 @dataclass(frozen=True, slots=True)
@@ -102,17 +103,41 @@ class Sweep(NotebookDisplay):
             worst.setdefault(minority.name, minority)
         return list(worst.values())
 
-    def plot(self, metric: str = "latency_p99_s") -> Figure:
-        """Plot a metric of `Results.estimates` along the range, with its 95 % intervals."""
+    def plot(
+        self, metric: str = "latency_p99_s", *, kind: Literal["lines", "heatmap"] | None = None, ax: Any = None
+    ) -> Any:
+        """Plot a metric, and return the new matplotlib Figure, or `ax` if it is given.
+
+        Args:
+            metric: its name in tables (`latency_p99_s`) or in claims (`p99`).
+            kind: `lines` with 95 % intervals, or a `heatmap`, which is the default for two keys.
+        """
+        from sim.ui.report._heat_map import heat_map
         from sim.ui.report.sweep_lines import plot_sweep
 
-        return plot_sweep(self, metric)
+        kind = kind or ("heatmap" if len(self.ranges) == 2 else "lines")
+        if kind != "lines" and (kind, len(self.ranges)) != ("heatmap", 2):
+            raise DsimError(f"kind: got {kind!r}; must be 'lines', or 'heatmap' for a sweep over exactly two keys")
+        return (plot_sweep if kind == "lines" else heat_map)(self, self._metric_name(metric), ax=ax)
+
+    def _metric_name(self, given: str) -> str:
+        names = {name: name for point in self.points for found in point.estimates.values() for name in found}
+        names |= {measure.claim: name for name, measure in MEASURES.items() if measure.claim and name in names}
+        if given not in names:
+            raise DsimError(f"metric: {unknown('metric', given, list(names))}")
+        return names[given]
 
     def to_frame(self) -> pd.DataFrame:
         """Return one row per variant, point and traffic class, with `_low` and `_high` columns for each 95 % interval.
 
-        A point that could not be run has one row without numbers; `note` says why.
+        A point that could not be run has one row without numbers; `note` says why. A swept key's column has the
+        values as written, and sorts by amount. The amounts are in a further column, whose name ends in their unit:
+        `services.db.cpu_s`, `run.load_share`, or without a unit `services.db.instances_value`.
         """
+        return with_numeric_keys(self._text_frame(), (span.key for span in self.ranges))
+
+    def _text_frame(self) -> pd.DataFrame:
+        """Return the table that the command writes, in which the swept values are plain text."""
         rows: list[dict[str, Any]] = []
         for point in self.points:
             coordinates = {

@@ -117,6 +117,14 @@ class Scenario:
     derived: Mapping[str, tuple[Scenario, str]] = field(default_factory=dict, repr=False, compare=False, kw_only=True)
     """For each variant that the file does not have: the scenario and the variant that it is a copy of."""
 
+    def __repr__(self) -> str:
+        return f"<Scenario {self.name}: {', '.join(self.variants)}>"
+
+    def _repr_mimebundle_(self, include: object = None, exclude: object = None) -> Any:
+        from sim.ui._notebook.diagram import diagram_bundle
+
+        return diagram_bundle(self)
+
     @property
     def recorded(self) -> RecordedForm | None:
         """Return the load at which the system was observed, if the file gives it."""

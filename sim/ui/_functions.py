@@ -9,9 +9,11 @@ from collections.abc import Mapping, Sequence
 from concurrent.futures import Executor
 from dataclasses import asdict
 from datetime import timedelta
+from importlib.util import find_spec
 from pathlib import Path
 from typing import Any
 
+from sim.core._ipython import notebook_shell
 from sim.core.errors import DsimError
 from sim.experiment import Results, run_scenario
 from sim.experiment._budget import sequential_budget
@@ -21,12 +23,13 @@ from sim.scenario import Scenario, scenario_of
 from sim.scenario._builder.system import System
 from sim.scenario._editing.changes import ComparedVariant, KeyChange, diff_documents
 from sim.scenario._editing.editing import with_overrides
+from sim.scenario._links import MARK
 from sim.scenario._variants.ranges import read_ranges
 from sim.scenario.loader import ScenarioLike
 from sim.ui.cli.list import KINDS, _folder_to_list, _gallery_folder, _gallery_scenarios, _scenarios_in_folder
 from sim.ui.cli.new import _create_scenario, _scenario_name
 from sim.ui.cli.options import RunOptions
-from sim.ui.cli.play import _open_scenario_source, listen_on_loopback
+from sim.ui.cli.play import HOST, _access_token, _open_in_browser, _open_scenario_source, listen_on_loopback
 from sim.ui.cli.report import _write_report
 from sim.ui.cli.upgrade import _apply_rewrite, _with_current_names, _with_standard_spellings
 
@@ -118,8 +121,35 @@ def new(name: str | Path, source: ScenarioLike = "minimal") -> Path:
     return _create_scenario(str(name), str(source), write_fitted)[-1]
 
 
-def play(file: str | Path, *, port: int | None = None, browser: bool = True) -> subprocess.Popen[str]:
-    """Serve a scenario's page from another process, and print its address. `terminate()` on the result stops it."""
+def play(file: ScenarioLike, *, port: int | None = None, browser: bool = True) -> Any:
+    """Show a scenario's live page. `terminate()` on the result stops it.
+
+    In a notebook, the page appears in the cell and needs no port. The result's `scenario` has the edits made on the
+    canvas, and its `changes` has the sliders and injected faults, as overrides.
+
+    Elsewhere, or with `port` or `browser=False`, the page is served on this machine, and its address is printed.
+    `wait()` on the result keeps a script running.
+    """
+    is_link = isinstance(file, str) and MARK in file
+    if notebook_shell() and port is None and browser and not is_link:
+        if find_spec("anywidget"):
+            from sim.ui._notebook.page import NotebookPage
+
+            return NotebookPage(scenario_of(file))
+        else:
+            print("To see the page in this cell, run %pip install anywidget, and reload the browser's tab.")
+    if isinstance(file, str | Path):
+        return _serve_file(file, port, browser)
+    from sim.ui.page._background import BackgroundPage
+
+    scenario, token, listener = scenario_of(file), _access_token(port), listen_on_loopback(port)
+    address = f"http://{HOST}:{listener.getsockname()[1]}/{token}/"
+    page = BackgroundPage(scenario, listener, token)
+    print(f"{scenario.name} is {'open' if browser and _open_in_browser(address) else 'ready'} at {address}")
+    return page
+
+
+def _serve_file(file: str | Path, port: int | None, browser: bool) -> subprocess.Popen[str]:
     _open_scenario_source(Path(file), (), ())
     listen_on_loopback(port).close()
     options = [*(["--port", str(port)] if port else []), *([] if browser else ["--no-browser"])]

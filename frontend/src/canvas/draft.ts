@@ -38,6 +38,7 @@ export class Draft {
   #changedKeys: string[] = [];
   #queue: Promise<unknown> = Promise.resolve();
   #queued = 0;
+  #isOpen = false; // until then, the stored draft is still to be restored
   #designs = new Map<string, Design>();
   #listeners = new Set<() => void>();
 
@@ -123,6 +124,7 @@ export class Draft {
   async open(isEmpty: boolean) {
     const kept = loadStored<Version>("sessionStorage", draftKey(this.page.info.file.id));
     await this.#enqueue(() => this.#followFile());
+    this.#isOpen = true;
     if (kept) await this.setText(kept.text, kept.newId);
     else if (isEmpty) await this.#enqueue(() => this.#send({ text: EMPTY, newId: Date.now() }, {}, "", false));
   }
@@ -285,7 +287,7 @@ export class Draft {
     const { page, version } = this;
     const { file, text, newId } = version;
     if (!this.#saved.file) return;
-    store("sessionStorage", draftKey(this.#saved.file.id), this.isModified ? { text, newId } : null);
+    if (this.#isOpen) store("sessionStorage", draftKey(this.#saved.file.id), this.isModified ? { text, newId } : null);
     // Saving a variant under File would bypass the unsaved text.
     page.can.save &&= !this.isModified;
     if (!this.isModified && this.canSave) page.can.save = true;

@@ -79,6 +79,7 @@ function openForm(status: HTMLElement) {
   const given = make("input", { type: "text", id: "given-link", required: true, autocomplete: "off" });
   const label = make("label", { htmlFor: "given-link" }, "Or open a link that somebody sent you:");
   const form = make("form", {}, label, given, make("button", {}, "Open"));
+  form.hidden = document.body.matches(".notebook"); // a cell has no address to go to
   form.onsubmit = (event) => {
     event.preventDefault();
     if (!isLink(given.value)) return setText(status, "This is not a dsim link: it does not contain #link=.");

@@ -2,11 +2,7 @@
 
 import type { Result, ScenarioFile, ScenarioInfo, Structure } from "../data/protocol";
 
-export type WorkerRequest = [number: number, route: string, json: string];
-/** An empty reply ends a request. */
-export type WorkerReply = [number: number, json: string];
-/** The numbers of messages that answer no request. */
-export const NEW_CONTROLS = 0;
+/** The number of the message that says why the worker has stopped. */
 export const FAILED = -1;
 
 export interface Challenge {

@@ -1,11 +1,11 @@
 // Entry point of the web worker: loads Pyodide and dsim, and passes the page's requests to Python as data.
 
-import type { WorkerReply, WorkerRequest } from "./protocol";
+import type { ChannelReply, ChannelRequest } from "../data/channel";
 import { FAILED } from "./protocol";
 
 interface Pyodide {
   FS: { mkdirTree(path: string): void; writeFile(path: string, data: Uint8Array, options: object): void };
-  runPython(code: string): (send: (...reply: WorkerReply) => void) => (...request: WorkerRequest) => void;
+  runPython(code: string): (send: (...reply: ChannelReply) => void) => (...request: ChannelRequest) => void;
 }
 
 const START = `
@@ -19,7 +19,7 @@ lambda send: SiteWorker(send).receive
 `;
 
 const address = (name: string) => new URL(name, import.meta.url).href;
-const send = (...reply: WorkerReply) => postMessage(reply);
+const send = (...reply: ChannelReply) => postMessage(reply);
 
 async function download(name: string, type = "application/octet-stream") {
   const response = await fetch(address(name));
@@ -61,5 +61,5 @@ async function load() {
 }
 
 const loaded = load();
-addEventListener("message", async ({ data }: MessageEvent<WorkerRequest>) => (await loaded)(...data));
+addEventListener("message", async ({ data }: MessageEvent<ChannelRequest>) => (await loaded)(...data));
 addEventListener("unhandledrejection", ({ reason }) => send(FAILED, String(reason).trim().split("\n").at(-1) ?? ""));

@@ -34,10 +34,20 @@ async function restore(page: Page, kept: State | null) {
 /** The key of the unsaved edits of a scenario. */
 export const draftKey = (fileId: string) => `draft of ${location.hash === "#new" ? "a new drawing" : fileId}`;
 
+export type KeyValueStore = Pick<Storage, "getItem" | "setItem">;
+
+declare global {
+  interface Window {
+    /** Replaces the browser's storage in a notebook, where sim/ui/_notebook/page.py reads the draft and the changes.
+     * It is global, because the canvas is a separate script. */
+    kernelStorage?: KeyValueStore;
+  }
+}
+
 // Storage may be unavailable, especially for a report opened from disk; values then last only as long as the page.
 export function loadStored<T = string>(storage: "sessionStorage" | "localStorage", key: string): T | null {
   try {
-    return JSON.parse(window[storage].getItem(key) ?? "null");
+    return JSON.parse((window.kernelStorage ?? window[storage]).getItem(key) ?? "null");
   } catch {
     return null;
   }
@@ -45,7 +55,7 @@ export function loadStored<T = string>(storage: "sessionStorage" | "localStorage
 
 export function store(storage: "sessionStorage" | "localStorage", key: string, value: unknown) {
   try {
-    window[storage].setItem(key, JSON.stringify(value));
+    (window.kernelStorage ?? window[storage]).setItem(key, JSON.stringify(value));
   } catch {
     // storage is unavailable; see `loadStored`
   }

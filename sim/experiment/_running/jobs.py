@@ -17,6 +17,7 @@ from sim.core.errors import DsimError
 from sim.core.plugins import Plugin, _reload_changed_plugins, load_plugin, loaded_plugins
 from sim.engine.fault_free import FaultFreeRun
 from sim.engine.observed.run import Run
+from sim.experiment._running.cell_progress import shown_in_cell
 from sim.experiment._running.fingerprint import code_digest, engine_digest, model_digest
 from sim.experiment._running.pool import Report, Take, Watch, run_jobs
 from sim.experiment._running.run_store import open_store
@@ -68,7 +69,8 @@ def run_groups(
             finish(group, [run for _, run in sorted(runs[group].items())])
             runs[group].clear()
 
-    return _load_or_simulate_jobs([job for _, job in jobs], take, workers, watch)
+    with shown_in_cell(watch, [job.model.run.duration_s for _, job in jobs]) as shown:
+        return _load_or_simulate_jobs([job for _, job in jobs], take, workers, shown)
 
 
 def _replication_jobs(models: Sequence[Model], folder: Path | None, first: int) -> list[ReplicationJob]:

@@ -53,7 +53,7 @@ class PackedCode(NamedTuple):
     pickled: bytes
 
     @classmethod
-    def pack(cls, code: UserCode) -> PackedCode:
+    def pack(cls, code: UserCode, advice: str = "run it with workers=1") -> PackedCode:
         import cloudpickle
 
         by_value = cloudpickle.list_registry_pickle_by_value()
@@ -71,7 +71,7 @@ class PackedCode(NamedTuple):
             return cls((_TOKEN, os.getpid()), cloudpickle.dumps(code))
         except Exception as error:
             names = ", ".join(name for _, name in code)
-            raise DsimError(f"{names} cannot be sent to other processes: {error}; run it with workers=1") from error
+            raise DsimError(f"{names} cannot be sent to other processes: {error}; {advice}") from error
         finally:
             for module in own:
                 cloudpickle.unregister_pickle_by_value(module)

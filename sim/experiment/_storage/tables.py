@@ -34,6 +34,13 @@ def concat_runs(runs: Iterable[Run], table_of: Callable[[Run], pd.DataFrame]) ->
     return pd.concat(filled, names=keys).reset_index(keys).reset_index(drop=True) if filled else pd.DataFrame()
 
 
+def mark_warmup(run: Run, table: pd.DataFrame, time_column: str) -> pd.DataFrame:
+    """Return a run's table with the column `warmup`. A time that is a rounding error before its end is not in it."""
+    if time_column not in table:  # a file of requests needs only its index
+        return table
+    return table.assign(warmup=table[time_column] < run.warmup_s * (1 - 1e-12))
+
+
 COUNTS = ("offered", "good", "unfinished")
 LATENCIES = ("mean_s", "variance_s2", "min_s", "max_s")
 RATES = ("throughput_per_s", "goodput_per_s")

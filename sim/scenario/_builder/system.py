@@ -98,10 +98,9 @@ class System(SystemMethods):
         return f"<System {self._document.get('scenario')} ({', '.join(counts) or 'empty'})>"
 
     def _repr_mimebundle_(self, include: Any = None, exclude: Any = None) -> Any:
-        from IPython.core.formatters import format_display_data
-
         try:
-            return format_display_data(self.to_scenario(), include, exclude)[0] | {"text/plain": repr(self)}
+            data, metadata = self.to_scenario()._repr_mimebundle_(include, exclude)
+            return data | {"text/plain": repr(self)}, metadata
         except DsimError as error:
             return {"text/plain": f"{self!r}\nCannot run yet: {error}"}
 

@@ -24,7 +24,7 @@ def has_known_distribution(balance: BalancerChoice) -> bool:
 
 def is_hashed(balance: BalancerChoice) -> bool:
     """Return whether a policy sends all requests with the same key to one instance."""
-    pick = getattr(POLICIES[balance.policy].pick, "__code__", None)
+    pick = getattr(getattr(POLICIES[balance.policy], "pick", None), "__code__", None)
     takes_key = pick is not None and "key" in pick.co_varnames[: pick.co_argcount]
     return takes_key and not balance.params.get("balance_factor")
 

@@ -25,7 +25,6 @@ from sim.search.decisions.variables import DesignVariable
 
 if TYPE_CHECKING:
     import pandas as pd
-    from matplotlib.figure import Figure
 
 
 @dataclass(frozen=True, slots=True)
@@ -197,9 +196,9 @@ class Advice(NotebookDisplay):
             for design in self.designs
         ]
 
-    def plot(self) -> Figure:
+    def plot(self, *, ax: Any = None) -> Any:
         """Plot how close each design is to the claim's limit, against its cost."""
-        return self._figure()
+        return self._figure(ax)
 
     def save(self, path: str | Path) -> None:
         """Write the scenario with the best design and its overrides. Raises: DsimError if there is no such design."""

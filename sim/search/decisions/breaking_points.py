@@ -32,7 +32,6 @@ from sim.search.system import LintedSystem
 
 if TYPE_CHECKING:
     import pandas as pd
-    from matplotlib.figure import Figure
 
 ScreeningOutcome = Literal["harmless", "violation", "collapse", "not reproduced"]
 MAX_NAMED = 4
@@ -248,9 +247,9 @@ class BreakingPoints(NotebookDisplay):
         """Return one row per screened disturbance, with its `outcome` and the share of the allowance that it used."""
         return make_data_frame([{"fault": f.text, "outcome": f.outcome, "excess": f.excess} for f in self.screened])
 
-    def plot(self) -> Figure:
+    def plot(self, *, ax: Any = None) -> Any:
         """Plot the runs of each finding over time; without findings, how close each fault came to the claim's limit."""
-        return self._figure()
+        return self._figure(ax)
 
     def scenario_text(self, finding: BreakingPoint, folder: Path) -> str:
         """Return a scenario that reproduces a finding when it is saved in `folder`. `dsim check` judges its claim."""

@@ -17,7 +17,6 @@ from sim.scenario._variants.unknowns import Unknown
 
 if TYPE_CHECKING:
     import pandas as pd
-    from matplotlib.figure import Figure
 
 STEP = 0.1
 """The relative change of a number for which its effect is given."""
@@ -147,6 +146,6 @@ class Ranking(NotebookDisplay):
         """
         return make_data_frame(self.effect_rows())
 
-    def plot(self) -> Figure:
+    def plot(self, *, ax: Any = None) -> Any:
         """Plot the effects with their intervals, the largest at the top."""
-        return self._figure()
+        return self._figure(ax)

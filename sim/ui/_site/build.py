@@ -15,7 +15,7 @@ from sim.ui.page.bundle import WEB
 
 ASSETS = re.compile(r"dsim-[0-9a-f]{12}")
 PAGES = ("index.html", "play.html")
-UNUSED_ASSETS = ("index.html", "play.js", "report.js", "report.css")
+UNUSED_ASSETS = ("index.html", "play.js", "notebook.js", "widget.js", "report.js", "report.css")
 
 
 def write_site(folder: str | Path, *files: ScenarioLike, progress: Callable[[str], None] = lambda text: None) -> Path:

@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-import asyncio
 import json
-import traceback
-from collections.abc import AsyncIterator, Callable
+from collections.abc import Callable
 from contextlib import suppress
 from functools import partial
 
@@ -13,57 +11,23 @@ from sim.core.errors import DsimError
 from sim.search.challenges.challenge import Challenge
 from sim.ui._site import challenges
 from sim.ui._site.pool import InProcessPool
-from sim.ui.page._dispatch import INVALID, PageRequest, Reply, dispatch, to_json
+from sim.ui.page._channel import PageChannel
+from sim.ui.page._dispatch import Reply, dispatch
 from sim.ui.page.link import LinkContent, LinkedSource
 from sim.ui.page.session import BUG, Line, PageSession
 
 BUG_IN_BROWSER = BUG.replace("The terminal", "The browser's console")
-NEW_CONTROLS = 0
-"""The number of the message that announces more controls. Requests count from 1."""
 
 
-class SiteWorker:
-    """Serves one tab. `send` gets the number of a request with each of its replies, and then with an empty text."""
+class SiteWorker(PageChannel):
+    """Serves one tab. Its first request is `start`."""
+
+    bug_message = BUG_IN_BROWSER
 
     def __init__(self, send: Callable[[int, str], object] = lambda number, reply: None) -> None:
-        self._send, self._pool = send, InProcessPool()
-        self._tasks: dict[int, asyncio.Task[None]] = {}
-        self._session: PageSession | None = None
+        super().__init__(send)
+        self._pool = InProcessPool()
         self._challenge: Challenge | None = None
-
-    def receive(self, number: int, route: str, body: str) -> None:
-        """Start to answer a request. The route `cancel` stops the request with this number."""
-        if route != "cancel":
-            self._tasks[number] = asyncio.ensure_future(self._send_replies(number, route, body))
-            self._tasks[number].add_done_callback(lambda task: self._finish(number))
-        elif number in self._tasks:
-            self._tasks[number].cancel()
-
-    def _finish(self, number: int) -> None:
-        del self._tasks[number]
-        self._send(number, "")
-
-    async def _send_replies(self, number: int, route: str, body: str) -> None:
-        probed = self._session.probed if self._session else 0
-        try:
-            async for line in self.replies(route, body):
-                self._send(number, to_json({"error": BUG_IN_BROWSER} if line.get("error") == BUG else line))
-        except DsimError as error:
-            self._send(number, to_json({"error": str(error)}))
-        except Exception:
-            traceback.print_exc()
-            self._send(number, to_json({"error": BUG_IN_BROWSER}))
-        if self._session and self._session.probed != probed:
-            self._send(NEW_CONTROLS, "")
-
-    async def replies(self, route: str, body: str) -> AsyncIterator[Line]:
-        """Yield the replies to a request. The first request is `start`. Raises: DsimError."""
-        reply = self._start(json.loads(body)) if route == "start" else await self._answer(route, body)
-        if isinstance(reply, dict):
-            yield reply
-        else:
-            async for line in reply:
-                yield line
 
     def _start(self, given: Line) -> Line:
         """Open `file`, which is a scenario or a challenge. A link to a challenge may also carry a `solution`."""
@@ -81,11 +45,10 @@ class SiteWorker:
         return {"opening": self._session.open(), "challenge": challenge and challenges.describe(challenge)}
 
     async def _answer(self, route: str, body: str) -> Reply:
+        if route == "start":
+            return self._start(json.loads(body))
         assert self._session is not None
-        try:
-            question = PageRequest.parse(body.encode())
-        except ValueError:
-            raise DsimError(INVALID) from None
+        question = self._parse(body)
         if (challenge := self._challenge) and route == "grade" and question.file:
             return await self._pool.run_exclusively(partial(challenges.grade, challenge, question.file, question.state))
         if challenge and route == "predict":

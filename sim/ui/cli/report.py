@@ -91,7 +91,8 @@ def _write_report(
         precomputed, results = _report_from_scenario(scenario, over or (), run_all, quiet=given.quiet)
     given_options = {"--over": over, "--set": fixed, "--plugin": map(_without_folder, given.plugins or ())}
     words = [word for name, values in given_options.items() for value in values or () for word in (name, str(value))]
-    command = "sim.report(…)"
+    name, overrides = next(iter(precomputed.scenario.files)), list(precomputed.scenario.overrides)
+    command = f"sim.report(sim.load({name!r}, {overrides}), …)"
     if isinstance(file, Path):
         command = shlex.join(["dsim", "report", _without_folder(file), *words, *(["--ask"] if ask else [])])
     target = out or Path(f"{precomputed.scenario.name}.html")
@@ -115,12 +116,16 @@ def _run_all(stage: CommandStage, given: options.RunOptions, groups: Any, finish
 
 def _report_from_results(results: Results) -> tuple[PrecomputedReport, Results]:
     """Build the report's data from saved results. Only the traced requests that it shows are simulated."""
+    from sim.core.errors import DsimError
     from sim.experiment._running.execution import Experiment
+    from sim.experiment._running.user_code import code_version
     from sim.ui.page.precomputed import PrecomputedReport, rebuild_scenario
 
     precomputed = PrecomputedReport(rebuild_scenario(results), results.variants)
     plans = {variant: replace(results.models[variant].run, record="none") for variant in results.variants}
     models = [replace(precomputed.scenario.resolve(variant), run=plan) for variant, plan in plans.items()]
+    if results._code not in (None, code_version(models)):
+        raise DsimError("the Python code of this scenario has changed since these runs; run the scenario again")
     precomputed.add_variant_runs(Experiment(models, results.runs, results.warmup))
     return precomputed, results
 

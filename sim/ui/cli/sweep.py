@@ -67,7 +67,7 @@ def _json_document(sweep: Sweep) -> object:
         "title": sweep.title,
         "over": {span.key: list(span.values) for span in sweep.ranges},
         "answer": sweep_sentences(sweep),
-        "points": sweep.to_frame().to_dict("records"),
+        "points": sweep._text_frame().to_dict("records"),
     }
 
 
@@ -93,7 +93,7 @@ def _write_sweep_files(sweep: Sweep, out: Path) -> None:
     from sim.ui.report.sweep import reported_metrics
     from sim.ui.report.sweep_lines import plot_sweep
 
-    table = sweep.to_frame()
+    table = sweep._text_frame()
     content = {
         "points.csv": table.to_csv(index=False).encode(),
         "points.parquet": table.to_parquet(index=False),

@@ -1,4 +1,4 @@
-"""Answer the page's requests, whichever transport carries them: HTTP in `dsim play`, or a web worker's messages."""
+"""Answer the page's requests, whichever transport carries them: HTTP in `dsim play`, or numbered messages."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any
 
 from sim.core.errors import DsimError
 from sim.ui.page._canvas import DraftReader, Gesture, draw, save_text
+from sim.ui.page._in_memory import MemorySource
 from sim.ui.page.link import LinkContent
 from sim.ui.page.session import BUG, Line, PageSession, TabQuery
 from sim.ui.page.source_file import WatchedFile
@@ -154,6 +155,9 @@ async def _check_text(session: PageSession, question: PageRequest) -> Line:
 async def _draw(own: PageSession, question: PageRequest) -> Line:
     opened, variant = own.opened, question.state["variant"]
     drawn = await asyncio.to_thread(draw, opened.scenario, question.file, variant, question.gesture)
+    if isinstance(opened, MemorySource) and question.gesture.own and "file" in drawn:
+        opened.edits.add(drawn["file"]["text"])
+        drawn["needs_files"] = False  # it can be simulated without being saved
     return drawn | {"is_writable": isinstance(opened, WatchedFile) and not opened.is_in_gallery}
 
 

@@ -83,6 +83,7 @@ class PageServer:
 
     def __init__(self, session: PageSession, left: Callable[[], None] = lambda: None) -> None:
         self._session, self._left, self._tabs = session, left, 0
+        self._server: uvicorn.Server | None = None
 
     def run(self, listener: socket.socket, token: str) -> None:
         """Serve requests until Ctrl-C."""
@@ -91,8 +92,13 @@ class PageServer:
         config = uvicorn.Config(
             app, loop="asyncio", http="h11", ws="none", server_header=False, timeout_graceful_shutdown=0, **quiet
         )
+        self._server = uvicorn.Server(config)
         with suppress(KeyboardInterrupt):
-            uvicorn.Server(config).run([listener])
+            self._server.run([listener])
+
+    def _stop(self) -> None:
+        if self._server and self._server.started:
+            self._server.should_exit = True
 
     def app(self, token: str, port: int) -> ASGIApp:
         routes = [

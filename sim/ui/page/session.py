@@ -23,6 +23,7 @@ from sim.engine.observed.blame import default_tracing
 from sim.engine.observed.series import Series
 from sim.scenario import Scenario
 from sim.scenario.notes import MAX_PRINTED
+from sim.ui.page._in_memory import MemorySource
 from sim.ui.page.causes import prove_state_cause
 from sim.ui.page.injected_faults import available_faults
 from sim.ui.page.link import LinkContent, LinkedSource
@@ -98,9 +99,8 @@ class PageSession:
 
     async def for_link(self, carried: LinkContent) -> PageSession:
         """Return the session for a link's scenario, sharing this session's workers. Raises: DsimError."""
-        guest = self._guests.pop(carried, None) or PageSession(
-            await asyncio.to_thread(LinkedSource, carried), self._workers
-        )
+        load = self.opened.source_of if isinstance(self.opened, MemorySource) else LinkedSource
+        guest = self._guests.pop(carried, None) or PageSession(await asyncio.to_thread(load, carried), self._workers)
         guest._ready, guest._asked, guest._ahead = self._ready, self._asked, ({}, self._ahead[1])
         self._guests = dict([*self._guests.items(), (carried, guest)][-MAX_LINK_SESSIONS:])
         return guest

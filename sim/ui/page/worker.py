@@ -23,6 +23,7 @@ from sim.engine.observed.run import Run
 from sim.engine.observed.series import Series
 from sim.engine.observed.traces import Tracing
 from sim.experiment._running.pool import JobCancelled
+from sim.experiment._running.user_code import PackedCode
 from sim.experiment.live import follow
 from sim.model import Model
 
@@ -36,6 +37,7 @@ class WorkerJob(NamedTuple):
     number: int
     plugins: tuple[Plugin, ...] = ()
     payload: bytes = b""
+    code: tuple[PackedCode, ...] = ()
 
 
 class WorkerReply(NamedTuple):
@@ -89,6 +91,8 @@ class Worker:
         try:
             for path, source in job.plugins:
                 load_plugin(path, source)
+            for code in job.code:
+                code.install()
             model, replication, tracing = pickle.loads(job.payload)
             watch = partial(self._reply, "part")
             self._reply("run", simulate_for_page(model, replication, tracing, watch, self._is_job_current))

@@ -18,12 +18,15 @@ from sim.engine.observed.run import Run
 from sim.engine.observed.series import Series
 from sim.engine.observed.traces import Tracing
 from sim.experiment._running.pool import JobCancelled
+from sim.experiment._running.user_code import PackedCode
 from sim.model import Model
 from sim.scenario import load_text
 from sim.ui.page.spawn import PROCESSES, get_worker_process
 from sim.ui.page.worker import WorkerJob, WorkerReply
 
 Watch = Callable[[Series], None]
+_CodeOf = Callable[[Model], tuple[PackedCode, ...]]
+"""Returns the classes and functions of this process that a worker needs for a model."""
 
 POLL_S = 0.05
 CANCEL_GRACE_S = 1.0
@@ -42,8 +45,8 @@ class WorkerPool:
     """Runs simulations in worker processes, with the same results as `sim.run`. Cancel the awaiting task to stop a
     run."""
 
-    def __init__(self) -> None:
-        self._all = [_WorkerProcess() for _ in range(PROCESSES)]
+    def __init__(self, code_of: _CodeOf = lambda model: ()) -> None:
+        self._all = [_WorkerProcess(code_of) for _ in range(PROCESSES)]
         self._started = 0
         self._idle: deque[_WorkerProcess] = deque()
         self._asking: deque[asyncio.Future[_WorkerProcess]] = deque()
@@ -155,7 +158,8 @@ class WorkerPool:
 class _WorkerProcess:
     """One worker process, which simulates one run at a time and is restarted if it is killed."""
 
-    def __init__(self) -> None:
+    def __init__(self, code_of: _CodeOf) -> None:
+        self._code_of = code_of
         self.compiling = self._awake = False
         self._process: subprocess.Popen[bytes] | None = None
         self._number = self._heard = 0
@@ -175,14 +179,14 @@ class _WorkerProcess:
     ) -> Run:
         for _ in range(2):
             with suppress(EOFError):  # the process was killed: retry once in a new one
-                return await self._try(pickle.dumps((model, replication, tracing)), watch)
+                return await self._try(pickle.dumps((model, replication, tracing)), self._code_of(model), watch)
         raise DsimError("the simulation process was killed twice, perhaps for lack of memory; make the system smaller")
 
-    async def _try(self, payload: bytes, watch: Watch) -> Run:
+    async def _try(self, payload: bytes, code: tuple[PackedCode, ...], watch: Watch) -> Run:
         if self._process is None:
             self.start()
         self._answer, self._watch = asyncio.get_running_loop().create_future(), watch
-        self._send(loaded_plugins(), payload)
+        self._send(loaded_plugins(), payload, code)
         try:
             return await self._answer
         except (asyncio.CancelledError, DisplacedError):

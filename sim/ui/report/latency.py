@@ -18,6 +18,7 @@ from sim.core.numbers import format_quantity
 from sim.engine.observed.run import Scope
 from sim.experiment import Results
 from sim.ui.report import style
+from sim.ui.report._given_axes import given_axes
 from sim.ui.report.groups import chosen_sources, plot_groups
 
 TAIL_OBSERVATIONS_MIN = 10
@@ -65,16 +66,21 @@ def pooled_latency_ccdf(scopes: Sequence[Scope]) -> LatencyCcdf:
 def latency_ccdf(results: Results, source: str | None = None) -> style.Picture:
     """Plot the latency CCDF: one panel per traffic class (or only `source`), one curve per variant, two if bimodal."""
     names = chosen_sources(results, source)
-    figure, axes = style.make_panels(len(names), columns=2, sharey=True)
     curves = {name: _ccdf_curves(results, name) for name in names}
+    if (given := given_axes.get()) and len(given.axes) == 1 < len(names):  # all classes share the caller's axes
+        curves = {"": {f"{name}, {label}": curve for name in names for label, curve in curves[name].items()}}
+        names = [""]
+    figure, axes = style.make_panels(len(names), columns=2, sharey=True)
     looks = style.line_styles(list(dict.fromkeys(label for by_label in curves.values() for label in by_label)))
     ends = [curve.smallest_reliable_share for by_label in curves.values() for curve in by_label.values()]
     style.set_quantile_axis(axes[0], 0.7 * min(ends, default=0.01))
     for panel, name in zip(axes, names, strict=True):
-        draw_ccdf_panel(panel, curves[name], looks, ticks=8 if len(names) == 1 else 4)
+        draw_ccdf_panel(panel, curves[name], looks, ticks=8 if len(names) == 1 and not given else 4)
         if len(names) > 1:
             panel.set_title(name)
     axes[0].set_ylabel("slower than this, or failed")
+    if given:
+        given.keep_earlier_curves_in_view()
     style.draw_heading(figure, results.title, looks)
     return figure
 

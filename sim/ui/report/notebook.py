@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
-from html import escape
+from html import escape, unescape
 from typing import Any
 
 from matplotlib.figure import Figure
 
+from sim.core._ipython import options_as_arguments
 from sim.core.errors import DsimError
 from sim.engine.observed._workloads import first_violation
 from sim.experiment import Results
@@ -36,6 +38,7 @@ from sim.ui.report.decisions import advice_html, plot_advice, plot_ranking, rank
 from sim.ui.report.fit import fit_html
 from sim.ui.report.lint import lint_html
 from sim.ui.report.states import states_html
+from sim.ui.report.style import styled
 from sim.ui.report.summary import results_html
 from sim.ui.report.sweep import sweep_html
 
@@ -81,6 +84,19 @@ PLOTS: dict[type, Callable[[Any], Figure]] = {
 }
 
 
+@styled
+def _plot_result(result: NotebookDisplay) -> Figure:
+    return PLOTS[type(result)](result)
+
+
 def render_result_html(result: NotebookDisplay) -> str:
     """Render a result object with the renderer of its class, or of its nearest base class."""
-    return next(RENDERERS[base] for base in type(result).__mro__ if base in RENDERERS)(result)
+    html = next(RENDERERS[base] for base in type(result).__mro__ if base in RENDERERS)(result)
+    return re.sub(r"(?<=>)[^<>]+(?=<)", _with_python_advice, html)
+
+
+def _with_python_advice(found: re.Match[str]) -> str:
+    """Reword the options in a text of the HTML. A complete command stays, since it works in a terminal."""
+    if "--" not in found[0] or re.search(r"\bdsim [a-z]+ \S* ?--", found[0]):
+        return found[0]
+    return escape(options_as_arguments(unescape(found[0])))

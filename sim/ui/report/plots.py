@@ -1,6 +1,10 @@
-"""Plots of results. Each function returns a matplotlib Figure, which a notebook shows and `savefig` writes."""
+"""Plots of results. Each function returns a matplotlib Figure, which a notebook shows and `savefig` writes.
+
+Given `ax`, it draws into those axes and returns them.
+"""
 
 from types import MethodType, SimpleNamespace
+from typing import Any
 
 from sim.experiment import Results
 from sim.ui.report.answer import answer
@@ -39,17 +43,16 @@ __all__ = [
 class ResultPlots(SimpleNamespace):
     """The plots of one `Results`, as attributes. Calling this object draws the default plot, `answer`."""
 
-    def __call__(self, source: str | None = None) -> Picture:
-        picture: Picture = self.answer(source)
-        return picture
+    def __call__(self, source: str | None = None, *, ax: Any = None) -> Any:
+        return self.answer(source, ax=ax)
 
 
 def plots_of(results: Results) -> ResultPlots:
     """Return `Results.plot`: the functions of this module, bound to these results."""
 
-    def compared(baseline: str | None = None) -> Picture:
+    def compared(baseline: str | None = None, *, ax: Any = None) -> Any:
         """Plot the paired differences from the baseline with their intervals and verdicts, as in `Results.compare`."""
-        return forest(results.compare(baseline, corners=False))
+        return forest(results.compare(baseline, corners=False), ax=ax)
 
     functions = answer, availability, elections, lag, latency_ccdf, overview, system, time_series, views
     return ResultPlots(forest=compared, **{draw.__name__: MethodType(draw, results) for draw in functions})

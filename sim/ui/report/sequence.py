@@ -91,7 +91,7 @@ def sequence(
     roles = {lane: _role_changes(lane, trace, control, last_s) for lane in lanes}
     scale = _build_time_scale(shown, roles, first_s, last_s)
     height_in = min(AROUND_IN + STEP_IN * float(scale.y[-1]), TALLEST_IN)
-    figure = style.Picture(figsize=(style.WIDTH_IN, height_in), layout="constrained")
+    figure = style._new_figure(figsize=(style.WIDTH_IN, height_in), layout="constrained")
     axes = figure.subplots()
     for lane, changes in roles.items():
         _draw_lifeline(axes, x[lane], changes, scale, first_s, last_s)

@@ -7,6 +7,7 @@ from typing import Any
 from matplotlib.patches import FancyBboxPatch, Rectangle
 
 from sim.ui.report import style
+from sim.ui.report._given_axes import given_axes
 
 SMALL, NORMAL, LARGE = 8.5, 10.0, 13.0
 """Font sizes in points."""
@@ -16,15 +17,19 @@ BEHIND, LINES, BOXES, LABELS = 0, 1, 2, 3
 
 class DrawingCanvas:
     def __init__(self, left: float, bottom: float, right: float, top: float) -> None:
-        self.figure = style.Picture(figsize=(right - left, top - bottom))
+        self.figure = style._new_figure(figsize=(right - left, top - bottom))
         self.axes = self.figure.add_axes((0.0, 0.0, 1.0, 1.0))
         self.axes.set(xlim=(left, right), ylim=(bottom, top))
         self.axes.axis("off")
+        given = given_axes.get()
+        self._text_scale = float(min(given.size_in / (right - left, top - bottom))) if given else 1.0
+        if given:
+            self.axes.set_aspect("equal")
 
     def draw_text(self, x: float, y: float, text: str, size: float = SMALL, **look: Any) -> None:
         """Draw text that starts at x and is vertically centred on y."""
         look = {"color": style.GREY, "ha": "left", "va": "center", "zorder": LABELS, **look}
-        self.axes.text(x, y, text, fontsize=size, **look)
+        self.axes.text(x, y, text, fontsize=size * self._text_scale, **look)
 
     def draw_box(
         self, left: float, middle: float, width: float, height: float, corner: float, **look: Any

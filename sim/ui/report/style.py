@@ -7,8 +7,9 @@ import math
 import re
 from collections.abc import Callable, Collection, Mapping, Sequence
 from functools import wraps
+from inspect import Parameter, signature
 from textwrap import fill
-from typing import Any, ParamSpec, TypeVar
+from typing import Any, ParamSpec, Protocol, TypeVar, cast, overload
 
 import matplotlib as mpl
 import numpy as np
@@ -24,6 +25,7 @@ from matplotlib.ticker import FuncFormatter, LogLocator, MultipleLocator, NullLo
 from sim.core.numbers import format_configured_duration
 from sim.experiment import Results
 from sim.scenario.analysis import words
+from sim.ui.report._given_axes import GivenAxes, given_axes
 
 BLUE, VERMILLION, GREEN, PURPLE, ORANGE, SKY, BLACK = (
     "#0072B2", "#D55E00", "#009E73", "#CC79A7", "#E69F00", "#56B4E9", "#000000",
@@ -82,6 +84,7 @@ TICK_STEPS = ((1.0, 1.5, 2.0, 3.0, 4.0, 5.0, 7.0), (1.0, 2.0, 5.0), (1.0, 3.0), 
 
 P = ParamSpec("P")
 R = TypeVar("R")
+_Drawn = TypeVar("_Drawn", covariant=True)
 
 
 class Picture(Figure):
@@ -99,22 +102,48 @@ class Picture(Figure):
         return self.png(), {"width": round(width_in * SCREEN_DPI), "height": round(height_in * SCREEN_DPI)}
 
 
-def styled(draw: Callable[P, R]) -> Callable[P, R]:
-    """Decorate a plotting function so that it uses this style, regardless of the user's matplotlib settings."""
+class _Plot(Protocol[P, _Drawn]):
+    __name__: str
+
+    @overload
+    def __call__(self, *args: P.args, **kwargs: P.kwargs) -> _Drawn: ...
+    @overload
+    def __call__(self, *args: Any, ax: Any, **kwargs: Any) -> Any: ...
+
+
+def styled(draw: Callable[P, R]) -> _Plot[P, R]:
+    """Decorate a plotting function so that it uses this style, regardless of the user's matplotlib settings.
+
+    It gains the keyword `ax`: the axes to draw into, which it then returns instead of a new figure.
+    """
 
     @wraps(draw)
-    def in_style(*args: P.args, **kwargs: P.kwargs) -> R:
-        with mpl.rc_context():
-            mpl.rcdefaults()
-            mpl.rcParams.update(STYLE)
-            return draw(*args, **kwargs)
+    def in_style(*args: Any, ax: Any = None, **kwargs: Any) -> Any:
+        token = given_axes.set(given_axes.get() if ax is None else GivenAxes(ax))
+        try:
+            with mpl.rc_context():
+                mpl.rcdefaults()
+                mpl.rcParams.update(STYLE)
+                figure = draw(*args, **kwargs)
+        finally:
+            given_axes.reset(token)
+        return figure if ax is None else ax
 
-    return in_style
+    own, keyword = signature(draw), Parameter("ax", Parameter.KEYWORD_ONLY, default=None)
+    parameters = sorted([*own.parameters.values(), keyword], key=lambda parameter: parameter.kind)
+    vars(in_style)["__signature__"] = own.replace(parameters=parameters)
+    return cast("_Plot[P, R]", in_style)
+
+
+def _new_figure(**options: Any) -> Picture:
+    """Return the figure of a plot, or its stand-in if the caller gave `ax`."""
+    return cast(Picture, given_axes.get() or Picture(**options))
 
 
 def make_panels(count: int, *, columns: int, **options: Any) -> tuple[Picture, list[Axes]]:
     """Return a figure and its `count` axes, in row-major order."""
-    columns = min(columns, count)
+    given = given_axes.get()
+    columns = count if given and len(given.axes) == count else min(columns, count)
     figure, grid = make_axes_grid(-(-count // columns), columns, **options)
     axes = [axes for row in grid for axes in row]
     for spare in axes[count:]:
@@ -126,7 +155,7 @@ def make_axes_grid(
     rows: int, columns: int, *, height_in: float = PANEL_HEIGHT_IN, **options: Any
 ) -> tuple[Picture, list[list[Axes]]]:
     """Return a figure and its grid of axes, with each row `height_in` inches high."""
-    figure = Picture(figsize=(WIDTH_IN, 0.9 + height_in * rows), layout="constrained")
+    figure = _new_figure(figsize=(WIDTH_IN, 0.9 + height_in * rows), layout="constrained")
     grid = figure.subplots(rows, columns, squeeze=False, **options)
     return figure, [list(row) for row in grid]
 
@@ -140,7 +169,10 @@ def line_handles(names: Collection[str]) -> list[Any]:
     return [Line2D([], [], label=name, **look) for name, look in line_styles(names).items()]
 
 
-def draw_legend(figure: Figure, title: str, handles: Sequence[Any]) -> None:
+def draw_legend(figure: Figure | GivenAxes, title: str, handles: Sequence[Any]) -> None:
+    if isinstance(figure, GivenAxes):
+        figure.draw_legend(title, handles)
+        return
     chars = max((len(str(handle.get_label())) for handle in handles), default=1)
     columns = max(1, min(len(handles), int(WIDTH_IN / CHAR_WIDTH_IN) // (6 + chars)))
     lines = max(-(-len(handles) // columns) - LEGEND_LINES, 0)
@@ -188,20 +220,23 @@ def wrap_name(name: str, chars: int) -> str:
     return fill(name.replace("_", "_ "), chars + name.count("_")).replace("_ ", "_")
 
 
-def footnote(figure: Figure, *sentences: str) -> None:
+def footnote(figure: Figure | GivenAxes, *sentences: str) -> None:
+    if isinstance(figure, GivenAxes):
+        return
     text = "\n".join(fill(sentence, int(0.97 * WIDTH_IN / CHAR_WIDTH_IN)) for sentence in sentences)
     figure.supxlabel(text, x=0.008, ha="left", fontsize=FONT, color=GREY)
 
 
 def line_styles(variants: Collection[str]) -> dict[str, dict[str, Any]]:
     """Return each variant's colour and dash pattern, which are the same in every plot of the same results."""
+    given = given_axes.get()
     return {
         variant: {
             "color": COLOURS[number % len(COLOURS)],
             "linestyle": DASHES[number % len(DASHES)],
             "linewidth": 2.2,
         }
-        for number, variant in enumerate(variants)
+        for number, variant in enumerate(variants, given.earlier_curves if given else 0)
     }
 
 

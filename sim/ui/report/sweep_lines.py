@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
+from textwrap import fill
 from typing import Any
 
 import numpy as np
@@ -10,6 +12,7 @@ from matplotlib.axes import Axes
 from matplotlib.ticker import NullLocator
 
 from sim.engine.measures import MEASURES
+from sim.experiment._swept_values import in_numeric_order
 from sim.experiment.sweep import Sweep
 from sim.scenario._variants.ranges import KeyRange
 from sim.ui.report import style
@@ -25,6 +28,7 @@ TALL = 20.0
 @style.styled
 def plot_sweep(sweep: Sweep, metric: str = "latency_p99_s") -> style.Picture:
     """Plot a metric of `Results.estimates` along the swept range. Points without an interval have no band."""
+    sweep = replace(sweep, ranges=tuple(map(in_numeric_order, sweep.ranges)))
     lines = {series_label(sweep, line): line for line in sweep_series(sweep)}
     values = [estimate.value for line in lines.values() for estimate in line.estimates_by_value(metric).values()]
     unit = MEASURES[metric].unit_of(values)
@@ -32,7 +36,10 @@ def plot_sweep(sweep: Sweep, metric: str = "latency_p99_s") -> style.Picture:
     looks = style.line_styles(list(lines))
     for number, (name, line) in enumerate(lines.items()):
         beside = BESIDE * (number - (len(lines) - 1) / 2)
-        _draw_series(axes, line, metric, unit.scale, looks[name], beside)
+        _draw_series(axes, line, metric, unit.scale, looks[name] | {"label": name}, beside)
+    if not values:
+        reason = next(iter(lines.values())).estimates[0][metric].reason
+        axes.text(0.5, 0.5, fill(reason, 50), transform=axes.transAxes, ha="center", color=style.GREY)
     finite = [value for value in values if np.isfinite(value) and value > 0]
     if MEASURES[metric].unit == "time" and finite and max(finite) > TALL * min(finite):
         axes.set_yscale("log")
@@ -56,8 +63,8 @@ def _label_x_axis(axes: Axes, range_: KeyRange) -> None:
 
 def _draw_series(axes: Axes, line: SweepSeries, metric: str, scale: float, look: dict[str, Any], beside: float) -> None:
     """Draw one series: as a line with a band for numeric values, and as error bars otherwise."""
-    found = line.estimates_by_value(metric)
-    axis = line.along
+    axis, estimates = line.along, line.estimates_by_value(metric)
+    found = {value: estimates[value] for value in axis.values if value in estimates}
     x = np.array([axis.numbers[axis.values.index(v)] if axis.numbers else axis.values.index(v) for v in found])
     value, low, high = (
         np.array([getattr(e, field) for e in found.values()]) / scale for field in ("value", "low", "high")

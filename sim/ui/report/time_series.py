@@ -62,7 +62,7 @@ def time_series(results: Results, source: str | None = None) -> style.Picture:
     """
     names = chosen_sources(results, source)
     all_series = [(name, group_series(group, name, results)) for name in names for group in plot_groups(results, name)]
-    figure = style.Picture(figsize=(style.WIDTH_IN, AROUND_IN + ROW_IN * len(all_series)), layout="constrained")
+    figure = style._new_figure(figsize=(style.WIDTH_IN, AROUND_IN + ROW_IN * len(all_series)), layout="constrained")
     has_hours = MEASURES["instance_hours"] in results.extra_measures()
     grid = figure.subplots(len(all_series), 3 if has_hours else 2, squeeze=False, sharex=True, sharey="col")
     longest_s = max(float(entry.latency_s[np.isfinite(entry.latency_s)].max(initial=1e-6)) for _, entry in all_series)

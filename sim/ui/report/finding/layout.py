@@ -36,7 +36,7 @@ def draw_picture(results: Results, plan: PicturePlan, title: str) -> style.Pictu
     names = _row_names(plan)
     heights_in = [CHART_IN] * bool(plan.chart) + [_table_height_in(plan, names)] * bool(plan.timeline or plan.bars)
     around_in = TITLE_LINE_IN * (2 + len(title) // style.TITLE_CHARS) + FOOTNOTE_IN
-    figure = style.Picture(figsize=(style.WIDTH_IN, around_in + sum(heights_in)), layout="constrained")
+    figure = style._new_figure(figsize=(style.WIDTH_IN, around_in + sum(heights_in)), layout="constrained")
     sizes = ("font.size", "axes.titlesize", "axes.labelsize", "xtick.labelsize", "ytick.labelsize", "legend.fontsize")
     smaller: dict[Any, Any] = dict.fromkeys(sizes, PANEL_FONT)
     with mpl.rc_context(smaller):

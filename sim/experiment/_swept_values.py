@@ -1,0 +1,69 @@
+"""The values of a swept key, which are text such as `500ms`, as numbers for tables and plots."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Sequence
+from dataclasses import replace
+from typing import TYPE_CHECKING
+
+from sim.scenario._variants.ranges import KeyRange, amount_in_unit
+
+if TYPE_CHECKING:
+    import pandas as pd
+
+SUFFIXES = {
+    "": "value",
+    "s": "s",
+    "/s": "per_s",
+    "%": "share",
+    "B": "bytes",
+    "B/s": "bytes_per_s",
+    "bps": "bps",
+    "ppm": "ppm",
+}
+"""The end of a numeric column's name, by base unit."""
+
+
+def _quantities(values: Sequence[str]) -> Sequence[str]:
+    """Return the arguments if all values have the same form, such as `poisson(50/s)`; otherwise the values."""
+    calls = [call for value in values if (call := re.fullmatch(r"(\w+)\(([^(),]+)\)", value))]
+    is_one_form = len(calls) == len(values) and len({call[1] for call in calls}) == 1
+    return [call[2] for call in calls] if is_one_form else values
+
+
+def _amounts(values: Sequence[str]) -> tuple[str, dict[str, float]]:
+    """Return the base unit that fits most values, and the amounts of those values in ascending order."""
+    quantities = dict(zip(values, _quantities(values), strict=True))
+    by_unit = {
+        unit: {value: amount for value in values if (amount := amount_in_unit(quantities[value], unit)) is not None}
+        for unit in SUFFIXES
+    }
+    unit = max(by_unit, key=lambda unit: len(by_unit[unit]))
+    amounts = by_unit[unit]
+    if by_unit["%"]:  # a share may also be written as a plain number
+        unit, amounts = "%", by_unit[""] | {value: amount / 100 for value, amount in by_unit["%"].items()}
+    return unit, dict(sorted(amounts.items(), key=lambda item: item[1]))
+
+
+def in_numeric_order(span: KeyRange) -> KeyRange:
+    """Return a range with ascending values if all are quantities, even in different units; otherwise as it is."""
+    unit, amounts = _amounts(span.values)
+    if len(amounts) < len(span.values):
+        return span
+    if span.numbers:
+        return replace(span, values=tuple(amounts), numbers=tuple(sorted(span.numbers)))
+    return replace(span, values=tuple(amounts), numbers=tuple(amounts.values()), unit=unit.strip("%"))
+
+
+def with_numeric_keys(table: pd.DataFrame, keys: Iterable[str]) -> pd.DataFrame:
+    """Make the text columns of numeric keys sort by amount, and append their amounts; nan for words such as `none`."""
+    import pandas as pd
+
+    for key in keys:
+        values = list(dict.fromkeys(table[key]))
+        unit, amounts = _amounts(values)
+        if amounts:
+            table[f"{key}_{SUFFIXES[unit]}"] = table[key].map(amounts).astype(float)
+            table[key] = pd.Categorical(table[key], list(dict.fromkeys([*amounts, *values])), ordered=True)
+    return table

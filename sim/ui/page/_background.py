@@ -1,0 +1,38 @@
+"""Serve the page of a scenario in memory from a thread of the program that holds it."""
+
+from __future__ import annotations
+
+from socket import socket
+from threading import Thread
+from typing import Self
+
+from sim.scenario import Scenario
+from sim.ui.page._in_memory import CodeSnapshot, MemorySource
+from sim.ui.page.server import PageServer
+from sim.ui.page.session import PageSession
+from sim.ui.page.workers import WorkerPool
+
+
+class BackgroundPage:
+    """A page that is served until `terminate` is called or the program ends."""
+
+    def __init__(self, scenario: Scenario, listener: socket, token: str) -> None:
+        self._server = PageServer(PageSession(MemorySource(scenario), WorkerPool(CodeSnapshot(scenario).including)))
+        self._thread = Thread(target=self._server.run, args=(listener, token), daemon=True)
+        self._thread.start()
+
+    def wait(self) -> None:
+        """Keep the program running while the page is served."""
+        self._thread.join()
+
+    def terminate(self) -> None:
+        """Stop the server and its worker processes."""
+        while self._thread.is_alive():  # the server may still be starting
+            self._server._stop()
+            self._thread.join(0.1)
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *error: object) -> None:
+        self.terminate()
