@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from sim.core.errors import DsimError
 from sim.engine._event_log import Event, Windows, record_events
@@ -18,7 +18,6 @@ from sim.model.claims import Expectation
 
 if TYPE_CHECKING:
     import pandas as pd
-    from matplotlib.figure import Figure
 
 DEFAULT_WINDOW_S = 1.0
 AFTERMATH_S = 0.1
@@ -42,9 +41,9 @@ class EventLog(NotebookDisplay):
 
         return pd.DataFrame(list(self.events), columns=list(Event._fields))
 
-    def plot(self) -> Figure:
+    def plot(self, *, ax: Any = None) -> Any:
         """Draw the space-time diagram. Of many messages, it shows those that concern the violation, or the first."""
-        return self._figure()
+        return self._figure(ax)
 
 
 def claimed_guarantees(expectations: Sequence[Expectation], variant: str) -> list[str]:

@@ -6,7 +6,7 @@ import shlex
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from sim.core.errors import DsimError
 from sim.core.plugins import loaded_plugins
@@ -21,9 +21,6 @@ from sim.scenario import Scenario
 from sim.search._counterexamples.trials import EXCEPTION, Trial
 from sim.search.decisions.breaking_points import _finding_text
 from sim.systems._workloads.history import Operation
-
-if TYPE_CHECKING:
-    from matplotlib.figure import Figure
 
 MOST_STEPS_SHOWN = 30
 
@@ -119,11 +116,11 @@ class Counterexamples(NotebookDisplay):
         lines = [f"No violation of {listed(self.guarantees, 'or')} in {tried}. That is no proof."]
         return lines + [f"Undecided in {len(self.undecided)} of them; first: {why}." for why in self.undecided[:1]]
 
-    def plot(self) -> Figure:
+    def plot(self, *, ax: Any = None) -> Any:
         """Draw the counterexample's space-time diagram. Raises: DsimError if there is none."""
         if not self.findings:
             raise DsimError("no violation was found, so there is no diagram")
-        return self.findings[0].events().plot()
+        return self.findings[0].events().plot(ax=ax)
 
     def save(self, folder: str | Path) -> list[Path]:
         """Write the counterexample as a scenario into a new or empty folder, and return the paths."""

@@ -118,13 +118,13 @@ def _report_from_results(results: Results) -> tuple[PrecomputedReport, Results]:
     """Build the report's data from saved results. Only the traced requests that it shows are simulated."""
     from sim.core.errors import DsimError
     from sim.experiment._running.execution import Experiment
-    from sim.experiment._running.user_code import code_version
+    from sim.experiment._running.user_code import code_used_by, code_version
     from sim.ui.page.precomputed import PrecomputedReport, rebuild_scenario
 
     precomputed = PrecomputedReport(rebuild_scenario(results), results.variants)
     plans = {variant: replace(results.models[variant].run, record="none") for variant in results.variants}
     models = [replace(precomputed.scenario.resolve(variant), run=plan) for variant, plan in plans.items()]
-    if results._code not in (None, code_version(models)):
+    if code_used_by(models) and results._code not in (None, code_version(models)):
         raise DsimError("the Python code of this scenario has changed since these runs; run the scenario again")
     precomputed.add_variant_runs(Experiment(models, results.runs, results.warmup))
     return precomputed, results

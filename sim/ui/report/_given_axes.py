@@ -65,6 +65,9 @@ class GivenAxes:
         axes: Axes = self.subplots()
         return axes
 
+    def suptitle(self, title: str, **look: Any) -> None:
+        self._panels[0].set_title(title, loc="left", size="small", parse_math=False)
+
     def draw_legend(self, title: str, handles: Sequence[Any]) -> None:
         first = self._panels[0]
         if len(self._panels) == 1 and not first.get_title("left"):

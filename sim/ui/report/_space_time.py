@@ -40,7 +40,7 @@ def space_time(log: EventLog) -> style.Picture:
     places = {place for event in events if event.kind != "fault" for place in (event.place, event.to) if place}
     lanes = sorted(places, key=lambda lane: (not _is_client(lane), sequence._natural_sort_key(lane))) or [""]
     times_s, rows = _assign_rows(events)
-    figure = style.Picture(figsize=(style.WIDTH_IN, 1.5 + ROW_IN * len(times_s)), layout="constrained")
+    figure = style._new_figure(figsize=(style.WIDTH_IN, 1.5 + ROW_IN * len(times_s)), layout="constrained")
     axes, witnesses = figure.subplots(), _witnesses(log)
     for number, event in enumerate(events):
         start, end = rows[number, False], rows.get((number, True))

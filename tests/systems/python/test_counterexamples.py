@@ -7,6 +7,7 @@ import sys
 from pathlib import Path
 
 import pytest
+from matplotlib.figure import Figure
 
 import sim
 from sim.answer.claims import claim_lines
@@ -119,3 +120,4 @@ def test_built_in_protocols_write_the_same_log():
     assert (elected.time_s, "state", elected.subject, f"elected {elected.detail}") in [one[:4] for one in log.events]
     assert any(event.text.startswith("VoteRequest(") for event in log.events)
     assert any("vote request" in label.get_text() for label in log.plot().axes[0].texts)
+    assert any("vote request" in label.get_text() for label in log.plot(ax=Figure().subplots()).texts)

@@ -107,6 +107,12 @@ def test_two_results_share_one_axes(results: sim.Results) -> None:
     assert axes.get_xlim()[0] < 0.002 and axes.get_xlim()[1] > 0.006
 
 
+@pytest.mark.slow
+def test_one_variant_without_a_chart_or_a_timeline_gets_bars() -> None:
+    scenario = sim.load("conflicts")
+    assert sim.run(scenario, variants=[scenario.baseline], replications=1).plot().axes[0].patches
+
+
 def test_panels_take_one_axes_each(results: sim.Results) -> None:
     assert all(axes.has_data() for axes in results.plot.time_series(ax=Figure().subplots(2, 2)).flat)
     with pytest.raises(sim.DsimError, match="give 4 axes"):

@@ -65,7 +65,8 @@ def plan_picture(results: Results, comparison: Comparison | None, sources: Seque
         bars = []
     leading = sorted(charted, key=lambda indicator: indicator.family != "cost")  # the title begins with a saving
     leading += [indicator for indicator in indicators if indicator not in charted]
-    return PicturePlan(leading, source, rows, chart, charted, timeline, bars if len(rows) > 1 else [])
+    has_bars = len(rows) > 1 or not (chart or timeline)  # a single bar is better than an empty picture
+    return PicturePlan(leading, source, rows, chart, charted, timeline, bars if has_bars else [])
 
 
 def select_indicators(results: Results, comparison: Comparison | None, sources: Sequence[str]) -> list[Indicator]:
