@@ -54,11 +54,11 @@ with sim.start(shop) as live:
 live.results""",
     "play": "page = sim.play(shop)\npage",
     "edits": "print(*sim.diff(shop, page.scenario), page.changes)",
-    "end": """import psutil
+    "workers": """import psutil
 
 workers = [child for child in psutil.Process().children() if "page.worker" in str(child.cmdline())]
-page.terminate()
-print(len(workers), "workers,", len(psutil.wait_procs(workers, timeout=30)[1]), "left")""",
+print(len(workers), "workers")""",
+    "end": 'print(len(psutil.wait_procs(workers, timeout=30)[1]), "left")\npage.terminate()',
 }
 SETTINGS = {
     "apputils-extension/notification": {"fetchNews": "false", "checkForUpdates": False},
@@ -179,4 +179,7 @@ def test_a_system_is_built_run_stepped_and_edited_in_jupyterlab(tab: Page) -> No
     Canvas(frame).click("Replay")
     screenshot(tab, "play", "-replay")
     assert text_with(run(tab, "edits"), "{") == "services.web.instances: 2 → 4 {'run.load': '50%'}"
-    assert text_with(run(tab, "end"), "left") == "2 workers, 0 left"
+    assert text_with(run(tab, "workers"), "workers") == "2 workers"
+    cell(tab, "play").locator(".jp-InputPrompt").click()
+    tab.evaluate("jupyterapp.commands.execute('notebook:clear-cell-output')")
+    assert text_with(run(tab, "end"), "left") == "0 left"
