@@ -89,6 +89,7 @@ function readConnections(design: Design, parts: Part[]) {
     const to = at(value, "to");
     for (const target of isMapping(to) ? names(to) : strings(to)) add("traffic", target, [...part.path, "to", target]);
     for (const [queue] of entries(at(value, "consume"))) add("consume", queue, [...part.path, "consume", queue]);
+    if (at(value, "process")) add("other", part.name, [...part.path, "process"]); // its instances can call each other
     for (const [mapping, path] of mappingsIn(value, part.path)) {
       add("step", mapping.call ?? mapping.publish, path);
       if (partName(String(mapping.outbox)) !== part.name) add("step", mapping.outbox, path);

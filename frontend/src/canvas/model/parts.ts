@@ -54,6 +54,7 @@ export function deletePart(design: Design, part: Part) {
   const substitute = [...callees, ...parts].find(({ kind, id }) => kind === "service" && id !== part.id);
   for (const connection of connections) {
     const { from, to } = connection;
+    if (from === to) continue; // it goes with the part
     if (to.id === part.id || (from.id === part.id && from.kind === "queue")) disconnect(design, connection, substitute);
   }
   removeFaultsOf(design, part);
