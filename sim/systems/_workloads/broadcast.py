@@ -53,20 +53,27 @@ class Broadcast(Workload):
                 yield Violation(f"{read} has {value!r}, which was not broadcast, or was refused", (read,))
 
     def _statistics(self, history: Sequence[Operation]) -> dict[str, float]:
-        """Return quantiles of the stable latency: from when a value was first acknowledged or read, to the call of the
-        last read that missed it. Lost values have none."""
-        reads, warmup_s = successful(history, "read"), self._env.tables.model.run.warmup_s
-        known_s = {one.args[0]: one.returned_s for one in successful(history, "broadcast") if one.called_s >= warmup_s}
-        unread, never_missed, latencies_s = set(known_s), set(known_s), []
-        for read in sorted(reads, key=lambda read: read.end):
-            for value in unread.intersection(read.result):
-                known_s[value] = min(known_s[value], read.returned_s)
-                unread.remove(value)
-        for read in reversed(reads):
-            missed = never_missed.difference(read.result)
-            never_missed -= missed
-            latencies_s += [max(read.called_s - known_s[value], 0.0) for value in missed if not read.is_final]
-        latencies_s = sorted(latencies_s + [0.0] * len(never_missed))
-        if not (count := len(latencies_s)) or all(read.is_final for read in reads):
-            return {}
-        return {f"stable_{name}_s": latencies_s[min(int(q * count), count - 1)] for name, q in STABLE_QUANTILES.items()}
+        latencies_s = stable_latencies_s(history, STABLE_QUANTILES, self._env.tables.model.run.warmup_s)
+        return {f"stable_{name}_s": latency_s for name, latency_s in latencies_s.items()}
+
+
+def stable_latencies_s(
+    history: Sequence[Operation], quantiles: Mapping[str, float], warmup_s: float
+) -> dict[str, float]:
+    """Return quantiles of the stable latency: from when a value was first acknowledged or read, to the call of the
+    last read that missed it. Lost values have none."""
+    reads = successful(history, "read")
+    known_s = {one.args[0]: one.returned_s for one in successful(history, "broadcast") if one.called_s >= warmup_s}
+    unread, never_missed, latencies_s = set(known_s), set(known_s), []
+    for read in sorted(reads, key=lambda read: read.end):
+        for value in unread.intersection(read.result):
+            known_s[value] = min(known_s[value], read.returned_s)
+            unread.remove(value)
+    for read in reversed(reads):
+        missed = never_missed.difference(read.result)
+        never_missed -= missed
+        latencies_s += [max(read.called_s - known_s[value], 0.0) for value in missed if not read.is_final]
+    latencies_s = sorted(latencies_s + [0.0] * len(never_missed))
+    if not (count := len(latencies_s)) or all(read.is_final for read in reads):
+        return {}
+    return {name: latencies_s[min(int(q * count), count - 1)] for name, q in quantiles.items()}
