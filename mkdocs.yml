@@ -53,6 +53,7 @@ nav:
           - guide/own-logic.md
           - guide/stepping.md
           - guide/processes.md
+          - guide/maelstrom.md
           - guide/workloads.md
           - guide/counterexamples.md
       - guide/challenges.md

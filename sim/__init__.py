@@ -51,6 +51,7 @@ if TYPE_CHECKING:
     from sim.search.decisions.fault_search import find_breaking_points as breaking_points
     from sim.search.decisions.rank import rank_numbers as rank
     from sim.search.linting.lint import lint_scenario as lint
+    from sim.systems._maelstrom.launch import maelstrom
     from sim.systems._python.autoscaler import Autoscaler
     from sim.systems._python.fault import Fault
     from sim.systems._python.measure import Measure
@@ -101,6 +102,7 @@ __all__ = [
     "load",
     "load_results",
     "load_text",
+    "maelstrom",
     "mcp",
     "network",
     "new",
@@ -157,6 +159,7 @@ _HOMES = {
     "load": ("sim.scenario", "load"),
     "load_results": ("sim.experiment", "load_results"),
     "load_text": ("sim.scenario", "load_text"),
+    "maelstrom": ("sim.systems._maelstrom.launch", "maelstrom"),
     "mcp": ("sim.ui._mcp", "serve"),
     "new": ("sim.ui._functions", "new"),
     "play": ("sim.ui._functions", "play"),

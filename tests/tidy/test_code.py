@@ -45,6 +45,7 @@ ENTRIES = {
     "sim.workloads",
     "sim",
     "sim.__main__",
+    "sim.systems._maelstrom.worker",
     "sim.ui._mcp.worker",
     "sim.ui.cli",
     "sim.ui.report.sliders",

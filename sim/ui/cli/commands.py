@@ -35,11 +35,12 @@ COMMANDS = {
     "format": ("upgrade", "format_"),
     "upgrade": ("upgrade", "upgrade"),
     "schema": ("schema", "schema"),
+    "maelstrom": ("_maelstrom", "maelstrom"),
     "mcp": ("_mcp", "mcp"),
 }
 """The module and function of each command."""
 _GROUPS = {
-    "Simulate": ("run", "compare", "check", "sweep", "explain", "states", "trace"),
+    "Simulate": ("run", "compare", "check", "sweep", "explain", "states", "trace", "maelstrom"),
     "Search": ("capacity", "advise", "lint", "break", "rank"),
     "Model a real system": ("fit", "verify"),
     "Explore and share": ("play", "report", "site", "challenge", "mcp"),

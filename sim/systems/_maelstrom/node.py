@@ -1,0 +1,221 @@
+"""One copy of the user's program, with its own modules and standard streams. It runs in greenlets, so it can block."""
+
+from __future__ import annotations
+
+import asyncio
+import io
+import sys
+import traceback
+from collections import deque
+from collections.abc import Callable
+from importlib.machinery import EXTENSION_SUFFIXES
+from itertools import islice
+from pathlib import Path
+from types import FrameType, ModuleType, TracebackType
+from typing import Any, ClassVar, NoReturn
+
+import msgspec
+from greenlet import getcurrent, greenlet
+
+from sim.core._user_files import is_user_file, package_of, user_error
+from sim.core.errors import DsimError, PluginError
+from sim.engine._processes.event_loop import MAX_POLL_S, MIN_DELAY_S
+from sim.systems._maelstrom.network import Json, Network
+
+STATEFUL_PACKAGES = "__main__", "logging", "fileinput"
+"""The parts of the standard library of which each node needs its own copy."""
+FREE_POLLS = 20
+"""The number of consecutive empty polls that take no time. Further ones take a time that doubles up to a limit."""
+MIN_SLEEP_S = 1e-4
+STARTUP_S = 0.01
+"""Nodes start at random times within this interval, so that their timers and time-based seeds differ."""
+_SIMULATION = getcurrent()
+
+
+class Envelope(msgspec.Struct):
+    src: str
+    dest: str
+    body: dict[str, Any]
+
+
+class Pipe(io.RawIOBase):
+    """A node's stdin, stdout or stderr."""
+
+    def __init__(self, node: Node, descriptor: int) -> None:
+        self._node, self.name = node, descriptor
+
+    def fileno(self) -> int:
+        return self.name
+
+    def readable(self) -> bool:
+        return self.name == 0
+
+    def writable(self) -> bool:
+        return self.name != 0
+
+    def readinto(self, buffer: Any) -> int | None:
+        data = self._node.read(len(buffer))
+        buffer[: len(data)] = data
+        return len(data) or None
+
+    def write(self, data: Any) -> int:
+        return self._node.write(self.name, data)
+
+
+class Node:
+    running: ClassVar[Node | None] = None
+
+    def __init__(self, name: str, network: Network) -> None:
+        self.name, self.network, self.env, self.random = name, network, network.env, network.random(name)
+        self.inbox, self.is_blocking = deque[bytes](), True
+        self.event_loop: asyncio.AbstractEventLoop | None = None
+        self._streams = self._original_streams = self.open(0), self.open(1), self.open(2, buffering=1)
+        self._modules = {"__main__": ModuleType("__main__")}
+        self._partial_lines, self._last_logs = {1: b"", 2: b""}, deque[str](maxlen=5)
+        self._waiting: dict[object, tuple[Any, bool]] = {}
+        """The greenlet of each wait, and whether input ends it."""
+        self._polls, self._clock_s, self._is_flushing = 0, 0.0, False
+        network.receivers[name] = self._receive
+        self.spawn(self._run_program, self.random.uniform(0.0, STARTUP_S))
+
+    def _run_program(self) -> None:
+        path = self._modules["__main__"].__file__ = self.network.settings.node
+        try:
+            exec(compile(Path(path).read_bytes(), path, "exec", dont_inherit=True), vars(self._modules["__main__"]))
+        except BaseException as error:
+            _SIMULATION.throw(self._with_logs(user_error(self.name, error, self.env.now)))
+        self.fail("the program ended; a node must keep reading stdin")
+
+    # Taking turns
+
+    def spawn(self, function: Callable[[], None], delay_s: float) -> None:
+        self.network.after(delay_s, self._resume, greenlet(function, _SIMULATION))
+
+    def _resume(self, routine: Any) -> None:
+        sys.modules.update(self._modules)
+        sys.stdin, sys.stdout, sys.stderr = self._streams
+        sys.__stdin__, sys.__stdout__, sys.__stderr__ = self._original_streams  # type: ignore[misc]
+        Node.running, known = self, len(sys.modules)
+        routine.switch()
+        self._is_flushing = True
+        if not getattr(sys.stdout, "closed", True):
+            sys.stdout.flush()
+        Node.running, self._is_flushing, self._streams = None, False, (sys.stdin, sys.stdout, sys.stderr)
+        if len(sys.modules) > known:
+            self._modules |= _private_modules(dict(islice(sys.modules.items(), known, None)))
+        self._modules = {name: sys.modules.pop(name) for name in self._modules if name in sys.modules}
+
+    def wait(self, timeout_s: float | None, *, for_input: bool = False, key: object = None) -> None:
+        """Block until the timeout, `wake(key)` or input. A timeout of 0 is a poll."""
+        key = key or object()
+        if timeout_s is not None:
+            self._polls = 0 if timeout_s > 0.0 else self._polls + 1
+            if 0 < self._polls <= FREE_POLLS:
+                return
+            poll_s = min(MIN_DELAY_S * 2.0 ** min(self._polls - FREE_POLLS, 30), MAX_POLL_S)
+            self.network.after(poll_s if self._polls else max(timeout_s, MIN_SLEEP_S), self.wake, key)
+        self._waiting[key] = getcurrent(), for_input
+        loop = asyncio._get_running_loop()  # asyncio keeps the loop and the task per thread, which all nodes share
+        task = asyncio.current_task() if loop else None
+        if loop and task:
+            asyncio.tasks._leave_task(loop, task)
+        asyncio._set_running_loop(None)
+        _SIMULATION.switch()
+        asyncio._set_running_loop(loop)
+        if loop and task:
+            asyncio.tasks._enter_task(loop, task)
+
+    def wake(self, key: object) -> None:
+        if key in self._waiting:
+            self._resume(self._waiting.pop(key)[0])
+
+    def read_clock_s(self) -> float:
+        """Return the time. Each reading is later than the last, so that timestamps differ and a busy wait ends."""
+        self._clock_s = max(self._clock_s + MIN_DELAY_S, self.env.now)
+        if self._clock_s > self.env.now + MAX_POLL_S:
+            self.wait(self._clock_s - self.env.now)
+        return self._clock_s
+
+    # Standard streams
+
+    def open(self, descriptor: int, mode: str = "", buffering: int = -1) -> Any:
+        pipe = Pipe(self, descriptor)
+        if buffering == 0:
+            return pipe
+        binary: Any = io.BufferedWriter(pipe) if descriptor else io.BufferedReader(pipe)
+        return binary if "b" in mode else io.TextIOWrapper(binary, "utf-8", newline="\n", line_buffering=buffering == 1)
+
+    def _receive(self, message: Json) -> None:
+        self.inbox.append(msgspec.json.encode(message) + b"\n")
+        self._polls = 0
+        for key, (_, for_input) in list(self._waiting.items()):
+            if for_input and self.inbox:
+                self.wake(key)
+
+    def read(self, size: int) -> bytes:
+        """Return at most one line, so that no buffer hides another from `select`."""
+        if not self.inbox:
+            self.wait(None if self.is_blocking else 0.0, for_input=True)
+        line = self.inbox.popleft() if self.inbox else b""
+        if len(line) > size:
+            self.inbox.appendleft(line[size:])
+        return line[:size]
+
+    def write(self, descriptor: int, data: bytes) -> int:
+        *lines, self._partial_lines[descriptor] = (self._partial_lines[descriptor] + data).split(b"\n")
+        for line in lines:
+            if descriptor == 1:
+                self._send(line)
+            else:
+                self._last_logs.append(line.decode(errors="replace"))
+                if self.network.settings.log_stderr:
+                    self.network.log(self.name, self._last_logs[-1])
+        return len(data)
+
+    def _send(self, line: bytes) -> None:
+        network = self.network
+        if self._is_flushing:
+            network.warnings["flush"] = "the node does not flush stdout; in Maelstrom it needs flush=True or python -u"
+        try:
+            message = msgspec.json.decode(line, type=Envelope)
+            for name in message.src, message.dest:
+                if name not in network.receivers:
+                    raise DsimError(f"printed {line.decode():.200}, but {name!r} is not a node, client or service")
+            network.send(message.src, message.dest, message.body)
+        except (msgspec.DecodeError, UnicodeError) as error:
+            advice = "each line on stdout must be a JSON object with src, dest and body, and logs go to stderr"
+            self.fail(f"printed {line.decode(errors='replace')!r:.200} ({error}); {advice}")
+        except DsimError as error:
+            self.fail(str(error))
+
+    # Errors
+
+    def fail(self, reason: str) -> NoReturn:
+        """End the test. The error is raised outside the program, which therefore cannot catch it."""
+        raise _SIMULATION.throw(self.error_at(reason, sys._getframe()))
+
+    def error_at(self, reason: str, frame: FrameType | None = None) -> PluginError:
+        stack = None
+        for caller, line in traceback.walk_stack(frame) if frame else ():
+            stack = TracebackType(stack, caller, caller.f_lasti, line or caller.f_code.co_firstlineno)
+        error = DsimError(reason).with_traceback(stack)
+        return self._with_logs(user_error(f"{self.name} at {self.env.now:.6g} s", error))
+
+    def _with_logs(self, error: PluginError) -> PluginError:
+        logs = [f"stderr: {line:.200}" for line in self._last_logs]
+        return PluginError("\n  ".join([str(error), *logs, *self.network.warnings.values()]))
+
+
+def _private_modules(imported: dict[str, ModuleType]) -> dict[str, ModuleType]:
+    """Return the new modules that other nodes must import again. Compiled packages cannot be loaded twice."""
+    files = {name: getattr(module, "__file__", None) or "" for name, module in imported.items()}
+    shared = {package_of(name) for name, file in files.items() if file.endswith(tuple(EXTENSION_SUFFIXES))}
+    _SHARED_PACKAGES.update(shared)
+    return {
+        name: module
+        for name, module in imported.items()
+        if package_of(name) not in _SHARED_PACKAGES or is_user_file(files[name])
+    }
+
+
+_SHARED_PACKAGES = {*sys.stdlib_module_names, *map(package_of, sys.modules)} - set(STATEFUL_PACKAGES)

@@ -1,0 +1,74 @@
+"""The process that runs all nodes. It reads the settings from stdin, and writes its report to the file in argv."""
+
+from __future__ import annotations
+
+import json
+import os
+import pickle
+import signal
+import sys
+import threading
+from os import _exit
+from pathlib import Path
+from time import process_time
+from typing import Any, NoReturn
+
+from sim.core.errors import DsimError
+from sim.engine._processes.isolation import BUSY_S
+from sim.systems._maelstrom import standard_library
+from sim.systems._maelstrom.clients import Clients
+from sim.systems._maelstrom.network import Network
+from sim.systems._maelstrom.node import Node
+from sim.systems._maelstrom.services import start_services
+
+WATCH_PERIOD_S, BLOCKED_S = 0.25, 60.0
+
+
+def _finish(report: Path, document: dict[str, Any]) -> NoReturn:
+    """End the process without running the clean-up code of the nodes, which may wait."""
+    report.write_text(json.dumps(document))
+    _exit(0)
+
+
+def _watch(report: Path, network: Network, thread_id: int) -> None:
+    """End the process if a node stops simulated time. An exception would not pass a bare `except` or a lock."""
+    instant, cpu_s, waited_s = None, 0.0, 0.0
+    timer = threading.Lock()  # the other ways to wait are simulated
+    while True:
+        timer.acquire(timeout=WATCH_PERIOD_S)
+        waited_s += WATCH_PERIOD_S
+        if (node := Node.running) is None:
+            continue
+        if instant != (node, network.env.now):
+            instant, cpu_s, waited_s = (node, network.env.now), process_time(), 0.0
+        elif (is_busy := process_time() - cpu_s > BUSY_S) or waited_s > BLOCKED_S:
+            reason = (
+                f"computed for {BUSY_S:g} s without waiting; an endless loop must sleep or read stdin"
+                if is_busy
+                else f"was blocked for {BLOCKED_S:g} s of real time, for example on a lock"
+            )
+            _finish(report, {"error": str(node.error_at(reason, sys._current_frames()[thread_id]))})
+
+
+def main(report: Path) -> None:
+    signal.signal(signal.SIGINT, signal.SIG_DFL)
+    settings = pickle.load(sys.stdin.buffer)
+    network = Network(settings)
+    start_services(network)
+    clients = Clients(network, [Node(name, network) for name in settings.node_ids])
+    threading.Thread(target=_watch, args=(report, network, threading.get_ident()), daemon=True).start()
+    sys.argv, sys.dont_write_bytecode = [settings.node, *settings.args], True
+    sys.path.insert(0, str(Path(settings.node).parent))
+    os.chdir(report.parent)
+    standard_library.install()
+    try:
+        network.env.run(network.env.process(clients.run()))
+        _finish(report, clients.result().to_json())
+    except DsimError as error:
+        _finish(report, {"error": str(error)})
+    finally:
+        sys.stderr = network.log_file
+
+
+if __name__ == "__main__":
+    main(Path(sys.argv[1]))
