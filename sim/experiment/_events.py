@@ -31,6 +31,8 @@ class EventLog(NotebookDisplay):
     events: Sequence[Event]
     title: str
     _violation: CheckOutcome | None = None
+    _is_shrunk: bool = False
+    """Whether every operation is needed for the violation."""
 
     def __repr__(self) -> str:
         return f"<EventLog of {len(self.events):,} events: {self.title}>"

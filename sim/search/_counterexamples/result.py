@@ -72,7 +72,8 @@ class Counterexample:
     def events(self) -> EventLog:
         """Replay it, and return its event log."""
         window = 0.0, self._violation.time_s + AFTERMATH_S
-        return EventLog(record_events(self._trial.model, 0, [window], may_fail=True), self.text, self._violation)
+        events = record_events(self._trial.model, 0, [window], may_fail=True)
+        return EventLog(events, self.text, self._violation, _is_shrunk=True)
 
     def _steps(self) -> list[str]:
         calls = {(one.called_s, f"{one.session}: {one}") for one in self.operations}

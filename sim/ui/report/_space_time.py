@@ -42,13 +42,12 @@ def space_time(log: EventLog) -> style.Picture:
     times_s, rows = _assign_rows(events)
     figure = style._new_figure(figsize=(style.WIDTH_IN, 1.5 + ROW_IN * len(times_s)), layout="constrained")
     axes, witnesses = figure.subplots(), _witnesses(log)
+    offending = witnesses[-1:] if log._violation and log._violation.witnesses else []
     for number, event in enumerate(events):
         start, end = rows[number, False], rows.get((number, True))
         if event.kind == "message":
             color = style.BLUE if event.origin in witnesses else style.GREY
-            _draw_message(
-                axes, lanes, event, start, end, style.VERMILLION if [event.origin] == witnesses[-1:] else color
-            )
+            _draw_message(axes, lanes, event, start, end, style.VERMILLION if event.origin in offending else color)
         elif event.kind == "state":
             axes.plot(x := lanes.index(event.place), start, "o", color=style.GREEN, markersize=3.5, zorder=5)
             text = _clipped(event.text, int(LINE_CHARS * (len(lanes) - x) / (len(lanes) + 0.3)))
@@ -61,7 +60,7 @@ def space_time(log: EventLog) -> style.Picture:
     _format_axes(axes, lanes, times_s)
     figure.suptitle(fill(_clipped(log.title, 240), 82), x=0.01, ha="left", weight="bold", size=11, parse_math=False)
     shown, total = (sum(event.kind == "message" for event in some) for some in (events, log.events))
-    key = "Green: a change of state. ×: not delivered." + (" Red: the offending operation." if witnesses else "")
+    key = "Green: a change of state. ×: not delivered." + (" Red: the offending operation." if offending else "")
     style.footnote(figure, f"{shown} of {total:,} messages. Time runs down, in seconds, not to scale. {key}")
     return figure
 
@@ -107,7 +106,9 @@ def _ranked_messages(log: EventLog) -> list[Event]:
 
 
 def _witnesses(log: EventLog) -> list[tuple[str, float]]:
-    return [(one.session, one.called_s) for one in log._violation.witnesses] if log._violation else []
+    """Return the origins of the operations that matter, with the offending one last."""
+    needed = [(event.place, event.time_s) for event in log.events if log._is_shrunk and event.to and "." in event.place]
+    return needed + [(one.session, one.called_s) for one in log._violation.witnesses] if log._violation else []
 
 
 def _is_client(place: str) -> bool:

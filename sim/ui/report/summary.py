@@ -115,7 +115,7 @@ def _print_block(answer: Answer, console: Console, named: bool) -> None:
     for alert in answer.alerts:
         print_paragraph(console, alert, "  ! ", indent=4, style="bold red")
     for label, text in answer.lines.items():
-        print_paragraph(console, text, Text(f"  {label}", "dim"), indent=LABEL_WIDTH)
+        print_paragraph(console, text, Text(f"  {label} ", "dim"), indent=LABEL_WIDTH)
 
 
 def print_first_lines(lines: Sequence[LabelledLine], console: Console) -> None:

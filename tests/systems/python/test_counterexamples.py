@@ -12,7 +12,7 @@ from matplotlib.figure import Figure
 import sim
 from sim.answer.claims import claim_lines
 from sim.ui.report._space_time import select_events
-from sim.workloads import KeyValue, UniqueIds
+from sim.workloads import Counter, KeyValue, UniqueIds
 from tests.systems.python import stores
 from tests.systems.python.stores import Replicated, Spreading, lab
 
@@ -102,6 +102,11 @@ def test_the_diagram_of_a_violation_shows_its_operations_and_no_others():
     requests = [(event.place, event.time_s) for event in select_events(log) if event.place.startswith("clients")]
     assert requests == [(one.session, one.called_s) for one in log._violation.witnesses]
     assert len(log.table()) > len(select_events(log))
+
+
+def test_the_diagram_of_a_counterexample_shows_all_its_operations():
+    [found] = sim.break_(lab(Spreading(sums=True, copies=0), Counter), "no_lost_writes").findings
+    assert [event.text for event in select_events(found.events()) if event.text.endswith(")")] == ["add(1)", "read()"]
 
 
 @pytest.mark.slow
