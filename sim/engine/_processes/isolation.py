@@ -115,6 +115,11 @@ class _Datetime(datetime.datetime, metaclass=_AnyDatetime):
     def utcnow(cls) -> Any:
         return cls.now(datetime.UTC).replace(tzinfo=None)
 
+    @classmethod
+    def __get_pydantic_core_schema__(cls, source: Any, handler: Any) -> Any:
+        """Let pydantic accept this class in annotations. It recognizes the original by identity."""
+        return {"type": "datetime"}
+
 
 _DATETIME_MODULE = ModuleType("datetime")
 vars(_DATETIME_MODULE).update(vars(datetime), datetime=_Datetime)
