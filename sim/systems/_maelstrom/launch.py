@@ -57,7 +57,7 @@ def maelstrom(
         worker = subprocess.run(
             [sys.executable, "-P", "-m", f"{__package__}.worker", str(report)],
             input=pickle.dumps(settings),
-            stdout=subprocess.PIPE,  # asyncio's transports check that the real descriptors are pipes
+            stdout=subprocess.DEVNULL,
             env=os.environ | {"PYTHONHASHSEED": "0", "PYTHONPATH": os.pathsep.join(paths)},
         )
         if not report.exists():

@@ -21,7 +21,8 @@ Json = dict[str, Any]
 Steps = Generator[simpy.Event, Any, Any]
 MIN_LATENCY_S = 1e-4
 """The shortest delay between servers. Without one, requests would never overlap, and a retry loop would stop time."""
-MAX_MESSAGES_PER_S = 300_000
+MAX_MESSAGES_PER_S = 60_000
+"""The rate that counts as an endless loop, besides 4 messages for each operation and pair of nodes."""
 
 
 class Network:
@@ -34,6 +35,7 @@ class Network:
         self._cut: set[tuple[str, str]] = set()
         self._queues: dict[str, list[tuple[float, int, Json]]] = defaultdict(list)
         self._receiving: set[str] = set()
+        self._max_per_s = MAX_MESSAGES_PER_S + 4 * settings.rate * len(settings.node_ids) ** 2
         self._random, self._second, self._first_id = self.random("network"), 0, 0
 
     def random(self, stream: str) -> Random:
@@ -50,9 +52,9 @@ class Network:
         message = {"id": number, "src": source, "dest": destination, "body": body}
         if self._second != int(self.env.now):
             self._second, self._first_id = int(self.env.now), number
-        elif number - self._first_id > MAX_MESSAGES_PER_S:
+        elif number - self._first_id > self._max_per_s:
             raise DsimError(
-                f"more than {MAX_MESSAGES_PER_S:,} messages in one second, such as {json.dumps(message):.200}; "
+                f"more than {self._max_per_s:,.0f} messages in one second, such as {json.dumps(message):.200}; "
                 "look for an endless loop of messages"
             )
         self.counts["clients" if has_client else "servers"] += 1

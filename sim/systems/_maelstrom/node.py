@@ -80,6 +80,7 @@ class Node:
 
     def _run_program(self) -> None:
         path = self._modules["__main__"].__file__ = self.network.settings.node
+        self._modules["__main__"].__package__ = ".".join(Path(path).parent.relative_to(package_root(path)).parts)
         try:
             exec(compile(Path(path).read_bytes(), path, "exec", dont_inherit=True), vars(self._modules["__main__"]))
         except BaseException as error:
@@ -180,7 +181,8 @@ class Node:
             message = msgspec.json.decode(line, type=Envelope)
             for name in message.src, message.dest:
                 if name not in network.receivers:
-                    raise DsimError(f"printed {line.decode():.200}, but {name!r} is not a node, client or service")
+                    nodes = f"the nodes are {network.settings.node_ids[0]} to {network.settings.node_ids[-1]}"
+                    self.fail(f"printed {line.decode():.200}, but {name!r} is not a node, client or service; {nodes}")
             network.send(message.src, message.dest, message.body)
         except (msgspec.DecodeError, UnicodeError) as error:
             advice = "each line on stdout must be a JSON object with src, dest and body, and logs go to stderr"
@@ -204,6 +206,11 @@ class Node:
     def _with_logs(self, error: PluginError) -> PluginError:
         logs = [f"stderr: {line:.200}" for line in self._last_logs]
         return PluginError("\n  ".join([str(error), *logs, *self.network.warnings.values()]))
+
+
+def package_root(file: str) -> Path:
+    """Return the folder from which `python -m` would run a file."""
+    return next(folder for folder in Path(file).parents if not (folder / "__init__.py").exists())
 
 
 def _private_modules(imported: dict[str, ModuleType]) -> dict[str, ModuleType]:

@@ -18,7 +18,6 @@ import threading
 import time
 import uuid
 from collections.abc import Callable
-from concurrent.futures import Future
 from contextlib import suppress
 from functools import partial
 from itertools import count
@@ -32,6 +31,7 @@ from sim.systems._maelstrom.node import STATEFUL_PACKAGES, Node
 
 EPOCH_S = 1_800_000_000
 """The first value of `time.time()`. It is recent, because id generators subtract their own epochs."""
+_POLICY = getattr(asyncio.events, "_BaseDefaultEventLoopPolicy", None) or asyncio.events.BaseDefaultEventLoopPolicy
 _STREAMS = {0: 0, 1: 1, 2: 2, "/dev/stdin": 0, "/dev/stdout": 1, "/dev/stderr": 2}
 
 
@@ -98,27 +98,29 @@ class NodeLoop(asyncio.SelectorEventLoop):
         return _Task(coro, self, **options)
 
     def run_in_executor(self, executor: Any, func: Any, *args: Any) -> Any:  # type: ignore[override]
-        future = Future[Any]()
+        future = self.create_future()
 
         def run() -> None:
-            if future.set_running_or_notify_cancel():
-                try:
-                    future.set_result(func(*args))
-                except BaseException as error:
-                    future.set_exception(error)
+            outcome: tuple[Any, Any]
+            try:
+                outcome = None if future.cancelled() else func(*args), None
+            except BaseException as error:
+                outcome = None, error
+            ProcessLoop.resolve(future, *outcome)
+            self._write_to_self()
 
         self._node.spawn(run, MIN_DELAY_S)
-        return asyncio.wrap_future(future, loop=self)
+        return future
 
     def default_exception_handler(self, context: dict[str, Any]) -> None:
         """Report a failed task. As in Maelstrom, the node goes on."""
-        if error := context.get("exception"):
-            self._node.network.warnings.setdefault("task", str(user_error(f"a task of {self._node.name}", error)))
+        if (error := context.get("exception")) and "task" not in self._node.network.warnings:
+            self._node.network.warnings["task"] = str(user_error(f"a task of {self._node.name}", error))
         super().default_exception_handler(context)
 
 
-def _get_event_loop(node: Node) -> asyncio.AbstractEventLoop:
-    node.event_loop = asyncio._get_running_loop() or node.event_loop or NodeLoop(node)
+def _get_event_loop(node: Node, policy: object) -> asyncio.AbstractEventLoop:
+    node.event_loop = node.event_loop or NodeLoop(node)
     return node.event_loop
 
 
@@ -160,15 +162,9 @@ _SIMULATED: list[tuple[Any, str, Callable[..., Any]]] = [
     (select, "select", _select),
     (select, "poll", Poll),
     (selectors, "DefaultSelector SelectSelector PollSelector EpollSelector KqueueSelector", Selector),
-    *((module, "new_event_loop", NodeLoop) for module in (asyncio, asyncio.events)),
-    *(
-        (module, "get_event_loop _get_event_loop", lambda node, **_: _get_event_loop(node))
-        for module in (asyncio, asyncio.events)
-    ),
-    *(
-        (module, "set_event_loop", lambda node, loop: setattr(node, "event_loop", loop))
-        for module in (asyncio, asyncio.events)
-    ),
+    (_POLICY, "new_event_loop", lambda node, policy: NodeLoop(node)),
+    (_POLICY, "get_event_loop", _get_event_loop),
+    (_POLICY, "set_event_loop", lambda node, policy, loop: setattr(node, "event_loop", loop)),
     (asyncio, "as_completed", _as_completed),
     (os, "_exit", lambda node, status: node.fail(f"exited with the status {status}")),
     (threading.Thread, "start", _refuse("started a thread")),
@@ -186,6 +182,7 @@ _FOR_STREAMS: list[tuple[Any, str, Callable[..., Any]]] = [
     (builtins, "open", _open),
     (io, "open", _open),
     (os, "read", _read),
+    (os, "fstat", lambda node, descriptor: os.stat(0)),  # asyncio requires a pipe, and the real stdin is one
     (os, "write", Node.write),
     (os, "set_blocking", _set_blocking),
 ]
@@ -204,8 +201,9 @@ def _replace(owner: Any, name: str, simulated: Callable[..., Any], for_streams: 
 
 
 def _fcntl(original: Any, set_flags: int, node: Node, file: Any, command: int, argument: Any = 0) -> Any:
-    if command == set_flags:
+    if command == set_flags and _descriptor(file) in _STREAMS:
         _set_blocking(node, _descriptor(file), not argument & os.O_NONBLOCK)
+        return 0
     return original(file, command, argument)
 
 

@@ -18,7 +18,7 @@ from sim.engine._processes.isolation import BUSY_S
 from sim.systems._maelstrom import standard_library
 from sim.systems._maelstrom.clients import Clients
 from sim.systems._maelstrom.network import Network
-from sim.systems._maelstrom.node import Node
+from sim.systems._maelstrom.node import Node, package_root
 from sim.systems._maelstrom.services import start_services
 
 WATCH_PERIOD_S, BLOCKED_S = 0.25, 60.0
@@ -58,7 +58,7 @@ def main(report: Path) -> None:
     clients = Clients(network, [Node(name, network) for name in settings.node_ids])
     threading.Thread(target=_watch, args=(report, network, threading.get_ident()), daemon=True).start()
     sys.argv, sys.dont_write_bytecode = [settings.node, *settings.args], True
-    sys.path.insert(0, str(Path(settings.node).parent))
+    sys.path[:0] = str(Path(settings.node).parent), str(package_root(settings.node))
     os.chdir(report.parent)
     standard_library.install()
     try:

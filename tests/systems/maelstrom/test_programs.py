@@ -43,11 +43,25 @@ STYLES = {
         async def main():
             loop, reader = asyncio.get_running_loop(), asyncio.StreamReader()
             await loop.connect_read_pipe(lambda: asyncio.StreamReaderProtocol(reader), sys.stdin)
+            await loop.connect_write_pipe(asyncio.Protocol, sys.stderr)
             pipe, _ = await loop.connect_write_pipe(asyncio.Protocol, sys.stdout)
             library.print = lambda text, flush: pipe.write(text.encode() + b"\\n")
             async for line in reader:
                 handle(line)
         asyncio.run(main())
+    """,
+    "callbacks": """
+        done = asyncio.Future()
+        done.get_loop().add_reader(sys.stdin, lambda: handle(input()))
+        asyncio.get_event_loop().run_until_complete(done)
+    """,
+    "pydantic": """
+        import datetime, logging.handlers, pydantic
+        class Request(pydantic.BaseModel):
+            echo: str
+            received: datetime.datetime = pydantic.Field(default_factory=datetime.datetime.now)
+        handlers["echo"] = lambda body: {"echo": Request(**body).echo}
+        serve()
     """,
     "clocks": """
         from datetime import datetime
@@ -83,11 +97,30 @@ def test_a_mistake_is_named(tmp_path: Path, source: str) -> None:
         sim.maelstrom(write_node(tmp_path, source), "echo")
 
 
+def test_a_node_in_a_package_imports_its_siblings(tmp_path: Path) -> None:
+    (package := tmp_path / "solution").mkdir()
+    (package / "__init__.py").touch()
+    assert sim.maelstrom(write_node(package, "from .library import serve\nserve()"), "echo", time_limit=1).valid
+
+
 def test_what_maelstrom_would_reject_gets_a_warning(tmp_path: Path) -> None:
     source = "import library\nlibrary.print = lambda text, flush: print(text)\n"
     source += "handlers['echo'] = lambda body: {'echo': body['echo'], 'extra': 1}\nserve()"
     flush, field = sim.maelstrom(write_node(tmp_path, source), "echo").warnings
     assert "does not flush" in flush and "'extra'" in field
+
+
+def test_a_failed_task_gets_a_warning(tmp_path: Path) -> None:
+    source = """
+        async def fail():
+            raise KeyError("lost")
+        async def main():
+            asyncio.create_task(fail())
+            await asyncio.to_thread(serve)
+        asyncio.run(main())
+    """
+    result = sim.maelstrom(write_node(tmp_path, source), "echo", time_limit=1)
+    assert result.valid and "KeyError: 'lost'" in result.warnings[0]
 
 
 def test_a_seed_repeats_every_message_and_log_line(tmp_path: Path, capfd: pytest.CaptureFixture[str]) -> None:
