@@ -10,7 +10,7 @@ look_at: >-
   Look at p50, availability and the linearizability violations. Local reads save a round trip and a disk write, and go on
   during the partition. But the deposed leader then returns values that the new leader has overwritten.
 
-run: {duration: 10s, warmup: 1s, replications: 3}
+run: {duration: 10s, warmup: 1s, replications: 6}
 network: {same_zone: {latency: 5ms}}
 nodes: {data: {count: 3, cores: 1, disk: {fsync: 2ms}}}
 services:

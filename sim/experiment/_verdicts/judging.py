@@ -78,6 +78,12 @@ def judge_claim(results: Replications, claim: Claim, variant: str, *, confidence
     if isinstance(measure, GuaranteeViolations) and (claim.op, claim.limit, claim.of) == ("<=", 0, None):
         status, reason = measure.judge(runs)
         return replace(judged, status=status, reason=reason)
+    if (
+        isinstance(measure, GuaranteeViolations)
+        and (claim.op, claim.limit, claim.of) == (">", 0, None)
+        and measure.judge(runs)[0] == "fails"
+    ):
+        return replace(judged, status="holds")  # one violation proves it
     if claim.of is None:
         above = _excess_over_limit_interval(claim, samples, value, confidence)
     elif claim.of not in results.variants or claim.of in results.unstable():
