@@ -1,15 +1,18 @@
 """`python -m benchmarks.processes`: the cost of a call between two `sim.Process` objects, and the memory of many.
 
-The baseline is the same exchange between two bare SimPy processes: a delay and a `Store` in each direction.
+The baseline is the same exchange between two bare SimPy processes: a delay and a `Store` in each direction. If simloop
+is installed (it needs Python 3.12), the exchange is also timed on one of its connections.
 """
 
 from __future__ import annotations
 
+import asyncio
 import resource
 import sys
 import time
 from collections.abc import Callable, Generator
 from functools import partial
+from importlib import import_module, util
 from statistics import median
 from typing import Any
 
@@ -68,6 +71,27 @@ def in_simpy() -> None:
     env.run(env.process(client()))
 
 
+def in_simloop() -> None:
+    loop = import_module("simloop").SimLoop(seed=1)
+    loop.net.set_defaults(latency=(LATENCY_S, LATENCY_S))
+
+    async def echo(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        for _ in range(CALLS):
+            writer.write(await reader.readline())
+        writer.close()
+
+    async def client() -> None:
+        await loop.net.host("server").create_task(asyncio.start_server(echo, port=1))
+        reader, writer = await asyncio.open_connection("server", 1)
+        for number in range(CALLS):
+            writer.write(b"%d\n" % number)
+            assert int(await reader.readline()) == number
+        writer.close()
+
+    loop.run_until_complete(client())
+    loop.close()
+
+
 def cpu_us(run: Callable[[], object]) -> float:
     started_s = time.process_time()
     run()
@@ -84,6 +108,8 @@ def main() -> None:
     simulate(sim.load_text(SYSTEM % (30, 1000, "gossiper"), "many.yaml").resolve("baseline"))
     peak_bytes = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss * (1 if sys.platform == "darwin" else 1024)
     print(f"1,000 processes: a peak of {peak_bytes / 1e6:.0f} MB for the whole program")
+    if util.find_spec("simloop"):
+        print(f"simloop: ratio {median(cpu_us(in_simloop) / cpu_us(in_simpy) for _ in range(3)):.2f}")
 
 
 if __name__ == "__main__":

@@ -47,7 +47,9 @@ def test_windows_report_their_own_interval():
         assert (window.latency_mean_s, window.latency_p99_s) == pytest.approx((0.005, 0.005), rel=0.002)
         assert window.services["api"].utilization == pytest.approx(0.5 / 3)
         live.inject(crash="web-1")
-        assert live.advance(2).traffic["users"].availability == pytest.approx(0.5, abs=0.01)
+        window = live.advance(2).traffic["users"]
+        assert window.availability == pytest.approx(0.5, abs=0.01)
+        assert (window.latency_p99_s, window.latency_p99_ok_s) == pytest.approx((np.inf, 0.005), rel=0.002)
         assert live.advance("1h").end_s == 10 and live.advance(1) is None
     assert "web-1" in live.results._repr_html_()
 

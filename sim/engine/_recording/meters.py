@@ -36,7 +36,7 @@ class ServiceMetrics:
 class Window:
     """What happened from `start_s` to `end_s`. A request counts when it ends.
 
-    Latencies are those of the successful requests, and nan if there is none.
+    As in the tables, the mean latency is that of the successes, and quantiles count a failure as infinitely slow.
     """
 
     start_s: float
@@ -49,6 +49,9 @@ class Window:
     latency_mean_s: float
     latency_p50_s: float
     latency_p99_s: float
+    latency_p50_ok_s: float
+    latency_p99_ok_s: float
+    """Of the successful requests only."""
     outcomes: Mapping[str, int] = field(repr=False)
     """The number of requests that ended, by outcome."""
     traffic: Mapping[str, Window] = field(default_factory=dict, repr=False)
@@ -110,9 +113,9 @@ class WindowMeter:
     def _window(self, counts: np.ndarray, traffic: dict[str, Window], services: dict[str, ServiceMetrics]) -> Window:
         offered, latency_s, *outcomes = counts[:-BINS].tolist()
         length_s, ok = self._env.now - self._read_s or nan, outcomes[OK]
-        p50_s, p99_s = (float(quantile(counts[-BINS:].astype(np.int64), q)) if ok else nan for q in (0.5, 0.99))
+        histogram, failures = counts[-BINS:].astype(np.int64), int(sum(outcomes) - ok)
+        quantiles = quantile(histogram, 0.5, failures), quantile(histogram, 0.99, failures)
+        latencies = latency_s / (ok or nan), *quantiles, quantile(histogram, 0.5), quantile(histogram, 0.99)
         rates = offered / length_s, ok / length_s, ok / (sum(outcomes) or nan)
         by_name = dict(zip(OUTCOMES, map(int, outcomes), strict=True))
-        return Window(
-            self._read_s, self._env.now, *rates, latency_s / (ok or nan), p50_s, p99_s, by_name, traffic, services
-        )
+        return Window(self._read_s, self._env.now, *rates, *latencies, by_name, traffic, services)

@@ -55,7 +55,7 @@ def pooled_latency_ccdf(scopes: Sequence[Scope]) -> LatencyCcdf:
     histogram = np.sum([scope.latency.histogram for scope in scopes], axis=0)
     offered = sum(scope.intended_request_count for scope in scopes)
     occupied = np.flatnonzero(histogram)
-    at = np.concatenate([occupied[:1], occupied + 1])  # edges: each share is of what lies beyond
+    at = np.union1d(occupied, occupied + 1)  # both edges of each bin, so that the curve is flat where there is none
     slower = offered - np.append(0, np.cumsum(histogram))[at]
     kept = np.append(True, slower >= TAIL_OBSERVATIONS_MIN)[: len(at)]  # the first that is rarer ends the curve
     failed = sum(scope.unsuccessful_count for scope in scopes) / max(offered, 1)

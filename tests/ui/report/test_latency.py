@@ -47,6 +47,12 @@ def test_latencies_that_are_all_the_same_are_a_step() -> None:
     assert latency_s == pytest.approx([0.02, 0.02], rel=0.002)
 
 
+def test_a_curve_is_flat_where_no_latency_was_seen() -> None:
+    latency_s, share = curve_of(latency_ccdf(results(), "users").axes[0], "base")
+    is_gap = latency_s[1:] > 1.005 * latency_s[:-1]
+    assert is_gap.sum() > 100 and not np.diff(share)[is_gap].any()
+
+
 def test_quantiles_are_read_where_they_are_marked() -> None:
     latency_s, share = curve_of(latency_ccdf(results(failed=100), "users").axes[0], "other")
     runs = results(failed=100).of("other")
