@@ -30,6 +30,6 @@ def step_value(kind: str, arguments: Mapping[str, Any], nested: tuple[str, ...] 
 def named_value(kind: str, arguments: Mapping[str, Any], short: str = "") -> Any:
     """Return a distribution or an arrival process. If only `short` is given, it is written as `exponential(2ms)`."""
     keys = plain_value(given_keys(arguments), f"{kind}()")
-    if list(keys) != [short]:
+    if list(keys) != [short] or isinstance(keys[short], dict):  # a bare mapping would be read as the parameters
         return {kind: keys}
     return f"{kind}({keys[short]})" if re.fullmatch(r"\d[\w./]*", str(keys[short])) else {kind: keys[short]}

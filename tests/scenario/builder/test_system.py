@@ -218,3 +218,11 @@ def test_searches_and_reports_take_python_values(shop, tmp_path: Path) -> None:
     page = sim.report(shop, tmp_path / "a.html", over=sizes, workers=1)
     assert "services.db.instances" in str(held(page.read_text("utf-8")))
     assert "shop" in sim.report(sim.run(shop, workers=1), tmp_path / "b.html").read_text("utf-8")
+
+
+@pytest.mark.parametrize("gap", [build.uniform("1s", "3s"), build.lognormal("2s", 1), exponential("2s"), "2s"])
+def test_the_gaps_of_arrivals_may_have_any_distribution(gap):
+    system = sim.System()
+    desk = system.service("desk", io=build.buckets({"0.1s": 5, "0.2s": 10}))
+    system.traffic("users", to=desk, arrivals=build.renewal(gap))
+    assert sim.explain(system).source("users").rate_per_s == pytest.approx(0.5)
