@@ -6,4 +6,5 @@
 - `host`: one instance, with its requests and its operations. `disk`: its storage.
 - `runtime`: all instances of a run, and the kernel's signals to them.
 - `isolation`: simulated clocks and random numbers for unmodified libraries, and guards against the real world.
+- `captured`: the clocks that those libraries hold in default arguments, closures and classes.
 """

@@ -23,6 +23,7 @@ from types import FunctionType, ModuleType
 from typing import Any
 
 from sim.core._user_files import package_of
+from sim.engine._processes.captured import Capture, find_captures
 from sim.engine._processes.event_loop import Forbidden, ProcessLoop, Scheduler
 
 EPOCH_S = 1_000_000_000
@@ -123,6 +124,15 @@ class _Datetime(datetime.datetime, metaclass=_AnyDatetime):
 
 _DATETIME_MODULE = ModuleType("datetime")
 vars(_DATETIME_MODULE).update(vars(datetime), datetime=_Datetime)
+_CAPTURED = {
+    **{
+        getattr(*place): _replacement(getattr(*place), simulated)
+        for place, simulated in _SIMULATED.items()
+        if type(place[0]) is ModuleType
+    },
+    **{getattr(datetime.datetime, name): getattr(_Datetime, name) for name in ("now", "utcnow")},
+}
+"""The replacement of each function that code may have captured before the run."""
 
 
 def namespaces_of(functions: Iterable[FunctionType]) -> list[dict[str, Any]]:
@@ -141,20 +151,32 @@ def namespaces_of(functions: Iterable[FunctionType]) -> list[dict[str, Any]]:
     return found
 
 
+def captures_in(namespaces: list[dict[str, Any]]) -> list[Capture]:
+    """Return the default arguments, closures and class attributes that hold a function to be replaced."""
+    return _PATCHES.find_captures(namespaces)
+
+
 class _Patches:
     """The replacements, which stay until the last of the simulations in all threads has paused."""
 
     def __init__(self) -> None:
         self._lock, self._users = threading.Lock(), 0
+        self._restore: dict[int, tuple[Capture, Callable[[], None]]] = {}
+
+    def find_captures(self, namespaces: list[dict[str, Any]]) -> list[Capture]:
+        """Return the captures in some modules, and those that another thread's simulation has already replaced."""
+        with self._lock:
+            return [*find_captures(namespaces, _CAPTURED), *(capture for capture, _ in self._restore.values())]
 
     @contextmanager
-    def applied(self, namespaces: list[dict[str, Any]]) -> Iterator[None]:
+    def applied(self, namespaces: list[dict[str, Any]], captures: list[Capture]) -> Iterator[None]:
         with self._lock:
             if not self._users:
                 self._install()
             self._users += 1
             self._namespaces += namespaces
             _swap(namespaces, self._pairs)
+            self._restore |= {id(capture): (capture, capture.replace(_CAPTURED)) for capture in captures}
         try:
             yield
         finally:
@@ -172,6 +194,9 @@ class _Patches:
             self._pairs.append((original, replacement))
 
     def _remove(self) -> None:
+        for _, restore in self._restore.values():
+            restore()
+        self._restore.clear()
         for (owner, name), original in self._originals.items():
             setattr(owner, name, original)
         imported = [getattr(sys.modules.get(name), "__dict__", {}) for name in set(sys.modules) - self._modules]
@@ -216,7 +241,7 @@ def _watchdog(scheduler: Scheduler) -> Iterator[None]:
 
 
 @contextmanager
-def isolated(scheduler: Scheduler, namespaces: list[dict[str, Any]]) -> Iterator[None]:
+def isolated(scheduler: Scheduler, namespaces: list[dict[str, Any]], captures: list[Capture]) -> Iterator[None]:
     """Prepare this thread for simulated code. The caller's own event loop, such as Jupyter's, is set aside."""
     with ExitStack() as stack:
         if (outer := asyncio._get_running_loop()) and (task := asyncio.current_task()):
@@ -227,5 +252,5 @@ def isolated(scheduler: Scheduler, namespaces: list[dict[str, Any]]) -> Iterator
         asyncio._set_running_loop(None)
         sys.set_asyncgen_hooks(None, lambda generator: None)
         stack.enter_context(_watchdog(scheduler))
-        stack.enter_context(_PATCHES.applied(namespaces))
+        stack.enter_context(_PATCHES.applied(namespaces, captures))
         yield

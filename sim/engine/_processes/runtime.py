@@ -13,8 +13,9 @@ import simpy
 
 from sim.engine import loop as kernel
 from sim.engine._control.control_messages import MessageRecord
+from sim.engine._processes.captured import Capture
 from sim.engine._processes.host import ACTIVITY, Activity, Life, ProcessHost
-from sim.engine._processes.isolation import isolated, namespaces_of
+from sim.engine._processes.isolation import captures_in, isolated, namespaces_of
 from sim.engine._processes.messages import Message, Then, freeze
 from sim.engine._processes.network import MessageNetwork, Routes
 from sim.engine._processes.operations import Operations, attributes_of
@@ -68,10 +69,14 @@ class ProcessRuntime:
         members = (getattr(member, "__wrapped__", member) for kind in self._classes for member in vars(kind).values())
         return namespaces_of(member for member in members if isinstance(member, FunctionType))
 
+    @cached_property
+    def _captures(self) -> list[Capture]:
+        return captures_in(self._namespaces)
+
     @contextmanager
     def advancing(self) -> Iterator[None]:
         """The context in which the simulation may run."""
-        with isolated(self.scheduler, self._namespaces):
+        with isolated(self.scheduler, self._namespaces, self._captures):
             try:
                 yield
             except BaseException:
