@@ -251,6 +251,8 @@ def _objective_sentence(line: SweepSeries, objective: Objective) -> str:
     found = {
         value: _is_met(estimate, objective) for value, estimate in line.estimates_by_value(objective.metric).items()
     }
+    if not found:
+        return f"The objective ({goal}) is undecided: no point has enough requests to measure it."
     if len(set(found.values())) == 1:
         where = {True: "met at every point", False: "met at no point", None: "too close to tell at every point"}
         return f"The objective ({goal}) is {where[next(iter(found.values()))]}."

@@ -6,6 +6,7 @@ import math
 
 import pytest
 
+import sim
 from sim.core.statistics import Estimate
 from sim.experiment.sweep import Objective, Sweep, SweepPoint
 from sim.scenario._variants.ranges import read_ranges
@@ -82,3 +83,10 @@ def test_a_grid_of_settings_begins_with_its_best_point() -> None:
     assert grid(over, *points[:3], points[2])[0].endswith("1 more of the 4 points may be as good.")
     assert grid(over, *[points[0]] * 4)[0] == "No point is significantly better than another."
     assert not grid({"run.load": "[50%, 99%]", "a.tries": "1..2"}, *points)[0].startswith("Best")
+
+
+def test_an_objective_that_no_point_can_measure_is_undecided():
+    system = sim.System(run={"duration": "2s", "replications": 2})
+    system.traffic("users", to=system.service("web", cpu="1ms"), arrivals="poisson(20/s)", slo={"latency": "40ms"})
+    sweep = sim.sweep(system, {"services.web.instances": [1, 2]}, workers=1)
+    assert "is undecided: no point has enough requests" in sweep._repr_html_()
