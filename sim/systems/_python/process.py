@@ -67,7 +67,10 @@ class _ProcessKind(HookPlugin):
     @classmethod
     def contradiction(cls, given: Mapping[str, Any]) -> str:
         if not cls.endpoints:
-            return f"{cls.__name__} has no endpoint; define a public coroutine, such as async def main(self)"
+            return (
+                f"{cls.__name__} has no endpoint; write a public coroutine, such as async def main(self), "
+                "whose decorators return functions"
+            )
         taken = [
             name for name in cls.endpoints if name in Operations.__annotations__ or name in ("call", "send", "cpu")
         ]
