@@ -40,7 +40,7 @@ def corrected_outlook(outlook: Outlook | None, bottleneck: MeasuredStation | Non
     found, measured = outlook.saturation, _measured_saturation(bottleneck)
     if not bottleneck.skew or math.isnan(measured) or math.isinf(found.value):
         nonlinear = "" if bottleneck.nonlinear.startswith(_CHURN) else bottleneck.nonlinear  # churn is in the analysis
-        found = replace(found, ignores=" and that ".join(filter(None, (bottleneck.skew, nonlinear))))
+        found = replace(found, ignores=" and that ".join(filter(None, (found.ignores, bottleneck.skew, nonlinear))))
     elif measured < (1.0 - AGREEMENT) * found.value:
         found = replace(found, value=measured, low=found.low * measured / found.value)
     return replace(outlook, saturation=found)
@@ -61,6 +61,8 @@ def saturation_load(outlook: Outlook | None, bottleneck: MeasuredStation | None)
     measured = _measured_saturation(bottleneck)
     if math.isnan(measured) and bottleneck is not None and bottleneck.skew:
         return SaturationLoad()  # the analysis spreads keys and connections evenly
+    if math.isnan(measured) and outlook is not None and outlook.saturation.ignores:
+        return SaturationLoad()  # the analysis cannot see Python code
     agrees = math.isnan(measured) or abs(analytic - measured) <= AGREEMENT * measured
     rate = analytic if agrees or _workers_run_out_first(outlook, bottleneck) else measured
     return SaturationLoad(rate, rate, rate)

@@ -218,6 +218,8 @@ class Explanation:
     saturation_per_s: dict[str, float] | None = None
     """The saturation load in requests per second: its most plausible `value`, and its `low` and `high` ends over the
     uncertain values. None if a model was explained without its scenario."""
+    _unseen_code: str = ""
+    """A phrase that names the processes and handlers in Python. With any, `factor` is only an upper bound."""
 
     @property
     def bottleneck(self) -> tuple[StationLoad, ...]:
@@ -245,7 +247,7 @@ class Explanation:
 
     def to_dict(self) -> dict[str, Any]:
         """Return the explanation as plain data. Numbers may be infinite or NaN."""
-        return asdict(self)
+        return {key: value for key, value in asdict(self).items() if not key.startswith("_")}
 
     def __str__(self) -> str:
         from sim.scenario.analysis.text import explanation_as_text

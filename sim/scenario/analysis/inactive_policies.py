@@ -12,6 +12,7 @@ from sim.model import CallPolicy, Model
 from sim.model.balancing import POLICIES
 from sim.model.filters import FILTERS
 from sim.model.limits.limit_req import KEY
+from sim.model.steps.step import calls_in
 from sim.scenario.analysis.handlers import AnalysedCallEdge
 from sim.scenario.analysis.traffic import TrafficFlows
 
@@ -68,6 +69,7 @@ def _why_hedge_is_too_late(policy: CallPolicy, after_s: float) -> str:
 def _inactive_limits(model: Model, traffic: TrafficFlows) -> Iterator[str]:
     """Yield a sentence for each limit that needs keys, deadlines or priorities that no request has."""
     policies: list[CallPolicy] = [edge.policy for edge in traffic.edges]
+    policies += [call.policy for service in model.services for call in calls_in(service.steps)]  # also from Python
     has_keys = any(source.keys is not None or _has_keys(source.arrivals) for source in model.sources)
     lacks = {
         "deadline": "" if any(policy.deadline_s for policy in policies) else "no call has a deadline",

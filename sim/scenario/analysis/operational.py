@@ -15,6 +15,7 @@ from sim.model import CallPolicy, Model, Service
 from sim.model.filters import FILTERS
 from sim.scenario.analysis import words
 from sim.scenario.analysis._churn import solve_with_churn
+from sim.scenario.analysis._python_work import describe_python_code
 from sim.scenario.analysis.caches import cache_hit_ratios
 from sim.scenario.analysis.connections import connection_warnings
 from sim.scenario.analysis.demand import ModelFlows
@@ -154,6 +155,7 @@ class OperationalAnalysis:
             drawn=model.chaos.entries if model.chaos else (),
             directories=tuple(describe_discovery(model)),
             idle=inactive_policies(model, self.traffic, self.rates),
+            _unseen_code=describe_python_code(model),
         )
         sentences = (*verdict_sentences(found), *connection_warnings(model))
         return replace(

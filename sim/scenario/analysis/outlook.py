@@ -119,6 +119,7 @@ class Outlook:
         return {
             "saturation": [repr(float(rate)) for rate in (found.value, found.low, found.high)],
             "depends_on": [[u.key, u.pessimistic, u.optimistic, u.about, u.narrow] for u in found.depends_on],
+            "ignores": found.ignores,
             "is_contended": self.is_contended,
             "unknowns": self.unknowns,
             "skipped": self.skipped,
@@ -133,7 +134,8 @@ class Outlook:
     def from_json(cls, data: Mapping[str, Any]) -> Outlook:
         """Read what `to_json` returned. Raises: KeyError, TypeError or ValueError for damaged data."""
         value, low, high = map(float, data["saturation"])
-        saturation = SaturationRange(value, low, high, tuple(Unknown(*entry) for entry in data["depends_on"]))
+        depends_on = tuple(Unknown(*entry) for entry in data["depends_on"])
+        saturation = SaturationRange(value, low, high, depends_on, data.get("ignores", ""))
         rate, peak = data["recorded_per_s"]
         unknowns, skipped = tuple(data["unknowns"]), tuple(data["skipped"])
         planned, replay = data["planned_peak_per_s"], data["replay"]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING
 
 import numpy as np
@@ -17,6 +17,7 @@ from sim.core.words import listed
 from sim.model import Model
 from sim.scenario._variants.unknowns import CORNERS, Corner, Unknown, key_path
 from sim.scenario.analysis import words
+from sim.scenario.analysis._python_work import describe_python_code
 from sim.scenario.analysis.contention import pool_limit
 from sim.scenario.analysis.operational import OperationalAnalysis, analyse_model
 from sim.scenario.analysis.stations import NOWHERE
@@ -61,7 +62,7 @@ class SaturationRange:
     depends_on: tuple[Unknown, ...] = ()
     """The unknowns that the range depends on, the most influential first."""
     ignores: str = ""
-    """A clause that describes an effect which a simulation showed but this analytic range ignores."""
+    """A clause that describes an effect which this analytic range ignores."""
 
     @property
     def is_wide(self) -> bool:
@@ -138,14 +139,16 @@ def saturation_range(scenario: Scenario, variant: str | None = None) -> Saturati
 
 def saturation_range_from_point(scenario: Scenario, variant: str, point: SaturationPoint) -> SaturationRange:
     """Return the saturation range of a variant whose saturation load at the file's own values is known."""
+    code = describe_python_code(scenario.resolve(variant))
+    ignores = code and f"{code} may lower the saturation load"
     if not scenario.unknowns_in(variant) or math.isnan(point.rate_per_s):
-        return SaturationRange(point.rate_per_s, point.rate_per_s, point.rate_per_s)
+        return SaturationRange(point.rate_per_s, point.rate_per_s, point.rate_per_s, ignores=ignores)
     corners = {corner: saturation_point(scenario.at_corner(variant, corner).model) for corner in CORNERS}
     rates = [point.rate_per_s, *(end.rate_per_s for end in corners.values() if not math.isnan(end.rate_per_s))]
-    found = SaturationRange(point.rate_per_s, min(rates), max(rates))
+    found = SaturationRange(point.rate_per_s, min(rates), max(rates), ignores=ignores)
     if not found.is_wide:
         return found
-    return SaturationRange(found.value, found.low, found.high, _rank_unknowns(scenario, variant, point, corners))
+    return replace(found, depends_on=_rank_unknowns(scenario, variant, point, corners))
 
 
 def _planned_peak(analysis: OperationalAnalysis) -> float:

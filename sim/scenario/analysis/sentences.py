@@ -43,6 +43,8 @@ def verdict_sentences(found: Explanation) -> tuple[str, ...]:
 def _saturation_sentences(found: Explanation) -> Iterator[str]:
     if math.isnan(found.factor):
         yield "Requests recurse endlessly on average, so there is no saturation load."
+    elif found._unseen_code and found.factor > 0.0:
+        yield from _upper_bound_sentences(found)
     elif found.factor == math.inf:
         yield "Nothing limits the load: no request needs a core, and no pool of workers is bounded."
     elif found.factor == 0.0:
@@ -51,6 +53,18 @@ def _saturation_sentences(found: Explanation) -> Iterator[str]:
         yield _bottleneck_sentence(found)
         yield from _saturation_rate_sentences(found)
         yield from _blocking_sentences(found)
+
+
+def _upper_bound_sentences(found: Explanation) -> Iterator[str]:
+    """Yield what is known about a system of which only a part can be analysed."""
+    yield f"The bottleneck is not known: this analysis cannot see {found._unseen_code}. `dsim run` measures it."
+    if math.isfinite(factor := max(found.factor, found.most_factor)):
+        declared_per_s = sum(source.rate_per_s for source in found.sources)
+        yield (
+            f"Throughput is at most {words.format_rate(factor * declared_per_s)}, {words.format_factor(factor)} "
+            f"the declared {words.format_rate(declared_per_s)}, because of "
+            f"{_lower_first(name_stations(found.bottleneck))}."
+        )
 
 
 def _blocking_sentences(found: Explanation) -> Iterator[str]:

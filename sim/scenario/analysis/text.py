@@ -40,6 +40,8 @@ def print_explanation(found: Explanation, console: Console) -> None:
     name = f"[bold]{escape(found.scenario)}[/bold], variant {escape(found.variant)}{escape(title)}"
     console.print(name, highlight=False)
     _print_lines(console, (*found.outlook, *found.verdict))
+    if found._unseen_code:
+        _print_lines(console, (f"The tables omit the time and the calls of {found._unseen_code}.",))
     for table in (_traffic_table, _station_table, _endpoint_table, _call_table, _placement_table, _link_table):
         grid = table(found)
         if grid.rows:
@@ -80,7 +82,7 @@ def _traffic_table(found: Explanation) -> TextTable:
         "to": lambda source: targets(source.targets),
         "declared": lambda source: words.format_rate(source.rate_per_s),
         "peak": (lambda source: words.format_rate(source.peak_per_s)) if peaks else None,
-        "saturates at": lambda source: words.format_rate(source.saturation_per_s),
+        "at most" if found._unseen_code else "saturates at": lambda source: words.format_rate(source.saturation_per_s),
         "if only it grows, at": (lambda source: words.format_rate(source.alone_per_s)) if several else None,
         "uncontended latency": lambda source: format_configured_duration(source.latency_s),
     }

@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from sim.core.numbers import format_configured_duration
 from sim.experiment._budget import Budget
 from sim.model import Model
+from sim.model.steps.behaviour import Behaviour
 from sim.model.steps.mutex import Mutex
 from sim.model.steps.step import Step, walk_steps
 from sim.scenario.analysis.operational import analyse_loads
@@ -77,10 +78,10 @@ def expected_events(system: LintedSystem, duration_s: float) -> float:
 
 
 def _python_step_events(step: Step) -> int:
-    """Return the charge for one execution of a step. A step runs in Python if it has the method `handle`."""
+    """Return the charge for one execution of a step. Behaviours, and steps with a `handle`, run in Python."""
     if isinstance(step, Mutex):
         return MUTEX_EVENTS
-    return PYTHON_STEP_EVENTS if hasattr(step, "handle") else 0
+    return PYTHON_STEP_EVENTS if isinstance(step, Behaviour) or hasattr(step, "handle") else 0
 
 
 def has_python_steps(model: Model) -> bool:

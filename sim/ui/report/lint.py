@@ -13,6 +13,7 @@ from rich.console import Console
 from sim.core.grid import html_paragraph
 from sim.core.numbers import format_quantity
 from sim.core.words import listed, truncate_names
+from sim.scenario.analysis._python_work import describe_python_code
 from sim.search.linting.assumptions import assumptions_behind_suspicion
 from sim.search.linting.figures import AVAILABILITY
 from sim.search.linting.lint import OBVIOUS_RULE, UNEXPLAINED, Lint
@@ -139,6 +140,8 @@ def untried_and_unexplained_notes(found: Lint) -> list[str]:
         sentences.append(
             f"Not tried within {found.budget.describe_limit}: {names}. {found.budget.larger_budget_option}."
         )
+    if code := describe_python_code(found.system.model):
+        sentences.append(f"The rules cannot see the load, timeouts and retries in {code}, and may miss weaknesses.")
     if others := [name for name in found.system.scenario.variants if name != found.system.variant]:
         sentences.append(f"This is the variant {found.system.variant}. For another: --variant {shlex.quote(others[0])}")
     return sentences

@@ -10,6 +10,7 @@ from sim.core.names import Endpoint
 from sim.core.numbers import format_configured_duration
 from sim.core.units import ascii_duration
 from sim.model import Threads
+from sim.scenario.analysis._python_work import has_python_code
 from sim.search.disturbances import Disturbance
 from sim.search.linting.rule import LintFix, LintSuspicion, Urgency, rule
 from sim.search.linting.trials import (
@@ -63,6 +64,8 @@ def _build_suspicion(
 ) -> LintSuspicion:
     name, callers = edges[0].callee, list(dict.fromkeys(edge.caller for edge in edges))
     subject = f"{callers[0]} waits" if len(callers) == 1 else f"{callers[0]} and other callers wait"
+    if any(has_python_code(system.services[caller]) for caller in callers):  # the code may set its own, or not wait
+        subject = f"{callers[0]} may wait" if len(callers) == 1 else f"{callers[0]} and other callers may wait"
     first = system.services[name].instances[0].name
     hang = Disturbance("hang", name, 2.0 * LENGTH_S)
     hangs = disturbance_trial(system, hang, Urgency.TROUBLE, f"{first} hangs")
