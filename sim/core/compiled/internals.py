@@ -350,6 +350,11 @@ def objects() -> Any:
                 return _wasm.object_file(unit.get_llvm_str())
             return bytes(machine.emit_object(llvm.parse_assembly(unit.get_llvm_str())))
 
+    if _wasm.CROSS_COMPILING:
+        from numba.core.callconv import CPUCallConv
+
+        # An exception's location is a path, whose hash and length would differ between clones.
+        CPUCallConv.build_excinfo_struct = lambda self, kind, arguments, *location: (kind, arguments, None)
     return object_file
 
 

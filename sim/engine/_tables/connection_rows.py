@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 
 from sim.engine._tables.devices import check_table_capacity
 from sim.kernel.state.codes import NONE
+from sim.kernel.state.tables import annex
 
 if TYPE_CHECKING:
     from sim.engine._tables.lowered import KernelTables
@@ -37,5 +38,5 @@ def add_resolver(tables: KernelTables, client: str, service: str, servers: Seque
             S.resolvers += 1
             check_table_capacity("resolver", int(S.resolvers) + 1)
             for name, value in {"first": tables.instance_row[servers[0]], "count": len(servers), **rules}.items():
-                S.resolver[S.resolvers][name] = value
+                annex(S).resolver[S.resolvers][name] = value
             S.pool["resolver"][first : first + S.service[S.channel[channel].service].instance_count] = S.resolvers

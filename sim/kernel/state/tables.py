@@ -242,7 +242,6 @@ TABLES: dict[str, tuple[Any, Any]] = {
     "bucket": ("i4", 1 << 20),  # origins by a hash of their source and number: row + 1, 0 for none
     "go_channel": (GO_CHANNEL, 1 << 17),
     "listener": (LISTENER, ATTEMPTS),
-    "resolver": (RESOLVER, 1 << 18),
     "known_key": (KNOWN_KEY, 1 << 9),  # by the low bits of the request's number
     "task_versions": (TASK_VERSIONS, TASKS),
     "key_bucket": ("i4", 1 << 20),
@@ -266,6 +265,7 @@ ANNEXED: dict[str, tuple[Any, Any]] = {
     "effect_block": (BLOCK, 1 << 12),
     "effect_totals": (EFFECT_TOTALS, MAX_EFFECTS),
     "edge_effects": ("i8", 1 << 16),  # bit mask of the effects that a request along each edge can have
+    "resolver": (RESOLVER, 1 << 18),
     "tried_server": (_TRIED_SERVER, 1 << 21),
 }
 """Tables in a second record directly after the state, because NumPy limits a record to 2 GiB: `annex(S).connection`."""

@@ -216,7 +216,7 @@ def timeout_cause(S, pool_row, row):
     task = S.task[row]
     channel = S.channel[S.call[task.call].channel]
     if task.state == codes.DIALLING:
-        if S.now < S.resolver[S.pool[pool_row].resolver].stalled_until:
+        if S.now < annex(S).resolver[S.pool[pool_row].resolver].stalled_until:
             return codes.SLOW_LOOKUP
         if S.pool[pool_row].dialling > 0 and S.now <= S.listener[task.instance].dropped_until:
             return codes.BACKLOG_FULL

@@ -138,7 +138,7 @@ def _start_dial(S, c, timeout_s):
     packets.attach_to_connection(S, p, c)
     if timeout_s < NEVER:
         schedule(S, S.now + timeout_s, codes.LATE, codes.GIVE_UP, c, connection.generation)
-    resolver = S.resolver[pool.resolver]
+    resolver = annex(S).resolver[pool.resolver]
     if not has_free_port(S, c):
         annex(S).connection[c].cause = codes.NO_PORT
         schedule(S, S.now, DATA, codes.RESEND, p, packet.generation)

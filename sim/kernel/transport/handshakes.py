@@ -42,7 +42,7 @@ def dns_query_time(S, p):
     """Return the round-trip time of a lookup's next DNS query in seconds, or -1 if no response arrives."""
     packet = S.packet[p]
     connection = annex(S).connection[packet.connection]
-    resolver = S.resolver[S.pool[connection.pool].resolver]
+    resolver = annex(S).resolver[S.pool[connection.pool].resolver]
     key = derive(packet.key, NAME_SALT + np.uint64(packet.hops * resolver.tries + packet.tries))
     asked = resolver.first + int(uniform(key, 0) * resolver.count)
     is_hidden = S.service[S.instance[connection.server].service].unresolved > 0 and not resolver.is_cache
@@ -61,7 +61,7 @@ def advance_dns_lookup(S, p):
     packet = S.packet[p]
     c = packet.connection
     connection = annex(S).connection[c]
-    resolver = S.resolver[S.pool[connection.pool].resolver]
+    resolver = annex(S).resolver[S.pool[connection.pool].resolver]
     if packet.tries == resolver.tries and resolver.goes_on and packet.hops < resolver.names - 1:
         packet.hops, packet.tries = resolver.names - 1, 0
     is_known = S.now < resolver.known_until and resolver.known_deaths == connection.client_deaths
@@ -174,7 +174,7 @@ def resend_handshake(S, p):
     elif packet.kind != codes.SYN_ACK and packets.is_host_down(S, packet.sender):
         fail_dial(S, c, codes.CONNECT_TIMEOUT)
         packets.free_packet(S, p)
-    elif packet.kind == codes.LOOKUP and S.resolver[S.pool[connection.pool].resolver].count > 0:
+    elif packet.kind == codes.LOOKUP and annex(S).resolver[S.pool[connection.pool].resolver].count > 0:
         advance_dns_lookup(S, p)
     elif packet.kind == codes.LOOKUP:
         packet.tries += 1
