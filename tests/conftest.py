@@ -84,6 +84,13 @@ def forget_plugins() -> Iterator[None]:
 
 
 @pytest.fixture
+def without_plugins(forget_plugins: None) -> None:
+    """Hide the code that other test modules have loaded. With it, no run is stored and no link opens."""
+    plugins._loaded.clear()
+    _user_code.definitions.clear()
+
+
+@pytest.fixture
 def short_confirmations(monkeypatch: pytest.MonkeyPatch) -> None:
     """Confirm searches on the fewest runs that are allowed, in tests that are about something else."""
     monkeypatch.setattr(confirmation, "MOST_RUNS", confirmation.FEWEST_RUNS)

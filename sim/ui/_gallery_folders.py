@@ -4,4 +4,5 @@ GALLERY_FOLDERS = {
     "questions": "Questions that people ask",
     "incidents": "Outages that really happened",
     "correctness": "Correctness and isolation",
+    "protocols": "Protocols in Python",
 }

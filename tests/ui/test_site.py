@@ -45,10 +45,8 @@ CHALLENGE += textwrap.indent(SCENARIO, "  ")
 
 
 @pytest.fixture(autouse=True)
-def files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, without_plugins: None) -> None:
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr("sim.ui.page.link.loaded_plugins", tuple)
-    monkeypatch.setattr("sim.ui.page._canvas.loaded_plugins", tuple)
     monkeypatch.setattr(runtime, "runtime_files", lambda progress: {})
     Path("shop.yaml").write_text(SCENARIO)
     Path("faster.yaml").write_text(CHALLENGE)
@@ -125,8 +123,13 @@ def test_an_outdated_kernel_is_never_used(tmp_path: Path, monkeypatch: pytest.Mo
 @pytest.mark.slow
 def test_dense_tables_have_no_gaps(tmp_path: Path) -> None:
     used = set()
-    for name in digests.names():
-        simulation = Simulation(digests.model(name), requests_path=tmp_path / "requests.parquet")
+    fleet = {"run": {"duration": "2s"}, "services": {"api": {"instances": 100, "io": "50ms", "fail": "50%"}}}
+    fleet["traffic"] = {
+        "users": {"to": "api", "arrivals": "poisson(500/s)", "retry": {"attempts": 3, "server": "untried"}}
+    }
+    models = {name: digests.model(name) for name in digests.names()} | sim.load(fleet).models
+    for name, model in models.items():
+        simulation = Simulation(model, requests_path=tmp_path / "requests.parquet")
         state = simulation.tables.state
         simulation.run()
         for table in DENSE:

@@ -84,7 +84,7 @@ def claim_schema() -> dict[str, Any]:
     quantities = [rf"{name}\s*[<>]=?\s*{quantity_pattern(measure.limit)}" for name, measure in claimed.items()]
     share = rf"(?:{'|'.join(claimed)})\s*[<>]=?\s*{quantity_pattern(_FACTOR)}\s+of\s+{IDENTIFIER.pattern}"
     one = rf"(?:[^\s.<>=]+\.)?(?:{'|'.join([*quantities, share])})"
-    one = rf"(?:{one}|{'|'.join(guarantees())})"
+    one = rf"(?:{one}|{IDENTIFIER.pattern})"  # a plugin's workload can define any guarantee
     return pattern_schema(rf"(?:{one}(?:\s+and\s+(?=\S)|(?=\s*$)))+", f"a claim such as {_EXAMPLE}")
 
 

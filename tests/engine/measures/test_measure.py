@@ -11,8 +11,10 @@ from sim.answer import answer, verdicts
 from sim.answer.claims import claim_lines
 from sim.core.errors import DsimError
 from sim.engine.measures import CLAIMED, Measure, MeasureInput, register
+from sim.engine.measures._workloads import guarantees
 from sim.engine.observed.run import Run
 from sim.scenario import Scenario
+from sim.systems._workloads.base import WORKLOADS
 from sim.ui.page.difference import change_verdict
 from sim.ui.page.headline import StateResults
 from sim.ui.report import document
@@ -93,4 +95,8 @@ def test_a_measure_name_can_be_registered_only_once() -> None:
 
 def test_the_documents_have_every_claim() -> None:
     text = "".join(page.read_text("utf-8") for page in Path(__file__).parents[3].glob("docs/reference/scenario/*.md"))
-    assert [name for name in CLAIMED if f"`{name}`" not in text] == ["mishaps"]
+    built_in = {
+        name for kind in ("key_value", "broadcast", "counter", "unique_ids") for name in WORKLOADS[kind].guarantees
+    }
+    of_other_tests = {measure.claim for name, measure in guarantees().items() if name not in built_in}
+    assert [name for name in CLAIMED if f"`{name}`" not in text and name not in of_other_tests] == ["mishaps"]

@@ -33,7 +33,7 @@ failures: {api dies: {at: 1s, crash: api-1}}
 
 
 @pytest.fixture(autouse=True)
-def _store(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def _store(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, without_plugins: None) -> None:
     monkeypatch.setenv("DSIM_STORE", str(tmp_path / "store"))
 
 

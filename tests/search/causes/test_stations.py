@@ -25,7 +25,7 @@ WITHOUT_STATION = {
     "concern correctness": "dual write, incomplete compensation, no safe idempotency key, rejected duplicates",
     "act on events or amounts, not at a rate": "abrupt shutdown, accept queue, autoscaling lag, bad release, "
     "circuit breaker, ejection of live instances, keep-alive race, lock order, out of memory, probe restarts, "
-    "short timeout, slow start, store memory",
+    "reconnect back-off, short timeout, slow start, store memory",
     "are opaque until their plugin declares a capacity": "client filter, plugin step",
 }
 

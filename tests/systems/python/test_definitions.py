@@ -81,7 +81,7 @@ def test_a_scenario_cannot_name_a_function_that_was_not_passed():
         handled_by("os:getcwd")
 
 
-def test_runs_without_the_code_are_still_stored():
+def test_runs_without_the_code_are_still_stored(without_plugins):
     Notebook().cell(BALANCER % 0)
     assert [run().stored, run().stored, run({BALANCE: "mine"}).stored, run({BALANCE: "mine"}).stored] == [0, 2, 0, 0]
 

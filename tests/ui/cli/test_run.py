@@ -30,7 +30,7 @@ traffic:
   users: {to: api, arrivals: poisson(100/s)}
 """
 OVERLOAD = SMALL.replace("100/s", "5000/s").replace("run: {", "run: {max_in_flight: 1000, ")
-ENDLESS = SMALL.replace("5s", "100000s")
+ENDLESS = SMALL.replace("5s", "100000s").replace("replications: 2", "replications: 100")
 
 
 FILES = {"small.yaml": SMALL}
@@ -288,6 +288,7 @@ def test_run_handles_a_closed_output_pipe(options: list[str]) -> None:
     assert (done.returncode, done.stderr) == (0, "")
 
 
+@pytest.mark.usefixtures("without_plugins")
 def test_the_compilation_is_announced(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Only where something is compiled: not for runs that come from the store."""
     monkeypatch.setattr("sim.engine.prepare", lambda: KERNEL.before_compiling())

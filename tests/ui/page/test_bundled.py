@@ -45,8 +45,7 @@ def test_a_gallery_scenario_opens(name: str) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", catalog_files())
-def test_a_challenge_opens(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("sim.ui.page.link.loaded_plugins", tuple)
+def test_a_challenge_opens(name: str, without_plugins: None) -> None:
     (entry,) = read_entries([name])
     assert json.loads(stored_result(entry.file))["replies"]["ask"]["answer"]
 

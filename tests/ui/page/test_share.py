@@ -21,6 +21,7 @@ from sim.ui.page.sequential_comparison import confidence_by_runs, next_interim_r
 from sim.ui.page.values import describe_edits, editable_numbers, slider_for_number
 from tests.ui.page.test_server import MORE, ONE, TINY, visit
 
+pytestmark = pytest.mark.usefixtures("without_plugins")
 FILE = {"name": "theirs.yaml", "text": TINY.replace("tiny", "theirs"), "changes": []}
 
 
