@@ -9,6 +9,7 @@ from pathlib import Path
 import numpy as np
 import pytest
 
+import sim
 from sim.core.compiled.histogram import BINS
 from sim.core.errors import DsimError, ScenarioErrors
 from sim.engine import simulate
@@ -120,3 +121,12 @@ def test_series_are_found_by_name() -> None:
         for name, columns in series.columns_of_scopes("instance", ["i-7", "i-3", "missing"])
     }
     assert list(found.items()) == [("i-3", [3.0, 53.0]), ("i-7", [7.0, 57.0])]  # in the order of the series
+
+
+def test_a_whole_system_releases_its_tables_without_a_garbage_collection(monkeypatch: pytest.MonkeyPatch) -> None:
+    """A full collection takes as long as ten thousand of its requests."""
+    in_use = []
+    monkeypatch.setattr("sim.engine.simulation.collect_until_freed", lambda memory: in_use.append(memory() is not None))
+    tickets = sim.load(Path(__file__).parents[2] / "benchmarks/scenarios/tickets.yaml").changed({"run.duration": "25s"})
+    sim.run(tickets, replications=1, workers=1)
+    assert in_use == [False]

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from dataclasses import dataclass
 from functools import cached_property
 from typing import Any
@@ -192,9 +193,16 @@ class KernelTables:
         assert rules is not None
         return rules, self.broker_tables[name]
 
+    @cached_property
+    def _on_release(self) -> list[Callable[[], None]]:
+        """The functions that drop components' views of the tables, which would keep the memory in use."""
+        return []
+
     def release_memory(self) -> None:
         """Free the tables' memory now. A run's other objects form reference cycles, and stay until the next garbage
         collection."""
+        for drop_views in self._on_release:
+            drop_views()
         if "_columns" in vars(self):
             self._columns.release()
         self.state = self.entry = self.wires = self.now = self.recalled = self.signals = self.signal_count = None

@@ -32,10 +32,12 @@ def code_used_by(models: Iterable[Model]) -> UserCode:
         for name, known in _user_code.definitions.items()
         if name in _user_code._passed or known.__module__ not in plugins
     }
-    for number, table in enumerate(REGISTERED):
-        found |= {
-            (number, name): kind for name, kind in table.items() if package_of(kind.__module__) not in ("sim", *plugins)
-        }
+    found |= {
+        (number, name): kind
+        for number, table in enumerate(REGISTERED)
+        for name, kind in table.items()
+        if not kind.__module__.startswith("sim.") and package_of(kind.__module__) not in plugins
+    }
     text = json.dumps([model_to_plain_data(model) for model in models]) if found else ""
     return {key: code for key, code in found.items() if json.dumps(key[1]) in text}
 

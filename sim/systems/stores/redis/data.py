@@ -40,6 +40,7 @@ class Dataset:
         tables = cluster.env.tables
         self._state, row = tables.state, tables.instance_row[host]
         self._entries, self._buckets = tables.kept[:2]
+        tables._on_release.append(self._drop_views)
         instance = self._state["instance"][row]
         service = self._state["service"][instance["service"]]
         self._cache = None
@@ -47,8 +48,11 @@ class Dataset:
         if tables.model.services[instance["service"]].cache_bytes is not None:
             self._cache = self._state["cache"][service["cache"] + row - service["first_instance"]]
             word, kind = int(self._state["cell"][instance["cells"]]["client"]), RedisGet.client_type()
-            self._memory = self._state["arena"][word : word + kind.itemsize // 8].view(kind, np.recarray)[0]
+            self._memory: Any = self._state["arena"][word : word + kind.itemsize // 8].view(kind, np.recarray)[0]
             self._empty = self._memory.copy()
+
+    def _drop_views(self) -> None:
+        self._state = self._cache = self._memory = None
 
     def copy(self) -> DatasetSnapshot:
         """Return a snapshot of the dataset. This also works right after a crash, which leaves the entry rows intact."""
