@@ -69,6 +69,7 @@ nav:
           - reference/scenario/keys.md
           - reference/scenario/values.md
           - reference/scenario/network.md
+          - reference/scenario/geography.md
           - reference/scenario/services.md
           - reference/scenario/steps.md
           - reference/scenario/calls.md
@@ -78,6 +79,7 @@ nav:
           - reference/scenario/registry.md
           - reference/scenario/stores.md
           - reference/scenario/queues.md
+          - reference/scenario/freshness.md
           - reference/scenario/failures.md
           - reference/scenario/rollouts.md
           - reference/scenario/experiments.md

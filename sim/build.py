@@ -13,10 +13,10 @@ from typing import TYPE_CHECKING, Any, Literal, cast
 from sim.scenario._builder.arguments import named_value, step_value
 
 if TYPE_CHECKING:
-    from sim.scenario._builder.types import Array, ArrivalsMmppStatesItemDict, ArrivalsStepsStepsItemDict, Balance, Breaker, BuiltArrivals, BuiltDistribution, BuiltKeys, BuiltStep, Cache, Distribution, DistributionMixtureComponentsItemDict, Duration, Eject, Filters, Health, Hedge, Integer, Limit, Locality, MirrorForm, Number, OperationForm, OptionForm, Retry, StageForm, Step, Stick, Subset, Transport
+    from sim.scenario._builder.types import Array, ArrivalsMmppStatesItemDict, ArrivalsStepsStepsItemDict, Balance, Breaker, BuiltArrivals, BuiltDistribution, BuiltKeys, BuiltStep, Cache, Distribution, DistributionMixtureComponentsItemDict, Duration, Eject, Filters, Health, Hedge, Integer, Limit, Locality, MirrorForm, Number, OperationForm, OptionForm, ReadModelActionForm, Retry, StageForm, Step, Stick, Subset, Transport
 
 
-__all__ = ["bimodal", "buckets", "call", "choose", "closed", "constant", "cpu", "crash", "cron", "disk", "diurnal", "effect", "empirical", "erlang", "every", "exponential", "fail", "gamma", "guard", "hot", "hyperexponential", "idempotent", "io", "lock", "lognormal", "mixture", "mmpp", "mutex", "normal", "outbox", "parallel", "pareto", "percentiles", "poisson", "publish", "ramp", "relay", "renewal", "repeat", "replay", "saga", "scaled", "select", "send", "shifted", "spike", "steps", "trace", "transaction", "two_phase_commit", "undo", "uniform", "weibull", "zipf"]
+__all__ = ["bimodal", "buckets", "call", "choose", "closed", "constant", "cpu", "crash", "cron", "disk", "diurnal", "effect", "empirical", "erlang", "every", "exponential", "fail", "gamma", "guard", "hot", "hyperexponential", "idempotent", "io", "lock", "lognormal", "mixture", "mmpp", "mutex", "normal", "outbox", "parallel", "pareto", "percentiles", "poisson", "publish", "purge", "ramp", "read_model", "relay", "renewal", "repeat", "replay", "saga", "scaled", "select", "send", "shifted", "spike", "steps", "trace", "transaction", "two_phase_commit", "undo", "uniform", "weibull", "zipf"]
 
 
 def bimodal(
@@ -650,6 +650,19 @@ def publish(
     return cast("BuiltStep", step_value("publish", locals(), ()))
 
 
+def purge(
+    purge: str,
+) -> BuiltStep:
+    """Return the step `purge`.
+
+    `purge: SERVICE`, `purge: self`: removes the request's key from local caches.
+
+    Args:
+        purge: the service whose local caches drop the key; `self`: only this instance; in YAML e.g. `edge`
+    """
+    return cast("BuiltStep", step_value("purge", locals(), ()))
+
+
 def ramp(
     from_: str,
     to: str,
@@ -665,6 +678,19 @@ def ramp(
         at: when it begins
     """
     return cast("BuiltArrivals", named_value("ramp", locals(), ""))
+
+
+def read_model(
+    read_model: ReadModelActionForm,
+) -> BuiltStep:
+    """Return the step `read_model`.
+
+    `read_model: {outdate: NAME}`, `{update: NAME}`, `{read: NAME}`: counts the stale reads of a read model.
+
+    Args:
+        read_model: marks a change, an update or a read of a read model; in YAML e.g. `{read: search}`
+    """
+    return cast("BuiltStep", step_value("read_model", locals(), ()))
 
 
 def relay(

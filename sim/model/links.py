@@ -6,6 +6,7 @@ from dataclasses import dataclass, field
 from typing import Literal
 
 from sim.core.distributions import Distribution
+from sim.core.numbers import format_configured_duration
 
 
 @dataclass(frozen=True, slots=True)
@@ -21,6 +22,14 @@ class Link:
     loss: float = 0.0
     bandwidth_bps: float | None = None
     sharing: Literal["first_come", "fair"] = "first_come"
+    estimated_range_s: tuple[float, float] | None = None
+    """The plausible range of a latency that was estimated from distance; None if the scenario gives the latency."""
+
+
+def _latency_text(latency_s: float, estimated_range_s: tuple[float, float] | None) -> str:
+    """Return `40 ms`, or `54 ms (estimate: 41 ms to 103 ms)`."""
+    bounds = " to ".join(map(format_configured_duration, estimated_range_s or ()))
+    return format_configured_duration(latency_s) + (f" (estimate: {bounds})" if bounds else "")
 
 
 @dataclass(frozen=True, slots=True)

@@ -127,6 +127,11 @@ class Model:
     effects: EffectRules | None = None
 
     @property
+    def _consumers(self) -> list[str]:
+        """The names of the services that consume a queue."""
+        return [service.name for service in self.services if service.consumes]
+
+    @property
     def _listed_across_regions(self) -> set[str]:
         """The services of a registry that, unlike DNS, gives its clients the instances of all regions."""
         registries = (part for part in self.components if getattr(part, "kind", "") != "dns")

@@ -24,6 +24,7 @@ from sim.scenario._resolution.corners import (
     resolve_with_unknown_values,
     unknowns_with_errors,
 )
+from sim.scenario._resolution.estimates import route_factor_unknowns
 from sim.scenario._resolution.play import PlayControl, read_play, validate_knobs
 from sim.scenario._resolution.validation import (
     ValidationResult,
@@ -368,7 +369,9 @@ def _build_scenario(
             judgement = validate_variant(tree, variant, folder, (read or {}).get(variant, like))
         judged[variant] = judgement.with_problems(patch_problems)
         model, like = judgement.model, like or judgement.form
-        known[variant] = ClaimContext(section_entry_names(tree, "traffic"), model.run if model else None)
+        known[variant] = ClaimContext(
+            section_entry_names(tree, "traffic"), model.run if model else None, model._consumers if model else None
+        )
     claims = document.tree if only is None else without_keys(document.tree, "expect")  # they may name other variants
     expectations, wrong_claims = read_expectations(claims, name, known, explored=bool(changes))
     play, wrong_knobs = read_play(document.tree)
@@ -395,6 +398,9 @@ def _build_scenario(
     varying = {
         v: unknowns_still_varying(unknowns, patches[v], (key for key, _, _ in changes), documents[v]) for v in models
     }
+    implied = {v: route_factor_unknowns(forms[v], models[v], unknowns) for v in models}
+    varying = {v: (*entries, *implied[v]) for v, entries in varying.items()}
+    unknowns += tuple(dict.fromkeys(entry for entries in implied.values() for entry in entries))
     return Scenario(
         name=first.scenario,
         texts=texts,

@@ -14,7 +14,7 @@ from sim.experiment._verdicts.judging import ClaimJudgement
 from sim.model import Model
 from sim.model.claims import Claim
 from sim.model.forms import MistakeError, unknown
-from sim.scenario._sections.expectations import parse_claims
+from sim.scenario._sections.expectations import parse_claims, subject_error
 
 STOPPED = 100.0
 """The ratio of observed to allowed bad requests that is assigned to a run aborted by a simulator limit such as
@@ -28,8 +28,8 @@ def read_upper_bounds(text: str, model: Model) -> Sequence[Claim]:
     """Parse claims that each limit how bad a metric of this model may be. Raises: DsimError."""
     claims, sources = parse_single_variant_claims(text), [source.name for source in model.sources]
     for claim in claims:
-        if claim.source is not None and claim.source not in sources:
-            raise DsimError(f"claim: {unknown('source', claim.source, sources)}")
+        if error := subject_error(claim.metric, claim.source, sources, model._consumers):
+            raise DsimError(f"claim: {error}")
         if not claim.op.startswith({"more": ">", "less": "<"}.get(CLAIMED[claim.metric].better, "!")):
             raise DsimError(f"claim: got {claim.text}; must limit how bad a metric may be, such as p99 < 300ms")
         if claim.metric == "cost" and not model.billing.has_prices:
@@ -37,13 +37,13 @@ def read_upper_bounds(text: str, model: Model) -> Sequence[Claim]:
     return claims
 
 
-def read_metric(metric_key: str, sources: Sequence[str]) -> tuple[Measure, str | None]:
+def read_metric(metric_key: str, sources: Sequence[str], consumers: Sequence[str] = ()) -> tuple[Measure, str | None]:
     """Parse `[source.]metric` into its measure and its traffic class, if it names one. Raises: DsimError."""
     source, _, name = metric_key.strip().replace("p99.9", "p999").rpartition(".")
     if name not in CLAIMED:
         raise DsimError(f"metric: {unknown('metric', name, CLAIMED)}")
-    if source and source not in sources:
-        raise DsimError(f"metric: {unknown('source', source, sources)}")
+    if error := subject_error(name, source or None, sources, consumers):
+        raise DsimError(f"metric: {error}")
     return CLAIMED[name], source or None
 
 

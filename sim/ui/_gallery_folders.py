@@ -4,5 +4,6 @@ GALLERY_FOLDERS = {
     "questions": "Questions that people ask",
     "incidents": "Outages that really happened",
     "correctness": "Correctness and isolation",
+    "scale": "Shards and regions",
     "protocols": "Protocols in Python",
 }

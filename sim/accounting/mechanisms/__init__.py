@@ -3,6 +3,7 @@
 from sim.accounting.mechanisms import (  # noqa: F401
     _clients,
     _effects,
+    _geography,
     _placement,
     _probes,
     _retries,

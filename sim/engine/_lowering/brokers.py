@@ -62,6 +62,7 @@ def add_brokers(
         for name, number in own.items():
             to, edges = S.queue[number], list(deliveries.get(str(BacklogName.parse(name).queue), ()))
             to.broker, to.place, to.stat = broker, places[name], stats + len(model.sources) + number
+            to.delivery_stat = to.stat + len(places)
             for edge in edges:
                 _add_consumers(S, model, name, number, edge)
             if service.broker.has_library:
@@ -91,6 +92,7 @@ def _add_consumers(S: Any, model: Model, queue: str, number: int, edge: int) -> 
     how = next((one.how for one in service.consumes if one.backlog(service.name) == queue), None)
     if how is None:  # it is in another group
         return
+    S.queue[number].has_windows |= getattr(how, "window", None) is not None
     first = int(S.service[int(S.edge[edge].service)].first_instance)
     for ordinal in range(len(service.all_instances)):
         c = int(S.consumers)

@@ -56,6 +56,7 @@ def allocate_cache_tables(S: Any, edges: Sequence[CallEdge], model: Model) -> tu
             entries = _add_caches(S, to, {"entries": 0, "memory": inf, "ttl": 0.0, "evict": "lru"}, entries, room)
     if known:
         S["leader"][:] = NONE
+        S["cache"]["reports_ttl"][: S.caches] = S["cache"]["inherits_ttl"][: S.caches].any()
     entries = _add_sessions(S, edges, model, rows, entries)
     arrays = np.zeros(entries, ENTRY), np.zeros(entries, np.int32)
     for name, array in zip(("entries", "buckets"), arrays, strict=True):
@@ -108,6 +109,7 @@ def _add_caches(S: Any, service: Any, params: Mapping[str, Any], first: int, roo
         to = S.cache[S.caches]
         to.client = NONE if service is None else service.first_instance + number
         to.first, to.buckets, to.ttl = first + number * room, room, params["ttl"] or inf
+        to.inherits_ttl = params.get("inherit_ttl", False)
         to.weighs, to.limit = not params["entries"], params["entries"] or params["memory"]
         for hook, address in compiled_hook_addresses(EVICTIONS[params["evict"]]).items():
             to[hook] = address

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from itertools import product
 from math import inf
 from typing import Any
 
@@ -138,14 +139,14 @@ class KernelTableBuilder(TopologyTableBuilder, SourceTableBuilder, BalancerTable
 
     def _add_counter_edges(self) -> int:
         """If the model has message queues, add the call edges that only count: end-to-end completions per traffic
-        class, and messages per queue. Return the statistics row of the first."""
+        class, and messages and deliveries per queue. Return the statistics row of the first."""
         first = len(self.endpoint_rows) + len(self.edges)
         counted = [("done", source.name, source.targets[0]) for source in self.model.sources] if self.queue_row else []
         for kind, name, target in counted:
             self.edges.append(CallEdge(CallerName(name), target.service, target.endpoint, UNUSED, name, 0, counts=kind))
-        for name in self.queue_row:
+        for kind, name in product(("queue", "delivery"), self.queue_row):
             broker, queue = BacklogName.parse(name).queue
-            self.edges.append(CallEdge(CallerName(broker, queue), broker, queue, UNUSED, name, 0, counts="queue"))
+            self.edges.append(CallEdge(CallerName(broker, queue), broker, queue, UNUSED, name, 0, counts=kind))
         return first
 
     def _fill_call_edges(self) -> None:

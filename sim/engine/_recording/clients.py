@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator, Sequence
+from inspect import signature
 from itertools import pairwise
 from typing import TYPE_CHECKING, Any
 
@@ -15,6 +16,7 @@ from sim.kernel._clients.entry import CLIENTS_UNIT, handle_client_operation
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.tables import annex
 from sim.model import Source
+from sim.model.balancing.policy import POLICIES, Policy
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
@@ -24,12 +26,21 @@ SENDER_DRAWS = 20
 Span = tuple[float, float]
 
 
+def _counts_outstanding(policy: type[Policy]) -> bool:
+    """Return whether a balancer counts open requests, and would not mistake a closed connection for a measurement."""
+    if "outstanding" not in policy.server_state or policy.on_send is None or policy.on_response is None:
+        return False
+    return {"started", "report"}.isdisjoint(signature(policy.on_response).parameters)
+
+
 class ClientRecorder:
     def __init__(self, cluster: Cluster) -> None:
         self._cluster, self._tables = cluster, cluster.env.tables
         model, state = self._tables.model, self._tables.state
         state["clients_unit"] = CLIENTS_UNIT.address(handle_client_operation)
         state["session_count"] = state["source"]["users"][: len(model.sources)].sum()
+        for row, name in enumerate(self._tables.policies):
+            annex(state)["counts_connections"][row] = _counts_outstanding(POLICIES[name])
         self._tenants = 0
         for number, source in enumerate(model.sources):
             self._fill_row(number, source)
@@ -65,6 +76,18 @@ class ClientRecorder:
             row["initial"], row["factor"], row["longest"] = held.initial_s, held.factor, held.max_s
             row["least"], row["spread"] = held.jitter_range[0], held.jitter_range[1] - held.jitter_range[0]
             row["heartbeat"], row["close_over"] = held.heartbeat_s, held.close_over_s
+            self._fill_slots(source, route)
+
+    def _fill_slots(self, source: Source, route: Sequence[str]) -> None:
+        """Mark the calls along the route of a class's connections, and set the connection limits of its servers."""
+        model, tables = self._tables.model, annex(self._tables.state)
+        senders = [f"source:{other.name}" for other in model.sources if source.name in (other.name, other.over)]
+        hops = {*pairwise(route), *((sender, route[0]) for sender in senders)}
+        for row, edge in enumerate(self._tables.edges):
+            tables["is_carrier"][row] |= (edge.client, edge.service) in hops
+        for service in (service for service in model.services if service.name in route):
+            rows = [self._tables.instance_row[instance.name] for instance in service.all_instances]
+            tables["slots"]["limit"][rows] = service.accepting.max_connections or 0
 
     def _upstream_edges(self, source: Source, route: Sequence[str]) -> Iterator[int]:
         """Yield the call from each service of a route to the next, preferably that of the endpoint which connects."""

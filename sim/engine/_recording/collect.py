@@ -20,7 +20,7 @@ SERVER_CODES = [OUTCOMES.index(name) for name in ("ok", "error", "shed", "refuse
 _server_outcomes = itemgetter(*SERVER_CODES)
 _SERVER_NAMES = _server_outcomes(OUTCOMES)
 CALL_KINDS = ("source", "request", "call")
-CLIENT_KINDS = (*CALL_KINDS, "done")
+CLIENT_KINDS = (*CALL_KINDS, "done", "delivery")
 INTERNAL_KINDS = ("endpoint", "service", "instance", "node")
 """A brief run keeps no histograms for these. It keeps those of calls, from which the accounting finds causes."""
 EDGE_COUNTERS = ("attempt", "started", "cause", "hits", "joined", "opened", "dropped")

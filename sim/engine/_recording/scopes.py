@@ -14,7 +14,7 @@ import numpy as np
 from sim.core.names import Endpoint
 from sim.engine._tables.lowered import KernelTables
 from sim.engine.observed.run import ScopeKind
-from sim.model import total_prefetch_by_backlog
+from sim.model import Service, total_prefetch_by_backlog
 
 
 @dataclass
@@ -111,7 +111,15 @@ def stat_groupings(tables: KernelTables) -> list[ScopeGrouping]:
         ),
         _group_by_label("done", [*no_server, *(e.name if e.counts == "done" else None for e in edges)]),
         _group_by_label("queue", [*no_server, *(e.name if e.counts == "queue" else None for e in edges)]),
+        *(_delivery_grouping(tables, service) for service in model.services if service.consumes),
     ]
+
+
+def _delivery_grouping(tables: KernelTables, consumer: Service) -> ScopeGrouping:
+    """Group the deliveries of all backlogs that a service consumes. Competing services share their backlog's row."""
+    backlogs = {one.backlog(consumer.name) for one in consumer.consumes}
+    labels = [consumer.name if edge.counts == "delivery" and edge.name in backlogs else None for edge in tables.edges]
+    return _group_by_label("delivery", [*(None for _ in tables.endpoint_rows), *labels])
 
 
 def gauged_names(tables: KernelTables) -> dict[ScopeKind, list[str]]:

@@ -41,8 +41,8 @@ class CallEdge:
     client: str = ""
     """Name of the caller on this edge: a service, or `source:NAME`."""
     counts: str = ""
-    """What this edge counts if it carries no calls: `done` for end-to-end completions, or `queue` for a queue's
-    messages."""
+    """What this edge counts if it carries no calls: `done` for end-to-end completions, `queue` for a queue's
+    messages, or `delivery` for their end-to-end latency."""
     about: int = NONE
     """For a call to a shared cache: the edge whose responses are cached."""
     asks: bool = False

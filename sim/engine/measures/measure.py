@@ -101,6 +101,8 @@ class Measure:
     """The reason why this measure cannot be given per traffic class, if any: `all traffic shares the instances`."""
     of_all_work: bool = False
     """Whether this measure covers all the work that a request causes, not only its response."""
+    _of_consumers: bool = False
+    """Whether a claim about this measure names a service that consumes a queue, instead of a traffic class."""
     whole_run_only: bool = False
     """Whether this measure exists only for a whole run. Claims about it then cannot use `after` or `before`."""
     is_cost: bool = False

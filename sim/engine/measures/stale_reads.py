@@ -70,8 +70,8 @@ class StaleReads(Measure):
 
     def missing_value_sentence(self, of: Estimate) -> str:
         return (
-            "not measured: this needs a database in `stores` that is read and written by traffic with `key`, "
-            "and a run without sampling. Reads of etcd are not checked"
+            "not measured: this needs a database in `stores` or a `read_model` that is read and written by traffic "
+            "with `key`, and a run without sampling. Reads of etcd are not checked"
         )
 
     def verdict(self, base: Samples, own: Samples) -> str:

@@ -35,6 +35,7 @@ ScopeKind = Literal[
     "done",
     "queue",
     "workers",
+    "delivery",
 ]
 CALLS = ("request", "call")
 """The kinds of measured object that describe a service from its callers' side, and are named by a `CallName`."""

@@ -172,7 +172,7 @@ class Replications:
 
     def window_target(self, variant: str, source: str) -> float:
         """Return the share of good requests that a window needs to meet its objective: the declared one, or 99.9 %."""
-        declared = {outline.name: outline.slo_availability for outline in self.models[variant].sources}[source]
+        declared = {outline.name: outline.slo_availability for outline in self.models[variant].sources}.get(source)
         return WINDOW_TARGET if declared is None else declared
 
     def fates(self) -> tuple[BimodalOutcome, ...]:

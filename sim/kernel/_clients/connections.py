@@ -13,6 +13,7 @@ from sim.core.compiled.jit import b1, f8, i8, kernel, u8, void
 from sim.core.compiled.keys import BACKOFF_WORD, PHASE_WORD, THINK_SALT
 from sim.core.distributions import sample
 from sim.kernel._clients.routes import is_route_up, passes_through, set_first_route
+from sim.kernel._clients.slots import has_free_slots, release_slots, take_slots
 from sim.kernel.state import codes
 from sim.kernel.state.codes import OK
 from sim.kernel.state.events import schedule
@@ -45,6 +46,10 @@ def set_disconnected(S, user, is_disconnected):
     if S.cohort_start <= S.now <= S.cohort_end:
         clients.most_disconnected = max(clients.most_disconnected, clients.disconnected)
     session.is_disconnected, session.failures, session.is_closing = is_disconnected, 0, 0
+    if is_disconnected:
+        release_slots(S, user, codes.NONE)
+    else:
+        take_slots(S, user)
 
 
 @kernel(f8, STATE, i8)
@@ -71,16 +76,19 @@ def break_connection(S, user, noticed_after_s):
 
 @kernel(void, STATE, i8)
 def connect_all(S, source_row):
-    """Start with all clients connected."""
+    """Start with all clients connected, as far as their servers have room."""
     source = S.source[source_row]
     for user in range(source.first_user, source.first_user + source.users):
         set_first_route(S, user)
-        if is_route_up(S, user):
+        if not is_route_up(S, user):
+            break_connection(S, user, 0.0)
+        elif has_free_slots(S, user):
             set_disconnected(S, user, 0)
             remaining = uniform(timer_key(S, user), PHASE_WORD) if source.arrival.a > 0.0 else 1.0
             set_timer(S, user, remaining * lifetime(S, user))
         else:
-            break_connection(S, user, 0.0)
+            set_disconnected(S, user, 1)
+            back_off(S, user, 0.0)
 
 
 @kernel(b1, STATE, i8, i8)
@@ -101,7 +109,7 @@ def handle_timer(S, user, generation):
 @kernel(void, STATE, i8, i8)
 def handle_answer(S, call_row, outcome):
     call = S.call[call_row]
-    if outcome == OK and is_route_up(S, call.user):
+    if outcome == OK and is_route_up(S, call.user) and has_free_slots(S, call.user):
         set_disconnected(S, call.user, 0)
         set_timer(S, call.user, lifetime(S, call.user))
     else:
@@ -117,6 +125,7 @@ def end_connections(S, instance, has_crashed, silent):
         if not session.is_disconnected and passes_through(S, user, instance):
             share = uniform(timer_key(S, user), PHASE_WORD)
             if has_crashed:
+                release_slots(S, user, instance)
                 break_connection(S, user, silent * share * clients.heartbeat)
             elif clients.close_over > 0.0 and not session.is_closing:
                 session.is_closing = 1

@@ -5,7 +5,7 @@ from __future__ import annotations
 import numpy as np
 
 from sim.core.compiled.jit import CompilationUnit, i8, kernel, void
-from sim.kernel._clients import connections, routes
+from sim.kernel._clients import connections, routes, slots
 from sim.kernel.state import _client_tables as clients
 from sim.kernel.state.codes import OK
 from sim.kernel.state.hooks import HOOK, state_at
@@ -31,10 +31,12 @@ CLIENTS_UNIT = CompilationUnit("clients")
 
 @CLIENTS_UNIT.entry(*HOOK)
 def handle_client_operation(address, row, key, value, unused, operation):
-    """Handle a notification. `row` is a traffic class, a user, a call or an instance."""
+    """Handle a notification. `row` is a traffic class, a user, a call, a task or an instance."""
     S = state_at(address)
     if operation == clients.TIMER:
         return int(connections.handle_timer(S, row, value))
+    if operation == clients.ARRIVED:
+        return int(slots.refuse_if_full(S, row))
     if operation == clients.FIND_SERVER:
         return routes.server_of_message(S, row)
     if operation == clients.ATTEMPT_SUCCEEDED:

@@ -13,7 +13,7 @@ from sim.kernel.metrics.measure import count_offered_request, count_outcome
 from sim.kernel.state.codes import ERROR, NONE, OK
 from sim.kernel.state.lists import singly_linked_list
 from sim.kernel.state.rows import allocate_row, free_row
-from sim.kernel.state.tables import CAPACITY, STATE
+from sim.kernel.state.tables import CAPACITY, STATE, annex
 
 BUCKETS = CAPACITY["bucket"]
 remove_from_chain = singly_linked_list("next")
@@ -49,6 +49,7 @@ def start_completion_tracking(S, call_row):
     origin.measured = call.measured
     origin.messages = NONE
     origin.started = S.now
+    annex(S).origin_version[row] = 0
     origin.next = S.bucket[bucket] - 1
     S.bucket[bucket] = row + 1
     count_offered_request(S, S.source[call.source].done, call.measured)

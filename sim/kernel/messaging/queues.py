@@ -27,6 +27,7 @@ immediately, send it as the broker's client library would, and answer the reques
 from __future__ import annotations
 
 from sim.core.compiled.jit import CompilationUnit, f8, i8, kernel, void
+from sim.kernel.messaging._deliveries import count_delivery
 from sim.kernel.messaging.completion import (
     find_completion_tracker,
     finish_async_part,
@@ -40,7 +41,7 @@ from sim.kernel.state.codes import DATA, NONE, OK
 from sim.kernel.state.events import schedule
 from sim.kernel.state.hooks import HOOK, call_compiled_unit, state_at
 from sim.kernel.state.rows import allocate_row
-from sim.kernel.state.tables import CAPACITY, STATE
+from sim.kernel.state.tables import CAPACITY, STATE, annex
 from sim.kernel.state.traces import COPIED, PUBLISHED
 
 UNCONFIRMED = -2 - CAPACITY["message"]
@@ -86,6 +87,8 @@ def new_message(S, q, origin_row):
     message.handled = 0
     message.settled = 0
     message.origin = origin_row
+    annex(S).delivery[m].sent = S.now if origin_row == NONE else S.origin[origin_row].started
+    annex(S).delivery[m].stat = NONE
     if origin_row != NONE:
         origin = S.origin[origin_row]
         origin.open += 1
@@ -162,6 +165,8 @@ def count_handled_message(S, m):
                 done_before += S.message[other].handled
             other, left = S.message[other].kin, left - 1
     message.handled += 1
+    if not S.queue[message.queue].has_windows:
+        count_delivery(S, m, OK)
     S.queue[message.queue].doubled += 1 if done_before else 0
 
 

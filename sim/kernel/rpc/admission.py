@@ -19,12 +19,12 @@ from sim.kernel.resources.processors import (
 )
 from sim.kernel.rpc import tied_requests
 from sim.kernel.rpc.responses import drop_response, send_response
-from sim.kernel.state import codes, traces
+from sim.kernel.state import _client_tables, codes, traces
 from sim.kernel.state.codes import DATA, NONE, OK
 from sim.kernel.state.events import schedule, wake_task
 from sim.kernel.state.hooks import call_compiled_unit
 from sim.kernel.state.rows import attach_to_instance, detach_from_instance
-from sim.kernel.state.tables import STATE
+from sim.kernel.state.tables import STATE, annex
 
 NO_SLO = float("inf")
 
@@ -231,6 +231,14 @@ def admit_delayed(S, row):
         send_response(S, row, codes.SHED)
 
 
+@kernel(b1, STATE, i8)
+def _has_no_connection_slot(S, row):
+    """Return whether a request would open a long-lived connection beyond its server's limit."""
+    if annex(S).slots[S.task[row].instance].limit == 0:
+        return False
+    return call_by_address(S.clients_unit, address_of(S), row, np.uint64(0), 0, 0.0, _client_tables.ARRIVED) != 0
+
+
 @kernel(void, STATE, i8, inline=True)
 def deliver_request(S, row):
     """Handle a request that arrives at its instance, or whose delay by a limit is over."""
@@ -244,7 +252,7 @@ def deliver_request(S, row):
     if S.node[instance.node].down:
         count_unserved_request(S, row, codes.LOST)
         drop_response(S, row)
-    elif instance.down or instance.closed:
+    elif instance.down or instance.closed or (S.clients_unit and _has_no_connection_slot(S, row)):
         count_unserved_request(S, row, codes.REFUSED)
         send_response(S, row, codes.REFUSED)
     elif S.ties and tied_requests.has_started_elsewhere(S, row):

@@ -20,7 +20,7 @@ from sim.kernel.state.events import schedule
 from sim.kernel.state.hooks import cache_buckets, cache_entries
 from sim.kernel.state.lists import doubly_linked_list, singly_linked_list
 from sim.kernel.state.requests import request_key, response_size_bytes
-from sim.kernel.state.tables import CAPACITY, STATE
+from sim.kernel.state.tables import CAPACITY, STATE, annex
 
 ALONE, LEADS, WAITS, ANSWERED = range(4)
 """Roles of a call in request coalescing (single flight): not coalesced; leader whose response others can share; waiting
@@ -173,6 +173,24 @@ def look_up_cache(S, call_row):
 
 
 @kernel(void, STATE, i8, i8)
+def _pass_on_expiry(S, call_row, is_fetched):
+    """Limit a new entry's life to that of the server's entry, and tell the caller's client, as HTTP's `Age` does."""
+    call, row = S.call[call_row], cache_row_for_call(S, call_row)
+    found = find_entry(S, row, request_key(S, call.source, call.index))
+    if found == 0:
+        return
+    entry, handler = cache_entries(S)[found], call.task
+    if is_fetched and S.cache[row].inherits_ttl and call.answerer != NONE:
+        received = annex(S).response_expiry[call.answerer]
+        if received.stamp == S.task[call.answerer].generation + 1:
+            entry.expires = min(entry.expires, received.expires)
+    while handler != NONE:
+        sent, stamp = annex(S).response_expiry[handler], S.task[handler].generation + 1
+        sent.expires = min(sent.expires, entry.expires) if sent.stamp == stamp else entry.expires
+        sent.stamp, handler = stamp, S.task[handler].parent
+
+
+@kernel(void, STATE, i8, i8)
 def finish_cached_call(S, call_row, outcome):
     """Pass a finished call's outcome to the calls coalesced with it, one event each, and cache a successful
     response."""
@@ -182,7 +200,10 @@ def finish_cached_call(S, call_row, outcome):
     if role == WAITS:
         S.flight[flight.before].after = flight.after
         S.flight[flight.after].before = flight.before
+    reports_ttl = outcome == OK and S.cache[S.edge[S.call[call_row].edge].cache].reports_ttl != 0
     if role != LEADS:
+        if reports_ttl:
+            _pass_on_expiry(S, call_row, 0)
         return
     bucket = single_flight_hash_bucket(S, flight.cache, flight.key)
     S.leader[bucket] = remove_from_chain(S.leader[bucket], S.flight, call_row)
@@ -193,6 +214,8 @@ def finish_cached_call(S, call_row, outcome):
         store_entry(S, flight.cache, flight.key, size)
         if size <= S.cache[flight.cache].limit:
             cache_entries(S)[S.cache[flight.cache].newest].version = call.version
+    if reports_ttl:
+        _pass_on_expiry(S, call_row, 1)
     waiting = flight.after
     while waiting != call_row:
         S.flight[waiting].role, S.flight[waiting].outcome = ANSWERED, outcome

@@ -12,9 +12,10 @@ MAX_HOPS = 4
 UNPINNED = -2
 """The result of FIND_SERVER for a call that follows no connection."""
 
-START, TIMER, ANSWERED, REQUESTED, CRASHED, STOPPING, FIND_SERVER, ATTEMPT_SUCCEEDED = range(8)
+START, TIMER, ANSWERED, REQUESTED, CRASHED, STOPPING, FIND_SERVER, ATTEMPT_SUCCEEDED, ARRIVED = range(9)
 """Notifications to the clients unit: a traffic class starts; a user's timer fires; a request ends or begins; an
-instance crashes or is told to stop; a message needs the server of its connection; an attempt has succeeded."""
+instance crashes or is told to stop; a message needs the server of its connection; an attempt has succeeded; a request
+arrives at an instance with a connection limit."""
 
 CLIENT_CLASS = row(
     ("tenants", "i4"),  # 0: they are not counted
@@ -47,7 +48,15 @@ SESSION = row(
     ("generation", "i4"),  # incremented with each new timer, which makes the earlier ones stale
     ("failures", "i4"),  # since it was last connected
     ("is_closing", "i4"),  # 1: its timer is the server's, which will close the connection
+    ("held_hops", "i4"),  # instances of `route` at which it has a slot
 )
+
+SLOTS = row(
+    ("limit", "i4"),  # 0: none
+    ("held", "i4"),  # by long-lived connections
+    ("carriers", "i4"),  # accepted TCP connections that only carry the requests of those, and so do not count again
+)
+"""The connection slots of an instance."""
 
 UPSTREAM = row(
     ("stamp", "i4"),  # 1 + the generation of the task for which `route` was written

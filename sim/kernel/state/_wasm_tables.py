@@ -16,6 +16,7 @@ DIVISORS = dict.fromkeys(("arena", "channel", "pool", "time_wait", "route", "sta
 """The exceptions. A table that is indexed by the rows of another must not have a larger divisor than that one."""
 DIVISORS |= dict.fromkeys(("connection", "packet", "proposal", "message", "origin", "cell", "member", "latency"), 4)
 DIVISORS |= {"key_write": 1, "key_bucket": 1}  # a full one forgets keys, which would change results silently
+DIVISORS |= {"delivery": DIVISORS["message"], "origin_version": DIVISORS["origin"]}
 DIVISORS |= {"tenant": 1}  # the scenario language allows as many as the native table holds
 DENSE = frozenset(
     {"task", "call", "packet", "connection", "peer_message", "proposal", "message", "origin", "key_write"}

@@ -14,6 +14,8 @@ QUEUE = row(
     ("broker", "i4"),
     ("place", "i4"),  # instance row that counts its messages
     ("stat", "i4"),  # stat row for its messages' outcomes
+    ("delivery_stat", "i4"),  # stat row for their end-to-end latency
+    ("has_windows", "i4"),  # 1: a handled message is delivered only when its window closes
     ("returned_head", "i4"),  # messages that are delivered first, linked by `next`
     ("returned_tail", "i4"),
     ("ready_head", "i4"),
@@ -79,6 +81,11 @@ MESSAGE = row(
     ("kept", "u8"),  # equal for messages that the same step published in several attempts
     ("bytes", "f8"),
     ("since", "f8"),  # s, when it was put into the queue
+)
+
+_DELIVERY = row(
+    ("sent", "f8"),  # s, when the request that caused the message began
+    ("stat", "i4"),  # stat row that waits for its outcome; -1
 )
 
 ORIGIN = row(

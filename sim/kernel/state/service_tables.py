@@ -194,10 +194,17 @@ WAITER = row(
 )
 """A call's entry in a client-side queue, indexed by call row."""
 
+_RESPONSE_EXPIRY = row(
+    ("stamp", "i8"),  # 1 + the generation of the task for which it was written
+    ("expires", "f8"),  # s, the earliest of the cache entries that its response comes from
+)
+
 CACHE = row(
     ("client", "i4"),  # instance in whose process it is; -1: a source
     ("first", "i4"),  # its first entry and its first bucket
     ("buckets", "i4"),
+    ("inherits_ttl", "i2"),  # 1: an entry expires no later than the one from which the server answered
+    ("reports_ttl", "i2"),  # 1: responses carry the expiry of its entries
     ("touched", "i4"),  # entries that were ever used
     ("free", "i4"),  # first free entry, linked by `next`; entry 0 means none in all these fields
     ("newest", "i4"),  # the ends of the list of its entries

@@ -19,12 +19,12 @@ from sim.core.compiled import _wasm
 from sim.core.compiled.addresses import make_adjacent_record_accessor
 from sim.core.compiled.row_types import record_type, row
 from sim.core.distributions import DISTRIBUTION
-from sim.kernel.state._client_tables import CLIENT_CLASS, MAX_TENANTS, SESSION, TENANT, UPSTREAM
+from sim.kernel.state._client_tables import CLIENT_CLASS, MAX_TENANTS, SESSION, SLOTS, TENANT, UPSTREAM
 from sim.kernel.state._effect_tables import BLOCK, EFFECT_TOTALS, EFFECTS, MAX_EFFECTS
 from sim.kernel.state.codes import PENDING
 from sim.kernel.state.log_tables import EPOCH, GROUP, PEER, PEER_MESSAGE, PROPOSAL, REPLICA
 from sim.kernel.state.metric_tables import LOAD_STATS, RANGES, RECENT, RECORD, REPORT, SIGNAL, STAT  # noqa: F401 (re-exported)
-from sim.kernel.state.queue_tables import BROKER, CONSUMER, MESSAGE, ORIGIN, QUEUE
+from sim.kernel.state.queue_tables import _DELIVERY, BROKER, CONSUMER, MESSAGE, ORIGIN, QUEUE
 from sim.kernel.state.request_tables import (  # noqa: F401 (re-exported)
     _TRIED_SERVER,
     ARMED,
@@ -42,6 +42,7 @@ from sim.kernel.state.request_tables import (  # noqa: F401 (re-exported)
     USER,
 )
 from sim.kernel.state.service_tables import (  # noqa: F401 (re-exported)
+    _RESPONSE_EXPIRY,
     CACHE,
     CELL,
     CHANNEL,
@@ -258,6 +259,12 @@ ANNEXED: dict[str, tuple[Any, Any]] = {
     "client_class": (CLIENT_CLASS, SOURCES),
     "session": (SESSION, 1 << 20),  # by user
     "upstream": (UPSTREAM, TASKS),
+    "slots": (SLOTS, ATTEMPTS),  # by instance
+    "is_carrier": ("u1", 1 << 16),  # by edge; 1: it is a hop of long-lived connections
+    "counts_connections": ("u1", 1 << 10),  # by balancing policy; 1: an open connection is an outstanding request
+    "response_expiry": (_RESPONSE_EXPIRY, TASKS),
+    "delivery": (_DELIVERY, 1 << 20),  # by message
+    "origin_version": ("i8", 1 << 20),  # by origin: the request's last change of a read model's source; 0: none
     "tenant": (TENANT, MAX_TENANTS),
     "task_context": ("i4", TASKS),  # see `sim.kernel._effects.log`
     "call_entry": ("i4", TASKS),  # the first log entry of a user's request, by its call

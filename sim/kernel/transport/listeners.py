@@ -82,6 +82,7 @@ def accept_connection(S, p):
     c = S.packet[p].connection
     connection = annex(S).connection[c]
     server, listener = S.instance[connection.server], S.listener[connection.server]
+    slots, is_carrier = annex(S).slots[connection.server], annex(S).is_carrier[connection.edge]
     connection.server_deaths = server.deaths
     connection.server_silent = server.silent_deaths
     if connection.cause == codes.BACKLOG_FULL:
@@ -95,7 +96,7 @@ def accept_connection(S, p):
         S.edge[connection.edge].dropped += 1
         listener.dropped_until = max(listener.dropped_until, S.now + packets.retransmission_timeout(S, p))
         packets.lose_packet(S, p)
-    elif 0 < listener.most_accepted <= listener.accepted:
+    elif 0 < listener.most_accepted <= listener.accepted + (0 if is_carrier else slots.held - slots.carriers):
         if is_paused(S, connection.server):  # a paused process cannot refuse
             packets.lose_packet(S, p)
         else:
@@ -104,6 +105,7 @@ def accept_connection(S, p):
     else:
         connection.slot_state = ACCEPTED
         listener.accepted += 1
+        slots.carriers += is_carrier
         listener.in_pause += is_paused(S, connection.server)
         listener.peak = max(listener.peak, listener.accepted)
         if 0 < listener.most_sessions <= listener.sessions:
@@ -120,6 +122,8 @@ def remove_connection_from_counts(S, c):
     listener = S.listener[connection.server]
     S.instance[connection.server].connections -= connection.slot_state >= DIALLED
     listener.accepted -= connection.slot_state >= ACCEPTED
+    if connection.slot_state >= ACCEPTED:
+        annex(S).slots[connection.server].carriers -= annex(S).is_carrier[connection.edge]
     listener.sessions -= connection.slot_state == SERVED
     connection.slot_state = UNCOUNTED
 

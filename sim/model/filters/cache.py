@@ -24,5 +24,6 @@ class LocalCache(Filter):
         "memory": Parameter("size", "maximum size, instead of `entries`", 0.0, **SIZE, example="128MB"),
         "ttl": Parameter("duration", "time to live of an entry", 0.0, above=0.0, words={"none": 0.0}, example="1min"),
         "evict": Parameter("word", "the eviction policy", "lru", words=words(*EVICTIONS)),
+        "inherit_ttl": Parameter("flag", "expire no later than the server's cached copy, as in HTTP", default=False),
     }
     one_of = ("entries", "memory")

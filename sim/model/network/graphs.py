@@ -1,7 +1,7 @@
 """Convert networkx graphs and graph files to the topology syntax of scenarios.
 
 Edge attributes are the keys of a link (`latency: 1ms`, `bandwidth: 10Gbps` …), and vertex attributes are `zone` and
-`rack`. Other attributes, such as labels and positions, are ignored.
+`rack`. `_maps` reads labels and coordinates; other attributes are ignored.
 """
 
 from __future__ import annotations

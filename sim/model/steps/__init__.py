@@ -18,6 +18,8 @@ from sim.model.forms import STEP_FORMS
 from sim.model.steps import (
     _crash,
     _process,
+    _purge,
+    _read_model,
     batch,
     behaviour,
     cached,
@@ -62,6 +64,8 @@ KINDS |= {
     repeat.Repeat: repeat,
     fail.Fail: fail,
     _crash.Crash: _crash,
+    _purge.Purge: _purge,
+    _read_model.ReadModel: _read_model,
     behaviour.Behaviour: behaviour,
     _process.RunProcess: behaviour,
     lock.Lock: lock,

@@ -28,6 +28,8 @@ class ModelLookup(Protocol):
 
     effects: Any
     """The numbers of effects and blocks (`sim.engine._effects.tables.EffectTables`); None without effects."""
+    service_row: dict[str, int]
+    """The row of each service in the kernel's table, by name."""
 
     def distribution(self, distribution: Distribution) -> int:
         """Return the index of a distribution in the kernel's table of distributions."""

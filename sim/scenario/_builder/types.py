@@ -121,10 +121,10 @@ BuiltKeys = NewType("BuiltKeys", object)
 BuiltStep = NewType("BuiltStep", object)
 Cache: TypeAlias = "Literal['none'] | Literal['local'] | str | CacheDict | UserCode"
 CacheDict = TypedDict("CacheDict", {"local": "CacheLocalDict", "shared": "CacheSharedDict"}, total=False)
-CacheLocalDict = TypedDict("CacheLocalDict", {"entries": "Integer | str", "evict": "Literal['fifo', 'lru', 'sieve']", "memory": "Number | str", "ttl": "Literal['none'] | Duration"}, total=False)
+CacheLocalDict = TypedDict("CacheLocalDict", {"entries": "Integer | str", "evict": "Literal['fifo', 'lru', 'sieve']", "inherit_ttl": "bool | str", "memory": "Number | str", "ttl": "Literal['none'] | Duration"}, total=False)
 CachePatch: TypeAlias = "Literal['none'] | Literal['local'] | str | CachePatchDict | UserCode"
 CachePatchDict = TypedDict("CachePatchDict", {"local": "CachePatchLocalDict | None", "shared": "CachePatchSharedDict | None"}, total=False)
-CachePatchLocalDict = TypedDict("CachePatchLocalDict", {"entries": "Integer | str | None", "evict": "Literal['fifo', 'lru', 'sieve'] | None", "memory": "Number | str | None", "ttl": "Literal['none'] | Duration | None"}, total=False)
+CachePatchLocalDict = TypedDict("CachePatchLocalDict", {"entries": "Integer | str | None", "evict": "Literal['fifo', 'lru', 'sieve'] | None", "inherit_ttl": "bool | str | None", "memory": "Number | str | None", "ttl": "Literal['none'] | Duration | None"}, total=False)
 CachePatchSharedDict = TypedDict("CachePatchSharedDict", {"in": "str | None", "jitter": "Number | str | None", "lock_age": "Literal['none'] | Duration | None", "lock_timeout": "Literal['none'] | Duration | None", "single_flight": "Literal['nginx'] | bool | str | None", "stale_if_error": "Literal['none'] | Duration | None", "stale_while_revalidate": "Literal['none'] | Duration | None", "ttl": "Literal['none'] | Duration | None"}, total=False)
 CacheSharedDict = TypedDict("CacheSharedDict", {"in": "str", "jitter": "Number | str", "lock_age": "Literal['none'] | Duration", "lock_timeout": "Literal['none'] | Duration", "single_flight": "Literal['nginx'] | bool | str", "stale_if_error": "Literal['none'] | Duration", "stale_while_revalidate": "Literal['none'] | Duration", "ttl": "Literal['none'] | Duration"}, total=False)
 CallForm: TypeAlias = "BuiltStep | str | CallFormMapping"
@@ -277,9 +277,9 @@ GoMicroPatch: TypeAlias = "GoMicroPatchDict"
 GoMicroPatchDict = TypedDict("GoMicroPatchDict", {"cache": "Duration | None", "expiry_events": "bool | str | None", "interval": "Duration | None", "nodes": "str | Sequence[str] | None", "retry": "Duration | None", "timeout": "Duration | None", "ttl": "Duration | None"}, total=False)
 GraphForm: TypeAlias = "str | GraphFormMapping"
 GraphFormMapping: TypeAlias = "GraphFormMappingDict"
-GraphFormMappingDict = TypedDict("GraphFormMappingDict", {"bandwidth": "str", "file": "str | Path", "jitter": "Distribution", "latency": "Distribution", "links": "Sequence[EdgeForm]", "loss": "Number | str", "sharing": "Literal['fair', 'first_come']", "vertices": "Mapping[Any, VertexForm]"}, total=False)
+GraphFormMappingDict = TypedDict("GraphFormMappingDict", {"bandwidth": "str", "file": "str | Path", "geographic": "bool | str", "jitter": "Distribution", "latency": "Distribution", "links": "Sequence[EdgeForm]", "loss": "Number | str", "sharing": "Literal['fair', 'first_come']", "vertices": "Mapping[Any, VertexForm]"}, total=False)
 GraphFormMappingPatch: TypeAlias = "GraphFormMappingPatchDict"
-GraphFormMappingPatchDict = TypedDict("GraphFormMappingPatchDict", {"bandwidth": "str | None", "file": "str | None | Path", "jitter": "DistributionPatch | None", "latency": "DistributionPatch | None", "links": "Sequence[EdgeForm] | None", "loss": "Number | str | None", "sharing": "Literal['fair', 'first_come'] | None", "vertices": "Mapping[Any, VertexFormPatch | None] | None"}, total=False)
+GraphFormMappingPatchDict = TypedDict("GraphFormMappingPatchDict", {"bandwidth": "str | None", "file": "str | None | Path", "geographic": "bool | str | None", "jitter": "DistributionPatch | None", "latency": "DistributionPatch | None", "links": "Sequence[EdgeForm] | None", "loss": "Number | str | None", "sharing": "Literal['fair', 'first_come'] | None", "vertices": "Mapping[Any, VertexFormPatch | None] | None"}, total=False)
 GraphFormPatch: TypeAlias = "str | GraphFormMappingPatch"
 Group: TypeAlias = "GroupDict | Sequence[Group]"
 GroupDict = TypedDict("GroupDict", {"node": "str | Sequence[str]", "nodes": "str | Sequence[str]", "rack": "str | Sequence[str]", "region": "str | Sequence[str]", "source": "str | Sequence[str]", "vertex": "str | Integer | Sequence[str | Integer]", "zone": "str | Sequence[str]"}, total=False)
@@ -421,6 +421,10 @@ LongLivedForm: TypeAlias = "LongLivedFormDict"
 LongLivedFormDict = TypedDict("LongLivedFormDict", {"backend": "str", "backoff": "ReconnectForm", "close_over": "Duration", "heartbeat": "Duration"}, total=False)
 LongLivedFormPatch: TypeAlias = "LongLivedFormPatchDict"
 LongLivedFormPatchDict = TypedDict("LongLivedFormPatchDict", {"backend": "str | None", "backoff": "ReconnectFormPatch | None", "close_over": "Duration | None", "heartbeat": "Duration | None"}, total=False)
+MatrixForm: TypeAlias = "MatrixFormDict"
+MatrixFormDict = TypedDict("MatrixFormDict", {"file": "str | Sequence[str] | Path", "unit": "Literal['ms', 's', 'us']", "values": "Literal['one_way', 'round_trip']"}, total=False)
+MatrixFormPatch: TypeAlias = "MatrixFormPatchDict"
+MatrixFormPatchDict = TypedDict("MatrixFormPatchDict", {"file": "str | Sequence[str] | None | Path", "unit": "Literal['ms', 's', 'us'] | None", "values": "Literal['one_way', 'round_trip'] | None"}, total=False)
 Memcached: TypeAlias = "MemcachedDict"
 MemcachedDict = TypedDict("MemcachedDict", {"command": "Duration", "growth": "Number | str", "largest_item": "Number | str", "memory": "Number | str", "nodes": "str | Sequence[str]", "threads": "Integer | str"}, total=False)
 MemcachedPatch: TypeAlias = "MemcachedPatchDict"
@@ -434,9 +438,9 @@ MutexFormDict = TypedDict("MutexFormDict", {"mutex": "MutexSettingsForm"}, total
 MutexSettingsForm: TypeAlias = "MutexSettingsFormDict"
 MutexSettingsFormDict = TypedDict("MutexSettingsFormDict", {"key": "str", "mode": "Literal['exclusive', 'shared']", "steps": "Sequence[Step]", "wait": "Duration"}, total=False)
 NetworkForm: TypeAlias = "NetworkFormDict"
-NetworkFormDict = TypedDict("NetworkFormDict", {"across_regions": "LinkForm", "across_zones": "LinkForm", "between": "Sequence[BetweenForm]", "regions": "Mapping[Any, str | Sequence[str]]", "same_node": "SameNodeForm", "same_rack": "LinkForm", "same_zone": "LinkForm", "topology": "NetworkFormTopologyDict | Graph", "transport": "Transport"}, total=False)
+NetworkFormDict = TypedDict("NetworkFormDict", {"across_regions": "LinkForm", "across_zones": "LinkForm", "between": "Sequence[BetweenForm]", "locations": "Mapping[Any, str | Sequence[Number] | Array]", "matrix": "MatrixForm", "regions": "Mapping[Any, str | Sequence[str]]", "route_factor": "Number | str", "same_node": "SameNodeForm", "same_rack": "LinkForm", "same_zone": "LinkForm", "topology": "NetworkFormTopologyDict | Graph", "transport": "Transport"}, total=False)
 NetworkFormPatch: TypeAlias = "NetworkFormPatchDict"
-NetworkFormPatchDict = TypedDict("NetworkFormPatchDict", {"across_regions": "LinkFormPatch | None", "across_zones": "LinkFormPatch | None", "between": "Sequence[BetweenForm] | None", "regions": "Mapping[Any, str | Sequence[str] | None] | None", "same_node": "SameNodeFormPatch | None", "same_rack": "LinkFormPatch | None", "same_zone": "LinkFormPatch | None", "topology": "NetworkFormPatchTopologyDict | None | Graph", "transport": "TransportPatch | None"}, total=False)
+NetworkFormPatchDict = TypedDict("NetworkFormPatchDict", {"across_regions": "LinkFormPatch | None", "across_zones": "LinkFormPatch | None", "between": "Sequence[BetweenForm] | None", "locations": "Mapping[Any, str | Sequence[Number] | Array | None] | None", "matrix": "MatrixFormPatch | None", "regions": "Mapping[Any, str | Sequence[str] | None] | None", "route_factor": "Number | str | None", "same_node": "SameNodeFormPatch | None", "same_rack": "LinkFormPatch | None", "same_zone": "LinkFormPatch | None", "topology": "NetworkFormPatchTopologyDict | None | Graph", "transport": "TransportPatch | None"}, total=False)
 NetworkFormPatchTopologyDict = TypedDict("NetworkFormPatchTopologyDict", {"fat_tree": "FatTreeFormPatch | None", "graph": "GraphFormPatch | None", "leaf_spine": "LeafSpineFormPatch | None", "ring": "RingFormPatch | None", "star": "StarFormPatch | None"}, total=False)
 NetworkFormTopologyDict = TypedDict("NetworkFormTopologyDict", {"fat_tree": "FatTreeForm", "graph": "GraphForm", "leaf_spine": "LeafSpineForm", "ring": "RingForm", "star": "StarForm"}, total=False)
 Nodes: TypeAlias = "str | NodesDict | Sequence[str | NodesDict]"
@@ -478,12 +482,18 @@ Process: TypeAlias = "Literal['none'] | str | Mapping[Any, Any] | UserCode"
 ProcessPatch: TypeAlias = "Literal['none'] | str | Mapping[Any, Any] | UserCode"
 PublishFormMapping: TypeAlias = "PublishFormMappingDict"
 PublishFormMappingDict = TypedDict("PublishFormMappingDict", {"confirm": "bool | str", "optional": "bool | str", "publish": "str"}, total=False)
+PurgeForm: TypeAlias = "PurgeFormDict"
+PurgeFormDict = TypedDict("PurgeFormDict", {"purge": "str"}, total=False)
 Rabbitmq: TypeAlias = "RabbitmqDict"
 RabbitmqDict = TypedDict("RabbitmqDict", {"cpu": "Duration", "heartbeat": "Duration", "nodes": "str | Sequence[str]", "queues": "Mapping[Any, RabbitmqQueuesEntryDict]", "reconnect": "Duration"}, total=False)
 RabbitmqPatch: TypeAlias = "RabbitmqPatchDict"
 RabbitmqPatchDict = TypedDict("RabbitmqPatchDict", {"cpu": "Duration | None", "heartbeat": "Duration | None", "nodes": "str | Sequence[str] | None", "queues": "Mapping[Any, RabbitmqPatchQueuesEntryDict | None] | None", "reconnect": "Duration | None"}, total=False)
 RabbitmqPatchQueuesEntryDict = TypedDict("RabbitmqPatchQueuesEntryDict", {"dead_letters": "Literal['none'] | str | None", "delivery_limit": "Literal['none'] | Integer | str | None"}, total=False)
 RabbitmqQueuesEntryDict = TypedDict("RabbitmqQueuesEntryDict", {"dead_letters": "Literal['none'] | str", "delivery_limit": "Literal['none'] | Integer | str"}, total=False)
+ReadModelActionForm: TypeAlias = "ReadModelActionFormDict"
+ReadModelActionFormDict = TypedDict("ReadModelActionFormDict", {"outdate": "str", "read": "str", "update": "str"}, total=False)
+ReadModelForm: TypeAlias = "ReadModelFormDict"
+ReadModelFormDict = TypedDict("ReadModelFormDict", {"read_model": "ReadModelActionForm"}, total=False)
 ReconnectForm: TypeAlias = "ReconnectFormDict"
 ReconnectFormDict = TypedDict("ReconnectFormDict", {"factor": "Number | str", "initial": "Duration", "jitter": "Literal['equal', 'full', 'none']", "max": "Duration"}, total=False)
 ReconnectFormPatch: TypeAlias = "ReconnectFormPatchDict"
@@ -624,7 +634,7 @@ StarFormPatch: TypeAlias = "StarFormPatchDict"
 StarFormPatchDict = TypedDict("StarFormPatchDict", {"bandwidth": "str | None", "jitter": "DistributionPatch | None", "latency": "DistributionPatch | None", "leaves": "Integer | str | None", "loss": "Number | str | None", "sharing": "Literal['fair', 'first_come'] | None"}, total=False)
 Static: TypeAlias = "Mapping[Any, Any]"
 StaticPatch: TypeAlias = "Mapping[Any, Any]"
-Step: TypeAlias = "BuiltStep | CallFormMapping | ChooseForm | CrashStepForm | CpuForm | IoForm | DiskStepForm | FailForm | GuardForm | LockForm | MutexForm | ParallelForm | PublishFormMapping | RepeatForm | SendForm | SelectForm | SagaForm | TwoPhaseCommitForm | EffectForm | UndoForm | OutboxForm | RelayForm | TransactionForm | IdempotentForm"
+Step: TypeAlias = "BuiltStep | CallFormMapping | ChooseForm | CrashStepForm | PurgeForm | ReadModelForm | CpuForm | IoForm | DiskStepForm | FailForm | GuardForm | LockForm | MutexForm | ParallelForm | PublishFormMapping | RepeatForm | SendForm | SelectForm | SagaForm | TwoPhaseCommitForm | EffectForm | UndoForm | OutboxForm | RelayForm | TransactionForm | IdempotentForm"
 Stick: TypeAlias = "Literal['none'] | Literal['cookie', 'haproxy'] | str | StickDict | UserCode"
 StickCookieDict = TypedDict("StickCookieDict", {"expire": "Literal['none'] | Duration"}, total=False)
 StickDict = TypedDict("StickDict", {"cookie": "StickCookieDict", "haproxy": "StickHaproxyDict"}, total=False)

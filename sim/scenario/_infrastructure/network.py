@@ -7,6 +7,7 @@ from itertools import product
 
 from sim.model import Link, Network, Node, Service, Source, clients_site
 from sim.model.forms.base import MistakeError, inside, unknown
+from sim.scenario._infrastructure.distances import geographic_links
 from sim.scenario._infrastructure.sites import NodePosition, Sites, node_zones
 from sim.scenario._sections.document import ScenarioForm
 from sim.scenario._sections.links import BetweenForm, merge_link_layers
@@ -40,6 +41,7 @@ class ZoneSites(Sites):
         """Whether all zone names could be read."""
         self.region_of |= {clients_site(region): region for region in self.clients_in_regions}
         self.linked = {zone for between in form.network.between for pair in between.pairs() for zone in pair}
+        self.linked |= set(filter(form.network.has_place, self.clients_in - set(form.network.regions)))
 
     def pool_positions(self, name: str, pool: PoolForm) -> list[NodePosition]:
         if pool.at is not None:
@@ -88,10 +90,11 @@ class ZoneSites(Sites):
             text = f"makes {len(site_zones):,} racks and zones; must be at most {MAX_SITES:,}"
             self.findings.add(self.form, ("nodes",), text)
             return Network()
-        same_node = self.form.network.same_node
-        return Network(
-            self._default_links(site_zones) | self._explicit_links(site_zones), same_node.latency if same_node else None
-        )
+        network, links, explicit = self.form.network, self._default_links(site_zones), self._explicit_links(site_zones)
+        if network.locations or network.matrix:
+            areas = {site: (zone, *filter(None, [self.region_of.get(zone)])) for site, zone in site_zones.items()}
+            links |= geographic_links(network, areas, links, explicit, self.findings)
+        return Network(links | explicit, network.same_node.latency if network.same_node else None)
 
     def _default_links(self, site_zones: dict[str, str]) -> dict[tuple[str, str], Link]:
         """Return the links that `same_rack`, `same_zone` and the like define. `site_zones` has the zone of each
@@ -160,6 +163,7 @@ class ZoneSites(Sites):
         if regions:
             text = "no cross-region link or fault uses the regions; add across_regions: {latency: 40ms}, or"
             useful = self.form.network.across_regions is not None or bool(self.form.failures or self.clients_in_regions)
+            useful |= any(map(self.form.network.has_place, regions))
             self.findings.record_setting_effect(self.form, ("network", "regions"), useful, f"{text} remove them")
         for zone in sorted(used - set(self.region_of) - {DEFAULT_ZONE}) if regions else ():
             text = f"zone {zone} is in no region; add it to one of {', '.join(regions)}, or to a region of its own"

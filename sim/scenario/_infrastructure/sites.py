@@ -53,7 +53,8 @@ class Sites(ABC):
         regions = self.form.network.regions
         with inside("region"):
             for region in where.region or ():
-                if region not in regions:
+                is_only_for_users = regions and region not in self.region_of and self.form.network.has_place(region)
+                if region not in regions and not is_only_for_users:
                     advice = "write regions: {eu: [a, b], us: [c]} in network"
                     raise MistakeError(unknown("region", region, regions, advice if not regions else ""))
         return tuple((where.region or {}).items())

@@ -14,7 +14,7 @@ from sim.model.steps.step import calls_in
 from sim.scenario._infrastructure.sites import NodePosition, Sites, node_zones
 from sim.scenario._sections.document import ScenarioForm
 from sim.scenario._sections.machines import PoolForm
-from sim.scenario._sections.topologies import Topology
+from sim.scenario._sections.topologies import GraphForm, Topology
 from sim.scenario._sections.traffic import FromForm
 from sim.scenario.findings import Findings
 
@@ -33,7 +33,10 @@ class GraphSites(Sites):
         assert form.network.topology is not None
         self.topology = Topology()
         try:
-            self.topology = form.network.topology.topology()
+            given, places = form.network.topology, form.network.locations
+            self.topology = (
+                given.topology(places, form.network.estimator) if isinstance(given, GraphForm) else given.topology()
+            )
         except (MistakeError, MistakesError) as error:
             [name] = form.network.given["topology"]
             findings.add_error(form.network, error, "topology", name)
@@ -98,6 +101,7 @@ class GraphSites(Sites):
                 self.findings.add(self.form, TOPOLOGY_PATH, f"{text}; give it a distribution with a finite mean")
                 break
         self._check_reachability(nodes, services, sources)
+        self._check_locations()
         for name, pool in self.form.nodes.items():
             for i in range(len(pool.at or ())):
                 number = f"{pool.max_nodes} node{'s' if pool.count > 1 else ''}"
@@ -105,6 +109,15 @@ class GraphSites(Sites):
                 self.findings.record_setting_effect(
                     self.form, ("nodes", name, "at", i), i < pool.max_nodes, f"{text}, or remove it"
                 )
+
+    def _check_locations(self) -> None:
+        estimated = {end for pair, link in self.topology.links.items() if link.estimated_range_s for end in pair}
+        for name in self.form.network.locations if self.topology.vertices else ():
+            location = ("network", "locations", name)
+            if name not in self.topology.vertices:
+                self.findings.add(self.form, location, unknown("vertex", name, self.topology.vertices))
+            text = "each of its links has a latency, or no location at the other end; remove it"
+            self.findings.record_setting_effect(self.form, location, name in estimated, text)
 
     def _check_reachability(
         self, nodes: Iterable[Node], services: Iterable[Service], sources: Iterable[Source]

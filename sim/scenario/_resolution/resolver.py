@@ -33,7 +33,9 @@ from sim.scenario._resolution.clients import check_clients
 from sim.scenario._resolution.connection_routes import with_upstreams
 from sim.scenario._resolution.default_drain import with_default_drain
 from sim.scenario._resolution.effects import resolve_effects, with_commit_steps
+from sim.scenario._resolution.estimates import check_route_factor
 from sim.scenario._resolution.faults import fault_targets, resolve_faults
+from sim.scenario._resolution.freshness import check_purges, resolve_read_models
 from sim.scenario._resolution.plan import check_auto_warmup, check_closed_users, run_plan
 from sim.scenario._resolution.registries import (
     add_kubelets,
@@ -118,6 +120,7 @@ def resolve(form: ScenarioForm, variant: str, findings: Findings) -> Model | Non
     elected = resolve_elections(form, services, findings)
     checks = health_checks(form, services, sources, policies, findings)
     network = sites.network()
+    check_route_factor(form, network, findings)
     system = fault_targets(form, placement, everything, sources, network, added)
     faults, chaos = resolve_faults(form, run, system, findings)
     check_clients(form, services, sources, findings)
@@ -132,6 +135,8 @@ def resolve(form: ScenarioForm, variant: str, findings: Findings) -> Model | Non
     check_memory(form, services, placement.nodes, findings)
     check_clocks(form, services, placement, findings)
     check_prices(form, findings)
+    check_purges(form, services, findings)
+    read_models = resolve_read_models(form, services, findings)
     effects = resolve_effects(form, everything, sources, findings)
     workloads = resolve_workloads(form, services, sources, run.duration_s, findings)
     if len(findings):
@@ -157,6 +162,7 @@ def resolve(form: ScenarioForm, variant: str, findings: Findings) -> Model | Non
             *versions.rollouts,
             *_varying_speeds(form, services),
             *workloads,
+            *read_models,
         ),
         directories=tuple(added.directories),
         probes=(*added.probes, *(probe for health in checks for probe in health.probes)),

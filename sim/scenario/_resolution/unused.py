@@ -69,11 +69,14 @@ def _check_connections(
     calls += [(target.service, source.policy) for source in sources for target in source.targets]
     calls += [(policy.mirror.service, policy) for _, policy in calls if policy.mirror is not None]
     dialled = {service for service, policy in calls if isinstance(policy.transport, Tcp)}
+    held = {target.service for source in sources if source.long_lived for target in source.targets}
+    held |= {name for source in sources if source.long_lived for name in source.long_lived.upstreams}
     for name, service in form.services.items():
         for key in (*CONNECTION_KEYS, "accept_cpu", "backlog"):
             if getattr(service, key) is not None:
                 text = f"no client opens connections to {name}; remove it, or write transport: tcp in its callers"
-                findings.record_setting_effect(form, ("services", name, key), name in dialled, text)
+                is_used = name in dialled or (key == "max_connections" and name in held)
+                findings.record_setting_effect(form, ("services", name, key), is_used, text)
 
 
 def _check_scales(form: ScenarioForm, services: Sequence[Service], findings: Findings) -> None:

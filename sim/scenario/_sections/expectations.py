@@ -51,6 +51,25 @@ class ClaimContext:
 
     sources: Collection[str] | None
     run: RunPlan | None
+    consumers: Collection[str] | None = None
+
+
+def subject_error(
+    metric: str, name: str | None, sources: Collection[str] | None, consumers: Collection[str] | None
+) -> str:
+    """Return the error for `name.metric` if there is no such traffic class or consumer, or else an empty string."""
+    if CLAIMED[metric]._of_consumers:
+        advice = f"{metric} is measured for each service with `consume`"
+        return (
+            ""
+            if name is None or consumers is None or name in consumers
+            else unknown("consumer", name, consumers, advice)
+        )
+    if name is None or sources is None or name in sources:
+        return ""
+    return unknown("source", name, sources) + (
+        f"; for a consumer, write e.g. {name}.delivery_p99" if name in (consumers or ()) else ""
+    )
 
 
 def _read_claim_text(value: Any) -> str:
@@ -143,7 +162,7 @@ def _parse_claim(text: str) -> Claim:
     if metric not in CLAIMED:
         swapped = f"write {metric}.{source}" if source in CLAIMED else f"write e.g. {_EXAMPLE}"
         raise MistakeError(unknown("metric", metric, CLAIMED, swapped))
-    if source is not None and CLAIMED[metric].shared:
+    if source is not None and CLAIMED[metric].shared and not CLAIMED[metric]._of_consumers:
         raise MistakeError(f"got {source}.{metric}, but {CLAIMED[metric].shared}; write {metric} {op} {quantity}")
     share_of = _SHARE_OF.fullmatch(quantity)
     limit, reference = (share_of[1], share_of[2]) if share_of else (quantity, None)
@@ -184,10 +203,10 @@ def _check_names(claim: Claim, variant: str | None, variants: Mapping[str, Claim
     if claim.of is not None and {claim.of} == ({variant} if variant else set(variants)):
         raise MistakeError(f"got {claim.of}, compared with itself; must be another variant")
     for name in () if claim.source is None else [variant, claim.of] if variant else variants:
-        known = variants[name].sources if name else None
-        if known is not None and claim.source not in known:
+        known = variants[name] if name else None
+        if known and (error := subject_error(claim.metric, claim.source, known.sources, known.consumers)):
             note = f" (in variant {name})" if len(variants) > 1 else ""
-            raise MistakeError(unknown("source", str(claim.source), known) + note)
+            raise MistakeError(error + note)
 
 
 def _time_range_errors(form: ExpectForm, variants: Mapping[str, ClaimContext]) -> Iterator[tuple[str, str]]:

@@ -18,12 +18,15 @@ from sim.model.forms.fields import (
     Size,
     count_field,
     declare_optional,
+    parameter_field,
 )
 from sim.model.forms.names import Names, Vertices
 from sim.model.forms.parameters import READERS, ValueReader, read_value, value_schema
 from sim.model.forms.schemas import ONLY_PATCHES
 from sim.model.forms.settings import settings_field
 from sim.model.machines import Clock, Disk, Growth
+from sim.model.network._geography import ALONG_EDGES, BETWEEN_REGIONS, LatencyEstimator, plain_name
+from sim.scenario._sections.geography import Locations, Matrix
 from sim.scenario._sections.links import BetweenForm, LinkForm, SameNodeForm
 from sim.scenario._sections.topologies import TopologyField
 
@@ -79,7 +82,7 @@ class PoolForm(Form):
             )
 
 
-ZONED = ("same_rack", "same_zone", "across_zones", "across_regions", "between")
+ZONED = ("same_rack", "same_zone", "across_zones", "across_regions", "between", "matrix")
 """The keys of `network` about zones and racks, which cannot be combined with a topology."""
 
 
@@ -111,6 +114,21 @@ class NetworkForm(Form):
     between: list[BetweenForm] = declare_optional(
         "links between the given zones; they take precedence over all others", "[{zones: [a, b], latency: 5ms}]", []
     )
+    locations: Locations = declare_optional(
+        "the city or `[latitude, longitude]` of regions, zones or vertices, for estimated latencies",
+        "{eu: Frankfurt, us: Ashburn}",
+        {},
+    )
+    route_factor: Annotated[float, *parameter_field(Parameter("number", at_least=1.0, at_most=100.0))] | None = (
+        declare_optional(
+            "the length of a route divided by the distance, in estimated latencies",
+            2,
+            left_out="uncertain: 1.6; in a graph, 1",
+        )
+    )
+    matrix: Matrix | None = declare_optional(
+        "measured latencies between regions or zones", "{file: ping.csv, values: round_trip, unit: ms}"
+    )
     topology: TopologyField | None = declare_optional(
         "a graph of links, instead of zones", "{star: {leaves: 6, latency: 0.1ms}}"
     )
@@ -119,7 +137,7 @@ class NetworkForm(Form):
         for key in ZONED if self.topology is not None else ():
             if key in self.given:
                 yield InputProblem((key,), "the topology defines all links; remove it", is_idle=True)
-        if self.across_regions is not None and not self.regions:
+        if self.across_regions is not None and not (self.regions or self.locations or self.matrix):
             text = "there are no regions; add regions: {eu: [a, b], us: [c]}, or remove it"
             yield InputProblem(("across_regions",), text, is_idle=True)
         region_of: dict[str, str] = {}
@@ -130,6 +148,15 @@ class NetworkForm(Form):
                         ("regions", region, i), f"got {zone}, which is in {region_of[zone]} already; remove it from one"
                     )
                 region_of[zone] = region
+
+    @property
+    def estimator(self) -> LatencyEstimator:
+        usual = BETWEEN_REGIONS if self.topology is None else ALONG_EDGES
+        return usual._replace(route_factor=self.route_factor or usual.route_factor)
+
+    def has_place(self, name: str) -> bool:
+        """Return whether `locations` or `matrix` names a region or zone."""
+        return name in self.locations or plain_name(name) in {sender for sender, _ in self.matrix or ()}
 
     @property
     def region_by_zone(self) -> dict[str, str]:

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Annotated, Any, ClassVar, NamedTuple
 
 from pydantic import ValidationInfo
 
+from sim.core.distributions import Constant
 from sim.core.errors import ScenarioErrors
 from sim.core.words import listed
 from sim.model import Link
@@ -15,6 +16,7 @@ from sim.model.forms import Form, MistakeError, MistakesError, inside, show, sug
 from sim.model.forms.base import InputProblem, not_one_kind_message, validate_form
 from sim.model.forms.fields import (
     LABEL_SCHEMA,
+    Flag,
     Identifier,
     count_field,
     custom_parser_metadata,
@@ -26,7 +28,10 @@ from sim.model.forms.named_files import resolve_allowed_file
 from sim.model.forms.names import read_vertex
 from sim.model.forms.schemas import Rules, exactly_one_key_rule, one_key_schema
 from sim.model.network import EDGE_KEYS, VERTEX_KEYS, GraphError, fat_tree, leaf_spine, read_graph, ring, star
+from sim.model.network._geography import ALONG_EDGES, LatencyEstimator, Place
+from sim.model.network._maps import SPEED, location_attribute, with_labels_as_names, with_parallel_cables_merged
 from sim.model.network.graphs import check_simple, edges_of
+from sim.scenario._sections.geography import read_place
 from sim.scenario._sections.links import EdgeForm, LinkForm, LinkKeys, merge_link_layers
 from sim.scenario._yaml.reader import parse_yaml_value
 
@@ -136,7 +141,7 @@ def _read_file(value: Any, info: ValidationInfo) -> nx.Graph:
         raise MistakeError(f"got {show(value)}; must be the path of a graph file, relative to the scenario file")
     path = resolve_allowed_file(value, scenario_folder(info))
     try:
-        graph = read_graph(path)
+        graph = with_parallel_cables_merged(read_graph(path), EDGE_KEYS)
         check_simple(graph)
     except GraphError as error:
         raise MistakeError(str(error)) from None
@@ -160,6 +165,38 @@ _VERTICES = {"type": "object", "propertyNames": LABEL_SCHEMA, "additionalPropert
 VerticesField = Annotated[dict[str, VertexForm], *custom_parser_metadata(_read_vertices, _VERTICES)]
 
 
+class _EdgeLinks(NamedTuple):
+    """Builds the links of a graph. An edge's own latency comes first, then an estimate, and then the default."""
+
+    defaults: LinkKeys
+    places: dict[str, Place]
+    estimator: LatencyEstimator
+
+    def are_located(self, a: str, b: str) -> bool:
+        return a in self.places and b in self.places
+
+    def link(self, a: str, b: str, keys: LinkKeys) -> Link:
+        if keys.latency is not None or not self.are_located(a, b):
+            return merge_link_layers(self.defaults, keys)
+        link = merge_link_layers(self.defaults, keys.model_copy(update={"latency": Constant(0.0)}))
+        return self.estimator.estimate(link, self.places[a], self.places[b])
+
+
+def _read_map(graph: nx.Graph, places: dict[str, Place]) -> nx.Graph:
+    """Return a copy of a graph with its labels and link speeds applied, and add its coordinates to `places`."""
+    graph = with_labels_as_names(graph)
+    for name, data in graph.nodes(data=True):
+        if name not in places and (location := location_attribute(data)):
+            try:
+                places[name] = read_place(location)
+            except MistakeError as error:
+                raise MistakeError(f"the vertex {show(name)}: {error.text}") from None
+    for *_, data in graph.edges(data=True):
+        if data.get(SPEED):
+            data.setdefault("bandwidth", f"{data[SPEED]}bps")
+    return graph
+
+
 class GraphForm(LinkKeys):
     """An arbitrary graph, from a file or a list of links. Link keys beside it are the defaults for its edges."""
 
@@ -171,6 +208,9 @@ class GraphForm(LinkKeys):
     file: GraphFile | None = declare_optional("GraphML, GML or an edge list", "network.graphml")
     links: list[EdgeForm] | None = declare_optional("the links, instead of a file", "[{between: [a, b], latency: 1ms}]")
     vertices: VerticesField = declare_optional("the zones and racks of the vertices", "{a: {zone: x}}", {})
+    geographic: Flag | None = declare_optional(
+        "use the labels, coordinates and link speeds of the file", True, left_out="if an edge would have no latency"
+    )
 
     def problems(self) -> Iterator[InputProblem]:
         if (self.file is None) == (self.links is None):
@@ -178,14 +218,19 @@ class GraphForm(LinkKeys):
             yield InputProblem(
                 (), f"got {'both file and links' if self.file else 'neither file nor links'}; must have {choices}"
             )
+        if self.geographic is not None and self.file is None:
+            yield InputProblem(("geographic",), "the graph has no file; remove it", is_idle=True)
         if self.links == []:
             yield InputProblem(
                 ("links",), "got an empty list; must have at least one; write e.g. {between: [a, b], latency: 1ms}"
             )
 
-    def topology(self) -> Topology:
-        """Return the topology. Raises: MistakesError."""
-        vertices, links = self._graph_from_file() if self.file is not None else self._graph_from_links()
+    def topology(
+        self, places: Mapping[str, Place] | None = None, estimator: LatencyEstimator = ALONG_EDGES
+    ) -> Topology:
+        """Return the topology. An edge between two `places` needs no latency. Raises: MistakesError."""
+        read = self._graph_from_file if self.file is not None else self._graph_from_links
+        vertices, links = read(_EdgeLinks(self, dict(places or {}), estimator))
         for name, form in self.vertices.items():
             if name not in vertices:
                 with inside("vertices", name):
@@ -195,11 +240,11 @@ class GraphForm(LinkKeys):
             raise MistakeError(f"has {len(links):,} links, each direction counted; must have at most {MAX_LINKS:,}")
         return Topology(vertices, tuple(vertices), links)
 
-    def _graph_from_links(self) -> tuple[dict[str, VertexLocation], dict[tuple[str, str], Link]]:
+    def _graph_from_links(self, edges: _EdgeLinks) -> tuple[dict[str, VertexLocation], dict[tuple[str, str], Link]]:
         links: dict[tuple[str, str], Link] = {}
         for i, edge in enumerate(self.links or ()):
             with inside("links", i):
-                link = merge_link_layers(self, edge)
+                link = edges.link(*next(iter(edge.pairs())), edge)
                 for sender, receiver in edge.pairs():
                     if sender == receiver:
                         raise MistakeError(f"leads from {sender} to itself; remove it")
@@ -212,33 +257,44 @@ class GraphForm(LinkKeys):
         _check_vertex_count(len(vertices))
         return vertices, links
 
-    def _graph_from_file(self) -> tuple[dict[str, VertexLocation], dict[tuple[str, str], Link]]:
+    def _graph_from_file(self, edges: _EdgeLinks) -> tuple[dict[str, VertexLocation], dict[tuple[str, str], Link]]:
         graph = self.file
         links: dict[tuple[str, str], Link] = {}
         assert graph is not None
         with inside("file"):
             _check_vertex_count(len(graph))
+            is_incomplete = self.latency is None and any("latency" not in found for *_, found in edges_of(graph))
+            if is_incomplete if self.geographic is None else self.geographic:
+                graph = _read_map(graph, edges.places)
             vertices = {name: _vertex_location(name, data) for name, data in graph.nodes(data=True)}
-            lacking = [f"{a} – {b}" for a, b, found in edges_of(graph) if "latency" not in found]
+            lacking = [
+                f"{a} – {b}"
+                for a, b, found in edges_of(graph)
+                if "latency" not in found and not edges.are_located(a, b)
+            ]
             if lacking and self.latency is None:
                 more = f" and of {len(lacking) - 1} more" if len(lacking) > 1 else ""
                 text = (
                     f"the latency of the edge {lacking[0]}{more} is missing; give each edge an attribute latency such"
                 )
-                raise MistakeError(f"{text} as 1ms, or write {{file: …, latency: 1ms}} for those without")
+                default = "{file: …, geographic: true, latency: 1ms}" if edges.places else "{file: …, latency: 1ms}"
+                raise MistakeError(f"{text} as 1ms, or write {default} for those without")
             for a, b, attributes in edges_of(graph):
-                link = self._link_for_edge(f"{a} – {b}", attributes, graph.edges[a, b])
+                link = self._link_for_edge(edges, a, b, attributes, graph.edges[a, b])
                 links |= dict.fromkeys([(a, b)] if graph.is_directed() else [(a, b), (b, a)], link)
         return vertices, links
 
-    def _link_for_edge(self, name: str, known: Mapping[str, Any], attributes: Iterable[str]) -> Link:
+    def _link_for_edge(
+        self, edges: _EdgeLinks, a: str, b: str, known: Mapping[str, Any], attributes: Iterable[str]
+    ) -> Link:
         """Return the link for an edge of a graph file. Raises: MistakeError."""
+        name = f"{a} – {b}"
         for key in attributes:
             if key not in EDGE_KEYS and (meant := suggestion(key, EDGE_KEYS)):
                 raise MistakeError(f"the edge {name} has the unknown attribute {key}{meant}")
         try:
-            return merge_link_layers(
-                self, validate_form(LinkKeys, {key: _attribute_value(given) for key, given in known.items()})
+            return edges.link(
+                a, b, validate_form(LinkKeys, {key: _attribute_value(given) for key, given in known.items()})
             )
         except MistakesError as error:
             where = ".".join(map(str, error.found[0].location))

@@ -41,6 +41,7 @@ def connection_warnings(model: Model) -> Iterator[str]:
 
 def connection_caveats(model: Model) -> Iterator[str]:
     """Yield a sentence for each effect of connections that a run may show and the analysis ignores."""
+    yield from _long_lived_overflows(model)
     called = _services_over_tcp(model)
     looked_up = {service for found in model.directories if found.kind == "dns" for service in found.services}
     for service in (service for service in model.services if service.name in called):
@@ -55,6 +56,18 @@ def connection_caveats(model: Model) -> Iterator[str]:
             yield f"The rate of new connections to {service.name} is an estimate, and latencies leave out their setup."
         if service.name in looked_up:
             yield f"Lookups before a connection to {service.name} are not counted; one that is lost takes seconds."
+
+
+def _long_lived_overflows(model: Model) -> Iterator[str]:
+    for service in model.services:
+        clients = sum(
+            getattr(source.arrivals, "users", 0)
+            for source in model.sources
+            if source.long_lived and service.name in (source.targets[0].service, *source.long_lived.upstreams)
+        )
+        if 0 < (slots := (service.accepting.max_connections or 0) * len(service.instances)) < clients:
+            text = f"{service.name} holds {slots:,} of {clients:,} long-lived connections"
+            yield f"{text}; retries of the rest are not counted."
 
 
 def _services_over_tcp(model: Model) -> set[str]:

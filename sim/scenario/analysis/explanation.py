@@ -160,6 +160,8 @@ class LinkSummary:
     """Mean latency, including jitter."""
     bandwidth_bps: float | None = None
     loss: float = 0.0
+    estimated_range_s: tuple[float, float] | None = None
+    """The plausible range of a latency that was estimated from distance, without jitter."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -326,7 +326,7 @@ def _summarize_links(model: Model) -> tuple[LinkSummary, ...]:
     found = []
     for (sender, receiver), link in model.network.links.items():
         latency_s = link.latency.mean() + (0.0 if link.jitter is None else link.jitter.mean())
-        found.append(LinkSummary(sender, receiver, latency_s, link.bandwidth_bps, link.loss))
+        found.append(LinkSummary(sender, receiver, latency_s, link.bandwidth_bps, link.loss, link.estimated_range_s))
     same = model.network.same_node
     return (*found, *([] if same is None else [LinkSummary(None, None, same.mean())]))
 

@@ -16,6 +16,7 @@ from sim.core.grid import TextTable, split_to_width, to_rich
 from sim.core.numbers import format_configured_duration
 from sim.core.station_kinds import resource_kind
 from sim.core.units import format_bit_rate
+from sim.model.links import _latency_text
 from sim.scenario.analysis import words
 
 if TYPE_CHECKING:
@@ -172,7 +173,7 @@ def _link_table(found: Explanation) -> TextTable:
     bandwidths, losses = (any(look[i] for _, look in groups) for i in (1, 2))
     columns = {
         "link" if found.routed else "between": lambda row: row[0],
-        "latency": lambda row: format_configured_duration(row[1][0]),
+        "latency": lambda row: _latency_text(row[1][0], row[1][3]),
         "bandwidth": (lambda row: "∞" if row[1][1] is None else format_bit_rate(row[1][1])) if bandwidths else None,
         "loss": (lambda row: words.format_percentage(row[1][2])) if losses else None,
     }
@@ -211,8 +212,8 @@ def _instance_text(placed: InstancePlacement, instances: int) -> str:
     return f"{placed.instance} ({low})" if abs(placed.share * instances - 1.0) > 1e-6 else placed.instance
 
 
-LinkProperties = tuple[float, float | None, float]
-"""The latency, bandwidth and loss of a link."""
+LinkProperties = tuple[float, float | None, float, tuple[float, float] | None]
+"""The latency, bandwidth and loss of a link, and the range of an estimated latency."""
 
 
 def _graph_link_rows(links: Sequence[LinkSummary]) -> Iterator[tuple[str, LinkProperties]]:
@@ -259,4 +260,4 @@ def _zone_link_rows(links: Sequence[LinkSummary]) -> Iterator[tuple[str, LinkPro
 
 
 def _link_properties(link: LinkSummary) -> LinkProperties:
-    return link.latency_s, link.bandwidth_bps, link.loss
+    return link.latency_s, link.bandwidth_bps, link.loss, link.estimated_range_s

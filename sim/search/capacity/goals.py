@@ -16,8 +16,8 @@ from sim.core.words import listed
 from sim.engine.measures import CLAIMED, MeasureInput
 from sim.engine.observed.run import Run
 from sim.model.claims import Claim
-from sim.model.forms import MistakeError, unknown
-from sim.scenario._sections.expectations import parse_claims
+from sim.model.forms import MistakeError
+from sim.scenario._sections.expectations import parse_claims, subject_error
 from sim.scenario.analysis import words
 from sim.search.objectives import STOPPED
 
@@ -61,24 +61,28 @@ class CapacityGoal:
         return measure.excess(run, seen, self.claim.limit)
 
 
-def read_goals(text: str, sources: Sequence[str], variants: Collection[str]) -> tuple[CapacityGoal, ...]:
+def read_goals(
+    text: str, sources: Sequence[str], variants: Collection[str], consumers: Sequence[str] = ()
+) -> tuple[CapacityGoal, ...]:
     """Parse a claim in the syntax of `expect:`, for a variant with these traffic classes. Raises: DsimError."""
     try:
         claims = parse_claims(text)
         for claim in claims:
-            _check_searchable(claim, sources, variants)
+            _check_searchable(claim, sources, variants, consumers)
     except MistakeError as error:
         raise DsimError(f"the claim {text!r}: {error.text}") from error
     return tuple(CapacityGoal(claim, (claim.source,) if claim.source else tuple(sources)) for claim in claims)
 
 
-def _check_searchable(claim: Claim, sources: Sequence[str], variants: Collection[str]) -> None:
+def _check_searchable(
+    claim: Claim, sources: Sequence[str], variants: Collection[str], consumers: Sequence[str] = ()
+) -> None:
     source, measure = claim.source, CLAIMED[claim.metric]
     good = ">" if measure.better == "more" else "<"
-    if source in variants and source not in sources:
+    if source in variants and source not in (*sources, *consumers):
         raise MistakeError(f"{source} is a variant, not a class of traffic; leave it out and add --variant {source}")
-    if source is not None and source not in sources:
-        raise MistakeError(unknown("source", source, sources))
+    if error := subject_error(claim.metric, source, sources, consumers):
+        raise MistakeError(error)
     if claim.of is not None:
         raise MistakeError(f"{claim.text} compares two variants, whose loads would both change; {EXAMPLE}")
     if measure.unit == "rate" and not measure.limits_load:

@@ -79,7 +79,8 @@ def find_capacity(
     names = list(dict.fromkeys(variants or scenario.variants))
     models = {name: scenario.resolve(name) for name in names}
     goals = {
-        name: read_goals(claim, [s.name for s in model.sources], scenario.variants) for name, model in models.items()
+        name: read_goals(claim, [s.name for s in model.sources], scenario.variants, model._consumers)
+        for name, model in models.items()
     }
     found, without = [], {}
     for name, model in models.items():

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 
-from sim.core.numbers import format_configured_duration
 from sim.core.units import format_bit_rate
 from sim.model import Link, Model, clients_site
+from sim.model.links import _latency_text
 from sim.scenario.analysis import Explanation, words
 
 NAMES_SHOWN = 4
@@ -37,7 +37,7 @@ class DrawnLink:
 
 def link_label(link: Link) -> str:
     """Return a link's label: `1 ms ± 0.1 ms, 10Gbps, 0.01 % lost`."""
-    parts = [format_configured_duration(link.latency.mean() + (link.jitter.mean() if link.jitter else 0.0))]
+    parts = [_latency_text(link.latency.mean() + (link.jitter.mean() if link.jitter else 0.0), link.estimated_range_s)]
     if link.bandwidth_bps is not None:
         parts.append(format_bit_rate(link.bandwidth_bps, 3) + (", shared" if link.sharing == "fair" else ""))
     return ", ".join([*parts, *([f"{words.format_percentage(link.loss)} lost"] if link.loss else [])])

@@ -147,6 +147,10 @@ NETWORK |= {
     if key in ("GraphForm.latency", "GraphForm.jitter", "GraphForm.loss", "GraphForm.bandwidth", "GraphForm.sharing")
 }
 GRAPH_FILES = {
+    "ping.csv": "from,to,rtt_ms\na,b,20\n",
+    "other-ping.csv": "from,to,rtt_ms\na,b,30\n",
+    "map.gml": 'graph [ node [ id 1 label "v1" lat 0 lon 0 ] node [ id 2 label "v2" lat 0 lon 9 ] '
+    "edge [ source 1 target 2 ] ]",
     "graph.edgelist": "v1 v2 {'latency': '1ms'}\nv2 v3 {'latency': '9ms'}\nv3 v4 {'latency': '1ms'}\n",
     "other.edgelist": "v1 v2 {'latency': '3ms'}\nv2 v3 {'latency': '9ms'}\nv3 v4 {'latency': '1ms'}\n",
 }

@@ -46,6 +46,7 @@ from tests.scenario.language.inert_cases import PLAIN, Case, case
 from tests.scenario.language.inert_channels import CHANNELS
 from tests.scenario.language.inert_guards import BREAKERS, EJECTING, EJECTIONS
 from tests.scenario.language.inert_network import GRAPH_FILES, NETWORK
+from tests.scenario.language.inert_registry_geography import INHERITED, TIERED
 from tests.scenario.language.inert_registry_redis_cache import CACHED, CONTENDED, SHARED, STAMPEDES
 from tests.scenario.language.inert_transport import TRANSPORT
 
@@ -171,6 +172,7 @@ PARAMETERS: tuple[tuple[Mapping[str, Any], Case, Ways], ...] = (
     (FILTERS["stick"], case(cases.CALLING, f"{CALL}.stick", also="traffic.users.key=uniform(9)"), cases.SESSIONS),
     (FILTERS["cache"], case(CACHED, "services.api.calls.db.cache"), inside(cases.CACHES | SHARED)),
     (FILTERS["cache"], case(CONTENDED, "services.api.calls.db.cache"), inside(STAMPEDES)),
+    (FILTERS["cache"], case(TIERED, "traffic.users.cache"), inside({"local.inherit_ttl": INHERITED})),
 )
 """Of what is chosen by name: where it is registered, where it stands in a scenario, and two ways for each parameter."""
 

@@ -339,6 +339,20 @@ def network_latency(at: Site) -> None:
     at.serve(io="3ms", zone=at.link(latency=f"{at.dice.randint(200, 300)}ms"))
 
 
+@plant("geographic distance", is_local=False)
+def geographic_distance(at: Site) -> None:
+    at.serve(io="3ms", zone="far")
+    at.tree["network"] |= {"locations": {"default": "Madrid", "far": "Auckland"}, "route_factor": 2.5}
+
+
+@plant("cache purges", "service time", is_local=False)
+def cache_purges(at: Site) -> None:
+    at.keys("uniform(20)")
+    at.serve(steps=[{"call": at.add("services", "db", {"io": "450ms"}), "cache": {"local": {"entries": 100}}}])
+    editor = at.add("services", "editor", {"steps": [{"purge": at.name}]})
+    at.add("traffic", "edits", {"to": editor, "arrivals": f"poisson({at.rate}/s)", "key": "uniform(20)"})
+
+
 @plant("short timeout")
 def short_timeout(at: Site) -> None:
     at.serve(io="exponential(30ms)")

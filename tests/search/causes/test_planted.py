@@ -18,6 +18,7 @@ CANNOT_DELAY = {
     "scenario": " ".join([*TEXTS, *FILE_ONLY, "scenario run judge_by prices invariants recorded include"])
     + " nodes defaults services stores",  # their own keys are checked
     "service": "calls endpoints steps",  # likewise
+    "step": "read_model",  # it only counts stale reads
     "store": "flush hint_window retention_check",  # they lose data, not requests
 }
 ONLY_THROUGH_ANOTHER = {

@@ -124,3 +124,21 @@ def add_batches_and_slowdowns(tree: Tree, dice: random.Random, candidates: Colle
             service["batch"] = {"size": 16, "wait": "5ms", "takes": "2ms", "each": "0.1ms"}
         if isinstance(service.get("concurrency"), dict) and dice.random() < 0.1:
             service |= {"slowdown": [{"requests": 100, "times": 2}], "slowdown_counts": "running"}
+
+
+def track_freshness(tree: Tree, dice: random.Random) -> None:
+    """In half of the systems, let writers purge their local caches, and let the mailer keep a read model."""
+    if dice.random() < 0.5:
+        return
+    handlers = [service.get("steps", []) for service in tree["services"].values()]
+    for steps in handlers:
+        if {"call": "db.write"} in steps and any("local" in step.get("cache", ()) for step in steps):
+            steps.append({"purge": "self"})
+    publishers, mailer = (
+        [steps for steps in handlers if {"publish": "jobs.mail"} in steps],
+        tree["services"].get("mailer"),
+    )
+    if publishers and mailer and "io" in mailer:
+        mailer["steps"] = [{key: mailer.pop(key)} for key in ("cpu", "io", "fail") if key in mailer]
+        mailer["steps"].append({"read_model": {"update": "inbox"}})
+        publishers[0] += [{"read_model": {action: "inbox"}} for action in ("outdate", "read")]

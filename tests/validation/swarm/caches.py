@@ -23,7 +23,8 @@ def with_caches(model: Model) -> Model:
 
 def cached(policy: CallPolicy) -> CallPolicy:
     evict = list(EVICTIONS)[policy.retry is None]
-    use = PluginChoice("local", {"entries": 5, "memory": 0.0, "ttl": 0.1 if policy.timeout_s else 0.0, "evict": evict})
+    params = {"entries": 5, "memory": 0.0, "ttl": 0.1 if policy.timeout_s else 0.0, "evict": evict}
+    use = PluginChoice("local", params | {"inherit_ttl": policy.retry is not None})
     return replace(policy, filters={**policy.filters, "cache": (use,)})
 
 

@@ -26,5 +26,6 @@ export function namesFor(design: Design, path: Path): string[] {
   if (["in", "store", "log", "leader"].includes(key)) return names(design.stores);
   if (key === "nodes" && path.length > 1) return names(design.nodes);
   if (key === "over" && path[0] === "traffic") return names(design.traffic);
+  if (key === "purge") return [...names(design.services), "self"];
   return key === "zone" ? zonesOf(design) : [];
 }

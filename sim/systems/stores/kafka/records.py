@@ -10,6 +10,7 @@ import numpy as np
 
 from sim.core.compiled.draws import derive
 from sim.core.compiled.jit import b1, i8, kernel, void
+from sim.kernel.messaging._deliveries import count_delivery, expect_delivery
 from sim.kernel.messaging.completion import free_message, release_message_from_request
 from sim.kernel.messaging.queues import DUPLICATE_SEARCH_LIMIT, copy_message
 from sim.kernel.metrics.measure import count_offered_request, count_outcome
@@ -66,6 +67,7 @@ def add_record(S, K, original, c, offset):
         cursor.position = m
     K.group[cursor.group].lag += 1
     count_offered_request(S, S.queue[q].stat, message.measured)
+    expect_delivery(S, m)
     integrate_oldest_age(S, q)
     append_open(S.queue[q], S.message, m)
     adjust_counts(S, K, cursor.group, 1, 0)
@@ -89,6 +91,7 @@ def finish_record(S, K, m, outcome):
     caller must hold a reference to the record."""
     if K.record[m].open:
         close_record(S, K, m, outcome)
+        count_delivery(S, m, outcome)
         release_message_from_request(S, m, outcome != codes.ERROR)
 
 

@@ -14,6 +14,7 @@ from __future__ import annotations
 import numpy as np
 
 from sim.core.compiled.jit import f8, i8, kernel, void
+from sim.kernel.messaging._deliveries import count_delivery
 from sim.kernel.messaging.completion import release_message_from_request
 from sim.kernel.state import codes
 from sim.kernel.state.codes import NONE, OK
@@ -75,6 +76,7 @@ def close_windows(S, K, j):
         while m != NONE:
             held, m = m, S.message[m].log_next
             if event_time(S, K, held) < closed:
+                count_delivery(S, held, OK)
                 release_message_from_request(S, held, 1)
                 release_record(S, K, held)
             else:

@@ -9,6 +9,7 @@ import numpy as np
 
 from sim.core.compiled.draws import derive
 from sim.core.compiled.jit import i8, kernel, void
+from sim.kernel.messaging._deliveries import count_delivery, expect_delivery
 from sim.kernel.messaging.completion import release_message_from_request
 from sim.kernel.metrics.measure import count_offered_request, count_outcome
 from sim.kernel.resources.io_jobs import disk_time, start_io_job
@@ -47,6 +48,7 @@ def leave_queue(S, m, outcome):
     """Remove a handled (OK) or dropped message from its queue and record its outcome."""
     message = S.message[m]
     count_outcome(S, S.queue[message.queue].stat, outcome, message.measured, S.now - message.since, NO_SLO, -1)
+    count_delivery(S, m, outcome)
     message.present = 0
     release_message_from_request(S, m, outcome == OK)
 
@@ -58,6 +60,7 @@ def enter_queue(S, m):
     message.since = S.now
     message.failures = 0
     count_offered_request(S, S.queue[message.queue].stat, message.measured)
+    expect_delivery(S, m)
     count_waiting(S, message.queue, 1)
     append_ready(S.queue[message.queue], S.message, m)
 
@@ -71,6 +74,7 @@ def dead_letter(S, m):
         leave_queue(S, m, codes.ERROR)
         return
     count_outcome(S, S.queue[message.queue].stat, codes.ERROR, message.measured, S.now - message.since, NO_SLO, -1)
+    count_delivery(S, m, codes.ERROR)
     message.queue = to
     enter_queue(S, m)
     release_message_from_request(S, m, 0)

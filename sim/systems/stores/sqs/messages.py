@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from sim.core.compiled.jit import i8, kernel, void
+from sim.kernel.messaging._deliveries import count_delivery, expect_delivery
 from sim.kernel.messaging.completion import release_message_from_request
 from sim.kernel.metrics.measure import count_offered_request, count_outcome
 from sim.kernel.resources.processors import update_accounting
@@ -87,6 +88,7 @@ def add_message(S, own, m):
     message = S.message[m]
     message.command, message.since, message.failures = tables.GONE, S.now, 0
     count_offered_request(S, S.queue[message.queue].stat, message.measured)
+    expect_delivery(S, m)
     set_message_state(S, own, m, tables.NEW)
     answer_polls_soon(S, own, message.queue)
 
@@ -96,6 +98,7 @@ def remove_message(S, own, m, outcome):
     """Take a message out of its queue and count its outcome."""
     message = S.message[m]
     count_outcome(S, S.queue[message.queue].stat, outcome, message.measured, S.now - message.since, NEVER, -1)
+    count_delivery(S, m, outcome)
     set_message_state(S, own, m, tables.GONE)
 
 

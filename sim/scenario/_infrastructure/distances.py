@@ -1,0 +1,70 @@
+"""Latencies between zones from `network.matrix` and `network.locations`."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping
+from dataclasses import replace
+from itertools import permutations, product
+
+from sim.core.distributions import Constant
+from sim.model import Link
+from sim.model.forms import unknown
+from sim.model.network._geography import plain_name
+from sim.model.network._latency_matrix import Pair
+from sim.scenario._sections.machines import DEFAULT_ZONE, NetworkForm
+from sim.scenario.findings import Findings
+
+INSTANT = Link(Constant(0.0))
+
+
+def geographic_links(
+    network: NetworkForm,
+    areas: Mapping[str, tuple[str, ...]],
+    defaults: Mapping[Pair, Link],
+    explicit: Collection[Pair],
+    findings: Findings,
+) -> dict[Pair, Link]:
+    """Return the links whose latency is measured or estimated. They keep the other properties of their `defaults`.
+
+    `areas` has the zone of each site, followed by its region if it has one. The `explicit` pairs are left out.
+    """
+    measured, estimated, falls_back = {}, {}, False
+    matrix, places = network.matrix or {}, network.locations
+    plain = {site: [plain_name(name) for name in names] for site, names in areas.items()}
+    located = {site: next((name for name in names if name in places), None) for site, names in areas.items()}
+    for a, b in (pair for pair in permutations(sorted(areas), 2) if pair not in explicit):
+        default, here, there = defaults.get((a, b), INSTANT), located[a], located[b]
+        if seconds := next((matrix[pair] for pair in product(plain[a], plain[b]) if pair in matrix), None):
+            measured[a, b] = replace(default, latency=Constant(seconds))
+        elif here and there and here != there:
+            estimated[a, b] = network.estimator.estimate(default, places[here], places[there])
+        elif areas[a][-1] != areas[b][-1]:
+            falls_back |= _check_fallback(network, *sorted((areas[a], areas[b])), findings)
+    _check_names(network, {name for names in areas.values() for name in names}, findings)
+    for key, is_used, reason in (
+        (("matrix",), measured, "it has no pair of this scenario's regions or zones; use the same names in both"),
+        (("locations",), estimated, "no link between two of these places lacks a latency; remove it"),
+        (("across_regions", "latency"), falls_back, "matrix or locations cover all regions; remove one of them"),
+    ):
+        if getattr(network, key[0]):
+            findings.record_setting_effect(network, key, bool(is_used), reason)
+    return measured | estimated
+
+
+def _check_fallback(network: NetworkForm, a: tuple[str, ...], b: tuple[str, ...], findings: Findings) -> bool:
+    """Report two areas for which no key gives a latency. Return whether they are regions."""
+    are_regions = len(a) > 1 and len(b) > 1
+    key = "across_regions" if are_regions else "across_zones"
+    if getattr(network, key) is None and DEFAULT_ZONE not in (a[-1], b[-1]):
+        text = (
+            f"gives no latency between {a[-1]} and {b[-1]}; add them, or write {key}: {{latency: 40ms}} for such pairs"
+        )
+        findings.add(network, ("matrix" if network.matrix else "locations",), text, ("network",))
+    return are_regions
+
+
+def _check_names(network: NetworkForm, used: set[str], findings: Findings) -> None:
+    known = used | {*network.regions, *network.region_by_zone}
+    for name in (name for name in network.locations if name not in known):
+        text = f"no node or traffic is in {name}; {unknown('region or zone', name, sorted(known))}"
+        findings.record_setting_effect(network, ("locations", name), False, text)

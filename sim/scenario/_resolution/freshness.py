@@ -1,0 +1,50 @@
+"""Check the steps `read_model` and `purge` against the rest of the scenario."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from sim.core.words import listed
+from sim.model import Service
+from sim.model.forms import suggestion
+from sim.model.steps._purge import SELF, Purge
+from sim.model.steps._read_model import ACTIONS, ReadModel
+from sim.model.steps.step import Step, calls_in, walk_steps
+from sim.scenario._sections.document import ScenarioForm
+from sim.scenario.findings import Findings
+from sim.systems._read_models import ReadModelCheck
+
+
+def _all_steps(service: Service) -> list[Step]:
+    """Return the steps of a service and of the version that a rollout brings, including nested ones."""
+    new = [step for endpoint in service.version.endpoints for step in endpoint.steps] if service.version else []
+    return list(walk_steps([*service.steps, *new]))
+
+
+def resolve_read_models(form: ScenarioForm, services: Sequence[Service], findings: Findings) -> list[ReadModelCheck]:
+    """Return a component for each read model. One that lacks a kind of step would report a meaningless share."""
+    marked: dict[str, dict[str, str]] = {}
+    for service in services:
+        for step in _all_steps(service):
+            if isinstance(step, ReadModel):
+                marked.setdefault(step.name, {})[step.action] = service.name
+    for name, service_by_action in marked.items():
+        if missing := [f"{{read_model: {{{one}: {name}}}}}" for one in ACTIONS if one not in service_by_action]:
+            text = f"the read model {name} must be outdated, updated and read; add {listed(missing)}"
+            text += suggestion(name, sorted(marked.keys() - {name}))
+            findings.add(form, ("services", next(iter(service_by_action.values()))), text, ("services",))
+    return [ReadModelCheck(f"read model {name}", name) for name in marked]
+
+
+def check_purges(form: ScenarioForm, services: Sequence[Service], findings: Findings) -> None:
+    by_name = {service.name: service for service in services}
+    for service in services:
+        for name in dict.fromkeys(step.service for step in _all_steps(service) if isinstance(step, Purge)):
+            location, target = ("services", service.name), service if name == SELF else by_name.get(name)
+            if target is None:
+                text = f"purge: got {name}; must be {SELF} or a service with a local cache{suggestion(name, by_name)}"
+                findings.add(form, location, text, ("services",))
+                continue
+            has_cache = any(call.policy.filters.get("cache") for call in calls_in(_all_steps(target)))
+            text = f"{target.name} has no local cache; write cache: {{local: {{entries: 10k}}}} in one of its calls"
+            findings.record_setting_effect(form, location, has_cache, text, part=f"purge: {name}")
