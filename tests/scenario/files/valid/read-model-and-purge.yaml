@@ -1,4 +1,4 @@
-re.compile('^# [\\w-]+: (.*)$', re.MULTILINE)[part.name for part in m.components] == ["read model pages"]
+# resolves: [part.name for part in m.components] == ["read model pages"]
 scenario: s
 services:
   edge: {steps: [{call: origin, cache: {local: {entries: 9}}}]}
