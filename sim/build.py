@@ -16,7 +16,7 @@ if TYPE_CHECKING:
     from sim.scenario._builder.types import Array, ArrivalsMmppStatesItemDict, ArrivalsStepsStepsItemDict, Balance, Breaker, BuiltArrivals, BuiltDistribution, BuiltKeys, BuiltStep, Cache, Distribution, DistributionMixtureComponentsItemDict, Duration, Eject, Filters, Health, Hedge, Integer, Limit, Locality, MirrorForm, Number, OperationForm, OptionForm, ReadModelActionForm, Retry, StageForm, Step, Stick, Subset, Transport
 
 
-__all__ = ["bimodal", "buckets", "call", "choose", "closed", "constant", "cpu", "crash", "cron", "disk", "diurnal", "effect", "empirical", "erlang", "every", "exponential", "fail", "gamma", "guard", "hot", "hyperexponential", "idempotent", "io", "lock", "lognormal", "mixture", "mmpp", "mutex", "normal", "outbox", "parallel", "pareto", "percentiles", "poisson", "publish", "purge", "ramp", "read_model", "relay", "renewal", "repeat", "replay", "saga", "scaled", "select", "send", "shifted", "spike", "steps", "trace", "transaction", "two_phase_commit", "undo", "uniform", "weibull", "zipf"]
+__all__ = ["bimodal", "broadcast", "buckets", "call", "choose", "closed", "constant", "cpu", "crash", "cron", "disk", "diurnal", "effect", "empirical", "erlang", "every", "exponential", "fail", "gamma", "guard", "hot", "hyperexponential", "idempotent", "io", "lock", "lognormal", "mixture", "mmpp", "mutex", "normal", "outbox", "parallel", "pareto", "percentiles", "poisson", "publish", "purge", "ramp", "read_model", "relay", "renewal", "repeat", "replay", "saga", "scaled", "scatter", "select", "send", "sequential", "shifted", "spike", "steps", "trace", "transaction", "two_phase_commit", "undo", "uniform", "weibull", "zipf"]
 
 
 def bimodal(
@@ -32,6 +32,62 @@ def bimodal(
         share: probability of the high value
     """
     return cast("BuiltDistribution", named_value("bimodal", locals(), ""))
+
+
+def broadcast(
+    broadcast: str,
+    *,
+    cache: Cache | None = None,
+    hedge: Hedge | None = None,
+    breaker: Breaker | None = None,
+    eject: Eject | None = None,
+    locality: Locality | None = None,
+    subset: Subset | None = None,
+    stick: Stick | None = None,
+    limit: Limit | None = None,
+    balance: Balance | None = None,
+    mirror: Literal['none'] | MirrorForm | None = None,
+    balance_by: Literal['connection', 'request'] | None = None,
+    timeout: Literal['none'] | Duration | None = None,
+    deadline: Literal['none'] | Duration | None = None,
+    on_timeout: Literal['abandon', 'cancel'] | None = None,
+    retry: Retry | None = None,
+    transport: Transport | None = None,
+    health: Health | None = None,
+    filters: Filters | None = None,
+    need: Literal['all'] | Integer | str | Number | None = None,
+    rest: Literal['cancel', 'continue', 'wait'] | None = None,
+    optional: bool | str | None = None,
+) -> BuiltStep:
+    """Return the step `broadcast`.
+
+    `scatter: ENDPOINT`, `broadcast: ENDPOINT`: calls every shard, or every instance; the measure `incomplete` is the share of answers that lack a reply.
+
+    Args:
+        broadcast: calls an endpoint of every instance that the caller knows; in YAML e.g. `gateway.deliver`
+        cache: caches responses, so that calls need not be made; in YAML e.g. `{local: {entries: 10k}}`
+        hedge: sends copies of a slow request; cannot be combined with `retry`; in YAML e.g. `{after: 500ms}`
+        breaker: fails calls at once after too many have failed; in YAML e.g. `resilience4j`
+        eject: ejects individual servers that fail; in YAML e.g. `finagle`
+        locality: prefers instances that are near; in YAML e.g. `prefer_close`
+        subset: the caller uses only some of the instances; in YAML e.g. `random`
+        stick: routes requests with the same `key` to the same instance; in YAML e.g. `haproxy`
+        limit: limits the caller's concurrency or request rate; in YAML e.g. `{fixed: {concurrent: 50}}`
+        balance: which instance gets the next request; in YAML e.g. `power_of_two`
+        mirror: copies of calls go to another endpoint too; in YAML e.g. `{to: next_api, share: 10%}`
+        balance_by: a server is picked for each `request`, or each `connection`; in YAML e.g. `connection`
+        timeout: the timeout of each attempt; in YAML e.g. `250ms`
+        deadline: the time limit of the whole call, including all nested calls; in YAML e.g. `1s`
+        on_timeout: what happens to a call after its timeout or deadline; in YAML e.g. `cancel`
+        retry: repeats attempts that failed; in YAML e.g. `{attempts: 3}`
+        transport: how messages travel; in YAML e.g. `tcp`
+        health: how the caller probes the instances that it calls; in YAML e.g. `haproxy@2.6`
+        filters: your own filters, the outermost first; in YAML e.g. `[my_filter]`
+        need: the replies without which the step fails: a number or a share; in YAML e.g. `90%`
+        rest: once the outcome is certain: `wait` for the other calls, let them `continue`, or `cancel` them; in YAML e.g. `cancel`
+        optional: the handler goes on even with too few replies; in YAML e.g. `true`
+    """
+    return cast("BuiltStep", step_value("broadcast", locals(), ()))
 
 
 def buckets(
@@ -793,6 +849,66 @@ def scaled(
     return cast("BuiltDistribution", named_value("scaled", locals(), ""))
 
 
+def scatter(
+    scatter: str,
+    *,
+    cache: Cache | None = None,
+    hedge: Hedge | None = None,
+    breaker: Breaker | None = None,
+    eject: Eject | None = None,
+    locality: Locality | None = None,
+    subset: Subset | None = None,
+    stick: Stick | None = None,
+    limit: Limit | None = None,
+    balance: Balance | None = None,
+    mirror: Literal['none'] | MirrorForm | None = None,
+    balance_by: Literal['connection', 'request'] | None = None,
+    timeout: Literal['none'] | Duration | None = None,
+    deadline: Literal['none'] | Duration | None = None,
+    on_timeout: Literal['abandon', 'cancel'] | None = None,
+    retry: Retry | None = None,
+    transport: Transport | None = None,
+    health: Health | None = None,
+    filters: Filters | None = None,
+    need: Literal['all'] | Integer | str | Number | None = None,
+    rest: Literal['cancel', 'continue', 'wait'] | None = None,
+    optional: bool | str | None = None,
+    keys: Integer | str | None = None,
+    steps: Sequence[Step] | None = None,
+) -> BuiltStep:
+    """Return the step `scatter`.
+
+    `scatter: ENDPOINT`, `broadcast: ENDPOINT`: calls every shard, or every instance; the measure `incomplete` is the share of answers that lack a reply.
+
+    Args:
+        scatter: calls an endpoint of every shard at once; in YAML e.g. `db.read`
+        cache: caches responses, so that calls need not be made; in YAML e.g. `{local: {entries: 10k}}`
+        hedge: sends copies of a slow request; cannot be combined with `retry`; in YAML e.g. `{after: 500ms}`
+        breaker: fails calls at once after too many have failed; in YAML e.g. `resilience4j`
+        eject: ejects individual servers that fail; in YAML e.g. `finagle`
+        locality: prefers instances that are near; in YAML e.g. `prefer_close`
+        subset: the caller uses only some of the instances; in YAML e.g. `random`
+        stick: routes requests with the same `key` to the same instance; in YAML e.g. `haproxy`
+        limit: limits the caller's concurrency or request rate; in YAML e.g. `{fixed: {concurrent: 50}}`
+        balance: which instance gets the next request; in YAML e.g. `power_of_two`
+        mirror: copies of calls go to another endpoint too; in YAML e.g. `{to: next_api, share: 10%}`
+        balance_by: a server is picked for each `request`, or each `connection`; in YAML e.g. `connection`
+        timeout: the timeout of each attempt; in YAML e.g. `250ms`
+        deadline: the time limit of the whole call, including all nested calls; in YAML e.g. `1s`
+        on_timeout: what happens to a call after its timeout or deadline; in YAML e.g. `cancel`
+        retry: repeats attempts that failed; in YAML e.g. `{attempts: 3}`
+        transport: how messages travel; in YAML e.g. `tcp`
+        health: how the caller probes the instances that it calls; in YAML e.g. `haproxy@2.6`
+        filters: your own filters, the outermost first; in YAML e.g. `[my_filter]`
+        need: the replies without which the step fails: a number or a share; in YAML e.g. `90%`
+        rest: once the outcome is certain: `wait` for the other calls, let them `continue`, or `cancel` them; in YAML e.g. `cancel`
+        optional: the handler goes on even with too few replies; in YAML e.g. `true`
+        keys: only the shards of this many keys: the request's, and random others; in YAML e.g. `2`
+        steps: the steps for each shard, in which the sharded name means that shard; in YAML e.g. `[{cpu: 1ms}]`
+    """
+    return cast("BuiltStep", step_value("scatter", locals(), ()))
+
+
 def select(
     send: str | Sequence[str],
     *,
@@ -827,6 +943,17 @@ def send(
         reply: in YAML e.g. `true`
     """
     return cast("BuiltStep", step_value("send", locals(), ()))
+
+
+def sequential(
+    keys: Integer | str,
+) -> BuiltKeys:
+    """Each request has the next new key after the `keys` that exist, as with timestamps or auto-increment IDs.
+
+    Args:
+        keys: how many keys there are
+    """
+    return cast("BuiltKeys", named_value("sequential", locals(), "keys"))
 
 
 def shifted(

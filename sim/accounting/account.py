@@ -23,6 +23,7 @@ from sim.model import CallPolicy, Model, Service
 from sim.model.steps._effects.outbox import ROW_POLICY
 from sim.scenario._calls.calls import iter_calls_with_policies
 from sim.scenario._sections.document import ScenarioForm
+from sim.systems._sharding.router import shard_maps
 
 Columns = Mapping[str, np.ndarray]
 BELOW, ON_PATH, ELSEWHERE = 0.6, 0.5, 0.02
@@ -144,6 +145,10 @@ class Account:
         """Return the weighted share of the harmed requests that these services can have affected."""
         if not services or not self.traced:
             return 1.0
+        services = [
+            *services,
+            *(shard for one in shard_maps(self.model) if one.name in services for shard in one.shards),
+        ]
 
         def weight(path: Sequence[str], below: set[str]) -> float:
             places = ((path[-1:], 1.0), (below, BELOW), (path, ON_PATH))

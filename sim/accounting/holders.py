@@ -12,7 +12,6 @@ from sim.accounting.phrases import counted, duration, percent
 from sim.accounting.settings import Edge
 from sim.core.units import format_size
 from sim.engine.observed.run import CALLS
-from sim.model.steps.choose import Choose
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.disk import DiskOperation
 from sim.model.steps.io import Io
@@ -32,7 +31,7 @@ def declared_time_s(steps: Sequence[Step], kinds: tuple[type, ...] = (Cpu, Io)) 
         if isinstance(step, Repeat):
             total += sum(parts) * sum(times * share for times, share in step.turns or [(step.times, 1.0)])
         else:
-            total += float(np.dot(step.weights, parts)) if isinstance(step, Choose) else sum(parts)
+            total += float(np.dot(step.weights, parts)) if hasattr(step, "weights") else sum(parts)
     return total
 
 

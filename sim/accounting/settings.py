@@ -7,12 +7,13 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
 from sim.accounting.resource import Changes
-from sim.core.names import Endpoint
+from sim.core.names import Endpoint, _ShardName
 from sim.core.units import ascii_duration, parse_duration
 from sim.model import CallPolicy
 from sim.model.steps import STEP_FORMS
 
 _SIMPLE_TIME = re.compile(r"((?:exponential|constant)\()?([\d.]+(?:ns|us|µs|ms|s|min|h))(\)?)")
+_CALLS = ("call", "scatter", "broadcast")
 MANY_CALLS = 3
 """A change to more calls than this is made in `defaults.calls`."""
 
@@ -67,7 +68,7 @@ def written_steps(part: Any, key: str) -> Iterator[WrittenStep]:
 
 def called_services(steps: Any) -> list[str]:
     """Return the service that each call in these written steps goes to."""
-    calls = (step for step in written_steps([steps], "") if step.kind in ("call", "publish"))
+    calls = (step for step in written_steps([steps], "") if step.kind in (*_CALLS, "publish"))
     return [Endpoint.parse(str(step.body)).service for step in calls]
 
 
@@ -96,14 +97,17 @@ class CallSettings:
 
     def __init__(self, tree: Mapping[str, Any]) -> None:
         self.tree = tree
+        self._callees = {*tree.get("services", ()), *tree.get("stores", ())}
 
     def _layers(self, edge: Edge) -> list[tuple[str, Mapping[str, Any]]]:
         """Return the policy blocks that apply only to this callee, the narrowest first. The last may not exist yet."""
         key, client = f"{edge.section}.{edge.client}", self.tree[edge.section][edge.client]
         if edge.section == "traffic":
             return [(key, client)]
-        names = (str(edge.to), edge.to.service)
-        inline = [(one.key, one.step) for one in written_steps(client, key) if one.kind == "call" and one.body in names]
+        names = [str(edge.to), edge.to.service]
+        if (shard := _ShardName.parse(edge.to.service)) and shard.group in self._callees:
+            names += [f"{shard.group}.{edge.to.name}", shard.group]
+        inline = [(one.key, one.step) for one in written_steps(client, key) if one.kind in _CALLS and one.body in names]
         return inline + [(f"{key}.calls.{name}", client.get("calls", {}).get(name, {})) for name in names]
 
     def _own_default(self, edge: Edge) -> Any:

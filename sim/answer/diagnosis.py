@@ -7,6 +7,7 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import cache, cached_property, partial
 
+from sim.accounting._shards import merge_shards
 from sim.accounting.account import Account
 from sim.accounting.holders import declared_time_s
 from sim.accounting.registry import Candidate, rank_candidates
@@ -49,7 +50,7 @@ def candidates_of(results: Results, scenario: Scenario, variant: str, harm: Harm
     by_window = [harm.by_window(run, outline) for run in runs]
     measured = cache(partial(stations, results, variant, whole_run=True))
     account = Account(scenario.forms[variant], scenario.models[variant], outline, runs, measured, traced, by_window)
-    return rank_candidates(account) if runs and runs[0].measured_s > 0.0 else []
+    return merge_shards(account, rank_candidates(account)) if runs and runs[0].measured_s > 0.0 else []
 
 
 def _path_work_s(model: Model, run: Run, path: Sequence[str]) -> float:

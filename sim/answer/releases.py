@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 import numpy as np
@@ -12,6 +12,7 @@ from sim.engine.observed.journal import JournalEntry
 from sim.engine.observed.run import Run
 from sim.experiment import Results
 from sim.experiment._metrics.blast_radius import fault_impacts
+from sim.systems._sharding.resharding import COMPLETED, CUT_OVER, STARTED
 
 ENDS = {"rolled_back": "rolled back", "completed": "complete"}
 """The phrase for each journal event that ends a rollout."""
@@ -57,6 +58,32 @@ class ReleaseSummary:
         return "; ".join(text for text in (f"{self.name}: {end}", cost, numbers) if text)
 
 
+@dataclass(frozen=True, slots=True)
+class _ReshardingSummary(ReleaseSummary):
+    """The outcome of a rollout that moves data. It has no new version, so `requests` and `failed` are 0."""
+
+    size: str
+    cut_overs: float
+
+    @property
+    def sentence(self) -> str:
+        end = f"moved {self.size} in {format_quantity(self.after_s, 'time', 2)}" if self.end else ""
+        end += f" in {self.runs} of {self.of} runs" if 0 < self.runs < self.of else ""
+        count = f"{self.cut_overs:,.0f} cut-over{'' if round(self.cut_overs) == 1 else 's'}"
+        return f"{self.name}: {end or f'had not moved all of {self.size} when the run ended'}, with {count}"
+
+
+def _summarize_reshardings(runs: Sequence[Run]) -> Iterator[ReleaseSummary]:
+    for _, _, _, name, size in runs[0].logged(STARTED, "rollouts"):
+        journals = [
+            [line for line in run.journal if line.component == "rollouts" and line.subject == name] for run in runs
+        ]
+        lengths_s = [own[-1].time_s - own[0].time_s for own in journals if own and own[-1].event == COMPLETED]
+        cut_overs = sum(line.event == CUT_OVER for own in journals for line in own) / len(runs)
+        end, after_s = (ENDS["completed"], float(np.mean(lengths_s))) if lengths_s else ("", 0.0)
+        yield _ReshardingSummary(name, end, len(lengths_s), len(runs), after_s, 0.0, 0.0, 0.0, size, cut_overs)
+
+
 def release_events(run: Run) -> list[JournalEntry]:
     """Return the events of a run that start rollouts. An event's `subject` is the service, and its `detail` is the
     rollout's name."""
@@ -64,7 +91,7 @@ def release_events(run: Run) -> list[JournalEntry]:
 
 
 def summarize_releases(results: Results, variant: str) -> Iterator[ReleaseSummary]:
-    """Yield the summary of each rollout, in order of release."""
+    """Yield the summary of each rollout, in order of release, and reshardings last."""
     runs = results.of(variant)
     begun = release_events(runs[0])
     costs: dict[str, float] = {}
@@ -80,6 +107,7 @@ def summarize_releases(results: Results, variant: str) -> Iterator[ReleaseSummar
         requests, failed = np.mean(counts, axis=0)
         numbers = float(np.mean(after_s)), float(requests), float(failed), costs.get(name, 0.0)
         yield ReleaseSummary(name, usual, len(after_s), len(runs), *numbers)
+    yield from _summarize_reshardings(runs)
 
 
 def _rollout_end(run: Run, service: str) -> tuple[str, float]:

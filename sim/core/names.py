@@ -109,6 +109,21 @@ class NumberedName(NamedTuple):
         return NumberedName(group, int(last) if last.isdecimal() else None)
 
 
+class _ShardName(NamedTuple):
+    """Name of a shard, such as `db-s3`, split into its service or store and its number."""
+
+    group: str
+    number: int
+
+    def __str__(self) -> str:
+        return f"{self.group}-s{self.number}"
+
+    @staticmethod
+    def parse(text: str) -> _ShardName | None:
+        group, _, last = text.rpartition("-s")
+        return _ShardName(group, int(last)) if group and last.isdecimal() else None
+
+
 class EarlyStop(NamedTuple):
     """When and why a run stopped early: `stopped at 12 s: more than 100,000 requests in flight (run.max_in_flight)
     …`."""

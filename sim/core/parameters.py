@@ -42,6 +42,7 @@ Structured = Literal[
     "budget",
     "claims",
     "pods",
+    "shards",
     "settings",
     "named",
     "offset",
@@ -68,6 +69,7 @@ Kind = Literal[Measured, Plain, Structured]
 - `delay`: a duration, or a percentile of recent latencies such as p98, which is stored as -0.98.
 - `claims`: conditions on a service's metrics. `pods`: a number of instances, or as a float their share.
 - `settings`: a mapping for the class `of`. `named`: one such mapping per name. `list[settings]`: a list of them.
+- `shards`: a number of shards, or a mapping with their settings.
 - `list[record]`: a list of mappings whose keys are the parameter's `item`.
 - `buckets`: ascending pairs of (upper bound, cumulative count).
 """

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import numpy as np
 
+from sim.core.compiled.addresses import address_of, call_by_address
 from sim.core.compiled.draws import derive, uniform
 from sim.core.compiled.jit import i8, kernel, u8, void
 from sim.core.compiled.keys import MIX_WORD
@@ -44,6 +45,8 @@ def _new_request(S, source_row, user, index, key, position):
     source = S.source[source_row]
     group = source_row if source.client_groups < 2 else choose_client_group(S, source_row, user, key)
     target = choose_target(S, group, source.issued, key) if position == NONE else S.source[group].targets + position
+    if source.shard_router:
+        target = call_by_address(source.shard_router, address_of(S), group, key, target, 0.0, index)
     measured = 1 if S.cohort_start <= S.now <= S.cohort_end else 0
     call_row = new_call(S, NONE, group, S.branch[target].pc)
     call = S.call[call_row]

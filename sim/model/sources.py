@@ -18,6 +18,8 @@ class Target:
     service: str
     endpoint: str
     weight: float
+    _shard_of: str = ""
+    """The sharded service, if the request's key selects among its shards. Their weights may be 0."""
 
 
 RESOLVERS = 10

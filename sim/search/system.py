@@ -24,10 +24,12 @@ from sim.scenario._variants.patch import (
     read_variants,
     value_at_dotted_key,
 )
+from sim.scenario._variants.shards import with_shard_names
 from sim.scenario._yaml.tree import YamlList, YamlMapping, locate_mark, without_keys
 from sim.scenario.analysis.explanation import StationLoad
 from sim.scenario.analysis.operational import analyse_loads
 from sim.scenario.analysis.outlook import Outlook, outlook
+from sim.systems._sharding.router import maps_by_shard
 from sim.systems.scaling.aws_lambda import function_services
 
 
@@ -191,7 +193,7 @@ class LintedSystem:
         tree, _ = apply_variant(without_keys(whole, *FILE_ONLY), read_variants(whole)[0][self.variant])
         for change in read_overrides(self.scenario.overrides):
             apply_override(tree, *change)
-        return tree
+        return with_shard_names(tree, {shard: one.name for shard, one in maps_by_shard(self.model).items()})
 
     def value_in_file(self, key: str) -> Any:
         """Return the value that the file gives for a key, or None if it is absent."""
@@ -242,10 +244,12 @@ class LintedSystem:
         if edge.is_source:
             return [f"traffic.{edge.caller}.{key}"]
         own = f"services.{edge.caller}"
-        steps, callees = self.mappings_in_file(own), (edge.callee, str(edge.to))
-        if inline := [f"{path}.{key}" for path, step in steps if step.get("call") in callees and key in step]:
+        steps, callees = self.mappings_in_file(own), [str(edge.to), edge.callee]
+        if shard_map := maps_by_shard(self.model).get(edge.callee):
+            callees += [f"{shard_map.name}.{edge.to.name}", shard_map.name]
+        if inline := [f"{path}.{key}" for path, step in steps if _callee_of(step) in callees and key in step]:
             return inline
-        layers = [*(f"{own}.calls.{name}" for name in (edge.to, edge.callee, EVERY_CALLEE)), "defaults.calls"]
+        layers = [*(f"{own}.calls.{name}" for name in (*callees, EVERY_CALLEE)), "defaults.calls"]
         return [f"{layer}.{key}" for layer in layers if self.value_in_file(f"{layer}.{key}") is not None][:1]
 
     def call_policy_location(self, edge: LintedCall, key: str) -> str:
@@ -259,6 +263,10 @@ class LintedSystem:
             narrow = [source for source in self.defining_keys(edge, key) if not source.startswith(wide)]
             found |= dict.fromkeys(narrow or [f"services.{edge.caller}.calls.{edge.callee}.{key}"], value)
         return found
+
+
+def _callee_of(step: YamlMapping) -> Any:
+    return step.get("call") or step.get("scatter") or step.get("broadcast")
 
 
 def _declared_calls(model: Model) -> Iterator[LintedCall]:

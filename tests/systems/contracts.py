@@ -11,7 +11,7 @@ from sim.systems.base import REGISTRIES, STORES
 
 REPLICATED = {
     "redis": {"sentinel": {"replicas": 2}, "cluster": {"shards": 3, "replicas": 1}},
-    "postgres": {"async": {"replicas": 2}, "sync": {"replicas": 2, "synchronous": "on"}},
+    "postgres": {"async": {"replicas": 2}, "sync": {"replicas": 2, "synchronous": "on"}, "sharded": {"shards": 2}},
     "cassandra": {"": {"members": 6}},
     "kafka": {"": {"brokers": 6, "topics": {"q": {"partitions": 12, "min_insync": 2}}}},
 }
@@ -46,7 +46,7 @@ class Subject:
     @property
     def servers(self):
         name = next(iter(self.sections.get("stores") or self.sections["registry"]))
-        return next(service.instances for service in self.model().services if service.name == name)
+        return next(service.instances for service in self.model().services if service.name in (name, f"{name}-s1"))
 
     def success_shares(self, faults=(), **period):
         run = simulate(self.model(faults, **period))

@@ -27,6 +27,7 @@ ALONE = {
     "consul": {"get_stale"},
     "etcd": {"get_stale"},
     "postgres async": {"read", "write", "read_stale"},
+    "postgres sharded": {"read", "write", "read_stale"},
     "postgres sync": {"read", "write", "read_stale"},
     "redis sentinel": {"get", "set", "delete", "lock"},
 }

@@ -7,6 +7,7 @@ from sim.accounting.mechanisms import (  # noqa: F401
     _placement,
     _probes,
     _retries,
+    _shards,
     _traffic,
     admission,
     caches,

@@ -228,7 +228,7 @@ def shutdowns(account: Account) -> Iterator[Resource]:
 def replacements(account: Account) -> Iterator[Resource]:
     for name, rollout in account.tree.get("rollouts", {}).items():
         service, strategy = rollout["service"], to_inline_yaml(rollout.get("by", "kubernetes"))
-        if "flagger" not in strategy:
+        if "flagger" not in strategy and "reshard" not in rollout:
             gradual = {f"rollouts.{name}.by": {"kubernetes": {"surge": 1, "unavailable": 0}}}
             text = f"the strategy {strategy} sets how many instances of {service} are missing or new at once"
             yield Resource(

@@ -133,7 +133,7 @@ def quotas(account: Account) -> Iterator[Resource]:
 
 @mechanism("single-threaded runtime", stations=["cpu", "event loop", "workers"], keys="service.scheduler")
 def runtimes(account: Account) -> Iterator[Resource]:
-    for name, store in account.stores("command", "shards"):
+    for name, store in account.stores("command", "shards", "replicas"):
         if pressure(busy := account.workers.get(name, 0.0)):
             text = f"a server of {name} runs one command at a time, and is busy {percent(busy)} of the time"
             sharded = Relaxation(

@@ -84,7 +84,7 @@ def faults(account: Account) -> Iterator[Resource]:
 def rollouts(account: Account) -> Iterator[Resource]:
     for name, rollout in account.tree.get("rollouts", {}).items():
         service, priority = rollout["service"], TRIGGER * _coincidence(account, _first_starts_s(account, [name]))
-        text = f"“{name}” replaces the instances of {service}"
+        text = f"“{name}” {'moves the data' if 'reshard' in rollout else 'replaces the instances'} of {service}"
         yield Resource((service,), text, _without_entry(account, "rollouts", name), priority, name)
 
 

@@ -1,5 +1,5 @@
-"""Distributions of the data keys that requests access (uniform, hot keys, Zipf), and the bit masks of request
-labels."""
+"""Distributions of the data keys that requests access (uniform, hot keys, Zipf, sequential), and the bit masks of
+request labels."""
 
 from __future__ import annotations
 
@@ -39,6 +39,10 @@ class Keys(Parameterized, ABC):
     def moves(self) -> tuple[int, int, int]:
         """Return how keys shift over time: (requests between shifts or 0 for never, size of a shift, modulus)."""
         return 0, 0, 0
+
+    def _initial_ranges(self) -> np.ndarray:
+        """Return the ranges from which a key is drawn before `moves` shifts it."""
+        return self.ranges()
 
 
 @dataclass(frozen=True)
@@ -102,6 +106,23 @@ class ZipfKeys(Keys):
         low, high, power = first[wide] - 0.5, after[wide] - 0.5, 1.0 - self.exponent
         weight[wide] = np.log(high / low) if power == 0.0 else (high**power - low**power) / power
         return np.column_stack([weight / weight.sum(), first - 1.0, after - first])
+
+
+@dataclass(frozen=True)
+class _SequentialKeys(Keys):
+    """Each request has the next new key after the `keys` that exist, as with timestamps or auto-increment IDs."""
+
+    name = "sequential"
+    single = "keys"
+
+    def ranges(self) -> np.ndarray:
+        return np.array([[1.0, self.keys, 2.0**40]])
+
+    def _initial_ranges(self) -> np.ndarray:
+        return np.array([[1.0, self.keys, 1.0]])
+
+    def moves(self) -> tuple[int, int, int]:
+        return 1, 1, 2**53
 
 
 def assign_label_bits(labels: Iterable[str]) -> dict[str, int]:

@@ -64,8 +64,10 @@ class EffectTables:
         for name, value in settings.items():
             self._annex["effect_block"][name][block] = value
 
-    def participants(self, stores: Sequence[str]) -> list[int]:
-        return [1 + self._services[store] for store in stores] + [0] * (MAX_PARTICIPANTS - len(stores))
+    def participants(self, stores: Sequence[Sequence[str]]) -> list[int]:
+        """Return the bounds of each store's services, given its shards, which are adjacent in the model."""
+        bounds = [1 + self._services[shards[end]] for shards in stores for end in (0, -1)]
+        return bounds + [0] * (2 * MAX_PARTICIPANTS - len(bounds))
 
     def has_replicas(self, store: str | None) -> bool:
         return any(getattr(part.settings, "replicas", 0) for part in self._model.directories if part.name == store)

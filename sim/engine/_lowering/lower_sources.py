@@ -77,7 +77,7 @@ class SourceTableBuilder(TableBuilderState):
         """Store the distribution of a traffic class's request keys, and return its start index and length. See
         `request_key`."""
         if source.keys is not None:
-            ranges = source.keys.ranges()
+            ranges = source.keys._initial_ranges()
             ranges[:, 0] = np.cumsum(ranges[:, 0])
             ranges[-1, 0] = 1.0
             return self.distributions.append(ranges.ravel()), len(ranges)

@@ -1,4 +1,4 @@
-"""The share of tenants that are affected or down, and the share of long-lived clients that are disconnected."""
+"""The shares of affected or unserved tenants, of disconnected long-lived clients, and of incomplete answers."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ import math
 from sim.core.statistics import Estimate
 from sim.core.words import listed
 from sim.engine.measures.measure import MARGIN, Measure, MeasureInput, register
-from sim.engine.observed._clients import CONNECTED, DOWN_BELOW, TENANTS, client_counts
+from sim.engine.observed._clients import CONNECTED, DOWN_BELOW, GATHERED, TENANTS, client_counts
 from sim.engine.observed.run import Run
 
 LEAST_SHARE = 0.002
@@ -68,3 +68,17 @@ class Disconnected(ClientShare):
         if backends and not self.mean(seen, "broken"):
             text += f". They end at {listed(backends)}; to pass them through a proxy, set `long_lived.backend`"
         return text
+
+
+@register
+class IncompleteAnswers(ClientShare):
+    """Of the `scatter` and `broadcast` steps after which a handler went on, the share that lacked a reply."""
+
+    name, claim, label, heading = "incomplete_share", "incomplete", "incomplete answers", "Incomplete"
+    event, part, whole, place = GATHERED, "incomplete", "answers", 57
+
+    def of_run(self, run: Run, seen: MeasureInput) -> float:
+        return self.count(run, seen, self.part) / (self.count(run, seen, self.whole) or 1.0)
+
+    def sentence(self, of: Estimate, seen: MeasureInput) -> str:
+        return f"{self.text(of)} of the gathered answers lack the reply of a shard or an instance"

@@ -83,8 +83,9 @@ def coordinator_of(S, t):
     outer = log[t].context
     while outer != 0 and store != NONE:
         if log[outer].kind == fx.COORDINATOR:
+            block = annex(S).effect_block[log[outer].subject]
             for number in range(fx.MAX_PARTICIPANTS):
-                if annex(S).effect_block[log[outer].subject].participants[number] == store + 1:
+                if block.participants[2 * number] <= store + 1 <= block.participants[2 * number + 1]:
                     return outer
         outer = log[outer].context
     return 0

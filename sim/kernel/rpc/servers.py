@@ -181,7 +181,7 @@ def end_branch(S, row, succeeded):
     waiting.join_open -= 1
     waiting.join_needed -= succeeded
     decided = waiting.join_needed == 0
-    if decided or waiting.join_open < waiting.join_needed:
+    if decided or waiting.join_open < max(waiting.join_needed, 1):
         if S.step[waiting.pc].b:
             cancel_branches(S, parent)
         else:

@@ -77,7 +77,7 @@ BLOCK = row(
     ("service", "i4"),  # that runs it
     ("endpoint", "i4"),  # of a relay, as an ordinal in the service
     ("restart", "i4"),  # instruction at which a recovery or a relay starts
-    ("participants", "i4", (MAX_PARTICIPANTS,)),  # 1 + service; 0: none
+    ("participants", "i4", (2 * MAX_PARTICIPANTS,)),  # 1 + service of each one's first and last shard; 0: none
     ("batch", "i4"),  # rows that a relay fetches at once; 0: this is no relay
     ("task", "i4"),  # that runs the relay; -1
     ("generation", "i4"),

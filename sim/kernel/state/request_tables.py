@@ -61,6 +61,7 @@ TASK = row(
     ("recalled", "i4"),  # 1: its cancel message arrived before its request
     ("tied", "i4"),  # state of a tied copy: `sim.kernel.rpc.tied_requests.UNNOTIFIED` …
     ("found", "i4"),  # result of its last lookup in a shared cache: 0, or codes.FOUND_FRESH …
+    # in a scatter or broadcast: the number of branches, and in each of them the ordinal of its callee
 )
 
 CALL = row(
@@ -188,6 +189,8 @@ SOURCE = row(
     ("client_groups", "i4"),  # number of client groups, which share server lists; each has a row, starting with this
     ("other_groups", "i4"),  # row of the second client group
     ("group_shares_start", "i8"),  # offset of the client groups' cumulative shares in the data
+    ("shard_router", "u8"),  # address of the hook that sends a request to its key's shard; 0: no target is sharded
+    ("shard_routes", "i8"),  # arena offset of each target's shard map (or -1) and the position of its first shard
     ("arrival", ARRIVAL),
 )
 

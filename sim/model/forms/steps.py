@@ -58,6 +58,15 @@ class StepScope(Protocol):
         """Resolve the steps of a transaction, whose calls to the database use its connection. Also return whether
         another transaction of that database encloses it."""
 
+    def shards_of(self, name: str) -> tuple[str, ...]:
+        """Return the shards of a service or store; none if it is not sharded."""
+
+    def decision_steps(self, store: str) -> tuple[Any, ...]:
+        """Return the steps that send the decision of a two-phase commit to a database, one for each shard."""
+
+    def fan_out(self, form: Any) -> Any:
+        """Resolve a `scatter` or `broadcast` step."""
+
     def check_function(self, function: str) -> None:
         """Raise MistakeError unless a loaded plugin defines this function."""
 

@@ -106,6 +106,8 @@ def run_call_step(S, row):
     task = S.task[row]
     call_row = new_call_for_step(S, row)
     S.call[call_row].task = row
+    if S.step[task.pc].b:  # a branch of a broadcast
+        S.call[call_row].pinned = task.found
     task.awaits = call_row
     task.state = IN_CALL
     start_call(S, call_row)

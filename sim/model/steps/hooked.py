@@ -85,6 +85,8 @@ class Hooked(Step):
 
 
 CODE = 14
+_CONTROL_CODE = 24
+"""An instruction whose hook sets the task's next instruction itself, and returns whether the task waits."""
 
 
 def lower(step: Hooked, program: StepProgramBuilder, path: str, level: int) -> None:

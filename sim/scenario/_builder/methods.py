@@ -11,7 +11,7 @@ from abc import ABC, abstractmethod
 from sim.scenario._builder.arguments import UNCHANGED, given_keys
 
 if TYPE_CHECKING:
-    from sim.scenario._builder.types import Arrivals, Balance, Breaker, Cache, CallForm, CallPolicyForm, Cgroup, ChannelForm, ChaosForm, ChaosFormPatch, Claim, DefaultsForm, DefaultsFormPatch, Distribution, Duration, EffectsForm, EffectsFormPatch, Eject, ElectedForm, Endpoint, FailureOutageDict, FaultPatch, Filters, FromForm, Group, Health, Hedge, Instances, Integer, Keys, Limit, Limits, LinkNameForm, Locality, LongLivedForm, MirrorForm, NetworkForm, NetworkFormPatch, Nodes, NodesAutoscaleDict, NodesClockDict, NodesDiskDict, Number, OneWayForm, PoolFormPatch, PricesForm, PricesFormPatch, Process, RecordedForm, Registry, RegistryPatch, Retry, RolloutFormPatch, RunForm, RunFormVariant, Scaler, Scheduler, ServiceBatchDict, ServiceConcurrencyDict, ServiceConsumeEntryDict, ServiceCoreContentionDict, ServiceDisruptionBudgetDict, ServiceFormPatch, ServiceLivenessProbeDict, ServiceMemoryDict, ServiceReadinessProbeDict, ServiceSchedulerDict, ServiceSlowdownItemDict, ServiceSpeedVariationDict, ServiceStartDict, ServiceStopDict, SloForm, Step, Stick, StorePatch, Strategy, Subset, SystemOriginsEntryDict, SystemUnknownsEntryDict, Targets, TrafficFormPatch, Transport, UserCode, WorkersForm, Workload
+    from sim.scenario._builder.types import Arrivals, Balance, Breaker, Cache, CallForm, CallPolicyForm, Cgroup, ChannelForm, ChaosForm, ChaosFormPatch, Claim, DefaultsForm, DefaultsFormPatch, Distribution, Duration, EffectsForm, EffectsFormPatch, Eject, ElectedForm, Endpoint, FailureOutageDict, FaultPatch, Filters, FromForm, Group, Health, Hedge, Instances, Integer, Keys, Limit, Limits, LinkNameForm, Locality, LongLivedForm, MirrorForm, NetworkForm, NetworkFormPatch, Nodes, NodesAutoscaleDict, NodesClockDict, NodesDiskDict, Number, OneWayForm, PoolFormPatch, PricesForm, PricesFormPatch, Process, RecordedForm, Registry, RegistryPatch, Retry, RolloutFormPatch, RolloutReshardDict, RunForm, RunFormVariant, Scaler, Scheduler, ServiceBatchDict, ServiceConcurrencyDict, ServiceConsumeEntryDict, ServiceCoreContentionDict, ServiceDisruptionBudgetDict, ServiceFormPatch, ServiceLivenessProbeDict, ServiceMemoryDict, ServiceReadinessProbeDict, ServiceSchedulerDict, ServiceSlowdownItemDict, ServiceSpeedVariationDict, ServiceStartDict, ServiceStopDict, Sharding, SloForm, Step, Stick, StorePatch, Strategy, Subset, SystemOriginsEntryDict, SystemUnknownsEntryDict, Targets, TrafficFormPatch, Transport, UserCode, WorkersForm, Workload
 
 
 class SystemMethods(ABC):
@@ -120,6 +120,7 @@ class SystemMethods(ABC):
         nodes: str | Sequence[str] | None = None,
         zone: str | None = None,
         instances: Integer | str | None = None,
+        shards: Integer | str | Sharding | None = None,
         spare: Integer | str | None = None,
         autoscale: Scaler | None = None,
         cores: Number | str | Cgroup | None = None,
@@ -171,6 +172,7 @@ class SystemMethods(ABC):
             nodes: the service's placement: the node group that it runs on, or a list of groups; in YAML e.g. `app`
             zone: the zone of the service's dedicated hosts; cannot be combined with `nodes`; in YAML e.g. `a`
             instances: the number of instances, named `api-1`, `api-2` …; in YAML e.g. `3`
+            shards: divides the keys among this many copies, NAME-s1, NAME-s2 …; or `{count: 16, by: ring}`; in YAML e.g. `4`
             spare: additional instances that are off until an autoscaler without `max` starts them; in YAML e.g. `4`
             autoscale: the autoscaler that starts and stops instances; in YAML e.g. `{kubernetes: {min: 2, max: 8, cpu: 60%}}`
             cores: the CPU that one instance may use: whole cores, or a container's `{request: 100m, limit: 500m}`; in YAML e.g. `2`
@@ -383,6 +385,7 @@ class SystemMethods(ABC):
         service: str,
         change: Mapping[Any, Any] | None = None,
         by: Strategy | None = None,
+        reshard: RolloutReshardDict | None = None,
     ) -> str:
         """Add an entry to `rollouts` (new versions of services, and how they are released), and return its name.
 
@@ -391,6 +394,7 @@ class SystemMethods(ABC):
             service: the service that gets the new version; in YAML e.g. `api`
             change: what the new version does differently: a merge patch on the service; in YAML e.g. `{fail: 2%}`
             by: how it replaces the old version; in YAML e.g. `{flagger: {while: errors < 1%, step: 10%}}`
+            reshard: instead of a new version: moves the data of a service or store to other `shards`; in YAML e.g. `{shards: 8, data: 1GB}`
         """
         return self._add("rollouts", given_keys(locals()))
 

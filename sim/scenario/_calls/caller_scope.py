@@ -17,6 +17,7 @@ from sim.model import CallPolicy, EventLoop, Ideal, Instance, Node, Threads
 from sim.model.cache_protection import CacheProtection
 from sim.model.forms import CallPolicyForm, MistakeError, MistakesError, StepForm
 from sim.model.forms.base import InputProblem, suggestion, unknown
+from sim.model.steps._effects.base import store_call
 from sim.model.steps.cached import Cached
 from sim.model.steps.call import Call
 from sim.model.steps.cpu import Cpu
@@ -26,8 +27,10 @@ from sim.model.steps.step import Step
 from sim.scenario._calls.calls import CallPolicyResolver, shared_caches, without_cache
 from sim.scenario._calls.channels import ChannelResolver
 from sim.scenario._calls.endpoints import EndpointDirectory
+from sim.scenario._calls.shards import ShardResolver
 from sim.scenario._sections.services import EVERY_CALLEE, ServiceForm
 from sim.scenario.findings import Findings
+from sim.systems._sharding.steps import Decision
 
 
 class CallerScope:
@@ -55,13 +58,14 @@ class CallerScope:
         self.callees = callees
         self.policies = policies
         self.findings = findings
+        self._shards = ShardResolver(self, callees, findings)
         self._check_calls()
 
     def steps(self, forms: Sequence[StepForm]) -> tuple[Any, ...]:
         result: list[Step] = []
         for form in forms:
             try:
-                step = self._wrap_with_shared_cache(form.resolve(self))
+                step = self._shards.resolve(form, lambda one: self._wrap_with_shared_cache(one.resolve(self)))
                 result += scaled_steps(step, self.caller, self._contention, self._cpu_wait)
             except (MistakeError, MistakesError) as error:
                 self.findings.add_error(form, error)
@@ -76,7 +80,10 @@ class CallerScope:
             raise MistakeError(
                 "makes calls with a shared cache, which only a call step can use; write cache: none there"
             )
-        store, params = stores[0], step.policy.filters["cache"][0].params
+        return self._shards.by_key(stores[0], lambda store: self._cached_call(step, store))
+
+    def _cached_call(self, step: Call, store: str) -> Step:
+        params = step.policy.filters["cache"][0].params
         ask, keep = (Call(store, operation, self.direct_policy(store, operation), True) for operation in ("get", "set"))
         policy = replace(step.policy, filters=without_cache(step.policy.filters))
         parts = ask, replace(step, policy=policy), keep, params["ttl"] or None
@@ -88,17 +95,28 @@ class CallerScope:
         return replace(policy, filters=without_cache(policy.filters))
 
     def callee(self, reference: str) -> tuple[str, str]:
-        return self.callees.resolve_endpoint(reference)
+        return self.callees.resolve_endpoint(reference, self._shards.chosen)
+
+    def shards_of(self, name: str) -> tuple[str, ...]:
+        return self.callees.shard_maps[name].shards if name in self.callees.shard_maps else ()
+
+    def decision_steps(self, store: str) -> tuple[Step, ...]:
+        decisions = tuple(Decision(store_call(self, shard, "write")) for shard in self.shards_of(store))
+        return decisions or (store_call(self, store, "write"),)
+
+    def fan_out(self, form: Any) -> Step:
+        return self._shards.fan_out(form)
 
     def queue(self, reference: str) -> tuple[str, str]:
         return self.callees.resolve_queue(reference)
 
     def channel(self, name: str) -> tuple[str, str, tuple[Any, ...]]:
         outer, self._open_transactions = self._open_transactions, []  # a channel's workers are outside transactions
+        chosen, self._shards.chosen = self._shards.chosen, {}
         try:
             return self.channels.resolve_channel(name)
         finally:
-            self._open_transactions = outer
+            self._open_transactions, self._shards.chosen = outer, chosen
 
     def policy(self, service: str, endpoint: str, inline: CallPolicyForm) -> CallPolicy:
         policy = self.policies.for_call(self.name, self.caller, service, endpoint, inline)
@@ -151,12 +169,13 @@ class CallerScope:
 
     def _check_calls(self) -> None:
         """Check that every key of `calls:` names a service or an endpoint."""
+        first_shards = {name: one.shards[0] for name, one in self.callees.shard_maps.items()}
         for reference in self.caller.calls:
-            if reference == EVERY_CALLEE:
+            if reference == EVERY_CALLEE or reference in first_shards:
                 continue
             try:
                 if "." in reference:
-                    self.callees.resolve_endpoint(reference)
+                    self.callees.resolve_endpoint(reference, first_shards)
                 else:
                     self.callees.check_service(reference)
             except MistakesError as error:

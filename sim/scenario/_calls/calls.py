@@ -41,7 +41,8 @@ class CallPolicyResolver:
     ) -> None:
         """Create a resolver of call policies. `caches` names the cache stores; `balances` holds the balancing policy
         that each store requires."""
-        self.caches, self.balances = caches, balances or {}
+        self.caches = list(dict.fromkeys([*map(callees.written_name, caches), *caches]))
+        self.balances = balances or {}
         self.transport = transport
         self.defaults = defaults
         self.callees = callees
@@ -57,7 +58,8 @@ class CallPolicyResolver:
     def for_call(
         self, name: str, caller: ServiceForm, service: str, endpoint: str, inline: CallPolicyForm
     ) -> CallPolicy:
-        names = (EVERY_CALLEE, service, f"{service}.{endpoint}")
+        callees = dict.fromkeys((self.callees.written_name(service), service))
+        names = (EVERY_CALLEE, *(key for callee in callees for key in (callee, f"{callee}.{endpoint}")))
         all_layers = [self.defaults, *map(caller.calls.get, names), inline]
         layers = [layer for layer in all_layers if layer is not None]
         self._layers.setdefault((("services", name), (service, endpoint)), []).extend(reversed(layers))

@@ -11,6 +11,7 @@ from sim.model.steps._process import PROCESSES
 from sim.scenario._sections.service_parts import EndpointParts
 from sim.scenario._sections.services import INLINE, ServiceForm
 from sim.scenario.findings import Findings
+from sim.systems._sharding.maps import ShardMap
 from sim.systems.base import System
 from sim.systems.stores import BrokerStore, usual
 
@@ -34,6 +35,8 @@ class EndpointDirectory:
         """
         self.brokers = brokers or {}
         self.findings = findings
+        self.shard_maps: Mapping[str, ShardMap] = {}
+        self.stores: Mapping[str, System] = {}
         self.processes = [name for name, form in services.items() if form.process]
         self._endpoints = {name: dict.fromkeys(names, EndpointParts(())) for name, (names, _) in answering.items()}
         self._endpoints |= {name: declared_endpoints(form) for name, form in services.items()}
@@ -48,25 +51,31 @@ class EndpointDirectory:
     def endpoints(self, service: str) -> Mapping[str, EndpointParts]:
         return self._endpoints[service]
 
-    def resolve_endpoint(self, reference: str) -> tuple[str, str]:
+    def written_name(self, service: str) -> str:
+        """Return the service or store that a shard belongs to. Other names are returned unchanged."""
+        return next((name for name, one in self.shard_maps.items() if service in one.shards), service)
+
+    def resolve_endpoint(self, reference: str, shards: Mapping[str, str] | None = None) -> tuple[str, str]:
         """Resolve `service.endpoint`, or `service` with its only or its `main` endpoint, to (service, endpoint).
+        `shards` has the shard that each sharded name stands for.
 
         Raises: MistakesError, which is empty if the target is in a part of the file that could not be read.
         """
         service, _, endpoint = reference.partition(".")
-        self.check_service(service)
-        endpoints = self._endpoints[service]
+        callee = (shards or {}).get(service, service)
+        self.check_service(callee)
+        endpoints = self._endpoints[callee]
         if not endpoint:
             if len(endpoints) != 1 and MAIN not in endpoints:
                 choices = listed([f"{service}.{name}" for name in endpoints], "or")
                 self._raise_problem(f"got {service}, which has several endpoints; must be {choices}", service)
-            return service, next(iter(endpoints)) if len(endpoints) == 1 else MAIN
+            return callee, next(iter(endpoints)) if len(endpoints) == 1 else MAIN
         if endpoint not in endpoints:
             names = [f"{service}.{name}" for name in endpoints]
             near = suggestion(endpoint, endpoints).replace("did you mean ", f"did you mean {service}.")
             text = f"got the unknown endpoint {reference}; must be {listed(names, 'or')}{near}"
             self._raise_problem(text, service, "endpoints", endpoint)
-        return service, endpoint
+        return callee, endpoint
 
     def resolve_queue(self, reference: str) -> tuple[str, str]:
         """Resolve `broker.queue` to (broker, queue). Raises as `find` does, and MistakeError if it is not a queue."""
@@ -81,8 +90,11 @@ class EndpointDirectory:
 
     def check_service(self, service: str) -> None:
         """Raise MistakesError if there is no such service."""
+        if service in self.shard_maps:
+            text = f"got {service}, which is sharded; must be one shard here"
+            self._raise_problem(f"{text}; write e.g. {self.shard_maps[service].shards[0]}", service)
         if service not in self._endpoints:
-            names = {*self._endpoints, *self.findings.unreadable_entries("services")}
+            names = {*map(self.written_name, self._endpoints), *self.findings.unreadable_entries("services")}
             self._raise_problem(unknown("service", service, names), service)
 
     def _raise_problem(self, text: str, *place: str) -> None:

@@ -9,6 +9,8 @@ _CALLEES = ("services", "stores", "calls", "consume", "to")
 _TARGETS = ("crash", "restart", "pause", "slow", "stress", "slow_disk", "memory_pressure", "clock_jump", "node")
 _USES = (
     "call",
+    "scatter",
+    "broadcast",
     "publish",
     "outbox",
     "log",
@@ -40,7 +42,7 @@ def with_renamed_part(document: dict[str, Any], section: str, old: str, new: str
         if parent in referring:
             names_instance = parent == "instance" or (parent in _TARGETS and not is_node_group)
             suffix = r"(-host)?-\d+$" if names_instance else r"\."
-            return re.sub(rf"^{name}(?=$|{suffix})", lambda _: new, text)
+            return re.sub(rf"^{name}(?=(-s\d+)?($|{suffix}))", lambda _: new, text)
         pattern = in_claim if in_claim and parent in ("that", "expect", "judge_by") else in_dotted_key
         return re.sub(pattern, lambda match: match[1] + new, text)
 

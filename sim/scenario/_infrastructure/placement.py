@@ -45,6 +45,9 @@ class Placement:
         self._first_zones = {name: pool.first_zone for name, pool in form.nodes.items()}
         self.load: Counter[str] = Counter()
         """Number of instances on each node, by node name."""
+        self._sharded = {name for name, store in form.stores.items() if getattr(store, "sharding", None)}
+        self._primaries: Counter[str] = Counter()
+        """Number of shards whose first server is on each node."""
         self.lent: set[str] = set()
         """The node groups that host registries and stores."""
         self.flushed: set[str] = set()
@@ -114,6 +117,9 @@ class Placement:
                 count, [node for pool in pools for node in self.pools.get(pool, ())] or [NOWHERE]
             )
             _separate_replicas(hosts, shards)
+            if name in self._sharded:
+                hosts.sort(key=lambda host: self._primaries[host.name])
+                self._primaries[hosts[0].name] += 1
         self.instances[name] = tuple(Instance(f"{name}-{i}", host.name, host.cores) for i, host in enumerate(hosts, 1))
         return self.instances[name]
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
+from sim.core.names import _ShardName
 from sim.core.words import listed
 from sim.model import Component, Directory, Endpoint, Goroutines, HealthCheck, Instance, Probe, Service, Source
 from sim.model.forms import MistakeError, MistakesError
@@ -263,6 +264,7 @@ def regional_entry_services(form: ScenarioForm) -> set[str]:
     """Return the services that clients in regions call, except those with static addresses."""
     sources = [source for source in form.traffic.values() if source.from_ is not None and source.from_.region]
     called = {reference.partition(".")[0] for source in sources for reference in source.to}
+    called |= {name for name in form.services if (shard := _ShardName.parse(name)) and shard.group in called}
     return {name for name in called if name in form.services and form.services[name].registry is None}
 
 

@@ -50,6 +50,7 @@ from sim.scenario._resolution.registries import (
     session_stores,
     store_endpoints,
 )
+from sim.scenario._resolution.shards import ShardPlan
 from sim.scenario._resolution.unused import check_unused_settings
 from sim.scenario._resolution.versions import RolloutResolver
 from sim.scenario._resolution.workloads import resolve_workloads, with_time_for_final_reads, workload_targets
@@ -59,6 +60,7 @@ from sim.scenario._sections.service_parts import EndpointParts
 from sim.scenario._sections.services import EVERY_CALLEE, ServiceForm
 from sim.scenario._sections.traffic import TrafficForm
 from sim.scenario.findings import Findings
+from sim.systems._sharding.maps import request_shares
 from sim.systems._speed_variation import VaryingSpeed
 from sim.systems.scaling import SCALERS, Autoscaling
 
@@ -68,12 +70,18 @@ DEFAULT_BYTES = 1000.0
 
 def resolve(form: ScenarioForm, variant: str, findings: Findings) -> Model | None:
     """Return the model of a variant, or None after adding its errors to `findings`."""
+    return resolve_with_shards(ShardPlan(form, findings), variant, findings)
+
+
+def resolve_with_shards(shards: ShardPlan, variant: str, findings: Findings) -> Model | None:
+    form = shards.form
     run = run_plan(form.run, findings)
     if form.judge_by:
         run = replace(run, judged_by=form.judge_by[0], judged_as=form.judge_by[1])
     sites = ZoneSites(form, findings) if form.network.topology is None else GraphSites(form, findings)
     placement = Placement(form, sites, findings)
     callees = EndpointDirectory(form.services, store_endpoints(form), findings, broker_stores(form))
+    callees.shard_maps, callees.stores = shards.maps, form.stores
     for name, count in placement.standby.items():
         callees.sets[name].append(count)
     placement.start_slots.check(placement.standby, findings)
@@ -116,13 +124,14 @@ def resolve(form: ScenarioForm, variant: str, findings: Findings) -> Model | Non
     sources = tuple(with_upstreams(form, services, source, findings) for source in sources)
     added = resolve_registries(form, placement, services, sources, findings)
     add_kubelets(form, placement, services, added, findings)
-    everything = (*services, *connect_consumers(form, services, added.services, findings))
+    everything = shards.with_copy_endpoints((*services, *connect_consumers(form, services, added.services, findings)))
+    added.probes += [probe for resharding in shards.reshardings for probe in resharding.probes()]
     elected = resolve_elections(form, services, findings)
     checks = health_checks(form, services, sources, policies, findings)
     network = sites.network()
     check_route_factor(form, network, findings)
     system = fault_targets(form, placement, everything, sources, network, added)
-    faults, chaos = resolve_faults(form, run, system, findings)
+    faults, chaos = resolve_faults(shards.with_shard_faults(placement.instances), run, system, findings)
     check_clients(form, services, sources, findings)
     check_auto_warmup(form, findings)
     check_closed_users(form, sources, findings)
@@ -155,6 +164,7 @@ def resolve(form: ScenarioForm, variant: str, findings: Findings) -> Model | Non
         faults=faults,
         chaos=chaos,
         components=(
+            *shards.components(everything, sources),
             *added.components,
             *elected,
             *checks,
@@ -380,11 +390,25 @@ def _resolve_targets(form: TrafficForm, callees: EndpointDirectory, findings: Fi
     targets: dict[tuple[str, str], Target] = {}
     for reference in form.to:
         try:
-            endpoint = callees.resolve_endpoint(reference)
-        except MistakesError as error:
+            found = _targets_of(reference, share[reference], form, callees)
+        except (MistakeError, MistakesError) as error:
             findings.add_error(form, error, "to", reference)
             continue
-        if endpoint in targets:
-            findings.add(form, ("to", reference), f"got {'.'.join(endpoint)} a second time; remove one of the two")
-        targets[endpoint] = Target(*endpoint, share[reference])
+        for target in found:
+            if (endpoint := (target.service, target.endpoint)) in targets:
+                findings.add(form, ("to", reference), f"got {'.'.join(endpoint)} a second time; remove one of the two")
+            targets[endpoint] = target
     return tuple(targets.values())
+
+
+def _targets_of(reference: str, share: float, form: TrafficForm, callees: EndpointDirectory) -> list[Target]:
+    """Return the target of one entry of `to`, or one for each shard. Raises: MistakeError or MistakesError."""
+    name = reference.partition(".")[0]
+    if (shard_map := callees.shard_maps.get(name)) is None:
+        return [Target(*callees.resolve_endpoint(reference), share)]
+    if len(shard_map.stages) > 1 or form.long_lived or form.over:
+        feature = "resharding" if len(shard_map.stages) > 1 else "long-lived connections"
+        text = f"got {name}, whose shards traffic cannot call directly with {feature}"
+        raise MistakeError(f"{text}; add a service with the step {{call: {reference}}}, and send the traffic there")
+    weights = zip(shard_map.shards, request_shares(shard_map, form.key or form.tenants).tolist(), strict=True)
+    return [Target(*callees.resolve_endpoint(reference, {name: shard}), share * part, name) for shard, part in weights]

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Any
 
+from sim.core.names import _ShardName
 from sim.core.traffic import Cron, Every, Ramp, Spike, Steps, Trace
 from sim.core.traffic.varying import PiecewiseLinearRate
 from sim.core.units import format_duration
@@ -270,7 +271,10 @@ def _check_calls(form: ScenarioForm, called: Mapping[str, frozenset[tuple[str, s
 
 def _keys_for(callees: Collection[tuple[str, str]]) -> set[str]:
     """Return the keys of `calls` that apply to any of these endpoints."""
-    return {key for service, endpoint in callees for key in (EVERY_CALLEE, service, f"{service}.{endpoint}")}
+    groups = [(shard.group, endpoint) for name, endpoint in callees if (shard := _ShardName.parse(name))]
+    return {
+        key for service, endpoint in (*callees, *groups) for key in (EVERY_CALLEE, service, f"{service}.{endpoint}")
+    }
 
 
 def _check_defaults(form: ScenarioForm, called: Mapping[str, frozenset[tuple[str, str]]], findings: Findings) -> None:

@@ -19,7 +19,8 @@ from sim.core.words import listed
 from sim.model import Model
 from sim.model.forms import Form, mistakes_in
 from sim.model.forms.base import READ, InputProblem, Location
-from sim.scenario._resolution.resolver import resolve
+from sim.scenario._resolution.resolver import resolve, resolve_with_shards
+from sim.scenario._resolution.shards import ShardPlan
 from sim.scenario._sections.document import AUTO, ScenarioForm
 from sim.scenario._sections.services import ServiceForm
 from sim.scenario._sections.traffic import TrafficForm
@@ -108,8 +109,9 @@ def validate_variant(
         document = copy_tree(document)
         edit_tree(document, {existing_prefix(document, problem.location): None for problem in errors})
     findings = Findings()
-    model = resolve(form, variant, findings)
-    return ValidationResult(form, model, tuple(findings), left_out | findings.ineffective_locations)
+    shards = ShardPlan(form, findings)
+    model = resolve_with_shards(shards, variant, findings)
+    return ValidationResult(shards.form, model, tuple(findings), left_out | findings.ineffective_locations)
 
 
 def _reusable_forms(document: YamlMapping, like: ScenarioForm | None) -> dict[int, Form]:

@@ -38,7 +38,7 @@ class RolloutResolver:
         """The rollout and the validated settings of the new version, by service name."""
         self.rollouts: list[Rollout] = []
         for name, rollout in form.rollouts.items():
-            if (version := self._changed_service_form(name, rollout)) is not None:
+            if rollout.reshard is None and (version := self._changed_service_form(name, rollout)) is not None:
                 self._new[rollout.service] = rollout, version
                 self.rollouts.append(Rollout(name, rollout.service, rollout.at, rollout.by))
                 callees.sets[rollout.service] += self._instances_by_role(rollout).values()

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Annotated, Any, NamedTuple, cast
 
@@ -13,10 +13,13 @@ from sim.core.words import listed
 from sim.model import PluginChoice
 from sim.model.claims import Claim
 from sim.model.forms import Form, MistakeError, show, suggestion
+from sim.model.forms._sharding import Reshard
+from sim.model.forms.base import InputProblem
 from sim.model.forms.fields import DurationOrZero, Identifier, custom_parser_metadata, declare_optional, require
 from sim.model.forms.hooked import plugin_choice_schema, read_plugin_choice
 from sim.model.forms.parameters import READERS, ValueReader
 from sim.model.forms.schemas import schema_reference, shared_schema
+from sim.model.forms.settings import settings_field
 from sim.scenario._sections import machines  # noqa: F401 (registers the reader of pod counts)
 from sim.scenario._sections.expectations import parse_claims
 from sim.scenario._yaml.tree import SourceMark, YamlMapping
@@ -101,3 +104,13 @@ class RolloutForm(Form):
         PluginChoice,
         *custom_parser_metadata(_read_strategy, shared_schema("Strategy", lambda: plugin_choice_schema(STRATEGIES))),
     ] = declare_optional("how it replaces the old version", "{flagger: {while: errors < 1%, step: 10%}}", "kubernetes")
+    reshard: Annotated[Reshard | None, *settings_field(Reshard)] = declare_optional(
+        "instead of a new version: moves the data of a service or store to other `shards`", "{shards: 8, data: 1GB}"
+    )
+
+    rules = ({"not": {"required": ["reshard", "change"]}}, {"not": {"required": ["reshard", "by"]}})
+
+    def problems(self) -> Iterator[InputProblem]:
+        for key in ("change", "by"):
+            if self.reshard and key in self.given:
+                yield InputProblem((key,), "a resharding releases no new version; put it into a rollout of its own")

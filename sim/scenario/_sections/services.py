@@ -21,6 +21,7 @@ from sim.model.forms import (
     show,
     unknown,
 )
+from sim.model.forms._sharding import MEANING, Sharding
 from sim.model.forms.base import InputProblem
 from sim.model.forms.fields import (
     MOST_LOAD,
@@ -57,6 +58,7 @@ from sim.model.machines import (
 )
 from sim.model.steps._process import PROCESSES
 from sim.model.steps.batch import Batching
+from sim.scenario._sections import fan_out  # noqa: F401 (registers its steps)
 from sim.scenario._sections.machines import MAX_NODES
 from sim.scenario._sections.processors import CoresField, SchedulerField
 from sim.scenario._sections.service_parts import (
@@ -137,6 +139,9 @@ class ServiceForm(Form):
     )
     instances: Annotated[int, *count_field(1, MAX_NODES)] = declare_optional(
         "the number of instances, named `api-1`, `api-2` …", 3, 1
+    )
+    shards: Annotated[Sharding | None, *parameter_field(Parameter("shards", of=Sharding))] = declare_optional(
+        MEANING, 4, left_out="not sharded"
     )
     spare: Annotated[int, *count_field(0, MAX_NODES)] = declare_optional(
         "additional instances that are off until an autoscaler without `max` starts them", 4, 0

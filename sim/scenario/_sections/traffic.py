@@ -132,3 +132,5 @@ class TrafficForm(CallPolicyForm):
     def problems(self) -> Iterator[InputProblem]:
         if self.key and self.tenants:
             yield InputProblem(("tenants",), "a request's tenant is its key; remove key or tenants")
+        if self.tenants and self.tenants.name == "sequential":
+            yield InputProblem(("tenants",), "got sequential keys, which never repeat; write key instead of tenants")

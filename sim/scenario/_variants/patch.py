@@ -14,6 +14,7 @@ from sim.model.forms import MistakeError, MistakesError, show, suggestion, unkno
 from sim.model.forms.fields import read_identifier
 from sim.scenario._variants.kinds import SchemaNode, scenario_node
 from sim.scenario._variants.renames import rename_path
+from sim.scenario._variants.shards import SECTIONS, add_shard_entry
 from sim.scenario._yaml.python_values import value_text
 from sim.scenario._yaml.reader import Problem, parse_yaml_value
 from sim.scenario._yaml.tree import (
@@ -206,6 +207,8 @@ def apply_override(tree: YamlMapping, key: str, value: Any, mark: SourceMark) ->
         if isinstance(here, YamlMapping):
             canonicalize_keys(here, node)
         part, rest = _split_first_key_part(here, rest)
+        if rest and len(path) == 1 and path[0] in SECTIONS and isinstance(here, YamlMapping):
+            add_shard_entry(here, str(part))
         if isinstance(part, str) and part not in here:
             part = node.canonical_key(part)
         if isinstance(here, YamlMapping) and (rest or value is not None):

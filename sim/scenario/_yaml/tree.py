@@ -106,7 +106,7 @@ def copy_tree(value: Any, path: Path | None = None) -> Any:
     """Return a deep copy of a YAML tree. If `path` is given, the copy's source positions report that key path."""
     if not isinstance(value, _TREES):
         return value
-    copy: Any = type(value)(_mark_with_path(value.mark, path))
+    copy: Any = (YamlList if isinstance(value, YamlList) else YamlMapping)(_mark_with_path(value.mark, path))
     marks: Any = value.marks
     for key, item in value.entries():
         if path is None:

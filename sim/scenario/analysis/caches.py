@@ -13,6 +13,8 @@ from sim.model.steps.cached import Cached
 from sim.model.steps.step import EndpointName, walk_steps
 from sim.scenario.analysis.handlers import Hits
 from sim.scenario.analysis.traffic import TrafficFlows
+from sim.systems._sharding.maps import ShardMap
+from sim.systems._sharding.router import maps_by_shard
 from sim.systems.stores import CacheStore
 
 ROUNDS = 100
@@ -33,7 +35,7 @@ def cache_hit_ratios(model: Model, traffic: TrafficFlows, rates_per_s: np.ndarra
     """Return the hit ratio of each cache that has a known size and whose requests have keys.
     `rates_per_s` holds the request rate of each traffic source."""
     instances = {service.name: len(service.instances) for service in model.services}
-    shared = _shared_caches(model)
+    shared, maps = _shared_caches(model), maps_by_shard(model)
     found = {}
     for number, edge in enumerate(traffic.edges):
         cache = shared.get((edge.caller, edge.callee))
@@ -44,9 +46,21 @@ def cache_hit_ratios(model: Model, traffic: TrafficFlows, rates_per_s: np.ndarra
         keyed = [(source.keys, rate) for source, rate in zip(model.sources, asked, strict=True) if source.keys and rate]
         if cache is not None and keyed:
             per_s = sum(rate for _, rate in keyed)
-            share = _che_hit_ratio(_mixed_ranges(keyed), cache.entries, cache.ttl_s * per_s / cache.owners or FOREVER)
+            ranges, entries = _mixed_ranges(keyed), cache.entries
+            if shard_map := maps.get(edge.service):
+                ranges = _ranges_of_shard(ranges, shard_map, edge.service)
+                entries /= shard_map.stages[0].count if (edge.caller, edge.callee) in shared else 1
+            share = min(_che_hit_ratio(ranges, entries, cache.ttl_s * per_s / cache.owners or FOREVER), 1.0)
             found[edge.caller, edge.callee] = share * per_s / asked.sum()
     return found
+
+
+def _ranges_of_shard(ranges: np.ndarray, shard_map: ShardMap, shard: str) -> np.ndarray:
+    """Return the distribution of the keys that one shard has; all keys if it has none of them."""
+    own = shard_map.shares_by_range(ranges)[:, shard_map.shards.index(shard)]
+    if not (total := ranges[:, 0] @ own):
+        return ranges
+    return np.asarray(np.column_stack([ranges[:, 0] * own / total, ranges[:, 1], ranges[:, 2] * own])[own > 0.0])
 
 
 def _shared_caches(model: Model) -> dict[tuple[str, EndpointName], CacheSize]:
@@ -58,10 +72,12 @@ def _shared_caches(model: Model) -> dict[tuple[str, EndpointName], CacheSize]:
         for directory in model.directories
         if isinstance(directory.settings, CacheStore)
     }
+    maps = maps_by_shard(model)
     sizes = {(s.name, e.name): e.response_bytes for s in model.services for e in s.endpoints}
 
     def entries(store: str, size_bytes: float) -> float:
-        return stores[store].answers(size_bytes) if store in stores else room[store] / size_bytes
+        shards = maps[store].stages[0].count if store in maps else 1
+        return shards * stores[store].answers(size_bytes) if store in stores else room[store] / size_bytes
 
     return {
         (f"{service.name}.{endpoint.name}", step.call.callee): CacheSize(

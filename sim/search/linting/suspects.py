@@ -11,6 +11,7 @@ from dataclasses import replace
 import sim.search.linting.rules  # noqa: F401 — registers the rules
 from sim.search.linting.rule import RULES, Changes, LintSuspicion, LintTrial
 from sim.search.system import LintedSystem
+from sim.systems._sharding.router import maps_by_shard
 
 
 def collect_suspicions(system: LintedSystem) -> list[LintSuspicion]:
@@ -18,6 +19,7 @@ def collect_suspicions(system: LintedSystem) -> list[LintSuspicion]:
     rule."""
     found = [replace(suspicion, rule=name) for name, suspect in RULES.items() for suspicion in suspect(system)]
     found.sort(key=lambda suspicion: (suspicion.primary_trial.when, -suspicion.weight))
+    found = _one_shard_each(found, system)
     counts = Counter[str]()
     ranks = []
     for suspicion in found:
@@ -45,3 +47,12 @@ def trial_command(system: LintedSystem, trial: LintTrial, more: Sequence[str] = 
 
 def format_set_options(changes: Changes) -> str:
     return shlex.join(part for key, value in changes.items() for part in ("--set", f"{key}={value}"))
+
+
+def _one_shard_each(suspicions: Sequence[LintSuspicion], system: LintedSystem) -> list[LintSuspicion]:
+    """Keep the first of the suspicions that differ only in their shard."""
+    maps, kept = maps_by_shard(system.model), dict[object, LintSuspicion]()
+    for one in suspicions:
+        subject = " ".join(maps[word].name if word in maps else word for word in one.subject.split(" "))
+        kept.setdefault(id(one) if subject == one.subject else (one.rule, one.place, subject), one)
+    return list(kept.values())

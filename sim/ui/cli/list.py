@@ -337,11 +337,11 @@ def _gallery_folder(listed: ListedScenario) -> str:
 def _print_gallery(found: list[ListedScenario], console: Console) -> None:
     """Print the gallery on one screen; its large subfolders get only names."""
     _print_titles([listed for listed in found if _gallery_folder(listed) not in GALLERY_FOLDERS], console, hint=False)
+    groups = []
     for folder, heading in GALLERY_FOLDERS.items():
         if names := [listed.scenario for listed in found if _gallery_folder(listed) == folder]:
-            text = f"{heading} (dsim list {folder}): {', '.join(names)}"
-            lines = wrap(text, console.width, subsequent_indent="    ", break_on_hyphens=False)
-            console.print("\n".join(lines), highlight=False)
+            groups.append(f"[bold]{heading}[/bold] (dsim list {folder}): {', '.join(names)}")
+    console.print(" | ".join(groups), highlight=False, markup=True, soft_wrap=False)
     console.print(HINT.format(found[0].scenario))
 
 

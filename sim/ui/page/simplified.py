@@ -17,6 +17,7 @@ _WORD = re.compile("[a-z_]+")
 NAMED = {"nodes", "services", "stores", "traffic", "failures", "rollouts", "endpoints", "queues", "topics", "consume"}
 """Keys of mappings whose own keys are user-chosen names."""
 REFERENCES = {"to", "call", "publish", "in", "nodes", "node", "instance", "service", "zone", "zones", "labels"}
+REFERENCES |= {"scatter", "broadcast"}
 TEXTS = {"scenario", "title", "description", "question", "predict", "look_at"}
 """The keys in `REFERENCES` and `TEXTS` hold names and prose, so their values are ignored when detecting which features
 a scenario uses."""

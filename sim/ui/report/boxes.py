@@ -17,6 +17,7 @@ from sim.model.steps.behaviour import Behaviour
 from sim.scenario.analysis import Explanation, words
 from sim.scenario.analysis.explanation import StationLoad
 from sim.scenario.analysis.grouping import group_services
+from sim.systems._sharding.router import shard_maps
 
 NAMES_SHOWN = 4
 """Maximum number of instances listed in a node's box."""
@@ -78,6 +79,27 @@ def call_graph(model: Model, found: Explanation) -> nx.DiGraph:
                 for made in step.calls:
                     add_call(graph, service_key(service.name), service_key(made.service), float("nan"))
     return graph
+
+
+def _stack_shards(
+    model: Model, boxes: Mapping[str, DiagramBox], graph: nx.DiGraph
+) -> tuple[dict[str, DiagramBox], nx.DiGraph]:
+    """Replace the boxes of shards by one stack, with the bar of the busiest. Their helper services are left out."""
+    shown, key_of = dict(boxes), dict[str, str]()
+    for shard_map in shard_maps(model):
+        shards = [shown.pop(service_key(shard)) for shard in shard_map.shards]
+        busiest = max(shards, key=lambda box: (box.is_saturated, box.bar.utilization if box.bar else 0.0))
+        counts = " → ".join(str(stage.count + stage.dedicated) for stage in shard_map.stages)
+        lines = f"{counts} shards by {shard_map.by}", busiest.lines[0], f"busiest: {busiest.name}"
+        broken = _box_lines((text for box in shards for text in box.broken), FAULTS_SHOWN)
+        shown[service_key(shard_map.name)] = DiagramBox(shard_map.name, lines, busiest.bar, broken, count=len(shards))
+        key_of |= dict.fromkeys(map(service_key, shard_map.shards), service_key(shard_map.name))
+    shown = {key: box for key, box in shown.items() if key.rpartition("-")[0] not in key_of or graph.degree(key)}
+    stacked = nx.DiGraph()
+    stacked.add_nodes_from(shown)
+    for caller, callee, rate_per_s in graph.edges(data="rate_per_s"):
+        add_call(stacked, key_of.get(caller, caller), key_of.get(callee, callee), rate_per_s)
+    return shown, stacked if key_of else graph
 
 
 def collapse_groups(

@@ -22,6 +22,7 @@ from sim.scenario.analysis import explain, words
 from sim.ui.report import style
 from sim.ui.report.boxes import (
     DiagramBox,
+    _stack_shards,
     call_graph,
     collapse_groups,
     diagram_boxes,
@@ -62,11 +63,9 @@ def topology(model: Model) -> style.Picture:
     groups are collapsed except for the path to the bottleneck.
     """
     found = explain(model)
-    boxes = diagram_boxes(model, found)
+    boxes, graph = _stack_shards(model, diagram_boxes(model, found), call_graph(model, found))
     full = [key for key, box in boxes.items() if box.is_saturated][:MOST_UNFOLDED]
-    drawing = ArchitectureDiagram(
-        *collapse_groups(boxes, call_graph(model, found), full), shared_node_boxes(model, found)
-    )
+    drawing = ArchitectureDiagram(*collapse_groups(boxes, graph, full), shared_node_boxes(model, found))
     drawing.draw()
     below = f"{model.scenario}, variant {model.variant}; attempts a second and utilizations at the declared load"
     drawing.draw_title(model.title or model.scenario, below)

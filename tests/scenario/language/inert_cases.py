@@ -1040,6 +1040,7 @@ SCALERS = {
     "kubernetes@1.35": (({"min": "1", "max": "3", "cpu": "50%"}, {"min": "2", "max": "2", "cpu": "20%"}),),
 }
 KEYS = {
+    "sequential": (({"keys": "5"}, {"keys": "7"}),),
     "uniform": (({"keys": "5"}, {"keys": "7"}),),
     "hot": (
         (

@@ -48,6 +48,7 @@ from tests.scenario.language.inert_guards import BREAKERS, EJECTING, EJECTIONS
 from tests.scenario.language.inert_network import GRAPH_FILES, NETWORK
 from tests.scenario.language.inert_registry_geography import INHERITED, TIERED
 from tests.scenario.language.inert_registry_redis_cache import CACHED, CONTENDED, SHARED, STAMPEDES
+from tests.scenario.language.inert_registry_shards import NOTED
 from tests.scenario.language.inert_transport import TRANSPORT
 
 Ways = Mapping[str, Sequence[str]]
@@ -66,6 +67,7 @@ ELSEWHERE = {
     *(f"ScenarioForm.{key}" for key in ("variants", "baseline", "expect", "include", "play")),
     *(f"ScenarioForm.{key}" for key in ("unknowns", "origins", "recorded", "prices")),
     "RunForm.sampling",
+    *NOTED,
     *(f"PricesForm.{key}" for key in ("currency", "nodes", "core", "memory", "across_zones", "requests")),
     *(f"RecordedForm.{key}" for key in ("rate", "peak")),
     *(f"StagesForm.{key}" for key in ("breaker", "cache", "eject", "hedge", "limit", "locality", "stick", "subset")),

@@ -483,6 +483,30 @@ def hot_shard(at: Site) -> None:
     at.store({"redis": {"shards": 4, "command": at.time(1.5)}}, "get")
 
 
+@plant("uneven shards", CPU, is_local=False)
+def uneven_shards(at: Site) -> None:
+    at.keys("sequential(1000)")
+    at.serve(shards={"count": 4, "by": "range"}, cpu=at.overload())
+
+
+@plant("scatter-gather", "service time")
+def scatter_gather(at: Site) -> None:
+    leaf = {"shards": at.dice.randint(12, 20), "io": {"bimodal": {"low": "3ms", "high": "500ms", "share": "2%"}}}
+    at.serve(steps=[{"scatter": at.add("services", "leaf", leaf)}])
+
+
+@plant("resharding load", "rollout", CPU)
+def resharding_load(at: Site) -> None:
+    at.serve(shards=1, cpu=at.time(0.3), concurrency=threads(1))
+    at.rollout(reshard={"shards": 2, "data": "10GB", "chunk": "5GB", "rate": "1MB/s", "cpu": "500ms", "pause": "0s"})
+
+
+@plant("cut-over pause", "rollout")
+def cut_over_pause(at: Site) -> None:
+    at.serve(shards=1, io="5ms")
+    at.rollout(reshard={"shards": 2, "data": "10MB", "pause": "8s"})
+
+
 @plant("synchronous replication", "network latency")
 def synchronous_replication(at: Site) -> None:
     node = at.add("nodes", "node", {"count": 2, "zones": ["default", at.link(latency="220ms")]})

@@ -142,3 +142,22 @@ def track_freshness(tree: Tree, dice: random.Random) -> None:
         mailer["steps"] = [{key: mailer.pop(key)} for key in ("cpu", "io", "fail") if key in mailer]
         mailer["steps"].append({"read_model": {"update": "inbox"}})
         publishers[0] += [{"read_model": {action: "inbox"}} for action in ("outdate", "read")]
+
+
+def add_shards(tree: Tree, dice: random.Random) -> None:
+    """Every fifth system gets a search feature with a sharded index, which may be resharded.
+
+    Those with closed-loop users do not: a fault changes their share of the traffic, and so the pooled availability.
+    """
+    if dice.random() >= 0.2 or "closed" in str(tree["traffic"]):
+        return
+    place = {key: value for key, value in tree["services"]["web"].items() if key in ("nodes", "zone")}
+    shards = {"count": dice.randint(2, 4), "by": dice.choice(("directory", "modulo", "ring", "range"))}
+    join = dice.choice(({}, {"need": "50%"}, {"need": 1, "rest": "continue"}, {"optional": True}))
+    steps = [{"call": "index"}, {dice.choice(("scatter", "broadcast")): "index", **join}]
+    tree["services"]["finder"] = {**place, "steps": steps}
+    tree["services"]["index"] = {**place, "shards": shards, "instances": 2, "cpu": "exponential(1ms)"}
+    tree["traffic"]["searches"] = {"to": "finder", "arrivals": "poisson(20/s)", "key": "zipf(100)", "timeout": "2s"}
+    if dice.random() < 0.5:
+        reshard = {"shards": dice.choice((1, 5)), "data": "20MB", "pause": "50ms"}
+        tree.setdefault("rollouts", {})["reshard"] = {"at": "4s", "service": "index", "reshard": reshard}

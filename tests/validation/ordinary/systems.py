@@ -355,6 +355,7 @@ def system(seed: int) -> Tree:
     data_tier.use_functions(found.tree, random.Random(f"functions {seed}"), ("web", *NAMES))
     data_tier.add_quotas(found.tree, random.Random(f"quotas {seed}"), OUTSIDE, found.rate)
     data_tier.track_freshness(found.tree, random.Random(f"freshness {seed}"))
+    data_tier.add_shards(found.tree, random.Random(f"shards {seed}"))
     return found.tree
 
 

@@ -80,7 +80,10 @@ MUTANTS = {
         "    handle_cancel(S, row)\n    if S.task[row].state == codes.SILENT",
     ),
     "a join fails late": Mutant(
-        "sim.kernel.rpc.servers", "end_branch", "waiting.join_open < waiting.join_needed", "waiting.join_open == 0"
+        "sim.kernel.rpc.servers",
+        "end_branch",
+        "waiting.join_open < max(waiting.join_needed, 1)",
+        "waiting.join_open == 0",
     ),
     "cancel messages are lost": Mutant(
         "sim.kernel.rpc.call_completion", "cancel_attempts", "elif notify", "elif not notify"

@@ -8,37 +8,77 @@ import type { Part } from "../model/graph";
 export type Readings = ReturnType<typeof readingsAt>;
 export const ReadingsContext = createContext<Readings | undefined>(undefined);
 
+/** Return the names of the parts that a column counts for: its own, and for a shard such as `db-s3` also `db`. */
+const partsOf = (name: string) => [
+  ...new Set([name, name.replace(/-s\d+$/, "")]),
+];
+
 export function readingsAt({ result, structure }: Outcome, time_s: number) {
   const { starts_s, window_s, each } = result.course;
   const index = Math.max(
     0,
     starts_s.findLastIndex((start_s) => start_s <= time_s),
   );
-  const isNow = ([, from_s, to_s]: Outage<string>) => time_s >= from_s && time_s < to_s;
+  const isNow = ([, from_s, to_s]: Outage<string>) =>
+    time_s >= from_s && time_s < to_s;
   const states = new Map([
-    ...result.hurt_instances.filter(isNow).map(([name]) => [name, "degraded"] as const),
-    ...result.out.filter(isNow).map(([name, , , why]) => [name, why === "off" ? "off" : "down"] as const),
+    ...result.hurt_instances
+      .filter(isNow)
+      .map(([name]) => [name, "degraded"] as const),
+    ...result.out
+      .filter(isNow)
+      .map(
+        ([name, , , why]) => [name, why === "off" ? "off" : "down"] as const,
+      ),
   ]);
   const servers = new Map(
-    structure.columns.map(({ name }) => [name, { utilization: 0, queued: 0, instances: [] as string[] }]),
+    structure.columns
+      .flatMap(({ name }) => partsOf(name))
+      .map((name) => [
+        name,
+        { utilization: 0, queued: 0, instances: [] as string[] },
+      ]),
   );
   structure.cells.forEach(({ column, instances }, cell) => {
     const { name, helpers = [] } = structure.columns[column];
-    const total = servers.get(name)!;
-    total.utilization = Math.max(total.utilization, result.cells.busy[cell]?.[index] ?? 0);
-    total.queued += result.cells.waiting[cell]?.[index] ?? 0;
-    total.instances.push(...instances.filter((one) => !helpers.includes(one) && states.get(one) !== "off"));
+    for (const total of partsOf(name).map((part) => servers.get(part)!)) {
+      total.utilization = Math.max(
+        total.utilization,
+        result.cells.busy[cell]?.[index] ?? 0,
+      );
+      total.queued += result.cells.waiting[cell]?.[index] ?? 0;
+      total.instances.push(
+        ...instances.filter(
+          (one) => !helpers.includes(one) && states.get(one) !== "off",
+        ),
+      );
+    }
   });
 
   function flow(from: Part, to?: Part) {
     const flows = result.flows.filter(
-      (one) => one.from === from.name && one.by_source === (from.kind === "users") && (!to || one.to === to.name),
+      (one) =>
+        partsOf(one.from).includes(from.name) &&
+        one.by_source === (from.kind === "users") &&
+        (!to || partsOf(one.to).includes(to.name)),
     );
-    const sum = (key: "calls" | "failed") => flows.reduce((total, one) => total + (one[key][index] ?? 0), 0);
+    const sum = (key: "calls" | "failed") =>
+      flows.reduce((total, one) => total + (one[key][index] ?? 0), 0);
     if (!flows.length) return undefined;
     const calls = to ? sum("calls") : (each[from.name]?.[index] ?? 0);
-    return { rate: calls / window_s, failing: Math.min(sum("failed") / Math.max(sum("calls"), 1), 1) };
+    return {
+      rate: calls / window_s,
+      failing: Math.min(sum("failed") / Math.max(sum("calls"), 1), 1),
+    };
   }
 
-  return { servers, states, flow, cause: result.cause?.is_trouble || result.cause?.is_confirmed ? result.cause : null };
+  return {
+    servers,
+    states,
+    flow,
+    cause:
+      result.cause?.is_trouble || result.cause?.is_confirmed
+        ? result.cause
+        : null,
+  };
 }

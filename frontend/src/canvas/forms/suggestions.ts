@@ -18,7 +18,7 @@ export function namesFor(design: Design, path: Path): string[] {
     return Array.from({ length }, (_, index) => `${part.name}-${index + 1}`);
   };
   const key = String(path.at(-1));
-  if (["call", "publish", "to"].includes(key))
+  if (["call", "scatter", "broadcast", "publish", "to"].includes(key))
     return servers()
       .filter(({ kind }) => kind !== "registry" && (kind === "queue") === (key === "publish"))
       .flatMap(endpoints);

@@ -91,7 +91,7 @@ function readConnections(design: Design, parts: Part[]) {
     for (const [queue] of entries(at(value, "consume"))) add("consume", queue, [...part.path, "consume", queue]);
     if (at(value, "process")) add("other", part.name, [...part.path, "process"]); // its instances can call each other
     for (const [mapping, path] of mappingsIn(value, part.path)) {
-      add("step", mapping.call ?? mapping.publish, path);
+      add("step", mapping.call ?? mapping.scatter ?? mapping.broadcast ?? mapping.publish, path);
       if (partName(String(mapping.outbox)) !== part.name) add("step", mapping.outbox, path);
       add("cache", at(mapping, "cache", "shared", "in"), [...path, "cache"]);
       add("other", mapping.store ?? mapping.log ?? at(mapping, "mirror", "to"), path);

@@ -104,11 +104,12 @@ function hostCores(settings: unknown) {
 // One host for each server.
 function hostCount(part: Part, settings: unknown) {
   const count = (key: string) => Number(at(settings, key)) || 0;
-  if (part.kind === "service") return (count("instances") || 1) + count("spare");
+  const shards = count("shards") || Number(at(settings, "shards", "count")) || 1;
+  if (part.kind === "service") return ((count("instances") || 1) + count("spare")) * shards;
   const servers = count("members") || count("brokers") || count("servers");
   const usual =
     part.product === "postgres" ? 2 : ["redis", "memcached", "rabbitmq", "sqs"].includes(part.product) ? 1 : 3;
-  return servers || (count("replicas") ? count("replicas") + 1 : usual) * (count("shards") || 1);
+  return servers || (count("replicas") ? count("replicas") + 1 : usual) * shards;
 }
 
 /** Keep one host for each server of a part with its own node group, unless the user has chosen another count. */

@@ -15,7 +15,7 @@ from sim.model.steps._effects.base import EffectStep, check_database, emit, emit
 from sim.model.steps.call import Call
 from sim.model.steps.parallel import Parallel
 from sim.model.steps.program import StepProgramBuilder
-from sim.model.steps.step import DemandCollector, Step, mean_rounds, sequence_failure_rate
+from sim.model.steps.step import DemandCollector, Step, calls_in, mean_rounds, sequence_failure_rate
 
 
 @dataclass(frozen=True)
@@ -74,17 +74,22 @@ class Saga(EffectStep):
 @dataclass(frozen=True)
 class TwoPhaseCommit(EffectStep):
     """A step under which transactions of the participating databases are only prepared, also in the services that it
-    calls. It then logs its decision, and sends it with `decisions`."""
+    calls. It then logs its decision, and sends it with `deliveries`: for each database, a step for each shard."""
 
     steps: tuple[Any, ...]
     log: tuple[Call, ...]
-    decisions: tuple[Call, ...]
+    deliveries: tuple[tuple[Step, ...], ...]
 
     can_fail = starts_tasks = True
 
     @property
+    def decisions(self) -> tuple[Call, ...]:
+        return tuple(calls_in([self._second_phase]))
+
+    @property
     def _second_phase(self) -> Parallel:
-        return Parallel(tuple((call,) for call in self.decisions), len(self.decisions), optional=True)
+        branches = tuple((step,) for steps in self.deliveries for step in steps)
+        return Parallel(branches, len(branches), optional=True)
 
     @property
     def usual_steps(self) -> tuple[Step, ...]:
@@ -95,7 +100,8 @@ class TwoPhaseCommit(EffectStep):
         return self.decisions
 
     def lower(self, program: StepProgramBuilder, path: str, level: int) -> None:
-        participants = program.names.effects.participants([call.service for call in self.decisions])
+        stores = [[call.service for call in calls_in(steps)] for steps in self.deliveries]
+        participants = program.names.effects.participants(stores)
         begin = emit(program, fx.BEGIN_VOTING, _block(program, path, self.log, participants=participants))
         emit_try(program, partial(program.emit_sequence, (*self.steps, *self.log), f"{path}/steps", 0))
         emit(program, fx.DECIDE)
@@ -181,6 +187,6 @@ class TwoPhaseCommitForm(StepForm):
             with inside(self.kind, "stores"):
                 raise MistakeError(f"got {len(form.stores)} databases; must be at most {fx.MAX_PARTICIPANTS}")
         for store in form.stores:
-            check_database(scope, store, self.kind, "stores")
-        decisions = tuple(store_call(scope, store, "write") for store in form.stores)
-        return TwoPhaseCommit(scope.steps(form.steps), _log_calls(scope, self.kind, form.log), decisions)
+            check_database(scope, (scope.shards_of(store) or [store])[0], self.kind, "stores")
+        deliveries = tuple(scope.decision_steps(store) for store in form.stores)
+        return TwoPhaseCommit(scope.steps(form.steps), _log_calls(scope, self.kind, form.log), deliveries)

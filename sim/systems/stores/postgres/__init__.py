@@ -26,6 +26,7 @@ from sim.core.parameters import SIZE, choice_setting, setting
 from sim.core.units import format_duration
 from sim.model import Endpoint, Log, Service
 from sim.model.clients import MAX_COUNT, ServerConnectionLimits
+from sim.model.forms._sharding import Sharding, shards_setting
 from sim.model.forms.base import InputProblem
 from sim.model.machines import Threads
 from sim.model.steps.cpu import Cpu
@@ -126,6 +127,7 @@ class Postgres(Store):
         example="200",
         left_out="unlimited",
     )
+    sharding: Sharding | None = shards_setting()  # noqa: RUF009 (returns a field)
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "members", 1 + self.replicas)

@@ -1,0 +1,51 @@
+"""Let the name of a shard, such as `db-s3`, stand for the entry of the service or store that it is a copy of."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from sim.core.names import _ShardName
+from sim.scenario._yaml.tree import YamlMapping, copy_tree, without_keys
+
+SECTIONS = ("services", "stores")
+
+
+class SectionWithShards(YamlMapping):
+    """A section that lists its written entries, and in which the name of a shard finds its entry too."""
+
+    def __init__(self, section: YamlMapping, entry_of: Mapping[str, str]) -> None:
+        super().__init__(section.mark)
+        self.update(section)
+        self._entry_of = {shard: name for shard, name in entry_of.items() if name in section}
+        self.marks = {shard: section.marks[name] for shard, name in self._entry_of.items()} | section.marks
+
+    def __missing__(self, key: str) -> Any:
+        return self[self._entry_of[key]]
+
+    def __contains__(self, key: object) -> bool:
+        return key in self.marks
+
+    def get(self, key: str, default: Any = None) -> Any:
+        return self[key] if key in self.marks else default
+
+
+def with_shard_names(document: YamlMapping, entry_of: Mapping[str, str]) -> YamlMapping:
+    """Return a shallow copy of a document in which the name of a shard finds its entry."""
+    tree = without_keys(document)
+    tree.update({section: SectionWithShards(tree[section], entry_of) for section in SECTIONS if section in tree})
+    return tree if entry_of else document
+
+
+def add_shard_entry(section: YamlMapping, name: str) -> None:
+    """Give a shard an entry of its own that equals its service's or store's, so that an override can change it alone.
+    Other names are ignored."""
+    shard = _ShardName.parse(name)
+    if name in section or shard is None or not isinstance(section.get(shard.group), YamlMapping):
+        return
+    entry = copy_tree(section[shard.group])
+    for settings in (entry, *entry.values()):
+        if isinstance(settings, YamlMapping) and "shards" in settings:
+            settings.drop("shards")
+            section.put(name, entry, section.marks[shard.group])
+            return
