@@ -60,6 +60,12 @@ def gallery(name: str, variant: str) -> Any:
     return sim.load(GALLERY / name).resolve(variant)
 
 
+@cache
+def system(name: str) -> Any:
+    scenario = sim.load(HERE / "scenarios" / f"{name}.yaml")
+    return scenario.resolve(scenario.variants[0])
+
+
 def replication(model: Any) -> None:
     from sim.engine import simulate
 
@@ -75,6 +81,7 @@ def experiment(name: str, workers: int) -> None:
 
 
 CASES: dict[str, Callable[[], object]] = {
+    **{f"the {name} system": lambda name=name: replication(system(name)) for name in ("chat", "rides", "tickets")},
     "sim.run, 10⁴ requests": lambda: sim.run(small()),
     "M/M/1, 10⁶ requests": lambda: replication(mm1(1_000_000)),
     "Kafka, 10⁶ messages": lambda: replication(sim.load(HERE / "scenarios" / "kafka.yaml").resolve("baseline")),

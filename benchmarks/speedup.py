@@ -1,6 +1,6 @@
 """Compare the speed of this checkout with an older version of dsim, side by side and with fresh seeds.
 
-    python -m benchmarks.speedup OLD [idle] [loaded] [small] [day]
+    python -m benchmarks.speedup OLD [rides] [tickets] [chat] [chat-full] [idle] [loaded] [small] [day]
 
 OLD is the folder of a checkout, or a commit of this repository. Each version runs in its own process with its own run
 store. The versions take turns, and the times are medians of CPU time. `day` takes the older version about 10 minutes
@@ -36,10 +36,9 @@ METRICS = ("offered_per_s", "latency_p50_s", "latency_p99_s", "availability", "a
 
 @dataclass(frozen=True)
 class Case:
-    """One comparison. Each of its `rounds` runs the scenario `repeats` times; `target` is the wanted speedup."""
+    """One comparison. Each of its `rounds` runs the scenario `repeats` times; `text` may be a file's path."""
 
     label: str
-    target: float
     text: str
     settings: dict[str, str] = field(default_factory=dict)
     rounds: int = 3
@@ -47,11 +46,14 @@ class Case:
 
 
 TEN_MINUTES = {"run.duration": "10min"}
+SYSTEMS = "rides", "tickets", "chat", "chat-full"
+"""The default cases, from small to large, because a process's peak memory only grows."""
 CASES = {
-    "idle": Case("10 idle minutes", 10, TICKETS, TEN_MINUTES | {"traffic.fans.arrivals": "poisson(0.1/s)"}),
-    "loaded": Case("10 minutes at 400 requests/s", 2.5, TICKETS, TEN_MINUTES),
-    "small": Case(f"10,000 requests, {STORED_RUNS:,} stored runs", 2, SMALL, rounds=9, repeats=20),
-    "day": Case("24 hours", 10, TICKETS, {"run.duration": "24h", "traffic.fans.arrivals": BLACK_FRIDAY}, rounds=1),
+    **{name: Case(name, str(HERE / "scenarios" / f"{name}.yaml")) for name in SYSTEMS},
+    "idle": Case("10 idle minutes", TICKETS, TEN_MINUTES | {"traffic.fans.arrivals": "poisson(0.1/s)"}),
+    "loaded": Case("10 minutes at 400 requests/s", TICKETS, TEN_MINUTES),
+    "small": Case(f"10,000 requests, {STORED_RUNS:,} stored runs", SMALL, rounds=9, repeats=20),
+    "day": Case("24 hours", TICKETS, {"run.duration": "24h", "traffic.fans.arrivals": BLACK_FRIDAY}, rounds=1),
 }
 
 
@@ -100,7 +102,9 @@ def checkout_of(old: str, scratch: Path) -> Path:
 def compare_versions(name: str, versions: list[Version], day_replications: int) -> None:
     case = CASES[name]
     for version in versions:
-        version.run_case(case, [0], 1, **{"run.duration": "100s"})  # compiles, imports and fills caches
+        version.run_case(
+            case, [0], 1, **{"run.duration": "12s" if name.startswith("chat") else "100s"}
+        )  # compiles, imports and fills caches
         if name == "small":
             version.fill_store()
     rounds = []
@@ -108,7 +112,8 @@ def compare_versions(name: str, versions: list[Version], day_replications: int) 
         seeds = [secrets.randbelow(2**31) for _ in range(case.repeats)]
         rounds.append([version.run_case(case, seeds, day_replications if name == "day" else 1) for version in versions])
     old_s, new_s = (median(result["cpu_s"] for result in results) for results in zip(*rounds, strict=True))
-    print(f"| {case.label} | {old_s:.3g} s | {new_s:.3g} s | {old_s / new_s:.1f} | {case.target:g} |", flush=True)
+    memory = " → ".join(f"{result['peak_mb']:.0f} MB" for result in rounds[-1])
+    print(f"| {case.label} | {old_s:.3g} s | {new_s:.3g} s | {old_s / new_s:.1f} | {memory} |", flush=True)
     for metric in METRICS if name == "day" else ():
         old, new = ("{:.6g} [{:.6g}, {:.6g}]".format(*result["estimates"][metric]) for result in rounds[0])
         print(f"| {metric} | {old} | {new} | | |")
@@ -126,8 +131,8 @@ def main() -> None:
         scratch = Path(stack.enter_context(TemporaryDirectory())).resolve()
         checkouts = checkout_of(arguments.old, scratch), HERE.parent
         versions = [Version(checkout, scratch / f"store-{number}", stack) for number, checkout in enumerate(checkouts)]
-        print("| case | old | new | speedup | target |\n| --- | --- | --- | --- | --- |")
-        for name in arguments.cases or ("idle", "loaded", "small"):
+        print("| case | old | new | speedup | peak memory |\n| --- | --- | --- | --- | --- |")
+        for name in arguments.cases or SYSTEMS:
             compare_versions(name, versions, arguments.replications)
 
 

@@ -6,6 +6,7 @@ Each input line is a case as JSON, and each output line its result. Only the pub
 from __future__ import annotations
 
 import json
+import resource
 import sys
 import time
 from typing import Any
@@ -14,14 +15,20 @@ import sim
 
 
 def run_case(text: str, settings: dict[str, str], seeds: list[int], replications: int) -> dict[str, Any]:
-    """Run a scenario once per seed. Return the mean CPU time in seconds, and the last run's estimates."""
-    scenario = sim.load_text(text, "case.yaml", overrides=settings)
+    """Run a scenario's first variant once per seed. Return the mean CPU time, peak memory and last estimates."""
+    is_path = text.endswith(".yaml")
+    scenario = sim.load(text, overrides=settings) if is_path else sim.load_text(text, "case.yaml", overrides=settings)
     started_s = time.process_time()
     for seed in seeds:
-        results = sim.run(scenario, seed=seed, replications=replications, workers=1)
+        results = sim.run(scenario, seed=seed, variants=scenario.variants[:1], replications=replications, workers=1)
     cpu_s = (time.process_time() - started_s) / len(seeds) / replications
     estimates = results.estimates(results.variants[0], results.sources[0])
-    return {"cpu_s": cpu_s, "estimates": {name: (e.value, e.low, e.high) for name, e in estimates.items()}}
+    peak_mb = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss / (2**20 if sys.platform == "darwin" else 2**10)
+    return {
+        "cpu_s": cpu_s,
+        "peak_mb": peak_mb,
+        "estimates": {name: (e.value, e.low, e.high) for name, e in estimates.items()},
+    }
 
 
 if __name__ == "__main__":

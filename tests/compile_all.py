@@ -16,7 +16,7 @@ from sim.kernel.replication import log
 from sim.kernel.rpc import hooked
 from sim.kernel.transport import entry as wire
 from sim.kernel.transport import load_reports
-from sim.model.balancing.policy import POLICIES
+from sim.model.balancing.policy import _SPECIALIZED, POLICIES
 from sim.model.filters import FILTERS
 from sim.model.filters.eviction import EVICTIONS
 from sim.model.limits import LIMITS
@@ -45,7 +45,7 @@ def hooks() -> None:
     clients.CLIENTS_UNIT.address(clients.handle_client_operation)
     cassandra.RULES.address(cassandra.handle_cassandra_operation)
     sqs.RULES.address(sqs.handle_sqs_event)
-    for kinds in (POLICIES, *FILTERS.values(), EVICTIONS, LIMITS, STEPS):
+    for kinds in (POLICIES, _SPECIALIZED, *FILTERS.values(), EVICTIONS, LIMITS, STEPS):
         for kind in kinds.values():
             hooked.compiled_hook_addresses(kind)
 

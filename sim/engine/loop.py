@@ -32,6 +32,7 @@ from sim.engine.dispatch import (  # noqa: F401 (re-exported)
 )
 from sim.kernel.metrics.measure import flush_pending_bins
 from sim.kernel.metrics.windows import close_window, next_window_end, time_series_at
+from sim.kernel.resources._calendar_tuning import tune_calendar
 from sim.kernel.resources.io_jobs import disk_time, start_io_job
 from sim.kernel.resources.memory import check_memory_limits
 from sim.kernel.resources.pauses import pause_instance, pause_node, release_deferred_events, update_core_cap
@@ -41,12 +42,13 @@ from sim.kernel.resources.timeouts import stop_deadline_timer
 from sim.kernel.rpc import _messages, call_completion, channels, functions
 from sim.kernel.rpc.servers import crash_instance
 from sim.kernel.state import _client_tables, codes
+from sim.kernel.state._calendar import remove_from_calendar
 from sim.kernel.state.codes import NONE, OK
 from sim.kernel.state.events import KIND_MASK, READY_MASK, pop_heap, schedule, wake_task
 from sim.kernel.state.hooks import call_compiled_unit, distribution_data, state_at
 from sim.kernel.state.requests import choose_client_group, request_key, request_priority  # noqa: F401 (re-exported)
 from sim.kernel.state.rows import new_branch
-from sim.kernel.state.tables import ATTEMPTS, CAPACITY, STATE
+from sim.kernel.state.tables import ATTEMPTS, CAPACITY, STATE, annex
 from sim.kernel.state.traces import trace_buffer_needs_draining
 
 TASKS, CALLS, HEAP, READY = CAPACITY["task"], CAPACITY["call"], CAPACITY["heap"], CAPACITY["ready"]
@@ -66,7 +68,8 @@ def events_until_capacity_check(S):
     rows = S.tasks.used + S.calls.used + S.held_length + S.packets.used + S.connections.used + S.peer_messages.used
     rows += S.session_count
     spare = min(
-        min(TASKS - S.tasks.used, CALLS - S.calls.used), min(HEAP - S.heap_length, READY - S.ready_length) - rows
+        min(TASKS - S.tasks.used, CALLS - S.calls.used),
+        min(HEAP - S.heap_length - S.calendar.used, READY - S.ready_length) - rows,
     )
     spare = min(spare, min(PACKETS - S.packets.used, CONNECTIONS - S.connections.used))
     spare = min(spare, min(PEER_MESSAGES - S.peer_messages.used, PROPOSALS - S.proposals.used))
@@ -83,6 +86,8 @@ def has_event_now(S):
     if S.ready_length > 0:
         return True
     if S.heap_length > 0 and S.heap[0].time <= S.now:
+        return True
+    if S.calendar.first and annex(S).calendar_entry[S.calendar.first].time <= S.now:
         return True
     return S.armed_length > 0 and S.armed[0].time <= S.now
 
@@ -125,11 +130,16 @@ def handle_events(S, until, budget):
             if status != codes.DUE:
                 S.events += handled
                 return status
-        # The earliest of three: the heap's head, the processors' next end, and what is due at once.
+            tune_calendar(S)
+        # The earliest of four: the heap's head, the calendar's, the processors' next end, and what is due at once.
         time, order, queue = NEVER, 0, 0
         if S.heap_length > 0:
             head = S.heap[0]
             time, order, queue = head.time, head.order, 1
+        if S.calendar.first:
+            entry = annex(S).calendar_entry[S.calendar.first]
+            if entry.time < time or (entry.time == time and entry.order < order):
+                time, order, queue = entry.time, entry.order, 4
         if S.armed_length > 0:
             armed = S.armed[0]
             if armed.time < time or (armed.time == time and armed.order < order):
@@ -151,32 +161,37 @@ def handle_events(S, until, budget):
         handled += 1
         S.unchecked -= 1
         S.now = time
-        if queue == 2:
-            attempt = S.armed[0].instance - ATTEMPTS
-            if attempt >= 0:
-                stop_deadline_timer(S, attempt)
-                expire_attempt(S, attempt)
+        kind, host = order & KIND_MASK, NONE
+        if queue == 3:
+            ready = S.ready[S.ready_head]
+            slot, generation = ready.slot, ready.generation
+            S.ready_length -= 1
+            S.ready_head = (S.ready_head + 1) & READY_MASK if S.ready_length else 0
+        elif queue == 4:
+            entry = annex(S).calendar_entry[S.calendar.first]
+            slot, generation = entry.slot, entry.generation
+            remove_from_calendar(S, S.calendar.first)
+            if slot < 0:
+                host = -1 - slot
+                S.position[host] = NONE
+        elif queue == 2:
+            host, slot, generation = S.armed[0].instance, NONE, 0
+            if host >= ATTEMPTS:
+                stop_deadline_timer(S, host - ATTEMPTS)
+                expire_attempt(S, host - ATTEMPTS)
                 continue
-            host = S.armed[0].instance
-            kind, slot = (
-                codes.STEP,
-                handle_scheduler_event(S, host) if S.instance[host].scheduled else finish_burst(S, host),
-            )
-            if slot == codes.NONE:
+        else:
+            head = S.heap[0]
+            slot, generation = head.slot, head.generation
+            pop_heap(S)
+        if host != NONE:
+            slot = handle_scheduler_event(S, host) if S.instance[host].scheduled else finish_burst(S, host)
+            if slot == NONE:
                 continue
-            generation = S.task[slot].generation
             if has_event_now(S):
                 wake_task(S, slot)
                 continue
-        elif queue == 3:
-            ready = S.ready[S.ready_head]
-            kind, slot, generation = order & KIND_MASK, ready.slot, ready.generation
-            S.ready_length -= 1
-            S.ready_head = (S.ready_head + 1) & READY_MASK if S.ready_length else 0
-        else:
-            head = S.heap[0]
-            kind, slot, generation = order & KIND_MASK, head.slot, head.generation
-            pop_heap(S)
+            kind, generation = codes.STEP, S.task[slot].generation
         dispatch_event(S, kind, slot, generation)
 
 

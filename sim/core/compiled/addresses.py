@@ -94,6 +94,11 @@ def prefetch(array: Any, index: Any) -> None:
     """Prefetch an array element into the CPU cache. In interpreted mode this does nothing."""
 
 
+def _trailing_zeros(bits: Any) -> Any:
+    """Return the position of the lowest set bit of a nonzero integer."""
+    return (int(bits) & -int(bits)).bit_length() - 1
+
+
 def call_by_address(hook: Any, state: Any, row: Any, seed: Any, index: Any, seconds: Any, code: Any) -> Any:
     """Call the compiled function at the address `hook` with the remaining arguments."""
     return _objects_by_address[int(hook)](state, row, seed, index, seconds, code)

@@ -279,6 +279,14 @@ def _prefetch(context, array, index):
 
 
 @intrinsic
+def _trailing_zeros(context, bits):
+    def generate(target, builder, signature, arguments):
+        return builder.cttz(arguments[0], llvm_ir.IntType(1)(1))
+
+    return types.int64(types.int64), generate
+
+
+@intrinsic
 def _invoke(context, hook, state, channel, key, endpoint, latency_s, outcome):
     def generate(target, builder, signature, arguments):
         int64, double = llvm_ir.IntType(64), llvm_ir.DoubleType()
@@ -294,6 +302,7 @@ INTRINSICS = {
     addresses.address_of: _address_of,
     addresses.arena_records: _arena_records,
     addresses.prefetch: _prefetch,
+    addresses._trailing_zeros: _trailing_zeros,
     addresses.call_by_address: _invoke,
 }
 _compiled_versions: dict[Any, Any] = dict(INTRINSICS)

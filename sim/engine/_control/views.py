@@ -14,7 +14,7 @@ import numpy as np
 from sim.core.errors import DsimError
 from sim.engine import loop
 from sim.engine.clock import Environment
-from sim.kernel.rpc.filters import PEERS_START, SCRATCH
+from sim.kernel.rpc.filters import _PEERS, PEERS_START
 
 REFERRING = "listing", "listed"
 """Names of the fields in a client-side load balancer's table row that refer to a list of instances."""
@@ -93,14 +93,14 @@ class ClientViews:
 
     def _write_list(self, members: tuple[int, ...]) -> int:
         state = self._tables.state
-        if self._rows_used == SCRATCH or self._members_used + len(members) > PEERS_START:
+        if self._rows_used == _PEERS or self._members_used + len(members) > PEERS_START:
             self._compact()
         row, start = self._rows_used, self._members_used
-        if row == SCRATCH or start + len(members) > PEERS_START:
+        if row == _PEERS or start + len(members) > PEERS_START:
             raise DsimError(
                 f"clients have more than {row:,} different lists of instances at once; the kernel has no room for more"
             )
-        state["listing"][row] = (start, len(members), 0)
+        state["listing"][row] = (start, len(members), 0, 0)
         state["member"][start : start + len(members)] = members
         self._rows_used, self._members_used = row + 1, start + len(members)
         return row
@@ -117,7 +117,7 @@ class ClientViews:
         for row, key in kept:
             if row >= self._fixed:
                 moved[row], row = self._rows_used, self._rows_used
-                state["listing"][row] = (self._members_used, len(key[1]), 0)
+                state["listing"][row] = (self._members_used, len(key[1]), 0, 0)
                 state["member"][self._members_used : self._members_used + len(key[1])] = key[1]
                 self._rows_used, self._members_used = row + 1, self._members_used + len(key[1])
             self._rows[key] = row

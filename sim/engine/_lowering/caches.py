@@ -49,7 +49,7 @@ def allocate_cache_tables(S: Any, edges: Sequence[CallEdge], model: Model) -> tu
     for service in model.services:
         if service.cache_bytes is not None:
             to = S.service[rows[service.name]]
-            to.cache = S.caches
+            to.cache, to.is_cache = S.caches, 1
             stores = (row for row, edge in enumerate(edges) if (edge.service, edge.endpoint) == (service.name, "set"))
             sizes = [S.edge[row].request_bytes + LEAST_BYTES for row in stores]
             room = _max_entries(service.cache_bytes, min(sizes, default=inf), sources)

@@ -36,6 +36,7 @@ from sim.model.filters.retry import RetryFilter, retry_fields
 HOOK_BITS = {
     "admit": ADMITS,
     "candidates": HIDES,
+    "_cache_key": HIDES,
     "admit_to": PLACES,
     "next_attempt": REPEATS,
     "may_copy": COPIES,
@@ -60,6 +61,8 @@ class ServerLocalities:
 
     def __init__(self, model: Model) -> None:
         nodes = {node.name: node for node in model.nodes}
+        self.templates: dict[Any, RecordTemplate] = {}
+        """Initial states by viewpoint. Clients that share one also share the kernel's cached server lists."""
         self._zones = distinct_zones(model.nodes)
         self._cpu = self._zone_shares(model.nodes, [node.cores for node in model.nodes])
         places = {node.name: (node.zone, node.region) for node in model.nodes}
@@ -75,6 +78,10 @@ class ServerLocalities:
             self._places[group.name] = (
                 (None, group.region) if group.region else site_places.get(group.site or "", (None, None))
             )
+
+    def viewpoint(self, client: str) -> tuple[ZoneAndRegion, bytes]:
+        """Return a value that is equal for clients that see the same localities."""
+        return self._places[client], self._callers.get(client, np.zeros(0)).tobytes()
 
     def _zone_shares(self, nodes: Sequence[Node], weights: Sequence[float]) -> np.ndarray:
         """Return each zone's weighted share of some nodes; all 0 if there are too many zones."""
@@ -128,6 +135,8 @@ class RecordTemplate(NamedTuple):
     shares: str = ""
     """Name of the field in the per-client state that holds each zone's share of CPU or callers (one of `SHARES`), or
     empty if there is none."""
+    is_common: bool = False
+    """Whether clients use the template itself instead of a copy."""
 
     @classmethod
     def allocate(
@@ -143,6 +152,12 @@ class RecordTemplate(NamedTuple):
         """Return a copy of this initial state in which each server's locality is filled in relative to one client."""
         if not self.located or not self.server_count:
             return self
+        key = self, localities.viewpoint(client)
+        if key not in localities.templates:
+            localities.templates[key] = self._localize(S, client, localities)
+        return localities.templates[key]
+
+    def _localize(self, S: Any, client: str, localities: ServerLocalities) -> RecordTemplate:
         image = S.arena[self.start : self.start + self.words].copy()
         width = (self.words - self.client_words) // self.server_count
         image[self.client_words :: width] = localities.server_locality_field(client, self.service, self.located)
@@ -191,7 +206,7 @@ def lower_filters(
                 templates.append(
                     RecordTemplate.allocate(
                         S, kind, params, int(S.service[rows[edge.service]].instance_count), edge.service
-                    )
+                    )._replace(is_common=kind._is_stateless and sum(bool(other.candidates) for other, _ in uses) == 1)
                 )
             S.filter[first]["cell"] = cell
             if kind.queues:
@@ -203,7 +218,8 @@ def lower_filters(
         for shared in needed.get(client, ()):
             template = shared.localized_for_client(S, name, localities)
             check_table_capacity("cell", used + 1)
-            own = store_in_arena(S, S.arena[template.start : template.start + template.words].copy())
+            image = S.arena[template.start : template.start + template.words]
+            own = template.start if template.is_common else store_in_arena(S, image.copy())
             records = own, own + template.client_words, template.server_count, template.start, template.words
             S.cell[used] = (*records, NONE, NONE, 0, 0, 0)
             used += 1

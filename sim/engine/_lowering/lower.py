@@ -82,7 +82,7 @@ class KernelTableBuilder(TopologyTableBuilder, SourceTableBuilder, BalancerTable
             self.node_row,
             self.disk_row,
             self.behaviours,
-            list(self.policy_row),
+            [kind.name for kind in self.policy_row],
             self._channels_by_view(),
             self.probe_row,
             self.queue_row,

@@ -16,7 +16,7 @@ from sim.kernel.state.metric_tables import LOAD_STATS, REPORT
 from sim.kernel.state.tables import CAPACITY
 from sim.kernel.transport.load_reports import REPORTS, handle_load_reports
 from sim.model import BalancerChoice
-from sim.model.balancing.policy import POLICIES
+from sim.model.balancing.policy import POLICIES, Policy
 
 
 class BalancerTableBuilder(TableBuilderState):
@@ -47,7 +47,10 @@ class BalancerTableBuilder(TableBuilderState):
     def _add_client_channels(self, client: str, row: int) -> int:
         for service, balance, transport, by_connection in self.balances.get(client, ()):
             _check("channel", row + 1)
-            pools, policy = self._add_pools(service, transport, by_connection), self._balancing_policy_row(balance)
+            pools, policy = (
+                self._add_pools(service, transport, by_connection),
+                self._balancing_policy_row(service, balance),
+            )
             template, client_words, _, words, *_ = self._balancer_template(service, balance)
             to, known = self.state["channel"][row], self.service_row[service]
             fill_row(to, transport=transport, pools=pools, policy=policy, service=known, listing=known, listed=known)
@@ -81,26 +84,34 @@ class BalancerTableBuilder(TableBuilderState):
         self.state.pool["shared"][first] = is_shared and (rules.most_open != NONE or rules.least_open > 0)
         return first
 
-    def _balancing_policy_row(self, balance: BalancerChoice) -> int:
-        if balance.policy not in self.policy_row:
-            self.policy_row[balance.policy] = len(self.policy_row)
-            for hook, address in compiled_hook_addresses(POLICIES[balance.policy]).items():
-                self.state.policy[self.policy_row[balance.policy]][hook] = address
-        return self.policy_row[balance.policy]
+    def _policy_class(self, service: str, balance: BalancerChoice) -> type[Policy]:
+        count = len(self.model.services[self.service_row[service]].all_instances)
+        return POLICIES[balance.policy]._implementation(balance.params, count)
+
+    def _balancing_policy_row(self, service: str, balance: BalancerChoice) -> int:
+        kind = self._policy_class(service, balance)
+        if kind not in self.policy_row:
+            self.policy_row[kind] = len(self.policy_row)
+            for hook, address in compiled_hook_addresses(kind).items():
+                self.state.policy[self.policy_row[kind]][hook] = address
+        return self.policy_row[kind]
 
     def _balancer_template(self, service: str, balance: BalancerChoice) -> RecordTemplate:
         """Return the template for the initial state records of a load balancer."""
         key = (service, balance.policy, repr(sorted(balance.params.items())))
         if key not in self.templates:
             count = len(self.model.services[self.service_row[service]].all_instances)
-            self.templates[key] = RecordTemplate.allocate(self.state, POLICIES[balance.policy], balance.params, count)
+            kind, params = self._policy_class(service, balance), balance.params
+            if kind is not POLICIES[balance.policy]:
+                params = {name: params[name] for name in kind.parameters}
+            self.templates[key] = RecordTemplate.allocate(self.state, kind, params, count)
             reserve_lookup_table(self.state, POLICIES[balance.policy], balance.params, count)
             self.state.channel_words = max(self.state.channel_words, self.templates[key].words)
         return self.templates[key]
 
     def _enable_load_reports(self) -> tuple[np.ndarray, ...]:
         """Enable load reports if a policy needs them. Return the arrays that the caller must keep alive."""
-        if not any(POLICIES[name].needs_reports() for name in self.policy_row):
+        if not any(kind.needs_reports() for kind in self.policy_row):
             return ()
         self.state.reports = REPORTS.address(handle_load_reports)
         reports, vitals = np.zeros(CAPACITY["task"], REPORT), np.zeros(len(self.instances), LOAD_STATS)

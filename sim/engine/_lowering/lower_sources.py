@@ -49,8 +49,7 @@ class SourceTableBuilder(TableBuilderState):
         if isinstance(source.arrivals, Closed):
             to.users = source.arrivals.users
             _check("user", first_user + source.arrivals.users)
-            for user in range(first_user, first_user + source.arrivals.users):
-                self.state.user[user].source = row
+            self.state.user["source"][first_user : first_user + source.arrivals.users] = row
         if source.regions:
             groups = source.client_groups
             to.client_groups, to.other_groups = len(groups), self.other_groups

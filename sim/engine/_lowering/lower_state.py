@@ -16,7 +16,7 @@ from sim.kernel.rpc.hooked import HookPlugin
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.tables import new_state
 from sim.model import BalancerChoice, CallPolicy, Ideal, Mirror, Model, Transport
-from sim.model.balancing.policy import POLICIES
+from sim.model.balancing.policy import POLICIES, Policy
 from sim.model.steps.program import StepProgramBuilder
 
 
@@ -59,7 +59,7 @@ class TableBuilderState:
         """For each client, the name of the published server list (view) that each of its balancer channels uses, or an
         empty string."""
         self.probe_row: dict[str, int] = {}
-        self.policy_row: dict[str, int] = {}
+        self.policy_row: dict[type[Policy], int] = {}
         self.templates: dict[tuple[str, str, str], RecordTemplate] = {}
         self.timers: dict[float, int] = {}
         self.drifts = list(dict.fromkeys([0.0, *(node.clock.drift for node in model.nodes if node.clock is not None)]))

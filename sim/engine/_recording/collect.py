@@ -33,7 +33,7 @@ def collect_scopes(tables: KernelTables, observer: MetricsObserver, *, is_brief:
     stats = tables.state["stat"][: len(tables.endpoint_rows) + len(tables.edges)]
     offered, good = (grouping.reduce_rows(np.add, stats[name]).tolist() for name in ("offered", "good"))
     outcomes = grouping.reduce_rows(np.add, stats["outcome"]).swapaxes(1, 2).tolist()
-    latencies = _latency_stats(stats, grouping, SparseHistogramReader(tables.bins), is_brief=is_brief)
+    latencies = _latency_stats(stats, grouping, SparseHistogramReader(tables.bins, stats), is_brief=is_brief)
     rates = _measured_rates(grouping, observer.at_warmup, observer.at_end)
     edges = _edge_counters(tables, grouping)
     scopes = []

@@ -9,8 +9,10 @@ from math import nan
 import numpy as np
 
 from sim.core.compiled.histogram import BINS, quantile
+from sim.core.compiled.jit import KERNEL
 from sim.engine._control.monitor import _requests_received
 from sim.engine.cluster import Cluster
+from sim.kernel.metrics.measure import _flush_histograms
 from sim.kernel.state.codes import ALL, OK, OUTCOMES
 
 
@@ -94,12 +96,11 @@ class WindowMeter:
 
     def read(self) -> Window:
         tables, totals = self._env.tables, np.zeros_like(self._totals)
-        pending_rows, pending_bins = np.divmod(tables.state["pending"].astype(np.int64), BINS)
+        KERNEL.callable(_flush_histograms)(tables.entry)
         for source, *rows in self._roots:
             stat, histogram = tables.state["stat"][rows[0]], totals[source, -BINS:]
             totals[source, :-BINS] += [stat["offered"][ALL], stat["flow_total"], *stat["outcome"][:, ALL]]
             histogram += tables.bins.reshape(-1, BINS)[rows].sum(axis=0)
-            np.add.at(histogram, pending_bins[np.isin(pending_rows, rows)], 1)
         changes = totals - self._totals
         traffic = {
             source.name: self._window(row, {}, {}) for source, row in zip(tables.model.sources, changes, strict=True)

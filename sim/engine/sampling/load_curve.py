@@ -11,6 +11,7 @@ from sim.core.traffic.base import CLOSED, CONSTANT, EVERY, TRACE, lower_arrivals
 from sim.core.traffic.varying import PiecewiseLinearRate
 from sim.engine import loop
 from sim.engine.clock import Environment
+from sim.kernel.resources._calendar_tuning import empty_calendar
 from sim.kernel.state.codes import ARRIVE
 from sim.kernel.state.events import KIND_MASK
 from sim.model import Model
@@ -119,6 +120,7 @@ def _replace_arrivals(env: Environment, rows: list[int], load: float) -> None:
 
 def _cancel_next_arrival(env: Environment, source_row: int) -> None:
     """Remove a source's next arrival from the kernel's event heap. A sorted array is a valid heap."""
+    KERNEL.callable(empty_calendar)(env.tables.entry)
     state = env.tables.state
     events = state["heap"][: int(state["heap_length"])]
     kept = events[(events["order"] & KIND_MASK != ARRIVE) | (events["slot"] != source_row)]

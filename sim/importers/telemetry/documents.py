@@ -7,7 +7,6 @@ to parse at once is yielded in pieces of the same shape: `{"data": [a, b]}` as `
 from __future__ import annotations
 
 import codecs
-import gc
 import gzip
 import io
 import json
@@ -24,6 +23,7 @@ from pathlib import Path
 from typing import IO, Any, cast
 
 from sim.core._confinement import check_readable
+from sim.core._memory import paused_garbage_collection as paused_garbage_collection
 from sim.core.encodings import encoding_of
 from sim.core.errors import DsimError
 from sim.importers._formats import TRACE, tool_names
@@ -220,18 +220,6 @@ def whole_lines(file: Path, limit: SizeLimit | None = None) -> Iterator[str]:
     """Yield the decompressed text of a file in chunks of whole lines, as far as it goes if truncated. Raises:
     DsimError."""
     return iter(TextLines(file, limit))
-
-
-@contextmanager
-def paused_garbage_collection() -> Iterator[None]:
-    """Pause the cyclic garbage collector. Parsed data has no cycles, and looking for them takes a third of the time."""
-    was_enabled = gc.isenabled()
-    gc.disable()
-    try:
-        yield
-    finally:
-        if was_enabled:
-            gc.enable()
 
 
 def standard_input() -> io.BufferedReader:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import numpy as np
 
+from sim.core.compiled.addresses import prefetch
 from sim.core.compiled.draws import derive, uniform
 from sim.core.compiled.jit import b1, i8, kernel, void
 from sim.core.compiled.keys import CANDIDATES, CLIENT_GROUP_WORD, THINK_SALT
@@ -113,23 +114,37 @@ def extend_route(S, call_row, attempt):
         route[later] = behind.route[later] if behind.stamp == S.task[attempt].generation + 1 else NONE
 
 
-@kernel(i8, STATE, i8)
-def sender_of_message(S, call_row):
+@kernel(i8, STATE, i8, i8)
+def sender_of_message(S, source, index):
     """Return the random client whose connection carries a request, from the request's region if it has any.
 
     All calls of the request give the same client.
     """
-    call = S.call[call_row]
-    messages = annex(S).client_class[call.source]
-    key, clients = derive(S.source[messages.number].key, np.uint64(call.index)), S.source[messages.over]
+    messages = annex(S).client_class[source]
+    key, clients = derive(S.source[messages.number].key, np.uint64(index)), S.source[messages.over]
     draws = 0
     while True:
         key, draws = derive(key, THINK_SALT), draws + 1
         user = clients.first_user + int(uniform(key, CLIENT_GROUP_WORD) * clients.users)
         if draws >= messages.sender_draws:
             return user
-        if S.source[choose_client_group(S, messages.over, user, key)].zone == S.source[call.source].zone:
+        if S.source[choose_client_group(S, messages.over, user, key)].zone == S.source[source].zone:
             return user
+
+
+@kernel(i8, STATE, i8)
+def first_hop_sender(S, call_row):
+    """Return `sender_of_message`, and draw that of the next request, so that its session is loaded meanwhile."""
+    call = S.call[call_row]
+    number = annex(S).client_class[call.source].number
+    ahead = annex(S).client_class[number]
+    is_known = call.index > 0 and ahead.next_index == call.index and ahead.next_group == call.source
+    user = ahead.next_sender if is_known else sender_of_message(S, call.source, call.index)
+    ahead.next_index = call.index + 1
+    ahead.next_group = choose_client_group(S, number, NONE, derive(S.source[number].key, np.uint64(call.index + 1)))
+    ahead.next_sender = sender_of_message(S, ahead.next_group, call.index + 1)
+    prefetch(annex(S).session, ahead.next_sender)
+    return user
 
 
 @kernel(i8, STATE, i8)
@@ -139,7 +154,9 @@ def server_of_message(S, call_row):
     hop = hop_of_call(S, annex(S).client_class[annex(S).client_class[call.source].over], call_row)
     if hop == NONE:
         return UNPINNED
-    session = annex(S).session[sender_of_message(S, call_row)]
+    session = annex(S).session[
+        first_hop_sender(S, call_row) if hop == 0 else sender_of_message(S, call.source, call.index)
+    ]
     if session.is_disconnected or (hop > 0 and session.route[hop - 1] != call.client):
         return NONE
     prepare_channel(S, call_row)

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import numpy as np
 
+from sim.core.compiled.addresses import prefetch
 from sim.core.compiled.jit import i8, kernel, void
 from sim.kernel.metrics.measure import count_offered_request, count_outcome
 from sim.kernel.state.codes import ERROR, NONE, OK
@@ -42,6 +43,7 @@ def start_completion_tracking(S, call_row):
     call = S.call[call_row]
     row = allocate_row(S.origins, S.origin)
     origin, bucket = S.origin[row], completion_hash_bucket(call.source, call.index)
+    prefetch(S.bucket, bucket + 32)
     origin.source = call.source
     origin.index = call.index
     origin.open = 1

@@ -6,12 +6,13 @@ import numpy as np
 
 from sim.core.compiled.addresses import prefetch
 from sim.core.compiled.histogram import BINS, latency_bin_index
-from sim.core.compiled.jit import f8, i8, kernel, void
+from sim.core.compiled.jit import KERNEL, f8, i8, kernel, u8, void
 from sim.kernel.state.codes import ALL, COHORT, OK, PENDING
-from sim.kernel.state.hooks import histogram_bins
-from sim.kernel.state.tables import STATE
+from sim.kernel.state.hooks import histogram_bins, state_at
+from sim.kernel.state.tables import STATE, annex
 
 _ONE = np.uint32(1)
+_PREFETCH_DISTANCE = 32
 
 
 @kernel(void, STATE, i8, i8, inline=True)
@@ -23,26 +24,31 @@ def count_offered_request(S, stat_row, measured):
 
 @kernel(void, STATE, i8, f8, inline=True)
 def increment_histogram_bin_deferred(S, row, latency_s):
-    """Increment a histogram bin, with a delay that hides the CPU cache miss.
+    """Note a histogram bin, which `flush_pending_bins` increments.
 
-    With many servers a bin is rarely in the cache, and waiting for it would take a tenth of the run time. So the bin is
-    prefetched now, and incremented after PENDING later calls (or in `flush_pending_bins`).
+    With many servers a bin is rarely in the CPU's cache. In a batch the misses overlap, and evict the requests' rows
+    only once.
     """
-    bins = histogram_bins(S)
-    index = row * BINS + latency_bin_index(latency_s)
-    prefetch(bins, index)
-    S.pending_next = (S.pending_next + 1) % PENDING
-    bins[S.pending[S.pending_next]] += _ONE
-    S.pending[S.pending_next] = index
+    annex(S).pending[S.pending_next] = row * BINS + latency_bin_index(latency_s)
+    S.pending_next += 1
+    if S.pending_next == PENDING:
+        flush_pending_bins(S)
 
 
 @kernel(void, STATE)
 def flush_pending_bins(S):
-    """Apply all deferred histogram increments. Empty slots point at the last histogram row, which is discarded."""
-    bins = histogram_bins(S)
-    for k in range(PENDING):
-        bins[S.pending[k]] += _ONE
-        S.pending[k] = S.bins_length - 1
+    """Apply all deferred histogram increments."""
+    bins, pending, count = histogram_bins(S), annex(S).pending, S.pending_next
+    for k in range(count):
+        prefetch(bins, pending[min(k + _PREFETCH_DISTANCE, count - 1)])
+        bins[pending[k]] += _ONE
+    S.pending_next = 0
+
+
+@KERNEL.entry(i8, u8)
+def _flush_histograms(address):
+    flush_pending_bins(state_at(address))
+    return 0
 
 
 @kernel(void, STATE, i8, f8)

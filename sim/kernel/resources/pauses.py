@@ -26,7 +26,7 @@ from sim.kernel.state.codes import (
 )
 from sim.kernel.state.events import schedule
 from sim.kernel.state.hooks import call_compiled_unit
-from sim.kernel.state.tables import STATE
+from sim.kernel.state.tables import STATE, annex
 from sim.kernel.state.traces import STALLED
 
 
@@ -72,7 +72,7 @@ def targets_paused_process(S, kind, slot, generation):
 @kernel(void, STATE, i8, i8, i8)
 def defer_event(S, kind, slot, generation):
     """Defer an event until a pause ends."""
-    held = S.held[S.held_length]
+    held = annex(S).held[S.held_length]
     S.held_length += 1
     held.kind = kind
     held.slot = slot
@@ -96,7 +96,7 @@ def release_deferred_events(S):
     length = S.held_length
     S.held_length = 0
     for position in range(length):
-        held = S.held[position]
+        held = annex(S).held[position]
         kind, slot, generation = held.kind, held.slot, held.generation
         if targets_paused_process(S, kind, slot, generation):
             defer_event(S, kind, slot, generation)

@@ -14,6 +14,7 @@ from __future__ import annotations
 import numpy as np
 
 from sim.core.compiled.jit import b1, f8, i8, kernel, void
+from sim.kernel.state._calendar import add_to_calendar, remove_from_calendar
 from sim.kernel.state.codes import CPU_WAIT, NONE, ON_CPU, THREADS
 from sim.kernel.state.events import earliest_child, is_earlier, next_event_order
 from sim.kernel.state.hooks import distribution_data
@@ -144,10 +145,22 @@ def unschedule_burst_end(S, instance):
     if position == NONE:
         return
     S.position[instance] = NONE
+    if position < NONE:
+        remove_from_calendar(S, -1 - position)
+        return
     S.armed_length -= 1
     last = S.armed[S.armed_length]
     if position < S.armed_length:
         sift_heap_entry(S, position, last.bits, last.order, last.instance)
+
+
+@kernel(b1, STATE, i8, f8, i8)
+def _reschedule_in_calendar(S, row, time, order):
+    """Cancel an instance's next CPU event, and return whether the calendar takes the new one."""
+    unschedule_burst_end(S, row)
+    if 0.0 <= time - S.now < S.calendar.horizon:
+        S.position[row] = -1 - add_to_calendar(S, time, order, -1 - row, 0)
+    return S.position[row] != NONE
 
 
 @kernel(f8, STATE, i8, f8)
@@ -192,11 +205,14 @@ def schedule_burst_end(S, row):
     if time == np.inf:
         unschedule_burst_end(S, row)
         return
+    order = next_event_order(S, 0, 0)
+    if S.calendar.horizon > 0.0 and _reschedule_in_calendar(S, row, time, order):
+        return
     hole = S.position[row]
     if hole == NONE:
         hole = S.armed_length
         S.armed_length += 1
-    sift_heap_entry(S, hole, np.float64(time).view(np.int64), next_event_order(S, 0, 0), row)
+    sift_heap_entry(S, hole, np.float64(time).view(np.int64), order, row)
 
 
 # Shares -------------------------------------------------------------------------------------------------------------

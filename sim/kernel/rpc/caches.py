@@ -11,7 +11,7 @@ from __future__ import annotations
 
 import numpy as np
 
-from sim.core.compiled.addresses import address_of, call_by_address
+from sim.core.compiled.addresses import address_of, call_by_address, prefetch
 from sim.core.compiled.draws import GOLDEN, derive
 from sim.core.compiled.jit import f8, i8, kernel, u8, void
 from sim.kernel.rpc.versions import count_cache_hit
@@ -121,6 +121,20 @@ def clear_caches(S, host):
 
 
 # Calls --------------------------------------------------------------------------------------------------------------
+
+
+@kernel(u8, STATE, i8, i8)
+def response_cache_key(S, task, about):
+    """Return the request's key, combined with the endpoint of the edge `about` unless that is -1."""
+    key = request_key(S, S.task[task].source, S.task[task].index)
+    return key if about == NONE else derive(key, np.uint64(S.edge[about].service << 32 | S.edge[about].endpoint))
+
+
+@kernel(void, STATE, i8, i8)
+def _prefetch_bucket(S, task, row):
+    """Load the hash bucket that a command to a shared cache will need when it arrives."""
+    key = response_cache_key(S, task, S.edge[S.task[task].edge].about)
+    prefetch(cache_buckets(S), cache_hash_bucket(S, row, key))
 
 
 @kernel(i8, STATE, i8)

@@ -102,6 +102,8 @@ def send_attempt(S, call_row, endpoint, attempt_key):
     task.kept = derive(call.kept, _ZERO)
     if S.carries_versions and edge.about != NONE and not edge.asks:  # it takes a response to a shared cache
         S.task_versions[row].response = S.task_versions[call.task].received
+    if service.is_cache:
+        caches._prefetch_bucket(S, row, service.cache + endpoint)
     if S.effects_unit:
         annex(S).task_context[row] = 0 if call.task == NONE else annex(S).task_context[call.task]
     call_compiled_unit(S, S.tracer, traces.SENT, row, call_row)

@@ -51,7 +51,7 @@ def _ready_candidates(S, call_row, seed):
     """Return the list of a call's candidate servers that are not in reconnect back-off, or of all if none is left."""
     channel, has_filters = S.channel[S.call[call_row].channel], S.edge[S.call[call_row].edge].hooks & filters.HIDES
     view, ready = S.listing[channel.listing], S.listing[filters.SCRATCH]
-    ready.start, ready.count, ready.mark = filters.SCRATCH_START, 0, _ZERO
+    ready.start, ready.count, ready.mark, ready.identity = filters.SCRATCH_START, 0, _ZERO, _ZERO
     for index in range(view.start, view.start + view.count):
         if S.pool[channel.pools + S.member[index]].failed_dials == 0:
             S.member[ready.start + ready.count] = S.member[index]

@@ -12,6 +12,7 @@ from sim.core.compiled.addresses import address_of, call_by_address
 from sim.core.compiled.draws import derive, uniform
 from sim.core.compiled.jit import b1, f8, i8, kernel, u8, void
 from sim.core.compiled.keys import VERSION_WORD
+from sim.kernel.rpc import _server_lists as lists
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.rows import _forget_tried_servers, allocate_row
 from sim.kernel.state.tables import CAPACITY, STATE, annex
@@ -34,7 +35,12 @@ _MASK_BITS = 64
 SCRATCH = CAPACITY["listing"] - 1
 """The row of the server list table (`listing`) that is reserved as scratch space for a list that call filters have
 narrowed."""
-SCRATCH_START = CAPACITY["member"] - CAPACITY["instance"]
+_PEERS = SCRATCH - 1
+"""The row of `listing` for the registered servers on a call's side of a canary split."""
+_KEEP_ALL, _UNCACHED, _WRITTEN = -1, -2, -3
+"""Special results of a filter's `_cache_key` hook: it keeps all servers; `candidates` must run; it has written
+`_WRITTEN - result` servers to `room` itself."""
+SCRATCH_START = lists.CACHE_START - CAPACITY["instance"]
 """Index in the array of all server lists (`member`) at which the scratch space for a list narrowed by call filters
 starts."""
 PEERS_START = SCRATCH_START - CAPACITY["instance"]
@@ -128,6 +134,15 @@ def _make_filter_notifier(name):
 notify_send, notify_outcome = _make_filter_notifier("on_send"), _make_filter_notifier("on_response")
 
 
+@kernel(b1, STATE, i8)
+def _goes_to_canary(S, call_row):
+    call = S.call[call_row]
+    service, labels = S.service[S.edge[call.edge].service], 0
+    if call.source != NONE:
+        labels = S.source[call.source].labels
+    return (labels & service.canary_labels) != 0 or uniform(call.kept, VERSION_WORD) < service.canary_share
+
+
 @kernel(i8, STATE, i8, i8, i8)
 def select_canary_or_stable_servers(S, call_row, listing_row, start):
     """Copy either the canaries or the other servers of a list to `member[start:]`, and return their number.
@@ -135,12 +150,8 @@ def select_canary_or_stable_servers(S, call_row, listing_row, start):
     All attempts of a call go to the same side, as with Envoy's weighted clusters. Raising the canary share never moves
     a call away from the canaries.
     """
-    call, known = S.call[call_row], S.listing[listing_row]
-    service, labels = S.service[S.edge[call.edge].service], 0
-    if call.source != NONE:
-        labels = S.source[call.source].labels
-    to_canary = (labels & service.canary_labels) != 0 or uniform(call.kept, VERSION_WORD) < service.canary_share
-    count = 0
+    service, known = S.service[S.edge[S.call[call_row].edge].service], S.listing[listing_row]
+    to_canary, count = _goes_to_canary(S, call_row), 0
     for index in range(known.start, known.start + known.count):
         member = S.member[index]
         if (service.first_new <= member < service.canary_end) == to_canary:
@@ -213,8 +224,45 @@ def exclude_avoided_servers(S, call_row, listing_row, picked):
         if not should_avoid_server(S, call_row, member):
             S.member[SCRATCH_START + count] = member
             count += 1
-    left.count, left.mark = count, ZERO
+    left.count, left.mark, left.identity = count, ZERO, ZERO
     return count
+
+
+@kernel(void, STATE, i8, i8, i8)
+def _apply_canary_split(S, call_row, row, start):
+    service, servers = S.service[S.edge[S.call[call_row].edge].service], S.listing[row]
+    side = service.first_new << 32 | service.canary_end << 1 | _goes_to_canary(S, call_row)
+    identity = lists.derived_identity(servers.identity, np.uint64(side))
+    if not lists.load_list(S, row, identity):
+        servers.count = select_canary_or_stable_servers(S, call_row, row, start)
+        servers.start = start
+        lists.store_list(S, row, identity)
+
+
+@kernel(u8, STATE, inline=True)
+def _filter_inputs(S):
+    """Return a hash of the server lists that a filter sees, or 0 if they are not identified."""
+    return lists.derived_identity(S.listing[SCRATCH].identity, S.listing[_PEERS].identity)
+
+
+@kernel(void, STATE, i8, i8, i8, u8, inline=True)
+def _apply_filter(S, call_row, number, cell, seed):
+    """Narrow the list SCRATCH by one filter. Its `candidates` hook runs only if the result is not cached."""
+    hooks, left, key, identity = S.filter[number], S.listing[SCRATCH], _UNCACHED, ZERO
+    if hooks._cache_key:
+        key = call_by_address(hooks._cache_key, address_of(S), call_row, seed, cell, 0.0, NONE)
+    if key >= 0:
+        identity = lists.derived_identity(_filter_inputs(S), derive(np.uint64(key), np.uint64(S.cell[cell].template)))
+    if key <= _WRITTEN:
+        left.start, left.count, left.mark, left.identity = SCRATCH_START, _WRITTEN - key, ZERO, ZERO
+    elif key != _KEEP_ALL and not lists.load_list(S, SCRATCH, identity):
+        members = S.member  # read once, so that the loop copies several at a time
+        whole, room = members[left.start : left.start + left.count], members[SCRATCH_START:]
+        for index in range(len(whole)):
+            room[index] = whole[index]
+        left.start = SCRATCH_START
+        left.count = call_by_address(hooks.candidates, address_of(S), call_row, seed, cell, 0.0, NONE)
+        lists.store_list(S, SCRATCH, identity)
 
 
 @kernel(i8, STATE, i8, i8, u8)
@@ -222,18 +270,19 @@ def filter_candidates(S, call_row, listing_row, seed):
     """Narrow a call's list of candidate servers by the canary split and the call's filters, and return the table row of
     the resulting list."""
     edge, cells = S.edge[S.call[call_row].edge], first_filter_cell(S, call_row)
-    known, left = S.listing[listing_row], S.listing[SCRATCH]
-    left.start, left.count, left.mark = SCRATCH_START, known.count, ZERO
-    members = S.member  # read once, so that the loop copies several at a time
-    whole, room = members[known.start : known.start + known.count], members[SCRATCH_START:]
-    for index in range(len(whole)):
-        room[index] = whole[index]
+    listed = S.channel[S.call[call_row].channel].listed
+    lists.clear_if_full(S)
+    lists.view_identity(S, listed)
+    lists.share_list(S.listing[_PEERS], S.listing[listed])
+    if listing_row != SCRATCH:
+        lists.view_identity(S, listing_row)
+        lists.share_list(S.listing[SCRATCH], S.listing[listing_row])
     if S.service[edge.service].first_new < S.service[edge.service].canary_end:
-        left.count = select_canary_or_stable_servers(S, call_row, SCRATCH, SCRATCH_START)
+        _apply_canary_split(S, call_row, SCRATCH, SCRATCH_START)
+        _apply_canary_split(S, call_row, _PEERS, PEERS_START)
     for number in range(edge.filters, edge.filters + edge.filter_count):
-        hook = S.filter[number].candidates
-        if hook:
-            left.count = call_by_address(hook, address_of(S), call_row, seed, cells + S.filter[number].cell, 0.0, NONE)
+        if S.filter[number].candidates:
+            _apply_filter(S, call_row, number, cells + S.filter[number].cell, seed)
     return SCRATCH
 
 

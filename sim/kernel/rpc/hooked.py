@@ -23,8 +23,9 @@ from sim.core.compiled.keys import LIMIT
 from sim.core.compiled.row_types import row
 from sim.core.errors import PluginError
 from sim.core.plugins import class_source_code
+from sim.kernel.rpc._server_lists import view_identity
 from sim.kernel.rpc.client_queues import count_in_flight, count_other_waiters, count_queued_ahead, time_queued_s
-from sim.kernel.rpc.filters import PEERS_START, SCRATCH, attempt_server_ordinal, select_canary_or_stable_servers
+from sim.kernel.rpc.filters import _PEERS, SCRATCH, SCRATCH_START, _filter_inputs, attempt_server_ordinal
 from sim.kernel.rpc.hash_tables import find_table, lookup_tables, table_servers
 from sim.kernel.state.codes import CONNECT_TIMEOUT, ERROR, NONE, OUTCOMES, TIMEOUT
 from sim.kernel.state.hooks import HOOK, arena_records, cache_entries, load_report_table, state_at
@@ -71,17 +72,18 @@ def servers_in_view(S, listing):
 @kernel()
 def eligible_servers(S, row):
     """Return the registered servers that a call may use: only its side of the split, if the service has canaries."""
-    listing, service = S.channel[S.call[row].channel].listed, S.service[S.edge[S.call[row].edge].service]
-    if service.first_new == service.canary_end:
-        return servers_in_view(S, listing)
-    return S.member[PEERS_START : PEERS_START + select_canary_or_stable_servers(S, row, listing, PEERS_START)]
+    return servers_in_view(S, _PEERS)
+
+
+@kernel()
+def _list_identity(S, listing):
+    return np.int64(S.listing[listing].identity if listing == SCRATCH else view_identity(S, listing))
 
 
 @kernel()
 def candidate_buffer(S, service):
     """Return the buffer to which filters write the servers that they keep. It can hold all instances of the service."""
-    start = S.listing[SCRATCH].start
-    return S.member[start : start + S.service[service].instance_count]
+    return S.member[SCRATCH_START : SCRATCH_START + S.service[service].instance_count]
 
 
 @kernel()
@@ -114,6 +116,8 @@ def attempt_outcome(failure):
 
 
 FUNCTIONS = (
+    _filter_inputs,
+    _list_identity,
     caller_id,
     count_queued_ahead,
     count_other_waiters,

@@ -26,6 +26,9 @@ CLIENT_CLASS = row(
     ("hops", "i4"),
     ("services", "i4", (MAX_HOPS,)),  # that its connections pass through, ending with the backend
     ("edges", "i4", (MAX_HOPS,)),  # the call to each of them but the first
+    ("next_index", "i8"),  # a request whose sender is already drawn
+    ("next_group", "i4"),
+    ("next_sender", "i4"),
     ("sender_draws", "i4"),  # with `over`: the most draws to find a connection in this group's region
     ("disconnected", "i8"),  # clients now
     ("most_disconnected", "i8"),  # in the measured interval

@@ -233,8 +233,8 @@ kernel to run."""
 LOOP_DEPTH = 4
 """Maximum nesting depth of `repeat` steps."""
 
-PENDING = 16
-"""Number of histogram increments that are deferred while their bins are prefetched."""
+PENDING = 1 << 16
+"""Number of histogram increments that are applied in one batch."""
 
 FOUND_FRESH, FOUND_TO_REVALIDATE, FOUND_USABLE_ON_ERROR, FOUND_EXPIRED = range(1, 5)
 """What a lookup in a shared cache found, if not nothing (0): an entry within its TTL; a stale entry within

@@ -1,4 +1,4 @@
-"""The pending events: a heap by (time, class, creation), and a FIFO for those that are due at once.
+"""The pending events: a heap by (time, class, creation), a calendar queue, and a FIFO for those due at once.
 
 An event due now enters the FIFO instead of the heap; the main loop takes whichever of the two comes first in the
 order, so the FIFO changes speed and nothing else. Events name a row and its generation: an event of an earlier use of
@@ -13,6 +13,7 @@ from __future__ import annotations
 import numpy as np
 
 from sim.core.compiled.jit import b1, f8, i8, kernel, void
+from sim.kernel.state._calendar import add_to_calendar
 from sim.kernel.state.codes import DATA, READY, STEP
 from sim.kernel.state.tables import CAPACITY, STATE
 
@@ -106,7 +107,9 @@ def schedule(S, time, late, kind, slot, generation):
     if time == S.now and late == 0:
         set_event(S.ready[(S.ready_head + S.ready_length) & READY_MASK], bits, order, slot, generation)
         S.ready_length += 1
-    else:
+    elif not (
+        0.0 <= time - S.now < S.calendar.horizon and slot >= 0 and add_to_calendar(S, time, order, slot, generation)
+    ):
         S.heap_length += 1
         sift_up(S, S.heap_length - 1, bits, order, slot, generation)
 

@@ -31,7 +31,6 @@ def set_arrays(S: Any, data: np.ndarray, bins: np.ndarray) -> None:
     scratch."""
     set_array(S, "data", data)
     set_array(S, "bins", bins)
-    S["pending"][:] = len(bins) - 1
 
 
 def set_array(S: Any, name: str, array: np.ndarray) -> None:

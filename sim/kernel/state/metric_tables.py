@@ -14,9 +14,9 @@ STAT = row(
     ("shift", "f8"),  # first successful cohort latency; subtracted from the sums for numerical stability
     ("total", "f8"),  # s, cohort, ok
     ("square_total", "f8"),  # s²
-    ("outcome", "i8", (OUTCOME_COUNT, 2)),
     ("minimum", "f8"),
     ("maximum", "f8"),
+    ("outcome", "i8", (OUTCOME_COUNT, 2)),  # last, so that a success touches only two cache lines
 )
 
 SIGNAL = row(("kind", "i4"), ("task", "i4"), ("generation", "i4"), ("operation", "i4"), ("outcome", "i4"))

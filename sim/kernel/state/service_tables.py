@@ -114,6 +114,7 @@ SERVICE = row(
     ("canary_labels", "i8"),  # requests with one of these labels go to the canaries
     ("canary_share", "f8"),  # of the other requests that go there too
     ("cache", "i4"),  # shared caches: first row of its instances' caches
+    ("is_cache", "i4"),
     ("go_channel_count", "i4"),  # Go channels per instance
     ("limits", "i4"),  # first row in limit, in the order in which they are asked
     ("limit_count", "i4"),
@@ -168,6 +169,7 @@ FILTER = row(
         (hook, "u8")
         for hook in ("admit", "candidates", "admit_to", "next_attempt", "may_copy", "on_send", "on_response")
     ),
+    ("_cache_key", "u8"),
     ("cell", "i4"),  # ordinal among the client's cells
 )
 
@@ -245,4 +247,5 @@ LISTING = row(
     ("start", "i4"),
     ("count", "i4"),
     ("mark", "u8"),  # hash of these servers (`sim.kernel.rpc.hash_tables`); 0: not computed yet
+    ("identity", "u8"),  # see `sim.kernel.rpc._server_lists`; 0: unknown
 )

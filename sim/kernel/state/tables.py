@@ -19,6 +19,7 @@ from sim.core.compiled import _wasm
 from sim.core.compiled.addresses import make_adjacent_record_accessor
 from sim.core.compiled.row_types import record_type, row
 from sim.core.distributions import DISTRIBUTION
+from sim.kernel.state._calendar_tables import CALENDAR, CALENDAR_TABLES
 from sim.kernel.state._client_tables import CLIENT_CLASS, MAX_TENANTS, SESSION, SLOTS, TENANT, UPSTREAM
 from sim.kernel.state._effect_tables import BLOCK, EFFECT_TOTALS, EFFECTS, MAX_EFFECTS
 from sim.kernel.state.codes import PENDING
@@ -113,6 +114,10 @@ STATE_FIELDS = (
     ("ready_head", "i8"),
     ("ready_length", "i8"),
     ("armed_length", "i8"),
+    ("calendar", CALENDAR),
+    ("cached_lists", "i8"),  # `sim.kernel.rpc._server_lists`
+    ("cached_mask", "i8"),
+    ("cached_members", "i8"),
     ("paused", "i8"),  # pauses in force
     ("held_length", "i8"),
     ("outbox_length", "i8"),
@@ -136,8 +141,7 @@ STATE_FIELDS = (
     ("data_length", "i8"),
     ("bins_address", "u8"),  # of hooks.histogram_bins's
     ("bins_length", "i8"),
-    ("pending", "i8", (PENDING,)),  # bins that are still to be counted
-    ("pending_next", "i8"),
+    ("pending_next", "i8"),  # rows of `pending` in use
     ("unchecked", "i8"),  # events left until the kernel checks its stop conditions; 0: before the next one
     ("recalled", "i8"),  # 1: Python wants the kernel to come back before the next event
     ("goes_on", "i8"),  # 1: it was interrupted, and the next `advance` continues the previous one
@@ -192,7 +196,6 @@ TABLES: dict[str, tuple[Any, Any]] = {
     "call": (CALL, 1 << 20),
     "heap": (EVENT, 1 << 22),
     "ready": (EVENT, 1 << 21),
-    "held": (HELD, 1 << 21),  # events deferred for paused processes, in order
     "armed": (ARMED, ATTEMPTS + TASKS),
     "user": (USER, 1 << 20),
     "step": (STEP, 1 << 16),
@@ -205,11 +208,14 @@ TABLES: dict[str, tuple[Any, Any]] = {
     "instance": (INSTANCE, ATTEMPTS),
     "scheduler": (SCHEDULER, ATTEMPTS),
     "rest": ("f8", TASKS),  # core-s of each task's burst that come after its slice
-    "position": ("i4", ATTEMPTS + TASKS),  # of each instance, and attempt, in `armed`; -1: not armed
+    "position": (
+        "i4",
+        ATTEMPTS + TASKS,
+    ),  # of each instance, and attempt, in `armed`, or -1 - its calendar entry; -1: none
     "node": (NODE, NODES),
     "channel": (CHANNEL, 1 << 20),
     "listing": (LISTING, 1 << 16),
-    "member": ("i4", 1 << 22),  # listings' endpoints, ordinals in the service
+    "member": ("i4", 3 << 21),  # listings' endpoints, ordinals in the service
     "policy": (POLICY, 1 << 10),
     "filter": (FILTER, 1 << 16),
     "cell": (CELL, 1 << 20),
@@ -252,6 +258,10 @@ TABLES: dict[str, tuple[Any, Any]] = {
 }
 """Row type and capacity of each table."""
 ANNEXED: dict[str, tuple[Any, Any]] = {
+    "pending": ("i8", PENDING),  # histogram bins that are still to be incremented
+    "cached_list": (LISTING, 1 << 15),
+    **CALENDAR_TABLES,
+    "held": (HELD, 1 << 21),  # events deferred for paused processes, in order
     "route": ("i4", 1 << 24),  # next link by site × site; -1: immediate, -2: no route
     "connection": (CONNECTION, 1 << 20),
     "time_wait": (TIME_WAIT, 1 << 20),  # by pool

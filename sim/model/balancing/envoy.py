@@ -4,12 +4,13 @@ client starts at a different server."""
 from __future__ import annotations
 
 import math
-from typing import ClassVar
+from collections.abc import Mapping
+from typing import Any, ClassVar
 
 from sim.core.compiled.draws import uniform
 from sim.core.compiled.jit import kernel
 from sim.core.parameters import Parameter
-from sim.model.balancing.policy import register
+from sim.model.balancing.policy import Policy, _specialized, register
 from sim.model.balancing.shared import WEIGHTS, CountsOutstanding, fewest_outstanding, is_new_server
 
 MIN_WEIGHT_SHARE = 0.1
@@ -89,6 +90,18 @@ def rebuild_schedule(client, view, servers, now):
         schedule_server(client, servers[endpoint], now)
 
 
+@kernel()
+def _least_of_choices(client, view, servers, seed):
+    if client.choices == 0:
+        return fewest_outstanding(view, servers, seed)
+    best = view[int(uniform(seed, 0) * len(view))]
+    for draw in range(1, client.choices):
+        endpoint = view[int(uniform(seed, draw) * len(view))]
+        if servers[endpoint].outstanding < servers[best].outstanding:
+            best = endpoint
+    return best
+
+
 @register
 class EnvoyLeastRequest(CountsOutstanding):
     """Envoy's least-request load balancer.
@@ -114,20 +127,29 @@ class EnvoyLeastRequest(CountsOutstanding):
     compares: ClassVar[int | str] = "choices"
     repeats = True
 
+    @classmethod
+    def _implementation(cls, params: Mapping[str, Any], servers: int) -> type[Policy]:
+        is_unweighted = params.get("weights") == 1.0 and not params.get("slow_start")
+        return _UnweightedLeastRequest if cls is EnvoyLeastRequest and is_unweighted else cls
+
     def pick(client, view, servers, now, seed):
         if client.by_turns:
             return pick_by_edf(client, view, servers, now, seed)
-        if client.choices == 0:
-            return fewest_outstanding(view, servers, seed)
-        best = view[int(uniform(seed, 0) * len(view))]
-        for draw in range(1, client.choices):
-            endpoint = view[int(uniform(seed, draw) * len(view))]
-            if servers[endpoint].outstanding < servers[best].outstanding:
-                best = endpoint
-        return best
+        return _least_of_choices(client, view, servers, seed)
 
     def on_view_change(client, view, servers, now):
         rebuild_schedule(client, view, servers, now)
+
+
+@_specialized
+class _UnweightedLeastRequest(CountsOutstanding):
+    """Needs no schedule, and so a sixth of the memory for each pair of client and server."""
+
+    name = EnvoyLeastRequest.name
+    parameters = {"choices": EnvoyLeastRequest.parameters["choices"]}
+
+    def pick(client, view, servers, seed):
+        return _least_of_choices(client, view, servers, seed)
 
 
 @register

@@ -11,6 +11,8 @@ from sim.core.errors import PluginError
 from sim.kernel.rpc.hooked import COMMON_ARGUMENTS, REQUEST_ARGUMENTS, Hook, HookPlugin, register_hook_plugin
 
 POLICIES: dict[str, type[Policy]] = {}
+_SPECIALIZED: dict[str, type[Policy]] = {}
+"""Faster implementations of policies for large services. Scenarios cannot name them."""
 NOBODY = -1
 """Value that `pick` returns if no server may get the request. The attempt then fails as `unavailable`."""
 
@@ -23,7 +25,7 @@ class Policy(HookPlugin):
     - `pick(client, view, servers, now, seed) -> int`: the endpoint to send to, one of `view` (asked where there is a
       choice), or `NOBODY`. It may also ask for what the request carries: `key`, `priority`, `labels`, `deadline`
       (`sim.kernel.rpc.hooked.REQUEST_ARGUMENTS`); and for `client_number`: 0, 1 … for the instances of a calling
-      service;
+      service; and for `view_id`, a hash of `view` that is 0 if unknown;
     - `on_send(client, servers, now, endpoint)`: an attempt is sent to `endpoint`;
     - `on_response(client, servers, now, started, endpoint, outcome, report)`: the client learns how the attempt that
       it sent at `started` ended: the answer, a refusal or reset, its own timeout or cancellation (`outcome` is a code
@@ -48,7 +50,9 @@ class Policy(HookPlugin):
 
     noun = "policy"
     hooks = {
-        "pick": Hook(int, ("client", "view", "servers", "now", *REQUEST_ARGUMENTS, "client_number", "table", "seed")),
+        "pick": Hook(
+            int, ("client", "view", "servers", "now", *REQUEST_ARGUMENTS, "client_number", "table", "seed", "view_id")
+        ),
         "on_send": Hook(None, ("client", "servers", "now", "endpoint")),
         "on_response": Hook(None, ("client", "servers", "now", "started", "endpoint", "outcome", "report")),
         "on_view_change": Hook(None, ("client", "view", "servers", "now")),
@@ -64,6 +68,7 @@ class Policy(HookPlugin):
         "servers": "arena_records(S, S.channel[row].servers, S.service[S.channel[row].service].instance_count, "
         "server_type)",
         "view": "servers_in_view(S, S.channel[row].listing)",
+        "view_id": "_list_identity(S, S.channel[row].listing)",
         "world": "service_instance_rows(S, S.service[S.channel[row].service])",
         "endpoint": "place",
         "started": "seconds",
@@ -106,6 +111,11 @@ class Policy(HookPlugin):
         return 0
 
     @classmethod
+    def _implementation(cls, params: Mapping[str, Any], servers: int) -> type[Policy]:
+        """Return the class that runs this policy: itself, or one of `_SPECIALIZED` that picks the same servers."""
+        return cls
+
+    @classmethod
     def goes_by_key(cls) -> bool:
         """Return whether the policy picks a server by the request's key."""
         return "key" in _parameter_names(cls.pick)
@@ -129,3 +139,7 @@ def register(policy: type[Policy]) -> type[Policy]:
     if policy.perfect_knowledge:
         policy.hooks = Policy.hooks | {"pick": Hook(int, (*Policy.hooks["pick"].offers, "world"))}
     return register_hook_plugin(policy, POLICIES)
+
+
+def _specialized(policy: type[Policy]) -> type[Policy]:
+    return register_hook_plugin(policy, _SPECIALIZED)

@@ -14,7 +14,9 @@ import numpy as np
 from sim.core.compiled.draws import derive
 from sim.core.compiled.jit import kernel
 from sim.core.distributions import Parameter
-from sim.model.filters.filter import Filter, register
+from sim.kernel.rpc.filters import _WRITTEN
+from sim.kernel.rpc.hash_tables import shell_sort
+from sim.model.filters.filter import Filter, _inputs_changed, register
 from sim.model.filters.subset import server_hash
 
 SIZE = {"size": Parameter("integer", "servers of each key", default=2, at_least=1)}
@@ -27,13 +29,42 @@ def salted(state, key):
 
 
 @kernel()
+def group_of_key(key, groups):
+    return server_hash(key, np.uint64(0)) % groups
+
+
+@kernel()
 def filter_to_group(view, room, key, slots, groups):
     """Write the servers of the key's group to `room`, and return their number."""
-    group, count = server_hash(key, np.uint64(0)) % groups, 0
+    group, count = group_of_key(key, groups), 0
     for endpoint in view:
         if endpoint % slots % groups == group:
             room[count] = endpoint
             count += 1
+    return count
+
+
+@kernel()
+def draw_shuffle_shard(client, servers, view, room, key, slots, inputs):
+    """Write a key's servers to `room` in the order of `view`, and return their number."""
+    if _inputs_changed(client, inputs):
+        for endpoint in range(len(servers)):
+            servers[endpoint].position = -1
+        for position in range(len(view)):
+            servers[view[position]].position, servers[position].in_view = position, view[position]
+    client.round += 1
+    count = 0
+    for last in range(max(slots - client.size, 0), slots):  # Floyd's sampling without replacement
+        drawn = server_hash(key, np.uint64(last)) % (last + 1)
+        slot = last if servers[drawn].chosen_in == client.round else drawn
+        servers[slot].chosen_in = client.round
+        for endpoint in range(slot, len(servers), slots):
+            if servers[endpoint].position >= 0:
+                room[count] = servers[endpoint].position
+                count += 1
+    shell_sort(room[:count])
+    for index in range(count):
+        room[index] = servers[room[index]].in_view
     return count
 
 
@@ -53,6 +84,9 @@ class Shards(KeySubset):
     name = "shards"
     parameters = SIZE
 
+    def _cache_key(client, key, slots, state):
+        return group_of_key(salted(state, key), max(slots // client.size, 1))
+
     def candidates(client, view, room, key, slots, state):
         return filter_to_group(view, room, salted(state, key), slots, max(slots // client.size, 1))
 
@@ -64,6 +98,9 @@ class Cells(KeySubset):
     name = "cells"
     parameters = {"count": Parameter("integer", "cells that the servers are divided into", default=2, at_least=1)}
 
+    def _cache_key(client, key, slots, state):
+        return group_of_key(salted(state, key), min(client.count, slots))
+
     def candidates(client, view, room, key, slots, state):
         return filter_to_group(view, room, salted(state, key), slots, min(client.count, slots))
 
@@ -74,17 +111,11 @@ class ShuffleShards(KeySubset):
 
     name = "shuffle"
     parameters = SIZE
-    client_state = {"round": "i8"}
-    server_state = {"chosen_in": "i8"}
+    client_state = {"round": "i8", "inputs": "i8"}
+    server_state = {"chosen_in": "i8", "position": "i8", "in_view": "i8"}  # `in_view` is a copy of the view
+
+    def _cache_key(client, servers, view, room, key, slots, state, inputs):
+        return _WRITTEN - draw_shuffle_shard(client, servers, view, room, salted(state, key), slots, inputs)
 
     def candidates(client, servers, view, room, key, slots, state):
-        client.round += 1
-        for last in range(max(slots - client.size, 0), slots):  # Floyd's sampling without replacement
-            slot = server_hash(salted(state, key), np.uint64(last)) % (last + 1)
-            servers[last if servers[slot].chosen_in == client.round else slot].chosen_in = client.round
-        count = 0
-        for endpoint in view:
-            if servers[endpoint % slots].chosen_in == client.round:
-                room[count] = endpoint
-                count += 1
-        return count
+        return draw_shuffle_shard(client, servers, view, room, salted(state, key), slots, 0)

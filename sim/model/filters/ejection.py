@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from typing import Any, ClassVar
 
 from sim.core.units import format_duration
+from sim.kernel.rpc.filters import _KEEP_ALL, _UNCACHED
 from sim.model.filters.filter import Filter
 
 IN, OUT = 0, 1
@@ -40,6 +41,10 @@ class EjectionFilter(Filter):
         "times": "i8",  # number of ejections, reduced while it is healthy
         "until": "f8",  # s, end of its ejection
     }
+
+    def _cache_key(client, listed, version):
+        is_idle = client.ejected == 0 and client.hosts == len(listed) and client.version == version
+        return _KEEP_ALL if is_idle else _UNCACHED
 
 
 def sync_server_list(client, servers, listed, version):

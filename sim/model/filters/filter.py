@@ -55,6 +55,23 @@ CANDIDATE_ARGUMENTS = ("view", "listed", "peers", "version", "room", "slots")
 SESSION_ARGUMENTS = ("state", "table")
 """Names of the hook parameters for session affinity (`stick`) filters: the kernel's state, and the client's session
 table (`sim.kernel.rpc.sessions`)."""
+_SELECTION_ARGUMENTS: tuple[str, ...] = (
+    "client",
+    "servers",
+    "now",
+    *CANDIDATE_ARGUMENTS,
+    *REQUEST_ARGUMENTS,
+    "client_number",
+)
+_SELECTION_ARGUMENTS += (*SESSION_ARGUMENTS, "seed")
+
+
+@kernel()
+def _inputs_changed(client, inputs):
+    """Return whether a filter's server lists may differ from those of its previous call."""
+    has_changed = inputs == 0 or inputs != client.inputs
+    client.inputs = inputs
+    return has_changed
 
 
 @kernel(f8, i8, inline=True)
@@ -152,19 +169,8 @@ class Filter(HookPlugin):
         "admit": Hook(
             float, ("client", "servers", "now", "view", *REQUEST_ARGUMENTS, *QUEUE_ARGUMENTS, "client_number", "seed")
         ),
-        "candidates": Hook(
-            int,
-            (
-                "client",
-                "servers",
-                "now",
-                *CANDIDATE_ARGUMENTS,
-                *REQUEST_ARGUMENTS,
-                "client_number",
-                *SESSION_ARGUMENTS,
-                "seed",
-            ),
-        ),
+        "candidates": Hook(int, _SELECTION_ARGUMENTS),
+        "_cache_key": Hook(int, (*_SELECTION_ARGUMENTS, "inputs")),
         "admit_to": Hook(float, ("client", "servers", "now", "endpoint", *REQUEST_ARGUMENTS, *QUEUE_ARGUMENTS, "seed")),
         "next_attempt": Hook(
             float,
@@ -186,6 +192,7 @@ class Filter(HookPlugin):
         "admit.view": "servers_in_view(S, S.channel[S.call[row].channel].listing)",
         "listed": "servers_in_view(S, S.channel[S.call[row].channel].listed)",
         "peers": "eligible_servers(S, row)",
+        "inputs": "np.int64(_filter_inputs(S))",
         "version": "S.channel[S.call[row].channel].listed",
         "room": "candidate_buffer(S, S.channel[S.call[row].channel].service)",
         "slots": "S.service[S.channel[S.call[row].channel].service].initial_count",
@@ -223,9 +230,17 @@ class Filter(HookPlugin):
     queues: ClassVar[bool] = False
     is_shared: ClassVar[bool] = False
     """Whether all calls from a client to a service share this filter's state, regardless of their endpoints."""
+    _is_stateless: ClassVar[bool] = False
+    """Whether its records hold only what follows from the server lists, so that clients can share them."""
     ties: ClassVar[bool] = False
     """Whether this filter sends tied requests: the server that starts one copy of a request cancels the others
     (`sim.kernel.rpc.tied_requests`)."""
+
+    def __init_subclass__(cls) -> None:
+        """Stop caching in a plugin that changes how a built-in filter selects its servers."""
+        cls._is_stateless = vars(cls).get("_is_stateless", False)
+        if not cls.__module__.startswith("sim.") and {"candidates", "on_send", "on_response"} & vars(cls).keys():
+            cls._cache_key = None
 
     @classmethod
     def adapted(cls, params: Mapping[str, Any], policy: CallPolicy, has_canaries: bool) -> Mapping[str, Any]:
@@ -248,6 +263,10 @@ class Filter(HookPlugin):
 
     admit: ClassVar[Callable[..., Any] | None] = None
     candidates: ClassVar[Callable[..., Any] | None] = None
+    _cache_key: ClassVar[Callable[..., Any] | None] = None
+    """A hook that runs before `candidates`, and returns a number from 0 on that determines its result, together with
+    the server lists and the filter's initial state. `candidates` then runs only if that result is not cached. The hook
+    must not write to `view`; `sim.kernel.rpc.filters._KEEP_ALL` lists its special results."""
     admit_to: ClassVar[Callable[..., Any] | None] = None
     next_attempt: ClassVar[Callable[..., Any] | None] = None
     may_copy: ClassVar[Callable[..., Any] | None] = None

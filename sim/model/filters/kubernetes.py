@@ -27,6 +27,9 @@ class PreferClose(Filter):
         "level": "i8"
     }  # 0: in the client's zone; filled in for each client (`sim.engine._lowering.filters`)
 
+    def _cache_key():
+        return 0
+
     def candidates(servers, view, room):
         count = 0
         for endpoint in view:
@@ -112,6 +115,9 @@ class TopologyAwareRouting(Filter):
         "gets": f"{ZONES}i8",
     }
     server_state = {"cluster_zone": "i8", "hint": "i8"}
+
+    def _cache_key():
+        return 0
 
     def candidates(client, servers, view, listed, version, room):
         if client.version != version + 1:

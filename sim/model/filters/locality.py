@@ -5,7 +5,7 @@ from __future__ import annotations
 from sim.core.compiled.draws import uniform
 from sim.core.compiled.jit import kernel
 from sim.core.distributions import Parameter
-from sim.model.filters.filter import Filter, register
+from sim.model.filters.filter import Filter, _inputs_changed, register
 
 LEVELS = 4
 """Number of priority levels: the client's zone, the rest of its region, all other servers, and reserve instances."""
@@ -39,6 +39,26 @@ def distribute_priority_load(client):
     client.load[max(first, 0)] += left
 
 
+@kernel()
+def _weigh_levels(client, servers, view, peers):
+    for level in range(LEVELS):
+        client.servers[level] = client.healthy[level] = 0
+    for endpoint in peers:
+        client.servers[servers[endpoint].level] += 1
+    for endpoint in view:
+        client.healthy[servers[endpoint].level] += 1
+    distribute_priority_load(client)
+
+
+@kernel()
+def _draw_level(client, seed):
+    drawn, chosen = int(100.0 * uniform(seed, 0)), 0
+    while drawn >= client.load[chosen]:
+        drawn -= client.load[chosen]
+        chosen += 1
+    return chosen
+
+
 @register
 class EnvoyPriorityLevels(Filter):
     """Envoy's priority levels, which fail over to more distant servers as nearby servers become unhealthy.
@@ -57,6 +77,7 @@ class EnvoyPriorityLevels(Filter):
     """
 
     name, stage = "envoy", "locality"
+    _is_stateless = True
     parameters = {
         "overprovisioning": Parameter(
             "number",
@@ -73,25 +94,22 @@ class EnvoyPriorityLevels(Filter):
         ),
     }
     client_state = {
-        "servers": f"{LEVELS}i8",  # all these fields are indexed by level
+        "inputs": "i8",
+        "load": f"{LEVELS}i8",  # percent; this and the following fields are indexed by level
+        "servers": f"{LEVELS}i8",
         "healthy": f"{LEVELS}i8",
-        "load": f"{LEVELS}i8",  # percent
         "panics": f"{LEVELS}i8",
     }
     server_state = {"level": "i8"}  # filled in for each client (`sim.engine._lowering.filters`)
 
+    def _cache_key(client, servers, view, peers, inputs, seed):
+        if _inputs_changed(client, inputs):
+            _weigh_levels(client, servers, view, peers)
+        return _draw_level(client, seed)
+
     def candidates(client, servers, view, peers, room, seed):
-        for level in range(LEVELS):
-            client.servers[level] = client.healthy[level] = 0
-        for endpoint in peers:
-            client.servers[servers[endpoint].level] += 1
-        for endpoint in view:
-            client.healthy[servers[endpoint].level] += 1
-        distribute_priority_load(client)
-        drawn, chosen = int(100.0 * uniform(seed, 0)), 0
-        while drawn >= client.load[chosen]:
-            drawn -= client.load[chosen]
-            chosen += 1
+        _weigh_levels(client, servers, view, peers)
+        chosen = _draw_level(client, seed)
         count = 0
         for endpoint in peers if client.panics[chosen] else view:
             if servers[endpoint].level == chosen:

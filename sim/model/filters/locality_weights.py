@@ -2,11 +2,40 @@
 
 from __future__ import annotations
 
+from sim.core.compiled.jit import kernel
 from sim.core.distributions import Parameter
-from sim.model.filters.filter import Filter, register
+from sim.kernel.rpc.filters import _UNCACHED
+from sim.model.filters.filter import Filter, _inputs_changed, register
 
 ZONES = 32
 """Maximum number of zones of a service."""
+
+
+@kernel()
+def _count_servers(client, servers, view, peers):
+    for zone in range(ZONES):
+        client.servers[zone] = client.healthy[zone] = 0
+    for endpoint in peers:
+        client.servers[servers[endpoint].zone] += 1
+    for endpoint in view:
+        client.healthy[servers[endpoint].zone] += 1
+
+
+@kernel()
+def _next_zone(client):
+    """Advance the rotation and return its zone, or -1 if none has a healthy server."""
+    total, best = 0.0, -1
+    for zone in range(ZONES):
+        if client.healthy[zone] > 0:
+            share = client.healthy[zone] / client.servers[zone]
+            weight = client.weights[zone] * min(1.0, client.overprovisioning * share)
+            client.current[zone] += weight
+            total += weight
+            if best < 0 or client.current[zone] > client.current[best]:
+                best = zone
+    if best >= 0:
+        client.current[best] -= total
+    return best
 
 
 @register
@@ -42,35 +71,32 @@ class EnvoyWeighted(Filter):
         "current": f"{ZONES}f8",  # what each zone has gained, less what it has paid for its turns
         "servers": f"{ZONES}i8",  # this and `healthy` are indexed by zone
         "healthy": f"{ZONES}i8",
+        "inputs": "i8",  # 0: `candidates` picks the zone itself
+        "zone": "i8",
     }
     server_state = {"zone": "i8"}  # filled in (`sim.engine._lowering.filters`)
+
+    def _cache_key(client, servers, view, peers, inputs):
+        if len(view) < client.panic * len(peers):
+            return ZONES + 1
+        if _inputs_changed(client, inputs):
+            if inputs == 0:
+                return _UNCACHED
+            _count_servers(client, servers, view, peers)
+        client.zone = _next_zone(client)
+        return client.zone + 1
 
     def candidates(client, servers, view, peers, room):
         if len(view) < client.panic * len(peers):
             for index in range(len(peers)):
                 room[index] = peers[index]
             return len(peers)
-        for zone in range(ZONES):
-            client.servers[zone] = client.healthy[zone] = 0
-        for endpoint in peers:
-            client.servers[servers[endpoint].zone] += 1
-        for endpoint in view:
-            client.healthy[servers[endpoint].zone] += 1
-        total, best = 0.0, -1
-        for zone in range(ZONES):
-            if client.healthy[zone] > 0:
-                share = client.healthy[zone] / client.servers[zone]
-                weight = client.weights[zone] * min(1.0, client.overprovisioning * share)
-                client.current[zone] += weight
-                total += weight
-                if best < 0 or client.current[zone] > client.current[best]:
-                    best = zone
-        if best < 0:
-            return 0
-        client.current[best] -= total
+        if client.inputs == 0:
+            _count_servers(client, servers, view, peers)
+            client.zone = _next_zone(client)
         count = 0
         for endpoint in view:
-            if servers[endpoint].zone == best:
+            if servers[endpoint].zone == client.zone:
                 room[count] = endpoint
                 count += 1
         return count

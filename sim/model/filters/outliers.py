@@ -4,8 +4,11 @@ from __future__ import annotations
 
 import math
 
-from sim.core.compiled.draws import uniform
+import numpy as np
+
+from sim.core.compiled.draws import derive, uniform
 from sim.core.distributions import Parameter
+from sim.kernel.rpc.filters import _KEEP_ALL
 from sim.model.filters.ejection import OUT, EjectionFilter
 
 TINY = 1e-9
@@ -46,7 +49,12 @@ OUTLIER_PARAMETERS = {
 class OutlierDetection(EjectionFilter):
     """Base class of filters that periodically eject servers based on their responses since the last sweep."""
 
-    client_state = EjectionFilter.client_state | {"next": "f8"}  # s, when a sweep is due
+    client_state = EjectionFilter.client_state | {
+        "next": "f8",  # s, when a sweep is due
+        "ejected_hash": "i8",  # of the set of ejected servers, and the values of `next` and `ejected` that it is for
+        "hashed_next": "f8",
+        "hashed_ejected": "i8",
+    }
     server_state = EjectionFilter.server_state | {"good": "i8", "bad": "i8"}  # answers since the last one
 
 
@@ -90,3 +98,15 @@ def schedule_first_sweep(client, now, client_number, seed):
     if client.next == 0.0:
         first = client.sweep * uniform(seed, 0) if client_number > 0 else client.sweep
         client.next = first if now < first else now + first
+
+
+def _ejected_set_key(client, servers, has_new_list):
+    """Return a cache key for the set of ejected servers. Between sweeps and changes of the list, it can only grow."""
+    if has_new_list or client.hashed_next != client.next or client.hashed_ejected != client.ejected:
+        found = np.uint64(0)
+        for endpoint in range(len(servers)):
+            if servers[endpoint].state == OUT:
+                found = derive(found, np.uint64(endpoint))
+        client.ejected_hash = np.int64(found >> np.uint64(1))
+        client.hashed_next, client.hashed_ejected = client.next, client.ejected
+    return client.ejected_hash if client.ejected else _KEEP_ALL

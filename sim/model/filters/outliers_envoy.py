@@ -16,6 +16,7 @@ from sim.model.filters.outliers import (
     OUTLIER_PARAMETERS,
     TINY,
     OutlierDetection,
+    _ejected_set_key,
     count_eligible_servers,
     ejection_time,
     schedule_first_sweep,
@@ -116,6 +117,13 @@ class EnvoyOutlierDetection(OutlierDetection):
             return ""
         enough = f"write share: {math.ceil(100 / servers)}%"
         return f"{100.0 * params['share']:g} % of {servers} servers is less than one; {enough}"
+
+    def _cache_key(client, servers, now, view, listed, version, client_number, seed):
+        has_new_list = sync_server_list(client, servers, listed, version)
+        schedule_first_sweep(client, now, client_number, seed)
+        run_due_sweeps(client, servers, now, seed)
+        key = _ejected_set_key(client, servers, has_new_list)
+        return max(key, 0) if len(view) < client.panic * len(listed) else key
 
     def candidates(client, servers, now, view, listed, version, room, client_number, seed):
         sync_server_list(client, servers, listed, version)

@@ -13,6 +13,7 @@ from sim.model.filters.outliers import (
     OUTLIER_PARAMETERS,
     TINY,
     OutlierDetection,
+    _ejected_set_key,
     count_eligible_servers,
     ejection_time,
     schedule_first_sweep,
@@ -77,6 +78,12 @@ class GrpcOutlierDetection(OutlierDetection):
             return f"it needs at least {least} servers, but there are only {servers}"
         least = min(params["requests"], params["failure_requests"] if by_share else params["requests"])
         return too_few_calls_reason(calls_per_s / servers, params["sweep"], least, " to a server")
+
+    def _cache_key(client, servers, now, listed, version, client_number, seed):
+        has_new_list = sync_server_list(client, servers, listed, version)
+        schedule_first_sweep(client, now, client_number, seed)
+        run_due_sweeps(client, servers, now)
+        return _ejected_set_key(client, servers, has_new_list)
 
     def candidates(client, servers, now, view, listed, version, room, client_number, seed):
         sync_server_list(client, servers, listed, version)

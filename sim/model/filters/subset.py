@@ -11,6 +11,7 @@ import numpy as np
 from sim.core.compiled.draws import word
 from sim.core.compiled.jit import i8, kernel, u8
 from sim.core.distributions import Parameter
+from sim.kernel.rpc.filters import _UNCACHED
 from sim.model.filters.filter import Filter, register
 
 HIGHEST = 1 << 62
@@ -105,6 +106,9 @@ class RandomSubset(SubsetFilter):
     name = "random"
     client_state = SubsetFilter.client_state | {"salt": "i8"}
 
+    def _cache_key(client):
+        return client.salt if client.salt else _UNCACHED
+
     def candidates(client, servers, view, peers, version, room, seed):
         if server_list_changed(client, peers, version):
             if client.salt == 0:
@@ -126,6 +130,9 @@ class DeterministicSubset(SubsetFilter):
     """
 
     name = "deterministic"
+
+    def _cache_key(client_number):
+        return client_number
 
     def candidates(client, servers, view, peers, version, room, client_number):
         if server_list_changed(client, peers, version):

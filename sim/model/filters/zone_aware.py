@@ -6,9 +6,44 @@ from collections.abc import Mapping
 from typing import Any
 
 from sim.core.compiled.draws import uniform
+from sim.core.compiled.jit import kernel
 from sim.core.distributions import Parameter
-from sim.model.filters.filter import Filter, register
+from sim.kernel.rpc.filters import _KEEP_ALL
+from sim.model.filters.filter import Filter, _inputs_changed, register
 from sim.model.filters.kubernetes import ZONES
+
+
+@kernel()
+def _measure_zones(client, servers, view):
+    """Store each zone's share of the healthy servers, and return whether zone-aware routing applies."""
+    zones = 0
+    for zone in range(ZONES):
+        client.healthy[zone] = 0.0
+        zones += int(client.callers[zone] > 0.0)
+    if zones < 2 or len(view) < client.servers:
+        return False
+    zones = 0
+    for endpoint in view:
+        zone = servers[endpoint].cluster_zone
+        zones += int(client.healthy[zone] == 0.0)
+        client.healthy[zone] += 1.0 / len(view)
+    return zones >= 2
+
+
+@kernel()
+def _draw_zone(client, seed):
+    chosen = home = client.home
+    if uniform(seed, 0) * client.callers[home] >= client.healthy[home]:
+        surplus = 0.0
+        for zone in range(ZONES):
+            if zone != home and client.healthy[zone] > client.callers[zone]:
+                surplus += client.healthy[zone] - client.callers[zone]
+        left = uniform(seed, 1) * surplus
+        for zone in range(ZONES):
+            if zone != home and client.healthy[zone] > client.callers[zone] and left >= 0.0:
+                left -= client.healthy[zone] - client.callers[zone]
+                chosen = zone
+    return chosen
 
 
 @register
@@ -36,6 +71,8 @@ class ZoneAware(Filter):
         "home": "i8",  # index of its zone, or -1; this and `callers` are set by `sim.engine._lowering.filters`
         "callers": f"{ZONES}f8",  # share of the callers in each zone
         "healthy": f"{ZONES}f8",  # and of the healthy servers
+        "inputs": "i8",
+        "is_active": "i8",
     }
     server_state = {"cluster_zone": "i8"}
 
@@ -45,35 +82,21 @@ class ZoneAware(Filter):
             f"it needs {params['servers']} servers, but there are only {servers}" if servers < params["servers"] else ""
         )
 
+    def _cache_key(client, servers, view, peers, inputs, seed):
+        if len(view) < client.panic * len(peers):
+            return ZONES + 1
+        if _inputs_changed(client, inputs):
+            client.is_active = _measure_zones(client, servers, view)
+        return _draw_zone(client, seed) + 1 if client.is_active else _KEEP_ALL
+
     def candidates(client, servers, view, peers, room, seed):
         if len(view) < client.panic * len(peers):
             for index in range(len(peers)):
                 room[index] = peers[index]
             return len(peers)
-        home, zones = client.home, 0
-        for zone in range(ZONES):
-            client.healthy[zone] = 0.0
-            zones += int(client.callers[zone] > 0.0)
-        if zones < 2 or len(view) < client.servers:
+        if not _measure_zones(client, servers, view):
             return len(view)
-        zones = 0
-        for endpoint in view:
-            zone = servers[endpoint].cluster_zone
-            zones += int(client.healthy[zone] == 0.0)
-            client.healthy[zone] += 1.0 / len(view)
-        if zones < 2:
-            return len(view)
-        chosen = home
-        if uniform(seed, 0) * client.callers[home] >= client.healthy[home]:
-            surplus = 0.0
-            for zone in range(ZONES):
-                if zone != home and client.healthy[zone] > client.callers[zone]:
-                    surplus += client.healthy[zone] - client.callers[zone]
-            left = uniform(seed, 1) * surplus
-            for zone in range(ZONES):
-                if zone != home and client.healthy[zone] > client.callers[zone] and left >= 0.0:
-                    left -= client.healthy[zone] - client.callers[zone]
-                    chosen = zone
+        chosen = _draw_zone(client, seed)
         count = 0
         for endpoint in view:
             if servers[endpoint].cluster_zone == chosen:

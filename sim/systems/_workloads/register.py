@@ -6,13 +6,12 @@ order, so every reported violation is one in any order.
 
 from __future__ import annotations
 
-import gc
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
-from contextlib import contextmanager
 from dataclasses import replace
 from typing import Any
 
+from sim.core._memory import paused_garbage_collection
 from sim.core.errors import DsimError
 from sim.systems._workloads.history import NO_FINAL_READ, Operation, Violation, final_results, search_order
 
@@ -36,20 +35,8 @@ def _required_value(operation: Operation) -> tuple[Any, ...] | None:
     return operation.args[1:2] if operation.endpoint == "cas" else None
 
 
-@contextmanager
-def _without_collector() -> Iterator[None]:
-    """Pause the garbage collector, whose scans of a long history would take as long as the check."""
-    was_enabled = gc.isenabled()
-    gc.disable()
-    try:
-        yield
-    finally:
-        if was_enabled:
-            gc.enable()
-
-
 class Register:
-    @_without_collector()
+    @paused_garbage_collection()
     def __init__(self, history: Sequence[Operation]) -> None:
         self.history = [one for one in history if one.status != "failed"]
         writes = [one for one in self.history if not is_read_only(one)]
@@ -68,7 +55,7 @@ class Register:
                 else:
                     self.phantoms.append(Violation(f"{one} saw a value that was not written, or was refused", (one,)))
 
-    @_without_collector()
+    @paused_garbage_collection()
     def nonlinearizable(self) -> list[Violation]:
         """Return all stale reads and phantom values, or else the first other violation."""
         found = [*self.phantoms, *_stale_reads(self.reads, self.acknowledged + self.reads)] or self._cycle()

@@ -2,16 +2,14 @@
 
 from __future__ import annotations
 
-import numpy as np
-
-from sim.core.compiled.draws import derive, uniform
+from sim.core.compiled.draws import uniform
 from sim.core.compiled.jit import b1, f8, i8, kernel, u8, void
-from sim.kernel.rpc.caches import find_entry
+from sim.kernel.rpc.caches import find_entry, response_cache_key
 from sim.kernel.rpc.hooked import COMMON_ARGUMENTS, Hook
 from sim.kernel.state import codes
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.hooks import cache_entries
-from sim.kernel.state.requests import request_key, response_size_bytes
+from sim.kernel.state.requests import response_size_bytes
 from sim.kernel.state.tables import STATE
 from sim.model.steps.draws import step_random_key
 from sim.model.steps.hooked import HookedStep
@@ -36,13 +34,6 @@ class DeleteCommand(Command):
     """Base class of the commands that invalidate the cached responses for the request's key."""
 
     caveat = "the cache misses that deletions cause are not counted"
-
-
-@kernel(u8, STATE, i8, i8)
-def response_cache_key(S, task, about):
-    """Return the request's key, combined with the endpoint of the edge `about` unless that is -1."""
-    key = request_key(S, S.task[task].source, S.task[task].index)
-    return key if about == NONE else derive(key, np.uint64(S.edge[about].service << 32 | S.edge[about].endpoint))
 
 
 @kernel(u8, STATE, i8)

@@ -64,7 +64,7 @@ def compile_library(cache: Path | None = None) -> bytes:
 def _compile_units() -> None:
     """Compile every unit that a module with compiled code defines, and the hooks of every registered class."""
     from sim.kernel.rpc.hooked import HookPlugin, compiled_hook_addresses
-    from sim.model.balancing.policy import POLICIES
+    from sim.model.balancing.policy import _SPECIALIZED, POLICIES
     from sim.model.filters import FILTERS
     from sim.model.filters.eviction import EVICTIONS
     from sim.model.limits import LIMITS
@@ -75,7 +75,14 @@ def _compile_units() -> None:
     modules = [import_module(name.removesuffix(".__init__")) for name in names]
     for unit in [one for module in modules for one in vars(module).values() if isinstance(one, jit.CompilationUnit)]:
         unit.address(next(iter(unit._entries)))
-    registries: list[Mapping[str, type[HookPlugin]]] = [POLICIES, *FILTERS.values(), EVICTIONS, LIMITS, STEPS]
+    registries: list[Mapping[str, type[HookPlugin]]] = [
+        POLICIES,
+        _SPECIALIZED,
+        *FILTERS.values(),
+        EVICTIONS,
+        LIMITS,
+        STEPS,
+    ]
     for kinds in registries:
         for kind in kinds.values():
             compiled_hook_addresses(kind)

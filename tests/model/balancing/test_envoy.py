@@ -71,8 +71,8 @@ def test_rules(check: Callable[[], None]) -> None:
 
 
 MUTANTS = [
-    ("EnvoyLeastRequest.pick", "seed, draw", "seed, 1 - draw % 1", check_it_draws_with_replacement),
-    ("EnvoyLeastRequest.pick", "client.choices == 0", "False", check_a_full_scan_takes_one_of_the_least_loaded),
+    ("_least_of_choices", "seed, draw", "seed, 1 - draw % 1", check_it_draws_with_replacement),
+    ("_least_of_choices", "client.choices == 0", "False", check_a_full_scan_takes_one_of_the_least_loaded),
     (
         "schedule_server",
         "server.outstanding + 1.0",

@@ -19,7 +19,7 @@ SERVERS = 100
 
 def shares(healthy: int, weights: tuple[float, ...] = (1.0, 2.0), calls: int = 300) -> float:
     """Percent of the calls that zone X gets while so many of its servers are healthy, and all of zone Y's."""
-    client = SimpleNamespace(overprovisioning=1.4, panic=0.5, weights=[*weights, *[0.0] * (ZONES - 2)])
+    client = SimpleNamespace(overprovisioning=1.4, panic=0.5, inputs=0, weights=[*weights, *[0.0] * (ZONES - 2)])
     client.current, client.servers, client.healthy = [0.0] * ZONES, [0] * ZONES, [0] * ZONES
     servers = [SimpleNamespace(zone=number // SERVERS) for number in range(2 * SERVERS)]
     listed = np.arange(2 * SERVERS)
@@ -49,7 +49,7 @@ def test_a_zone_gets_its_weight_times_its_health() -> None:
     [("client.overprovisioning * share", "share"), ("client.weights[zone] * ", ""), ("-= total", "-= 1")],
 )
 def test_a_mutant_is_caught(right: str, wrong: str) -> None:
-    mutant = Mutant("sim.model.filters.locality_weights", "EnvoyWeighted.candidates", right, wrong)
+    mutant = Mutant("sim.model.filters.locality_weights", "_next_zone", right, wrong)
     with planted(mutant), pytest.raises(AssertionError):
         check_the_documentation()
 

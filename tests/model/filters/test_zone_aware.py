@@ -63,17 +63,17 @@ def test_small_clusters_use_all_zones() -> None:
 
 @pytest.mark.one_in(4)
 @pytest.mark.parametrize(
-    "right, wrong",
+    "function, right, wrong",
     [
-        ("uniform(seed, 0) * client.callers[home]", "uniform(seed, 0)"),
-        ("left >= 0.0", "chosen == home"),
-        ("len(view) < client.servers", "False"),
-        ("len(view) < client.panic * len(peers)", "False"),
+        ("_draw_zone", "uniform(seed, 0) * client.callers[home]", "uniform(seed, 0)"),
+        ("_draw_zone", "left >= 0.0", "chosen == home"),
+        ("_measure_zones", "len(view) < client.servers", "False"),
+        ("ZoneAware.candidates", "len(view) < client.panic * len(peers)", "False"),
     ],
 )
-def test_a_mutant_is_caught(right: str, wrong: str) -> None:
+def test_a_mutant_is_caught(function: str, right: str, wrong: str) -> None:
     with (
-        planted(Mutant("sim.model.filters.zone_aware", "ZoneAware.candidates", right, wrong)),
+        planted(Mutant("sim.model.filters.zone_aware", function, right, wrong)),
         pytest.raises(AssertionError),
     ):
         check_all()

@@ -8,7 +8,9 @@ from typing import Any
 
 import numpy as np
 
+from sim.core.compiled.jit import KERNEL
 from sim.engine._tables.lowered import KernelTables
+from sim.kernel.resources._calendar_tuning import empty_calendar
 from sim.kernel.rpc.filters import HEDGES
 from sim.kernel.state.codes import (
     AT_CHANNEL,
@@ -73,6 +75,7 @@ class Snapshot:
     """The tables as they stand."""
 
     def __init__(self, tables: KernelTables) -> None:
+        KERNEL.callable(empty_calendar)(tables.entry)
         S = tables.state
         self.tables, self.state = tables, S
         self.now = float(S["now"])
@@ -99,7 +102,7 @@ class Snapshot:
         self.armed = Rows(S["armed"], int(S["armed_length"]))
         head, length = int(S["ready_head"]), int(S["ready_length"])
         self.ready = Rows(S["ready"][(head + np.arange(length)) & READY_MASK], length)
-        self.held = Rows(S["held"], int(S["held_length"]))
+        self.held = Rows(annex(S)["held"], int(S["held_length"]))
         self.used = [state != FREE for state in self.task.state]
         self.free_calls = set(chain(self.call.next, int(S["calls"]["free"]), self.call.count))
         self.present: dict[int, list[int]] = defaultdict(list)
