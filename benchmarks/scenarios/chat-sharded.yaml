@@ -115,7 +115,7 @@ variants:
   consul_down: {failures: {consul: {at: 15s, crash: [consul-1, consul-2, consul-3], for: 35s}, host: {at: 20s, crash: core-1}}}
   presence_hangs: {failures: {redis hangs: {at: 20s, pause: presence-1, for: 25s}}}
   region: &region {run.duration: 120s, failures: {eu dies: {at: 20s, outage: {region: eu}}}}
-  region_with_primaries: {<<: *region, nodes.dbs.zones: *all}
+  region_with_primaries: {<<: *region, nodes.dbs.zones: [us-a, us-b, eu-a]}
   cache_flush: &flush {failures: {flush: {at: 30s, restart: cache-1, for: 1s}}}
   cache_flush_small_fleet: {<<: *flush, services.api.instances: 12, nodes.app.count: 12}
 

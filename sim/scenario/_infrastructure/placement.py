@@ -46,8 +46,8 @@ class Placement:
         self.load: Counter[str] = Counter()
         """Number of instances on each node, by node name."""
         self._sharded = {name for name, store in form.stores.items() if getattr(store, "sharding", None)}
-        self._primaries: Counter[str] = Counter()
-        """Number of shards whose first server is on each node."""
+        self._primaries: Counter[tuple[str, ...]] = Counter()
+        """Number of shards whose first server is in each (zone,) and on each (zone, node)."""
         self.lent: set[str] = set()
         """The node groups that host registries and stores."""
         self.flushed: set[str] = set()
@@ -118,8 +118,8 @@ class Placement:
             )
             _separate_replicas(hosts, shards)
             if name in self._sharded:
-                hosts.sort(key=lambda host: self._primaries[host.name])
-                self._primaries[hosts[0].name] += 1
+                hosts.sort(key=lambda host: (self._primaries[(host.zone,)], self._primaries[host.zone, host.name]))
+                self._primaries.update([(hosts[0].zone,), (hosts[0].zone, hosts[0].name)])
         self.instances[name] = tuple(Instance(f"{name}-{i}", host.name, host.cores) for i, host in enumerate(hosts, 1))
         return self.instances[name]
 

@@ -17,12 +17,13 @@ from sim.scenario._variants.unknowns import key_path
 from sim.scenario._yaml.tree import YamlMapping
 from sim.search.capacity.least import candidate_values
 from sim.search.system import LintedSystem
+from sim.systems._sharding.router import shard_maps
 
 OPTION = "--vary"
 EXAMPLE = f"write e.g. {OPTION} 'services.*.instances' or {OPTION} 'defaults.calls.timeout=[200ms, 500ms, 1s]'"
 TARGET_UTILIZATION = 0.7
 """The utilization for which the first design of a search is sized."""
-CAPACITY_KEYS = frozenset({"instances", "count", "min", "cores", "replicas"})
+CAPACITY_KEYS = frozenset({"instances", "count", "min", "cores", "replicas", "shards"})
 """The last parts of keys for which a higher value costs more and, as a rule, performs better."""
 DEFAULT_FACTORS = (0.25, 0.5, 1.0, 2.0, 4.0)
 """The multiples of the file's value that are tried for a key without a range."""
@@ -104,6 +105,8 @@ def _matching_keys(path: Sequence[str], system: LintedSystem) -> Iterator[str]:
 
 def _read_variable(key: str, given: Any, system: LintedSystem, varied: Mapping[str, Any]) -> DesignVariable:
     path, written = key.split("."), system.value_in_file(key)
+    if shards := next((one.shards for one in shard_maps(system.model) if path[:2] == ["services", one.name]), ()):
+        path[1] = max(shards, key=system.utilization)  # the busiest shard decides the size of all
     is_instances = len(path) == 3 and path[::2] == ["services", "instances"] and path[1] in system.form.services
     current = "" if written is None else to_inline_yaml(written)
     needed, most = None, None
@@ -112,7 +115,7 @@ def _read_variable(key: str, given: Any, system: LintedSystem, varied: Mapping[s
         service = system.services[path[1]]
         current = str(len(service.instances))
         needed = math.ceil(service.most * system.utilization(service.name) / TARGET_UTILIZATION)
-        linked, most = _autoscaler_minimum(system, service.name, varied)
+        linked, most = _autoscaler_minimum(system, service.name, key.rpartition(".")[0], varied)
     try:
         values = _default_values(path[-1], current, needed, most) if given is None else _given_values(key, given)
     except MistakeError as error:
@@ -130,13 +133,13 @@ def _read_variable(key: str, given: Any, system: LintedSystem, varied: Mapping[s
 
 
 def _autoscaler_minimum(
-    system: LintedSystem, service: str, varied: Mapping[str, Any]
+    system: LintedSystem, service: str, entry: str, varied: Mapping[str, Any]
 ) -> tuple[tuple[str, ...], int | None]:
     """Return the key of a service's autoscaler minimum unless that is varied itself, and the autoscaler's maximum."""
     scaler = system.form.services[service].autoscale
     if scaler is None:
         return (), None
-    keys = system.component_overrides(f"services.{service}.autoscale", min=1)
+    keys = system.component_overrides(f"{entry}.autoscale", min=1)
     return tuple(key for key in keys if key.endswith(".min") and key not in varied), system.services[service].most
 
 

@@ -53,13 +53,15 @@ def test_a_shard_fails_over_alone():
     assert [run.scope("instance", f"db-s{n}-2").total.outcomes["ok"] > 0 for n in (2, 3)] == [False, True]
 
 
-def test_primaries_are_spread_over_nodes_and_replicas_over_zones():
+@pytest.mark.parametrize("count", [3, 18])
+def test_primaries_and_replicas_are_spread_over_zones(count):
     stores, nodes = (
         {"db": {"postgres": {"shards": 6, "replicas": 2, "nodes": "n"}}},
-        {"n": {"count": 3, "zones": [*"abc"]}},
+        {"n": {"count": count, "zones": [*"abc"]}},
     )
     model = scenario_of({"call": "db.read"}, stores=stores, nodes=nodes).resolve("baseline")
-    hosts = [[one.node for one in service.instances] for service in model.services if service.log]
+    zone_of = {node.name: node.zone for node in model.nodes}
+    hosts = [[zone_of[one.node] for one in service.instances] for service in model.services if service.log]
     assert set(Counter(own[0] for own in hosts).values()) == {2} and all(len(set(own)) == 3 for own in hosts)
 
 
@@ -130,3 +132,14 @@ RESHARD = {"x": {"at": "1s", "service": "db", "reshard": {"shards": 5, "data": "
 def test_mistakes_are_explained(step, parts, message):
     with pytest.raises(DsimError, match=message):
         scenario_of(step, **{"db": DB} | parts)
+
+
+def test_a_purge_reaches_the_cache_of_the_keys_shard():
+    cached = {"call": "origin", "cache": {"local": {"entries": 100}}}
+    services = {
+        "api": {"steps": [CALL, {"purge": "db"}]},
+        "db": {"shards": 3, "steps": [cached]},
+        "origin": {"io": "1ms"},
+    }
+    run = run_of(services=services, users={"key": "uniform(20)"})
+    assert run.scope("service", "origin").cohort.offered == users(run).cohort.offered
