@@ -6,7 +6,7 @@ from __future__ import annotations
 from sim.core.statistics import Estimate
 from sim.engine.measures.availability import SuccessShare
 from sim.engine.measures.latency import QUANTILES, LatencyQuantile, MeanLatency
-from sim.engine.measures.measure import Measure, MeasureInput, register
+from sim.engine.measures.measure import Measure, MeasureInput, Table, register
 from sim.engine.observed.run import Run, Scope, _pool_latencies, _sum_counts
 
 
@@ -25,7 +25,7 @@ class _Deliveries(MeasureInput):
 class DeliveryMeasure(Measure):
     """A measure of one consumer, or else of all."""
 
-    table, place = "claims", 42
+    place = 42
     _of_consumers = whole_run_only = only_if_claimed = limits_load = True
     shared = "all traffic shares the consumers"
 
@@ -41,11 +41,13 @@ class DeliveryMeasure(Measure):
 @register
 class DeliveredShare(DeliveryMeasure, SuccessShare):
     name, claim, label = "delivered_share", "delivered", "delivered messages"
+    table: Table = "claims"
 
 
 @register
 class MeanDeliveryTime(DeliveryMeasure, MeanLatency):
     name, claim, label = "delivery_mean_s", "delivery_mean", "mean delivery time"
+    table: Table = "claims"
 
 
 class DeliveryTimeQuantile(DeliveryMeasure, LatencyQuantile):

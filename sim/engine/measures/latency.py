@@ -13,7 +13,8 @@ QUANTILES = {"p50": 0.5, "p95": 0.95, "p99": 0.99, "p999": 0.999}
 @register
 class MeanLatency(Measure):
     name, claim, label = "latency_mean_s", "mean", "mean latency"
-    unit, better, table, place = "time", "less", "traffic", 20
+    unit, better, place = "time", "less", 20
+    table: Table = "traffic"
     limits_load = True
 
     def of_run(self, run: Run, seen: MeasureInput) -> float:

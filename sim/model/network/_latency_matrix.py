@@ -38,13 +38,24 @@ def read_latency_matrix(path: Path, unit_s: float | None) -> dict[Pair, float]:
     return {(b, a): seconds for (a, b), seconds in latencies.items()} | latencies
 
 
-def _entries(frame: pd.DataFrame, path: Path, unit_s: float | None) -> Iterator[tuple[str, str, float]]:
+def _pick_columns(frame: pd.DataFrame, path: Path) -> tuple[list[str], list[str]]:
+    """Return the columns with the names of the places, and those with latencies. Remarks are left out."""
     headers = {plain_name(name): name for name in frame.columns}
-    pairs = ([headers[a], headers[b]] for a, b in sorted(_ENDS) if a in headers and b in headers)
-    ends = next(pairs, [frame.columns[0]])
-    columns, is_list = [name for name in frame.columns if name not in ends], len(ends) == 2
-    if is_list and len(columns) != 1:
-        raise DsimError(f"{path}: has the columns {', '.join(frame.columns)}; must have exactly one of latencies")
+    sender = next((headers[name] for name, _ in sorted(_ENDS) if name in headers), frame.columns[0])
+    receivers = [headers[name] for _, name in sorted(_ENDS) if name in headers][:1]
+    ends = [sender, *receivers]
+    columns = [name for name in frame.columns if name not in ends and frame[name].astype(str).str.contains(r"\d").any()]
+    if receivers and len(columns) > 1:
+        columns = [name for name in columns if any(word in name.lower() for word in ("latency", "rtt", "ping"))]
+    if receivers and (len(columns) != 1 or sender in receivers):
+        text = "must have from, to and exactly one of latencies"
+        raise DsimError(f"{path}: has the columns {', '.join(frame.columns)}; {text}")
+    return ends, columns
+
+
+def _entries(frame: pd.DataFrame, path: Path, unit_s: float | None) -> Iterator[tuple[str, str, float]]:
+    ends, columns = _pick_columns(frame, path)
+    is_list = len(ends) == 2
     for column in columns:
         if column.endswith(".1") and column[:-2] in columns:  # how pandas renames a repeated header
             raise DsimError(f"{path}: has the column {column[:-2]} twice; keep one")

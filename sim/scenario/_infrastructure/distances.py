@@ -39,7 +39,8 @@ def geographic_links(
         elif here and there and here != there:
             estimated[a, b] = network.estimator.estimate(default, places[here], places[there])
         elif areas[a][-1] != areas[b][-1]:
-            falls_back |= _check_fallback(network, *sorted((areas[a], areas[b])), findings)
+            first, second = sorted((areas[a], areas[b]))
+            falls_back |= _check_fallback(network, first, second, findings)
     _check_names(network, {name for names in areas.values() for name in names}, findings)
     for key, is_used, reason in (
         (("matrix",), measured, "it has no pair of this scenario's regions or zones; use the same names in both"),

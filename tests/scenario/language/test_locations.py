@@ -85,6 +85,8 @@ def test_cities_are_found(name: str, city: str) -> None:
         ",eu,east-us\neu,-,81ms\neast-us,0.09s,-\n",
         "\ufeffRTT (ms);To;From\r\n81,0;eu;east-us\r\n",
         "from,to,rtt_ms\neu,east-us,200\na,b,81\n",
+        "from,to,samples,latency_ms,remarks\neu,east-us,500,81,checked\n",
+        "east-us,source,remarks\n81ms,eu,checked\n",
     ],
 )
 def test_layouts_of_a_matrix(tmp_path: Path, table: str) -> None:
