@@ -9,9 +9,10 @@ predict: >-
   shield is one more cache in front of the origin. How much of that load does it remove?
 look_at: >-
   p50 of readers, the share of stale reads, and the utilization of the origin. A purge clears the shield first, since the
-  edges would otherwise fetch the old page from it. Latencies are estimated from the distances between the cities.
+  edges would otherwise fetch the old page from it. With a shield the edges miss a little more often, because their copies
+  expire with its copy. Latencies are estimated from the distances between the cities.
 
-run: {duration: 150s, warmup: 60s, replications: 4}
+run: {duration: 150s, warmup: 60s, replications: 8}
 judge_by: stale
 
 network:

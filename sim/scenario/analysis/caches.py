@@ -63,6 +63,25 @@ def _ranges_of_shard(ranges: np.ndarray, shard_map: ShardMap, shard: str) -> np.
     return np.asarray(np.column_stack([ranges[:, 0] * own / total, ranges[:, 1], ranges[:, 2] * own])[own > 0.0])
 
 
+def _behind_other_caches(alone: Hits, uncached: TrafficFlows, cached: TrafficFlows, rates_per_s: np.ndarray) -> Hits:
+    """Return the hit ratios of caches that see only the misses of others, given those that each would have `alone`.
+
+    The caches in front take the popular keys, so the misses per second stay about the same. With inherited TTLs and
+    enough room, that is exact.
+    """
+
+    def lookups_per_s(flows: TrafficFlows, call: tuple[str, EndpointName]) -> float:
+        numbers = [number for number, edge in enumerate(flows.edges) if (edge.caller, edge.callee) == call]
+        return float(sum(np.nan_to_num(flows.calls_per_request(n) * rates_per_s, posinf=0.0).sum() for n in numbers))
+
+    hits = dict(alone)
+    for call, share in alone.items():
+        before, after = lookups_per_s(uncached, call), lookups_per_s(cached, call)
+        if 0.0 < after < before and not np.isclose(after, before):
+            hits[call] = max(1.0 - (1.0 - share) * before / after, 0.0)
+    return hits
+
+
 def _shared_caches(model: Model) -> dict[tuple[str, EndpointName], CacheSize]:
     """Return the sizes of the shared caches, by caller and called endpoint. If several callers share a cache, each is
     assumed to have its full capacity."""

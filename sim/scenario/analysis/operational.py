@@ -16,7 +16,7 @@ from sim.model.filters import FILTERS
 from sim.scenario.analysis import words
 from sim.scenario.analysis._churn import solve_with_churn
 from sim.scenario.analysis._python_work import describe_python_code
-from sim.scenario.analysis.caches import cache_hit_ratios
+from sim.scenario.analysis.caches import _behind_other_caches, cache_hit_ratios
 from sim.scenario.analysis.connections import connection_warnings
 from sim.scenario.analysis.demand import ModelFlows
 from sim.scenario.analysis.discovery_text import describe_discovery
@@ -79,7 +79,13 @@ def analyse_model(model: Model) -> OperationalAnalysis:
     maximum."""
     found = OperationalAnalysis(_at_maximum_scale(model), {})
     hits = cache_hit_ratios(found.model, found.traffic, found.wanted)
-    return OperationalAnalysis(found.model, hits) if hits else found
+    cached, adjusted = found, hits
+    for _ in hits:  # each round settles one more tier of caches
+        cached, before = OperationalAnalysis(found.model, adjusted), adjusted
+        adjusted = _behind_other_caches(hits, found.traffic, cached.traffic, found.wanted)
+        if adjusted == before:
+            break
+    return cached
 
 
 def _at_maximum_scale(model: Model) -> Model:

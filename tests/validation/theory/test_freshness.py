@@ -48,6 +48,28 @@ def test_a_constant_lag_makes_reads_stale_as_often_as_a_write_falls_into_it(brok
     assert value(runs, "readers", "stale") == pytest.approx(1 - math.exp(-lag_s), rel=4 / math.sqrt(300 * KEYS))
 
 
+@pytest.mark.parametrize("broker", BROKERS)
+@pytest.mark.parametrize("fault", [{"crash": "worker-1"}, {"pause": "worker-1"}, {"crash": "bus-1"}], ids=str)
+def test_each_message_is_counted_once_and_the_read_model_heals_after_a_fault(broker: str, fault: dict) -> None:
+    tree = pipeline(broker, {"io": "exponential(50ms)"}, {"fail": "5%"})
+    tree["traffic"]["users"]["arrivals"] = {"steps": [{"at": "0s", "rate": "20/s"}, {"at": "80s", "rate": "0/s"}]}
+    tree["failures"] = {"x": fault | {"at": "5s", "for": "5s"}}
+    (run,) = runs_of(tree | {"run": {"duration": "130s", "warmup": "120s"}})
+    (queue,) = (scope.total for scope in run.scopes if scope.kind == "queue")
+    delivered = run.scope("delivery", "worker").total
+    assert delivered.offered == queue.offered - queue.outcomes["cancelled"] and delivered.unfinished == 0
+    assert delivered.outcomes["ok"] == queue.outcomes["ok"] > 1000 and value([run], "readers", "stale") == 0.0
+
+
+def test_the_steps_of_a_read_model_change_no_latency() -> None:
+    work = {"cpu": "exponential(2ms)"}
+    marked, plain = (
+        runs_of({"services": {"api": {"steps": steps}}})
+        for steps in ([OUTDATE, work, READ, UPDATE, work], [work, work])
+    )
+    assert value(marked, "users", "mean") == value(plain, "users", "mean")
+
+
 def test_a_paused_projector_catches_up_as_a_fluid_does() -> None:
     tree = pipeline("rabbitmq", {"cpu": "25ms"}, prefetch=5)
     tree["traffic"]["users"]["arrivals"] = {"every": {"period": "50ms"}}

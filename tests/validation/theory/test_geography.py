@@ -9,6 +9,7 @@ import pytest
 
 import sim
 from sim.engine import simulate
+from sim.scenario.analysis import explain
 from tests.validation.effects.designs import runs_of
 
 KEYS, TTL_S, DURATION_S = 20, 60, 2400
@@ -54,3 +55,11 @@ def test_a_purge_ends_the_life_of_an_entry(target: str, purges_per_s: float) -> 
     edits = {"to": "edge.drop", "arrivals": f"poisson({KEYS / 10}/s)", "key": f"uniform({KEYS})", "balance": "random"}
     life_s = -math.expm1(-purges_per_s * TTL_S) / purges_per_s
     assert_miss_share(1 / (1 + life_s / 4), {"edge": edge}, edits=edits)
+
+
+@pytest.mark.parametrize("variant", ["edges", "shield"])
+def test_the_analysis_finds_the_load_behind_each_tier_of_caches(variant: str) -> None:
+    model = sim.load("cdn", {"run.duration": "360s"}).resolve(variant)
+    (expected,) = (one.rate_per_s for one in explain(model).endpoints if one.name == "origin.main")
+    simulated = simulate(model).scope("service", "origin").throughput_per_s
+    assert simulated == pytest.approx(expected, rel=3 / math.sqrt(300 * expected))

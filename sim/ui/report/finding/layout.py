@@ -48,6 +48,8 @@ def draw_picture(results: Results, plan: PicturePlan, title: str) -> style.Pictu
         style.draw_legend(figure, title, _legend_handles(plan))
     has_intervals = plan.bars and len(results.runs) > len(results.variants)
     runs = f"{runs_sentence(results)}{'; black lines are 95 % intervals' if has_intervals else ''}."
+    if any(_has_estimates(model.get("network")) for model in results.origin.models.values()):
+        runs += " Network latencies are estimates."
     notes = filter(
         None,
         (runs, plan.timeline.note if plan.timeline else "", *_missing_value_notes(plan), capitalized(results.caveat)),
@@ -134,3 +136,10 @@ def _missing_value_notes(plan: PicturePlan) -> list[str]:
         if math.isnan(estimate.value) and estimate.reason
     ]
     return notes[:2]
+
+
+def _has_estimates(part: Any) -> bool:
+    """Return whether a part of a network, as plain data, has a latency that was estimated from a distance."""
+    if isinstance(part, dict):
+        return bool(part.get("estimated_range_s")) or any(map(_has_estimates, part.values()))
+    return isinstance(part, list) and any(map(_has_estimates, part))
