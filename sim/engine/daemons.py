@@ -11,6 +11,7 @@ from sim.core.compiled.draws import draw, stream_key
 from sim.core.errors import DsimError
 from sim.engine import loop
 from sim.engine._control.timers import PeriodicTimer, SkippablePeriodicRequest, Timer
+from sim.engine._log_entries import Countdown, State
 from sim.kernel.state.codes import NONE
 
 if TYPE_CHECKING:
@@ -95,6 +96,13 @@ class Daemon:
     def asked(self, sender: str, message: Any, reply: Callable[[Any], None]) -> None:
         """Called when a request arrives. Call `reply` to respond, now or later."""
 
+    def _visible_state(self) -> State:
+        """Return what the detailed event log shows of this running daemon. It must change nothing."""
+        return {}
+
+    def _countdown(self, clock_s: float, text: str = "") -> Countdown:
+        return Countdown(round(self._at.clock.time_s(clock_s), 9), text)
+
     # Operations
 
     @property
@@ -131,6 +139,7 @@ class Daemon:
 
     def _set_timer(self, time_s: float, function: Callable[..., object], arguments: tuple[Any, ...]) -> Timer:
         timer = Timer(partial(function, *arguments) if arguments else function)
+        timer.due_s = time_s
         if self._at.up:
             self._call_at(time_s, timer.fire)
         else:

@@ -43,6 +43,7 @@ from sim.kernel.rpc import _messages, call_completion, channels, functions
 from sim.kernel.rpc.servers import crash_instance
 from sim.kernel.state import _client_tables, codes
 from sim.kernel.state._calendar import remove_from_calendar
+from sim.kernel.state._observations import LOG_CHANGED, observe
 from sim.kernel.state.codes import NONE, OK
 from sim.kernel.state.events import KIND_MASK, READY_MASK, pop_heap, schedule, wake_task
 from sim.kernel.state.hooks import call_compiled_unit, distribution_data, state_at
@@ -103,7 +104,12 @@ def stop_status(S):
     may_wait = signals > 0 and S.outbox[signals - 1].kind == codes.SIGNAL_APPLIED and has_event_now(S)
     if signals > 0 and not may_wait:
         return codes.OUTBOX
-    if S.spool_length >= call_completion.SPOOL_LIMIT or trace_buffer_needs_draining(S) or S.effect_log_full:
+    if (
+        S.spool_length >= call_completion.SPOOL_LIMIT
+        or trace_buffer_needs_draining(S)
+        or S.effect_log_full
+        or S.observations
+    ):
         return codes.SPOOL
     if S.in_flight > S.in_flight_limit:
         return codes.LIMIT
@@ -325,6 +331,7 @@ def apply_control_action(address, act, row, generation, pc, operation, amount):
         call_compiled_unit(S, S.transport_unit, codes.STOPPING, row, 0)
         call_compiled_unit(S, S.clients_unit, _client_tables.STOPPING, row, 0)
     elif act == TELL_MEMBER:
+        observe(S, LOG_CHANGED, S.replica[row].group, 0)
         rules = S.group[S.replica[row].group].rules
         call_by_address(rules, address_of(S), row, np.uint64(generation), pc, amount, operation)
     elif S.task[row].generation != generation:

@@ -61,24 +61,26 @@ def violation_to_show(results: Replications, runs: Sequence[Run]) -> tuple[Run, 
     return next(filter(None, (first_violation([run], name) for run, name in claimed)), None) or first_violation(runs)
 
 
-def window_log(model: Model, run: Run, from_s: float | None, until_s: float | None) -> EventLog:
+def window_log(model: Model, run: Run, from_s: float | None, until_s: float | None, detailed: bool = False) -> EventLog:
     if from_s is None:
         from_s = run.warmup_s if until_s is None else max(until_s - DEFAULT_WINDOW_S, 0.0)
     until_s = from_s + DEFAULT_WINDOW_S if until_s is None else until_s
     if not 0.0 <= from_s <= min(until_s, run.stopped_at_s):
         allowed = f"must be a window that begins between 0 and {run.stopped_at_s:g} s"
         raise DsimError(f"events: got from_s={from_s:g} and until_s={until_s:g}; {allowed}")
-    return EventLog(_rerun(model, run, [(from_s, until_s)]), f"Events from {from_s:g} s to {until_s:g} s")
+    return EventLog(_rerun(model, run, [(from_s, until_s)], detailed), f"Events from {from_s:g} s to {until_s:g} s")
 
 
-def violation_log(model: Model, run: Run, violation: CheckOutcome) -> EventLog:
+def violation_log(model: Model, run: Run, violation: CheckOutcome, detailed: bool = False) -> EventLog:
     windows = [(one.called_s, min(one.returned_s + AFTERMATH_S, run.stopped_at_s)) for one in violation.witnesses]
-    events = _rerun(model, run, windows or [(max(violation.time_s - DEFAULT_WINDOW_S, 0.0), violation.time_s)])
+    events = _rerun(
+        model, run, windows or [(max(violation.time_s - DEFAULT_WINDOW_S, 0.0), violation.time_s)], detailed
+    )
     return EventLog(events, f"{violation.guarantee} fails: {violation.text}", violation)
 
 
-def _rerun(model: Model, run: Run, windows: Windows) -> list[Event]:
+def _rerun(model: Model, run: Run, windows: Windows, detailed: bool) -> list[Event]:
     if run.sampled:
         raise DsimError("events: this run has skipped steady periods; run it with run.sampling: none")
     plan = replace(model.run, seed=run.seed, warmup_s=run.warmup_s, duration_s=run.duration_s, warmup_auto=False)
-    return record_events(replace(model, run=plan), run.replication, windows)
+    return record_events(replace(model, run=plan), run.replication, windows, detailed=detailed)

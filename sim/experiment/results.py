@@ -74,11 +74,13 @@ class Results(Replications, NotebookDisplay):
         *,
         from_s: float | None = None,
         until_s: float | None = None,
+        detailed: bool = False,
     ) -> EventLog:
         """Simulate a run again, and return its messages, state changes and faults in a window.
 
         By default that surrounds the first violation that a workload has found, or else is the first measured second.
-        Replications count from 0.
+        Replications count from 0. `detailed` adds requests, the messages of compiled protocols, and every instance's
+        state.
 
         Raises: DsimError if the results were loaded from a folder, or their code has changed.
         """
@@ -91,8 +93,8 @@ class Results(Replications, NotebookDisplay):
         if self._code not in (None, code_version(models.values())):
             raise DsimError("events: the Python code of this scenario has changed since these runs; run it again")
         if from_s is None and until_s is None and (found := violation_to_show(self, runs)):
-            return violation_log(models[found[0].variant], *found)
-        return window_log(models[runs[0].variant], runs[0], from_s, until_s)
+            return violation_log(models[found[0].variant], *found, detailed)
+        return window_log(models[runs[0].variant], runs[0], from_s, until_s, detailed)
 
     def summary(self) -> pd.DataFrame:
         """Return the main metrics, one row per variant and traffic class (index: `variant`, `source`).

@@ -19,7 +19,8 @@ if TYPE_CHECKING:
 class Timer:
     """A one-shot timer that can be cancelled."""
 
-    __slots__ = ("act", "is_cancelled")
+    __slots__ = ("act", "due_s", "is_cancelled")
+    due_s: float
 
     def __init__(self, act: Callable[[], object]) -> None:
         self.act = act

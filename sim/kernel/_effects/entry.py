@@ -29,6 +29,7 @@ from sim.kernel.state.hooks import HOOK, state_at
 from sim.kernel.state.tables import STATE, annex
 
 RECOVER, COUNT_UNFINISHED, CHECK_REQUESTS, STATE_OF, DECIDED_BY, NEWEST_ENTRY, BEGIN_LOCKED, END_LOCKED = range(8)
+COORDINATOR_OF = 8
 """Operations of the control plane."""
 
 
@@ -126,6 +127,8 @@ def control_effects(address, operation, row, value, array):
         return current_state(S, row)
     if operation == DECIDED_BY:
         return deciding_entry(S, row)
+    if operation == COORDINATOR_OF:
+        return coordinator_of(S, row)
     if operation == NEWEST_ENTRY:
         return newest_entry(S, log_of(S)[row].owner, log_of(S)[row].index)
     if operation == BEGIN_LOCKED:

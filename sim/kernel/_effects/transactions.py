@@ -29,6 +29,7 @@ from sim.kernel._effects.visibility import (
 )
 from sim.kernel.replication.replicas import replica_row_for_task
 from sim.kernel.state import _effect_tables as fx
+from sim.kernel.state._observations import TRANSACTION_CHANGED, observe
 from sim.kernel.state.codes import FAILED_PC, NONE, OK
 from sim.kernel.state.request_tables import STEP
 from sim.kernel.state.rows import crash_count, signal_operation_ended
@@ -146,6 +147,7 @@ def commit_or_prepare(S, t):
         return False
     if log[t].state == fx.OPEN and coordinator != 0:
         log[t].state = fx.PREPARED
+        observe(S, TRANSACTION_CHANGED, t, 0)
     elif log[t].state == fx.OPEN:
         mark_committed(S, t)
     return True
@@ -210,6 +212,7 @@ def resolve_prepared(S, coordinator, store):
                 mark_committed(S, e)
             elif log[e].state == fx.PREPARED:
                 log[e].state = fx.ABORTED
+            observe(S, TRANSACTION_CHANGED, e, 0)
             if log[e].next != 0:
                 signal_operation_ended(S, log[e].next - 1, OK)
                 log[e].next = 0

@@ -25,6 +25,7 @@ from sim.kernel.replication import append_entries, messages, proposals, replicas
 from sim.kernel.replication.epochs import copy_position, find_common_prefix, is_same_position
 from sim.kernel.resources.io_jobs import start_io_job
 from sim.kernel.state import codes
+from sim.kernel.state._observations import LOG_DELIVERED, observe
 from sim.kernel.state.codes import DATA, NONE
 from sim.kernel.state.events import schedule
 from sim.kernel.state.hooks import HOOK, state_at
@@ -402,6 +403,8 @@ def handle_raft_log_operation(address, row, key, value, bytes_, operation):
     if operation == codes.PEER_MESSAGE:
         n = messages.deliverable_messages(S, row)
         while n != NONE:
+            if not S.peer_message[n].void:
+                observe(S, LOG_DELIVERED, n, S.peer_message[n].receiver)
             following = S.peer_message[n].next
             deliver_peer_message(S, n)
             n = following

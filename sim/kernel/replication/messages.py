@@ -13,6 +13,7 @@ import numpy as np
 from sim.core.compiled.draws import derive
 from sim.core.compiled.jit import f8, i8, kernel, u8, void
 from sim.kernel.rpc.latency import instance_latency
+from sim.kernel.state._observations import LOG_SENT, observe
 from sim.kernel.state.codes import DATA, NONE, PEER_MESSAGE, SEND_PEER_MESSAGE, SIGNAL_COMMAND
 from sim.kernel.state.events import schedule
 from sim.kernel.state.hooks import call_compiled_unit
@@ -80,6 +81,7 @@ def send_peer_message(S, n):
     message = S.peer_message[n]
     message.key = derive(next_random_key(S, message.sender), MESSAGE_SALT)
     message.sent = S.now
+    observe(S, LOG_SENT, n, 0)
     stream = S.peer[peer_row(S, message.sender, message.receiver)]
     if S.transport_unit:
         message.in_transport = 1

@@ -42,6 +42,7 @@ from sim.kernel.rpc.client_queues import (
 )
 from sim.kernel.rpc.latency import attempt_latency
 from sim.kernel.state import _client_tables, codes, traces
+from sim.kernel.state._observations import COMMIT_SENT, observe
 from sim.kernel.state.codes import DATA, NONE, OK
 from sim.kernel.state.events import schedule
 from sim.kernel.state.hooks import call_compiled_unit
@@ -106,6 +107,8 @@ def send_attempt(S, call_row, endpoint, attempt_key):
         caches._prefetch_bucket(S, row, service.cache + endpoint)
     if S.effects_unit:
         annex(S).task_context[row] = 0 if call.task == NONE else annex(S).task_context[call.task]
+        if annex(S).task_context[row] < 0:
+            observe(S, COMMIT_SENT, row, -annex(S).task_context[row])
     call_compiled_unit(S, S.tracer, traces.SENT, row, call_row)
     S.channel[call.channel].active += 1
     if edge.client_queue != NONE:

@@ -12,6 +12,7 @@ import numpy as np
 
 from sim.core.compiled import addresses
 from sim.core.compiled.jit import f8, i8, kernel, u8, void
+from sim.kernel.state._observations import LOG_CHANGED, observe
 from sim.kernel.state.codes import PEER_MESSAGE, PROPOSE, READ_INDEX
 from sim.kernel.state.metric_tables import LOAD_STATS, REPORT
 from sim.kernel.state.service_tables import ENTRY
@@ -104,4 +105,6 @@ def replica_group_for_operation(S, operation, row):
 def call_replica_group_hook(S, operation, row, value):
     """Call the replication protocol of a replica group to perform an operation. `sim.kernel.replication.log` documents
     `row`."""
-    call_compiled_unit(S, S.group[replica_group_for_operation(S, operation, row)].rules, operation, row, value)
+    group = replica_group_for_operation(S, operation, row)
+    observe(S, LOG_CHANGED, group, 0)
+    call_compiled_unit(S, S.group[group].rules, operation, row, value)

@@ -115,6 +115,8 @@ STATE_FIELDS = (
     ("ready_length", "i8"),
     ("armed_length", "i8"),
     ("calendar", CALENDAR),
+    ("is_observed", "i8"),  # `sim.kernel.state._observations`
+    ("observations", "i8"),
     ("cached_lists", "i8"),  # `sim.kernel.rpc._server_lists`
     ("cached_mask", "i8"),
     ("cached_members", "i8"),
@@ -259,6 +261,7 @@ TABLES: dict[str, tuple[Any, Any]] = {
 """Row type and capacity of each table."""
 ANNEXED: dict[str, tuple[Any, Any]] = {
     "pending": ("i8", PENDING),  # histogram bins that are still to be incremented
+    "observation": (row(("kind", "i4"), ("row", "i4"), ("value", "i4")), 1 << 16),
     "cached_list": (LISTING, 1 << 15),
     **CALENDAR_TABLES,
     "held": (HELD, 1 << 21),  # events deferred for paused processes, in order

@@ -27,7 +27,7 @@ class PreferClose(Filter):
         "level": "i8"
     }  # 0: in the client's zone; filled in for each client (`sim.engine._lowering.filters`)
 
-    def _cache_key():
+    def _cache_key(client):
         return 0
 
     def candidates(servers, view, room):
@@ -116,7 +116,7 @@ class TopologyAwareRouting(Filter):
     }
     server_state = {"cluster_zone": "i8", "hint": "i8"}
 
-    def _cache_key():
+    def _cache_key(client):
         return 0
 
     def candidates(client, servers, view, listed, version, room):

@@ -12,6 +12,7 @@ import numpy as np
 
 from sim.engine._control.hosts import Host
 from sim.engine._control.timers import Timer
+from sim.engine._log_entries import State
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Daemon, RpcResult
 from sim.model.checks.events import MembershipState, ObserverRestarted
@@ -188,6 +189,15 @@ class GossipMember(Daemon):
     def asked(self, sender: str, message: Any, reply: Callable[[Any], None]) -> None:
         self.member.receive(sender.partition("/")[0], message, self.clock_s)
         self._flush(reply)
+
+    def _visible_state(self) -> State:
+        records = self.member.roster.records()
+        alive = sum(record.status == "alive" for record in records)
+        labels = {"suspect": "suspects", "dead": "believes dead", "left": "knows to have left"}
+        return {"believes alive": f"{alive} of {len(records)}"} | {
+            label: tuple(record.name for record in records if record.status == status) or None
+            for status, label in labels.items()
+        }
 
     def _join(self) -> None:
         if len(self.member.roster) == 1 and self._seeds:

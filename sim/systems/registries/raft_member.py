@@ -14,6 +14,7 @@ from typing import Any
 
 from sim.engine._control.commands import Checkpoint
 from sim.engine._control.timers import Timer
+from sim.engine._log_entries import State
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Daemon
 from sim.systems.protocols.raft import HardState, Message, Raft, Ready
@@ -341,6 +342,16 @@ class RaftMember(Daemon):
         self._call_at(self._at.clock.time_s(self._armed_s), self._timer.fire)
 
     # Reporting
+
+    def _visible_state(self) -> State:
+        raft = self.raft
+        return {
+            "role": raft.role,
+            "term": raft.term,
+            "follows": None if raft.is_leader else raft.leader or "nobody",
+            "voted for": raft.vote if raft.leader is None else None,
+            "election timer": None if raft.is_leader else self._countdown(self._ticker.due_s(raft.due_tick)),
+        }
 
     def _report_state(self) -> None:
         """Report a change of this member's role or leader, and write to the run's event log whether a quorum still

@@ -43,11 +43,14 @@ def space_time(log: EventLog) -> style.Picture:
     figure = style._new_figure(figsize=(style.WIDTH_IN, 1.5 + ROW_IN * len(times_s)), layout="constrained")
     axes, witnesses = figure.subplots(), _witnesses(log)
     offending = witnesses[-1:] if log._violation and log._violation.witnesses else []
+    is_detailed = any(event.state for event in log.events)
     for number, event in enumerate(events):
         start, end = rows[number, False], rows.get((number, True))
         if event.kind == "message":
             color = style.BLUE if event.origin in witnesses else style.GREY
-            _draw_message(axes, lanes, event, start, end, style.VERMILLION if event.origin in offending else color)
+            _draw_message(
+                axes, lanes, event, start, end, style.VERMILLION if event.origin in offending else color, is_detailed
+            )
         elif event.kind == "state":
             axes.plot(x := lanes.index(event.place), start, "o", color=style.GREEN, markersize=3.5, zorder=5)
             text = _clipped(event.text, int(LINE_CHARS * (len(lanes) - x) / (len(lanes) + 0.3)))
@@ -126,7 +129,9 @@ def _assign_rows(events: Sequence[Event]) -> tuple[list[float], Rows]:
     return [moment[0] for moment in moments], {moment[1:]: row for row, moment in enumerate(moments)}
 
 
-def _draw_message(axes: Axes, lanes: Sequence[str], event: Event, start: int, end: int | None, color: str) -> None:
+def _draw_message(
+    axes: Axes, lanes: Sequence[str], event: Event, start: int, end: int | None, color: str, is_detailed: bool
+) -> None:
     x, to = lanes.index(event.place), lanes.index(event.to)
     if event.end_s is None:
         axes.plot(
@@ -142,7 +147,9 @@ def _draw_message(axes: Axes, lanes: Sequence[str], event: Event, start: int, en
         arrow = {"arrowstyle": "-|>", "color": color, "linewidth": 0.8, "shrinkA": 0, "shrinkB": 0}
         bend = {"connectionstyle": "arc3,rad=0.6"} if x == to else {}
         axes.annotate("", (to, (end or start) + 0.4), (x, start + 0.4), arrowprops=arrow | bend)
-    is_builtin = type(event.content).__module__.startswith(("sim.systems", "sim.engine.daemons", "builtins"))
+    is_builtin = not is_detailed and type(event.content).__module__.startswith(
+        ("sim.systems", "sim.engine.daemons", "builtins")
+    )
     text = _clipped(
         sequence.message_label(event.content) if is_builtin else event.text, int(1.3 * LINE_CHARS / len(lanes))
     )

@@ -39,11 +39,19 @@ class VoteRequest(PersistedMessage):
     pre: bool = False
     transfer: bool = False
 
+    @property
+    def _label(self) -> str:
+        return "would you vote for me?" if self.pre else "vote for me"
+
 
 @dataclass(frozen=True, slots=True)
 class VoteReply(PersistedMessage):
     granted: bool
     pre: bool = False
+
+    @property
+    def _label(self) -> str:
+        return f"{'pre-vote' if self.pre else 'vote'} {'granted' if self.granted else 'refused'}"
 
 
 @dataclass(frozen=True, slots=True)

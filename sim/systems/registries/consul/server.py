@@ -14,6 +14,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from sim.engine._control.timers import Timer
+from sim.engine._log_entries import Countdown, State
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Daemon, RpcResult
 from sim.systems.protocols.swim import Record
@@ -131,6 +132,16 @@ class ConsulServer(Daemon, StateMachine):
         self._waiters, self._sessions = [], {}
         self._connections = ServerConnections(self)
         self.every(RECONCILE_S, self._reconcile_catalog, RECONCILE_S * (self.uniform() if self.is_old else 1.0))
+
+    def _visible_state(self) -> State:
+        if not self.member.is_ready:
+            return {}
+        failing = tuple(node for node, status in self.catalog.nodes.items() if status != "passing")
+        return {"failed nodes": failing or None} | {
+            f"lock {key}": Countdown(self._sessions[lock.holder].due_s, lock.holder)
+            for key, lock in self.catalog.keys.items()
+            if lock.holder in self._sessions
+        }
 
     # The state machine
 

@@ -16,6 +16,7 @@ from math import floor, inf
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from sim.engine._control.timers import PeriodicTimer
+from sim.engine._log_entries import State, Value
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Daemon, RpcResult
 from sim.systems.registries.etcd.state import (
@@ -162,6 +163,24 @@ class EtcdServer(Daemon, StateMachine):
 
     def stopping(self) -> None:
         self.member.hand_over()
+
+    def _visible_state(self) -> State:
+        """Show the leased keys at the leader, which alone times them. The oldest key of a lock is its holder's."""
+        state: dict[str, Value] = {}
+        waiting: dict[str, tuple[str, ...]] = {}
+        for entry in sorted(
+            self.store.range("") if self.lessor.is_primary else (), key=lambda one: one.create_revision
+        ):
+            if (ends_s := self.lessor.ends_s.get(entry.lease, inf)) == inf:
+                continue
+            folder, _, name = entry.key.partition("/")
+            if folder != "locks":
+                state[f"lease of {entry.key.rpartition('/')[2]}"] = self._countdown(ends_s)
+            elif (lock := f"lock {name.partition('/')[0]}") in state:
+                waiting[f"waiting for {lock}"] = *waiting.get(f"waiting for {lock}", ()), entry.value
+            else:
+                state[lock] = self._countdown(ends_s, f"{entry.value}, token {entry.create_revision}")
+        return state | waiting
 
     # The state machine
 

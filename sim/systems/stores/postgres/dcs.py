@@ -7,6 +7,7 @@ from dataclasses import dataclass, replace
 from typing import Any, NamedTuple
 
 from sim.engine._control.timers import Timer
+from sim.engine._log_entries import Countdown, State
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Daemon
 
@@ -68,6 +69,10 @@ class Dcs(Daemon):
     def started(self) -> None:
         """Restart the lease of the leader lock."""
         self._renew_lease()
+
+    def _visible_state(self) -> State:
+        holder = self.state.leader
+        return {"leader lock": Countdown(self._lease.due_s, holder) if holder and self._lease else "free"}
 
     def asked(self, sender: str, message: Any, reply: Callable[[Any], None]) -> None:
         host, state = sender.partition("/")[0], self.state

@@ -29,6 +29,7 @@ from sim.core.compiled.jit import CompilationUnit, i8, kernel, void
 from sim.kernel.replication import messages, proposals, replicas
 from sim.kernel.replication.epochs import contains_entry, copy_position, find_common_prefix, is_same_position
 from sim.kernel.state import codes
+from sim.kernel.state._observations import LOG_DELIVERED, observe
 from sim.kernel.state.codes import DATA, NONE
 from sim.kernel.state.events import schedule
 from sim.kernel.state.hooks import HOOK, state_at
@@ -368,6 +369,8 @@ def handle_wal_operation(address, row, key, value, unused, what):
     if what == codes.PEER_MESSAGE:
         n = messages.deliverable_messages(S, row)
         while n != NONE:
+            if not S.peer_message[n].void:
+                observe(S, LOG_DELIVERED, n, S.peer_message[n].receiver)
             following = S.peer_message[n].next
             receive_message(S, n)
             n = following

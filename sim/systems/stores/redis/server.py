@@ -15,6 +15,7 @@ from dataclasses import dataclass
 from math import inf
 from typing import TYPE_CHECKING, Any
 
+from sim.engine._log_entries import Countdown, State
 from sim.engine.daemons import Daemon, RpcResult
 from sim.engine.measures.lost_writes import EVENT as LOST_WRITES
 from sim.systems.registries.redis.server import NAME, REPLICATION_CRON_S, REPLICATION_TIMEOUT_S, Info, SlaveOf
@@ -96,6 +97,10 @@ class RedisStoreServer(Daemon):
 
     def record(self, event: str, detail: str = "") -> None:
         self.cluster.record(self.settings.name, event, self.host, detail)
+
+    def _visible_state(self) -> State:
+        locks = {f"lock {key}": Countdown(ends_s, holder) for key, (holder, ends_s) in self.data.locks.items()}
+        return {"role": "primary", **locks} if self.is_primary else {"role": "replica", "follows": self.kept["primary"]}
 
     def asked(self, sender: str, message: Any, reply: Callable[[Any], None]) -> None:
         """Handle a request to this Redis server. The request `hold` represents a persistent connection and is never

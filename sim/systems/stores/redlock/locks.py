@@ -8,6 +8,7 @@ from itertools import count
 from math import inf
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from sim.engine._log_entries import State
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Daemon, RpcResult
 from sim.systems.registries.locks import HeldLock, Locks, Steps, lock_user_instances
@@ -41,6 +42,12 @@ class RedlockServer(Daemon):
 
     def started(self) -> None:
         self._keys: dict[str, tuple[str, float]] = {}
+
+    def _visible_state(self) -> State:
+        ahead_s = self._wall() - self.clock_s
+        return {
+            f"lock {key}": self._countdown(ends_s - ahead_s, holder) for key, (holder, ends_s) in self._keys.items()
+        }
 
     def asked(self, sender: str, message: Any, reply: Callable[[Any], None]) -> None:
         value, ends_s = self._keys.get(message.key, ("", 0.0))

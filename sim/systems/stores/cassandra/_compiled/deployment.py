@@ -22,6 +22,7 @@ from sim.engine.daemons import MESSAGE_BYTES, Daemon
 from sim.kernel.state.codes import IN_PROCESS, NONE
 from sim.systems.stores.cassandra._compiled import entry, tables
 from sim.systems.stores.cassandra._compiled.hints import BATCH
+from sim.systems.stores.cassandra._compiled.inspection import StoreInspector
 from sim.systems.stores.cassandra.consistency import is_local, required_responses
 from sim.systems.stores.cassandra.failures import COORDINATED, OK, THROTTLED, TIMEOUT, UNAVAILABLE
 from sim.systems.stores.cassandra.keyspace import Location
@@ -31,6 +32,7 @@ if TYPE_CHECKING:
     import simpy
 
     from sim._legacy.cassandra.keyspace import Keyspace
+    from sim.engine._inspection.writer import EventWriter
     from sim.engine.behaviours import Request
     from sim.systems.stores.cassandra import Cassandra
 
@@ -68,6 +70,9 @@ class CompiledDeployment:
             ReplicaProcess(cluster, host, self)
         _start_drivers(cluster, settings, locations)
         cluster.on_run_end.append(self._log_results)
+
+    def _inspect(self, writer: EventWriter) -> None:
+        StoreInspector(writer, self._settings.name, list(self._server_rows), self.store, self.arrays)
 
     @cached_property
     def keyspace(self) -> Keyspace:

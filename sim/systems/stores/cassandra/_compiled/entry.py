@@ -13,6 +13,7 @@ import numpy as np
 from sim.core.compiled.jit import CompilationUnit, i8, kernel, u8, void
 from sim.kernel.resources.pauses import is_paused
 from sim.kernel.state import codes
+from sim.kernel.state._observations import STORE_APPLIED, STORE_DELIVERED, observe
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.hooks import HOOK, state_at
 from sim.kernel.state.rows import crash_count, is_instance_up
@@ -29,6 +30,7 @@ def deliver(S, store, m):
     """Hand a message to its process. A replica that is dead, or has crashed since the arrival, refuses it."""
     message = tables.messages(store)[m]
     host = tables.servers(store)[message.server].instance
+    observe(S, STORE_DELIVERED, m, store.number)
     if message.is_response:
         coordinator.receive_response(S, store, m)
     elif is_instance_up(S, host) and crash_count(S, host) == message.crashes:
@@ -76,6 +78,7 @@ def respond_to_coordinator(S, store, task_row):
     m = S.task[task_row].carries
     message = tables.messages(store)[m]
     message.version = replica.finish_work(S, store, m, S.now - S.task[task_row].sent)
+    observe(S, STORE_APPLIED, m, store.number)
     if message.server == tables.requests(store)[message.request].coordinator:
         coordinator.receive_response(S, store, m)
     else:

@@ -12,6 +12,7 @@ from sim.core.compiled.draws import derive
 from sim.core.compiled.jit import f8, i8, kernel, u8, void
 from sim.kernel.resources.timeouts import apply_clock_drift
 from sim.kernel.rpc.latency import instance_latency
+from sim.kernel.state._observations import STORE_SENT, observe
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.lists import doubly_linked_list
 from sim.kernel.state.rows import free_row
@@ -111,6 +112,7 @@ def transmit(S, store, m):
         release_request(store, message.request)
         return
     message.key, message.sent_s = derive(message.key, np.uint64(0)), S.now
+    observe(S, STORE_SENT, m, store.number)
     latency_s = message_latency(S, store, m, store.message_bytes)
     if latency_s < 0.0:
         handle_loss(S, store, m)

@@ -1,0 +1,8 @@
+"""The detailed event log: the state of every instance, the messages of compiled protocols, and requests.
+
+- `writer`: adds messages and changes of state to the log.
+- `inspector`: follows a simulation through a window.
+- `labels`: short texts for messages.
+- `processes`: reads the attributes of users' processes.
+- `replicated_logs`, `commits`, `requests`: turn the kernel's rows into events.
+"""

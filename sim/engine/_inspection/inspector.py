@@ -1,0 +1,109 @@
+"""Follow a simulation through a window, and log each change of an instance's state.
+
+A daemon shows its state by `_visible_state`. A compiled store joins in by a component's `_inspect(writer)`.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Callable
+from functools import partial
+from typing import TYPE_CHECKING, Any
+
+from sim.engine._control.hosts import Host
+from sim.engine._inspection.commits import CommitInspector
+from sim.engine._inspection.processes import abridged_state
+from sim.engine._inspection.replicated_logs import LogInspector
+from sim.engine._inspection.writer import EventWriter
+from sim.engine._log_entries import Event, Value
+from sim.engine.observed.journal import TRUTH, VIEW, JournalEntry
+from sim.kernel.state.tables import annex
+
+if TYPE_CHECKING:
+    from sim.engine.simulation import Simulation
+
+
+class Inspector(EventWriter):
+    def __init__(self, simulation: Simulation, from_s: float, until_s: float, add: Callable[[Event], None]) -> None:
+        super().__init__(simulation, from_s, until_s, add)
+        self._held_locks: dict[str, dict[str, Value]] = defaultdict(dict)
+        self._journal_length = 0
+        for host in self.cluster.hosts.of.values():  # timers keep this method, so it is wrapped before any is set
+            vars(host)["call_when_running"] = partial(self._call_at_host, host)
+        self.env.call_later(from_s, self._begin)
+
+    def _begin(self) -> None:
+        self.tables.state["is_observed"] = 1
+        self._changed_hosts = dict.fromkeys(self.cluster.hosts.of.values())
+        for entry in self.cluster.journal:
+            self._note_lock(entry)
+        self._journal_length = len(self.cluster.journal)
+        self._read_changes()
+        LogInspector(self)
+        if self.cluster.effects:
+            CommitInspector(self, self.cluster.effects)
+        for component in self.cluster.components.values():
+            if hasattr(component, "_inspect"):
+                component._inspect(self)
+        if self._runtime:
+            self._runtime.scheduler.after_turn.append(self._read_process)
+        vars(self.env)["run_kernel"] = partial(self._run_kernel, self.env.run_kernel)
+        self.env.on_signals = partial(self._take_signals, self.env.on_signals)
+
+    def _call_at_host(self, host: Host, *arguments: Any) -> None:
+        self._changed_hosts[host] = None
+        Host.call_when_running(host, *arguments)
+
+    def _take_signals(self, take: Callable[[], object]) -> None:
+        self._read_observations()  # the handlers of the signals may reuse rows
+        take()
+
+    def _run_kernel(self, run: Callable[[float], bool], horizon_s: float) -> bool:
+        """Time passes only in the kernel, so all changes of the present moment are read before it runs."""
+        self._read_observations()
+        self._read_changes()
+        return run(horizon_s)
+
+    def _read_observations(self) -> None:
+        state = self.tables.state
+        if count := state["observations"]:
+            state["observations"] = 0
+            for kind, row, value in annex(state)["observation"][:count].tolist():
+                for handle in self.handlers[kind]:
+                    handle(row, value)
+
+    def _read_changes(self) -> None:
+        for entry in self.cluster.journal[self._journal_length :]:
+            self._note_lock(entry)
+            self.mark_changed(entry.subject)
+        self._journal_length = len(self.cluster.journal)
+        changed, self._changed_hosts = self._changed_hosts, {}
+        for host in changed if self.is_open else ():
+            status = ("paused" if host.paused else None) if host.up else "down" if host.is_wanted else "off"
+            self.set_state(host.name, TRUTH, {"status": status})
+            for daemon in host.daemons:
+                self.set_state(host.name, daemon.address.partition("/")[2], daemon._visible_state() if host.up else {})
+            self.set_state(host.name, "held locks", dict(self._held_locks[host.name]))
+            services = self.tables.clients.get(host.name, ()) if host.up else ()
+            views = {f"servers of {name}": self.cluster._views.known_instances(host.name, name) for name in services}
+            self.set_state(host.name, VIEW, views)
+            self._read_process(host.name)
+
+    def _note_lock(self, entry: JournalEntry) -> None:
+        """Follow what clients believe. A lock that has `expired` at its store is still held in its client's eyes."""
+        held, label = self._held_locks[entry.subject], f"holds lock {entry.key}"
+        if entry.component == TRUTH and entry.event in ("down", "off"):
+            held.clear()
+        elif entry.is_lock_event:
+            token = f"token {entry.detail.split()[1]}"
+            if entry.event == "acquired":
+                held[label] = token
+            elif entry.event in ("released", "lost") and held.get(label) == token:
+                del held[label]
+
+    def _read_process(self, name: str) -> None:
+        if self._runtime and name in self._runtime.hosts and self.is_open:
+            life = self._runtime.hosts[name].life
+            self.set_state(
+                name, "attributes", abridged_state(life.process) if life and life.process is not None else {}
+            )

@@ -1,0 +1,27 @@
+"""Short texts for the messages of built-in protocols."""
+
+from __future__ import annotations
+
+import re
+from typing import Any
+
+from sim.engine.daemons import RpcResult
+
+SUBJECTS = "target", "node", "instance", "service", "lease", "session", "key", "prefix", "why"
+"""The fields that say what a message is about; the first that it has is shown."""
+
+
+def message_text(message: Any) -> str:
+    """Return a message's class in words, with its subject and term. A message can give its own `_label`."""
+    if isinstance(message, RpcResult):
+        return message.outcome if message.message is None or message.message is True else message_text(message.message)
+    if type(message) in (tuple, list):
+        return ", ".join(map(message_text, message[:3])) + (", …" if len(message) > 3 else "") or "empty"
+    if hasattr(message, "command"):
+        return message_text(message.command)
+    if not type(message).__module__.startswith("sim.systems"):
+        return "ping" if message is None else str(message)
+    name = getattr(message, "_label", None) or re.sub("(?<=[a-z])(?=[A-Z])", " ", type(message).__name__).lower()
+    subject = next((value for field in SUBJECTS if isinstance(value := getattr(message, field, None), str)), "")
+    term = getattr(message, "term", None)
+    return f"{name} {subject}".strip() + (f", term {term}" if term else "")

@@ -1,0 +1,86 @@
+"""The messages and logs of the kernel's replica groups: Raft's entries, and a database's write-ahead log."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import TYPE_CHECKING, Any
+
+from sim.engine._log_entries import State
+from sim.kernel.state import _observations as observed
+from sim.kernel.state.codes import NONE, REJECTED
+from sim.model import ReplicatedLog
+
+if TYPE_CHECKING:
+    from sim.engine._inspection.writer import EventWriter
+
+SHOWN_ENTRIES = 6
+
+
+class LogInspector:
+    def __init__(self, writer: EventWriter) -> None:
+        self._writer, self._tables = writer, writer.tables
+        services = enumerate(writer.tables.model.services)
+        self._services = {int(self._tables.state["service"][row]["group"]): one for row, one in services if one.log}
+        self._seen: dict[int, bytes] = {}
+        writer.handlers[observed.LOG_SENT].append(self._sent)
+        writer.handlers[observed.LOG_DELIVERED].append(self._delivered)
+        writer.handlers[observed.LOG_CHANGED].append(self._read_group)
+        for group in self._services:
+            self._read_group(group, 0)
+
+    def _host(self, replica: int) -> str:
+        return self._writer.instances[int(self._tables.state["replica"][replica]["instance"])]
+
+    def _sent(self, row: int, _: int) -> None:
+        message = self._tables.state["peer_message"][row]
+        service = self._services[int(self._tables.state["replica"][message.sender].group)]
+        text = ", ".join(_parts(message, is_raft=isinstance(service.log, ReplicatedLog))) or "progress"
+        self._writer.send(row, self._host(message.sender), self._host(message.receiver), f"{service.name}.log", text)
+
+    def _delivered(self, row: int, receiver: int) -> None:
+        if self._writer.cluster.is_up(self._host(receiver)):
+            self._writer.deliver(row)
+
+    def _read_group(self, row: int, _: int) -> None:
+        if row in self._services and self._writer.is_open:
+            group, service = self._tables.state["group"][row], self._services[row]
+            for member in range(group.first, group.first + group.count):
+                replica = self._tables.state["replica"][member]
+                if self._seen.get(member) != (content := replica.tobytes()):
+                    self._seen[member] = content
+                    state = (
+                        self._raft_state(replica)
+                        if isinstance(service.log, ReplicatedLog)
+                        else _database_state(replica)
+                    )
+                    self._writer.set_state(self._host(member), f"{service.name}.log", state)
+                    self._writer.mark_changed(self._host(member))  # it may have applied entries
+
+    def _raft_state(self, replica: Any) -> State:
+        epochs, epoch, entries = self._tables.state["epoch"], replica["last"]["epoch"], list[str]()
+        last = int(replica["last"]["index"])
+        for index in range(last, max(last - SHOWN_ENTRIES, 0), -1):
+            while epoch != NONE and index <= epochs[epoch]["origin"]["index"]:
+                epoch = epochs[epoch]["origin"]["epoch"]
+            entries.insert(0, f"{index}:{0 if epoch == NONE else epochs[epoch]['term']}")
+        return {"log (index:term)": tuple(entries), "committed up to": int(replica["commit"]["index"])}
+
+
+def _database_state(replica: Any) -> State:
+    return {"role": "primary" if replica.leading else "standby", "writes on disk": int(replica["stable"]["index"])}
+
+
+def _parts(message: Any, *, is_raft: bool) -> Iterator[str]:
+    """Describe a message, into which the kernel may have merged several of the same moment."""
+    first, last = message["previous"]["index"] + 1, message["last"]["index"]
+    if message.append and last >= first:
+        yield f"append {last}" if first == last else f"append {first}–{last}"
+    elif message.append and is_raft:
+        yield f"commit up to {message['commit']['index']}"
+    if message.ack:
+        yield "rejected" if message.ack == REJECTED else f"stored up to {message['acked']['index']}"
+    if is_raft:
+        texts = {"heartbeat": "heartbeat", "echo": "heartbeat reply", "ask": "read index?", "answer": "read index"}
+        yield from (text for field, text in texts.items() if message[field])
+        if message.forwarded != NONE:
+            yield "forwarded write"

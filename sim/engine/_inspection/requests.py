@@ -1,0 +1,51 @@
+"""Requests and their responses as messages, from the kernel's traces."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from math import isnan
+
+from sim.engine._inspection.commits import TOPIC
+from sim.engine._inspection.writer import EventWriter
+from sim.engine._log_entries import Event
+from sim.engine.observed.traces import Tracing
+from sim.engine.simulation import Simulation
+
+LOOK_BACK_S = 10.0
+"""The calls of requests that began longer before the window are left out."""
+COLUMNS = "caller", "instance", "endpoint", "sent_s", "arrived_s", "ended_s", "back_s", "outcome", "at_server"
+NO_RESPONSE = "", "lost", "killed", "cancelled"
+
+
+def tracing_of(from_s: float, until_s: float) -> Tracing:
+    return Tracing(max(from_s - LOOK_BACK_S, 0.0), until_s)
+
+
+def request_events(simulation: Simulation, writer: EventWriter) -> Iterator[Event]:
+    """Yield the messages of the window. The calls of processes and workloads are logged elsewhere, with their data."""
+    assert simulation.tracer
+    spans = simulation.tracer.finish(simulation.env.now, []).span_columns
+    runtime, hosts = simulation.behaviours._runtime, simulation.cluster.hosts.of
+    is_driven = simulation.tables.state["source"]["is_driven"]
+    with_data = {source.name for row, source in enumerate(simulation.model.sources) if is_driven[row]}
+    with_data |= set(runtime.hosts if runtime else ())
+    overlaps = (spans["sent_s"] <= writer.until_s) & ~(spans["back_s"] < writer.from_s)
+    for span in zip(*(spans[name][overlaps].tolist() for name in COLUMNS), strict=True):
+        caller, server, endpoint, sent_s, arrived_s, ended_s, back_s, outcome, at_server = span
+        if caller.partition("@")[0] in with_data:
+            continue
+        labels = writer.call_labels.get((caller, server, sent_s))
+        (request, success, failure), topic = labels or (endpoint, "ok", "error"), TOPIC if labels else "requests"
+        caller, events = caller if caller in hosts else f"source:{caller}", []
+        if server:
+            arrival_s = None if isnan(arrived_s) or at_server == "lost" else arrived_s
+            events.append(Event(sent_s, "message", caller, request, server, arrival_s, topic=topic))
+        if server and at_server not in NO_RESPONSE and not back_s < ended_s:
+            text, arrival_s = (
+                {"ok": success, "error": failure}.get(at_server, at_server),
+                back_s if outcome == at_server else None,
+            )
+            events.append(Event(ended_s, "message", server, text, caller, arrival_s, topic=topic))
+        if outcome not in ("", "ok", at_server):
+            events.append(Event(back_s, "state", caller, f"{request}: {outcome}", topic=topic))
+        yield from (event for event in events if writer.from_s <= event.time_s <= writer.until_s)

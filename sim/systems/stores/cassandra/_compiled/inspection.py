@@ -1,0 +1,73 @@
+"""A store's messages and versions in the detailed event log."""
+
+from __future__ import annotations
+
+from bisect import bisect_right, insort
+from collections import defaultdict
+from collections.abc import Mapping, Sequence
+from typing import TYPE_CHECKING, Any
+
+from sim.kernel.state import _observations as observed
+from sim.kernel.state.codes import NONE
+from sim.systems.stores.cassandra._compiled import tables
+
+if TYPE_CHECKING:
+    from sim.engine._inspection.writer import EventWriter
+
+SHOWN_KEYS = 4
+"""A replica shows the keys that it has used last."""
+VERBS = {tables.FIRST_READ: "read", tables.SECOND_READ: "read again", tables.WRITING: "write", tables.HINTING: "hint"}
+
+
+class StoreInspector:
+    """Numbers each key's versions from v1, the oldest that a replica has when the window begins."""
+
+    def __init__(
+        self, writer: EventWriter, name: str, hosts: Sequence[str], store: Any, arrays: Mapping[str, Any]
+    ) -> None:
+        self._writer, self._name, self._hosts, self._store, self._arrays = writer, name, hosts, store, arrays
+        self._timestamps: dict[int, list[int]] = defaultdict(lambda: [0])
+        self._shown: dict[str, dict[str, str]] = defaultdict(dict)
+        for number, row in enumerate(arrays["row"][: store["row"]["rows"]["length"]]):
+            if row["partition"] != NONE:
+                stored = arrays["version"][number * store["replicas"] :][: store["replicas"]]
+                self._timestamps[int(row["key"])] = sorted(set(stored.tolist()))
+        writer.handlers[observed.STORE_SENT].append(self._sent)
+        writer.handlers[observed.STORE_DELIVERED].append(lambda row, store: writer.deliver((store, row)))
+        writer.handlers[observed.STORE_APPLIED].append(self._applied)
+
+    def _read_message(self, row: int) -> tuple[Any, Any, int]:
+        message = self._arrays["message"][row]
+        request = self._arrays["request"][message["request"]]
+        key = int(self._arrays["row"][request["row"]]["key"])
+        if message["phase"] >= tables.WRITING and request["version"] not in self._timestamps[key]:
+            insort(self._timestamps[key], int(request["version"]))
+        return message, request, key
+
+    def _version(self, key: int, timestamp: int) -> str:
+        return f"v{bisect_right(self._timestamps[key], timestamp)}"
+
+    def _sent(self, row: int, store: int) -> None:
+        if store != self._store["number"]:
+            return
+        message, request, key = self._read_message(row)
+        ends = self._hosts[request["coordinator"]], self._hosts[message["server"]]
+        is_write, text = message["phase"] >= tables.WRITING, f"{VERBS[message['phase']]} key {key}"
+        if message["is_response"]:
+            ends, text = (
+                ends[::-1],
+                f"{'stored' if is_write else 'has'} key {key} = {self._version(key, message['version'])}",
+            )
+            text = "failed" if message["version"] == NONE else text
+        elif is_write:
+            text = f"repair key {key}" if request["operation"] == tables.READ else text
+            text += f" = {self._version(key, request['version'])}"
+        self._writer.send((store, row), *ends, f"{self._name}.replicas", text)
+
+    def _applied(self, row: int, store: int) -> None:
+        if store == self._store["number"]:
+            message, _, key = self._read_message(row)
+            host = self._hosts[message["server"]]
+            others = [item for item in self._shown[host].items() if item[0] != f"key {key}"][1 - SHOWN_KEYS :]
+            self._shown[host] = dict(others) | {f"key {key}": self._version(key, message["version"])}
+            self._writer.set_state(host, f"{self._name}.replicas", self._shown[host])
