@@ -22,3 +22,6 @@ IS_NOT_CALLED = re.compile("(.*[-_])?(consumer|worker)s?")
 APART = 0.05
 NOTHING = "–"
 EVENT_LOOP_DRIFT = 1.125, 0.675
+UNIT_ORDER = ("share", "time", "rate", "count")
+PAGE_VERDICT_ORDER = ("differs", "undecided", "equal")
+PAGE_VERDICT_WORDS = {"better": "better", "worse": "worse", "equal": "no difference"}

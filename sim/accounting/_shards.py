@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
+from functools import partial
 
 from sim.accounting.account import Account
 from sim.accounting.registry import Candidate
-from sim.accounting.resource import Changes, Relaxation
+from sim.accounting.resource import Changes, Relaxation, Resource
 from sim.accounting.settings import with_parameters
 from sim.model.forms._sharding import MAX_SHARDS
 from sim.systems._sharding.maps import ShardMap
@@ -39,6 +40,9 @@ def merge_shards(account: Account, ranked: list[Candidate]) -> list[Candidate]:
     def widened(options: Sequence[Relaxation]) -> list[Relaxation]:
         return [Relaxation(widen(one.text), {widen(key): to for key, to in one.changes.items()}) for one in options]
 
+    def narrowed(own: Callable[[Sequence[str]], Resource], name: str, keys: Sequence[str]) -> Resource:
+        return replace(part := own(keys), name=name, relaxations=widened(part.relaxations))
+
     merged: dict[object, Candidate] = {}
     for candidate in ranked:
         resource, name = candidate.resource, widen(candidate.identity[1])
@@ -52,6 +56,7 @@ def merge_shards(account: Account, ranked: list[Candidate]) -> list[Candidate]:
         if candidate.mechanism.name == "CPU saturation" and resource.services[0] in maps:
             remedies += _more_shards(account, maps[resource.services[0]])
         resource = replace(resource, name=name, relaxations=widened(resource.relaxations), remedies=remedies)
+        resource = replace(resource, narrowed=partial(narrowed, resource.narrowed, name) if resource.narrowed else None)
         merged[key] = candidate._replace(resource=resource)
     return list(merged.values())
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Literal, NamedTuple
 
@@ -65,6 +65,12 @@ class Resource:
     """Whether to test it beside a confirmed cause even if its priority is low."""
     needs_trigger: bool = False
     """Whether it counts as a contributing factor only beside a confirmed trigger."""
+    event: str = ""
+    """For a trigger, what happens, to follow "after": `app-2 crashes`."""
+    settings: Sequence[str] = ()
+    """The settings that its first relaxation changes together, the most suspect first."""
+    narrowed: Callable[[Sequence[str]], Resource] | None = None
+    """Returns the resource with only some of its `settings`, so that reruns can tell which of them matter."""
 
 
 def pressure(utilization: float) -> float:

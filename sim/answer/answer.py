@@ -47,6 +47,7 @@ from sim.core.units import format_duration
 from sim.engine.measures import MEASURES
 from sim.engine.measures.instance_hours import mean_instances, running_instances
 from sim.engine.measures.nodes import blocked_drain_reason
+from sim.engine.observed.collapse import _is_recovering, find_final_failure
 from sim.engine.observed.outline import ServiceOutline
 from sim.engine.observed.run import Run
 from sim.experiment import Results
@@ -327,7 +328,7 @@ def _alert_sentences(
     growing: BacklogGrowth | None,
     bimodal: Sequence[BimodalOutcome],
 ) -> Iterator[str]:
-    runs = results.of(variant)
+    runs, outline = results.of(variant), results.models[variant]
     stopped = [run.stopped for run in runs if run.stopped is not None]
     if stopped:
         first = ": ".join(filter(None, EarlyStop.parse(stopped[0])))
@@ -343,6 +344,9 @@ def _alert_sentences(
         yield no_recovery.sentence
     elif growing is not None:
         yield growing.sentence
+    elif all(find_final_failure(run, outline) and _is_recovering(run, outline) for run in runs):
+        yield "It was still recovering when the run ended"
+
     for found in bimodal:
         if found.happened != NOT_RECOVERED or no_recovery is None:
             yield bimodal_sentence(found, several=len(results.sources) > 1)

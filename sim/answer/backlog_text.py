@@ -7,9 +7,10 @@ from collections.abc import Sequence
 import numpy as np
 
 from sim.accounting.overload_text import SHORT_S
-from sim.answer.queues import BACKLOG, backlog_by_window
+from sim.answer.queues import BACKLOG
 from sim.core.names import BacklogName, Endpoint
 from sim.core.numbers import format_configured_duration, format_quantity
+from sim.engine.observed.backlog_growth import backlog_by_window
 from sim.engine.observed.outline import Outline
 from sim.engine.observed.peaks import arrivals_per_window, find_peak, shorten_to_declared_burst
 from sim.engine.observed.run import CALLS, Run
@@ -30,6 +31,9 @@ def backlog_sentence(outline: Outline, runs: Sequence[Run], queue: str, consumer
     done = max(published - more, 0.0) if (published := _published_count(runs[0], source, grows)) else handled
     rates = (format_quantity(count / length_s, digits=2) for count in (done, done + more))
     text = "While {} grows, {} finishes {} messages a second; {} arrive".format(queue, consumer, *rates)
+    unfinished = dict(runs[0].windows.columns_of_scopes("queue", [queue]))[queue]["in_system"]
+    if (started := unfinished[peak] - backlog[peak]) > max(done / 2, BACKLOG) and done:
+        text += f"; it has also started {started:,.0f} more, which it works on at the same time"
     return _burst_sentence(outline, runs, queue, consumer) or text
 
 

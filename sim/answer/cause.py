@@ -75,6 +75,10 @@ class Fix:
     runs: int
     remedy: str = ""
     """The changes in words: `20 connections to db`."""
+    verdict: str = "better"
+    """`trade-off` if something that matters gets worse, with or without the fault."""
+    price: tuple[str, ...] = ()
+    """What gets worse, and the machines that the change adds."""
 
     @property
     def options(self) -> str:
@@ -104,6 +108,10 @@ class RootCause:
     fix: Fix | None = None
     reruns: int = 0
     """The number of runs that the search for this cause made."""
+    summary: str = ""
+    """A confirmed cause in plain words, without the contributing factors."""
+    no_fix: str = ""
+    """Why a confirmed cause has no `fix`."""
 
     @classmethod
     def from_data(cls, data: Mapping[str, Any]) -> RootCause:
@@ -131,7 +139,10 @@ def find_symptom(outline: Outline, runs: Sequence[Run], harm: Harm) -> RootCause
         return None
     if isinstance(harm, Backlog):
         chain = tuple(traced[0].blame.path)
-        return RootCause(backlog_sentence(outline, runs, harm.queue, chain[-1]), chain[-1:], chain, 1.0, True)
+        text = harm.symptom(runs, outline) or backlog_sentence(outline, runs, harm.queue, chain[-1])
+        return RootCause(text, chain[-1:], chain, 1.0, True)
+    if text := harm.symptom(runs, outline):
+        return RootCause(text, (), (), 1.0, True)
     (share, first), *others = culprits = _rank_culprits(outline, traced)
     is_trouble = harm.follows_bad_requests or harm.is_notable
     if share >= DOMINANT_SHARE and (not is_trouble or all(share >= DOMINANT_RATIO * other for other, _ in others)):

@@ -114,7 +114,9 @@ def _load_increases(
         if rise:
             peak = rise.start + int(np.argmax((counts - normal)[rise.start : rise.stop + SMOOTHING_WINDOWS - 1]))
             usual, lasts = nearby_values(normal, 2)[peak].mean(), rise.stop + SMOOTHING_WINDOWS > len(counts)
-            yield FaultSideEffect(cause, service, usual / scale, counts[peak] / scale, len(rise) * window_s, lasts)
+            high = np.flatnonzero((counts > MIN_RATIO * normal)[rise.start : rise.stop + SMOOTHING_WINDOWS - 1])
+            length = min(len(rise), int(np.ptp(high)) + 1) if len(high) else len(rise)  # smoothing widens a spike
+            yield FaultSideEffect(cause, service, usual / scale, counts[peak] / scale, length * window_s, lasts)
 
 
 def _offered(runs: Sequence[Run], kind: str, windows: int) -> dict[str, np.ndarray]:

@@ -243,6 +243,8 @@ def _failure_share_by_fault(results: Results, variant: str) -> dict[str, float]:
     brief = [
         cause for cause in causes if _active_fraction(results.of(variant), outline.faults, cause) <= MAX_ACTIVE_FRACTION
     ]
+    lasting = {fault.cause for fault in outline.faults if fault.takes_down and fault.cause not in brief}
+    brief = [cause for cause in brief if all(bad.get(cause, 0.0) > bad.get(other, 0.0) for other in lasting)]
     return (
         {
             cause: float(count / total)

@@ -12,14 +12,17 @@ import numpy as np
 
 from sim.accounting.phrases import counted
 from sim.accounting.window_counts import TracedRequests
-from sim.answer.queues import BACKLOG, QueueSummary, backlog_by_window
+from sim.answer.queues import BACKLOG, QueueSummary
 from sim.core.names import BacklogName
 from sim.core.numbers import format_quantity
-from sim.engine.measures import MEASURES
+from sim.engine.measures import MEASURES, MeasureInput
 from sim.engine.measures._effects import ViolationCount
+from sim.engine.measures._messages import dropped_by_queue
 from sim.engine.observed._effects import RULE_VIOLATION, effect_counts, mean_count
+from sim.engine.observed.backlog_growth import backlog_by_window
 from sim.engine.observed.outline import Outline
-from sim.engine.observed.run import Blame, Run, Scope, combine_scopes
+from sim.engine.observed.run import CALLS, Blame, Run, Scope, combine_scopes
+from sim.experiment._verdicts.concerns import Concern, harms
 
 MIN_TRACED, MIN_TRACED_UNANIMOUS = 8, 4
 """Minimum number of traced requests for naming a cause. The lower number applies if all of them lead to the same
@@ -63,6 +66,14 @@ class Harm:
 
     def text(self, amount: float) -> str:
         return format_quantity(amount, "share", 2)
+
+    @property
+    def label(self) -> str:
+        return self.noun
+
+    def symptom(self, runs: Sequence[Run], outline: Outline) -> str:
+        """Return what was observed, for harm that has no critical path; otherwise ""."""
+        return ""
 
     def traced(self, run: Run, outline: Outline) -> list[TracedRequests]:
         """Return where the critical paths of the harmed requests end."""
@@ -142,6 +153,8 @@ class Backlog(Harm):
 
     def by_window(self, run: Run, outline: Outline) -> np.ndarray:
         backlog = backlog_by_window(run, outline, self.queue)
+        if backlog.max(initial=0.0) < BACKLOG:  # the consumers may hold all messages, and share their cores among them
+            backlog = dict(run.windows.columns_of_scopes("queue", [self.queue]))[self.queue]["in_system"]
         return np.asarray(np.maximum(np.diff(backlog, prepend=0.0), 0.0) * (backlog >= BACKLOG / 2))
 
 
@@ -175,6 +188,99 @@ class RuleViolations(Harm):
         return np.asarray(is_within * counts.violations / max(is_within.sum(), 1))
 
 
+@dataclass(frozen=True)
+class _DroppedMessages(Backlog):
+    """The messages that consumers give up on; `queue` drops the most."""
+
+    noun = "the dropped messages"
+
+    def amount(self, run: Run, outline: Outline) -> float:
+        return sum(dropped_by_queue(run).values())
+
+    def text(self, amount: float) -> str:
+        return format_quantity(amount, digits=2)
+
+    def symptom(self, runs: Sequence[Run], outline: Outline) -> str:
+        count = fmean(dropped_by_queue(run)[self.queue] for run in runs)
+        return f"The consumers of {self.queue} give up on {counted(count, 'message')} per run"
+
+    def by_window(self, run: Run, outline: Outline) -> np.ndarray:
+        names = [service.name for service in outline.consumers_of(self.queue)]
+        failed = sum(columns["failed"] for _, columns in run.windows.columns_of_scopes("service", names))
+        weights = failed + np.full(len(run.windows), 1e-9)  # messages can also expire without failing
+        return np.asarray(weights * dropped_by_queue(run)[self.queue] / weights.sum())
+
+
+@dataclass(frozen=True, kw_only=True)
+class _ListedHarm(Harm):
+    """Any other harm on the list of concerns, such as stale reads. Its `Blame.how` is the name of its metric."""
+
+    concern: Concern
+
+    @property
+    def label(self) -> str:
+        return f"the {self.concern.noun}"
+
+    def amount(self, run: Run, outline: Outline) -> float:
+        return float(np.nan_to_num(self.concern.of_run(run, _all_traffic([run], outline))))
+
+    def text(self, amount: float) -> str:
+        return self.concern.text(amount)
+
+    def symptom(self, runs: Sequence[Run], outline: Outline) -> str:
+        return self.concern.headline.format(self.text(fmean(self.amount(run, outline) for run in runs)))
+
+    def traced(self, run: Run, outline: Outline) -> list[TracedRequests]:
+        """Return the calls that failed or, if the harm is to data or none did, the entry points."""
+        calls = [scope for scope in run.scopes if scope.kind in CALLS and not scope.call.caller.probe]
+        failed = [scope for scope in calls if scope.unsuccessful_count and self.concern.group == "requests"]
+        found = []
+        for scope in failed or (scope for scope in calls if scope.kind == "request"):
+            path, count = [scope.call.caller.client, scope.call.to.service], max(scope.unsuccessful_count, 1)
+            how = "silent" if scope.cohort.outcomes.get("timeout", 0) > count / 2 else "dead"
+            period = run.warmup_s, run.end_s
+            blame = Blame(
+                True, how if failed else self.concern.metric, path, MIN_TRACED, count, *period, 0, 0, 0, "", {}
+            )
+            found.append(TracedRequests(run, blame))
+        return found
+
+    def by_window(self, run: Run, outline: Outline) -> np.ndarray:
+        failed = sum(columns["failed"] for kind in CALLS for _, columns in run.windows.columns_of_kind(kind))
+        return np.asarray((failed + 1e-6) * _is_measured(run, outline))
+
+
+def _all_traffic(runs: Sequence[Run], outline: Outline) -> MeasureInput:
+    names = [source.name for source in outline.sources]
+    return MeasureInput(runs, names, services=outline.services, billing=outline.billing, outline=outline)
+
+
+def _other_harm(outline: Outline, runs: Sequence[Run]) -> _ListedHarm | None:
+    """Return the most serious harm that has no class of its own, preferring the one that `judge_by` names."""
+    found = [concern for concern, _ in harms(_all_traffic(runs, outline)) if concern.is_explained]
+    asked = [concern for concern in found if concern.metric == outline.run.judged_by]
+    found = [one for one in found if not (outline.caches and one.metric == "stale_read_share")]  # stale by design
+    return _ListedHarm(concern=(asked or found)[0]) if asked or found else None
+
+
+def _drops_many(runs: Sequence[Run], queue: QueueSummary) -> bool:
+    published = fmean(run.scope("queue", queue.name).total.offered for run in runs)
+    return queue.is_read and queue.given_up >= max(NOTABLE_SHARE * published, queue.longest / 10, MIN_TRACED_UNANIMOUS)
+
+
+def _dropped_messages(runs: Sequence[Run], queues: Sequence[QueueSummary]) -> Harm | None:
+    dropping = [queue for queue in queues if _drops_many(runs, queue)]
+    return _DroppedMessages(queue=max(dropping, key=lambda queue: queue.given_up).name) if dropping else None
+
+
+def _harm_to_data(outline: Outline, runs: Sequence[Run], queues: Sequence[QueueSummary]) -> Harm | None:
+    """Return the harm to data, which can have another mechanism than the failed requests beside it."""
+    if mean_count(runs):
+        return RuleViolations()
+    other = _other_harm(outline, runs)
+    return other if other and other.concern.group == "data" else _dropped_messages(runs, queues)
+
+
 def find_harm(
     outline: Outline, runs: Sequence[Run], queues: Sequence[QueueSummary] = (), *, is_latency_growing: bool = False
 ) -> Harm | None:
@@ -185,11 +291,18 @@ def find_harm(
     is_failing = bool(bad) and any(_is_failing(scopes) for scopes in classes)
     if mean_count(runs) and (not is_failing or isinstance(MEASURES.get(outline.run.judged_by), ViolationCount)):
         return RuleViolations()
+    other = _other_harm(outline, runs)
+    if other and other.concern.metric == outline.run.judged_by:
+        return other
     if is_failing:
         return Harm()
+    if dropped := _dropped_messages(runs, queues):
+        return dropped
     backlog = max((queue for queue in queues if queue.has_backlog), key=lambda queue: queue.oldest_s, default=None)
     if backlog and (backlog.oldest_s >= NOTABLE_LAG_S or backlog.prefetched >= BACKLOG):
         return Backlog(queue=backlog.name)
+    if other:
+        return other
     if followed >= (MIN_TRACED_UNANIMOUS if is_unanimous else MIN_TRACED):
         return Harm(any(run.faults for run in runs) or any(source.spikes for source in outline.sources))
     if backlog:

@@ -11,6 +11,7 @@ import numpy as np
 from sim.core.equality import equal_nan
 from sim.core.names import BacklogName
 from sim.core.numbers import format_quantity
+from sim.engine.observed.backlog_growth import _prefetched_messages, backlog_by_window
 from sim.engine.observed.outline import Outline
 from sim.engine.observed.recovery import consumed_queues
 from sim.engine.observed.run import Run
@@ -58,10 +59,8 @@ class QueueSummary:
         return self.is_read and self.longest >= BACKLOG
 
     @property
-    def sentence(self) -> str:
-        """Return `jobs.email: up to 1,210 messages waited, the oldest 24.1 s; 12 processed twice`."""
-        if not self.is_read:
-            return f"{self.name}: {_format_count(self.longest)} messages wait; no service reads them"
+    def counts(self) -> dict[str, float]:
+        """The messages that were given up, repeated and so on, by label, without zeros."""
         given_up = _counts_by_label(self.counters, is_given_up=True)
         counts = {
             "given up": round(self.given_up - sum(given_up.values()), 9),
@@ -70,7 +69,14 @@ class QueueSummary:
             "processed twice": self.doubled,
             **_counts_by_label(self.counters, is_given_up=False),
         }
-        details = [f"{_format_count(count)} {label}" for label, count in counts.items() if count]
+        return {label: count for label, count in counts.items() if count}
+
+    @property
+    def sentence(self) -> str:
+        """Return `jobs.email: up to 1,210 messages waited, the oldest 24.1 s; 12 processed twice`."""
+        if not self.is_read:
+            return f"{self.name}: {_format_count(self.longest)} messages wait; no service reads them"
+        details = [f"{_format_count(count)} {label}" for label, count in self.counts.items()]
         waited = f"{self.name}: never more than one message waited"
         if self.longest > 1.0 and self.prefetched > self.longest / 2.0:
             waited = (
@@ -105,22 +111,6 @@ def summarize_queues(results: Results, variant: str) -> tuple[QueueSummary, ...]
     return tuple(_summarize_queue(runs, results.models[variant], name) for name in names)
 
 
-def backlog_by_window(run: Run, outline: Outline, name: str) -> np.ndarray:
-    """Return the messages that waited in each window, at the broker or inside a consumer; shape (windows,)."""
-    return np.asarray(
-        dict(run.windows.columns_of_scopes("queue", [name]))[name]["queue"] + _prefetched_messages(run, outline, name)
-    )
-
-
-def _prefetched_messages(run: Run, outline: Outline, name: str) -> np.ndarray:
-    """Return the number of messages per time window that were delivered to a consumer but waited for a worker. Other
-    requests may wait there too, so the result is capped at the number of unacknowledged messages."""
-    columns = dict(run.windows.columns_of_scopes("queue", [name]))[name]
-    instances = [instance for service in outline.consumers_of(name) for instance in service.all_instances]
-    for_workers = sum(instance["queue"] for _, instance in run.windows.columns_of_scopes("instance", instances))
-    return np.asarray(np.clip(for_workers, 0.0, np.maximum(columns["in_system"] - columns["queue"], 0.0)))
-
-
 def _summarize_queue(runs: Sequence[Run], outline: Outline, name: str) -> QueueSummary:
     scopes = [run.scope("queue", name) for run in runs]
     backlogs = [backlog_by_window(run, outline, name) for run in runs]
@@ -148,9 +138,12 @@ def _summarize_queue(runs: Sequence[Run], outline: Outline, name: str) -> QueueS
 
 
 def _empty_after_s(run: Run, backlog: np.ndarray) -> float:
-    """Return the seconds from the window with the largest backlog to the next one with a mean backlog below 1."""
+    """Return the seconds from the window with the largest backlog to the next one with a mean backlog below 1, or back
+    at its level from before the first fault or the peak."""
     if not len(backlog):
         return math.nan
     most = int(np.argmax(backlog))
-    empty = np.flatnonzero(backlog[most:] < 1.0)
+    earlier = backlog[:most][run.windows.start_s[:most] < min((fault[1] for fault in run.faults), default=math.inf)]
+    usual = float(np.median(earlier)) if len(earlier) else 0.0
+    empty = np.flatnonzero(backlog[most:] < 1.0 + (usual if usual < backlog[most] / 4 else 0.0))
     return float(run.windows.start_s[most + int(empty[0])] - run.windows.start_s[most]) if len(empty) else math.inf

@@ -6,11 +6,12 @@ import math
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from sim.core.numbers import LEAST_SHARE, MISSING, format_estimate, format_quantity, format_range, format_share_estimate
+from sim.core.numbers import MISSING, format_quantity, format_range, format_share_estimate
 from sim.core.words import listed, quoted, truncate_names
-from sim.engine.measures.wording import change_clause, subject
+from sim.engine.measures.wording import subject
 from sim.experiment._verdicts.comparison import Comparison
 from sim.experiment._verdicts.differences import Difference, Outcome, find_trade_off
+from sim.experiment._verdicts.overall import change_factor, rank_by_size, values_text
 
 ORDER: tuple[Outcome, ...] = ("trade-off", "worse", "better", "differs", "undecided", "equal")
 MOST_NAMED = 3
@@ -36,25 +37,22 @@ def verdicts(comparison: Comparison) -> tuple[Verdict, ...]:
     primary = [entry for entry in comparison.differences if entry.primary]
     several = len({entry.source for entry in primary}) > 1 or bool(comparison.endpoints)
     decided = [*(entry for entry in primary if entry.verdict == "differs"), *comparison.endpoints]
-    found = [
-        Verdict(entry.meaning, entry.variant, _difference_text(entry, several))
-        for entry in _rank_differences_by_size(decided)
-    ]
+    found = [Verdict(entry.meaning, entry.variant, _difference_text(entry, several)) for entry in rank_by_size(decided)]
     found += [Verdict(*change) for change in comparison.changes]
     for variant in dict.fromkeys(entry.variant for entry in primary):
-        if sides := find_trade_off(entry for entry in decided if entry.variant == variant):
+        sides = find_trade_off(entry for entry in decided if entry.variant == variant)
+        if sides and comparison.decided(variant) == "trade-off":
             found.append(Verdict("trade-off", variant, winners_and_losers_text(*sides)))
+        elif comparison.decided(variant) == "trade-off":
+            found.append(Verdict("trade-off", variant, comparison.overall[variant].text))
         found += _equal_and_undecided_verdicts([entry for entry in primary if entry.variant == variant], several)
     return tuple(sorted(found, key=lambda verdict: ORDER.index(verdict.meaning)))
 
 
 def overall_verdict_by_variant(comparison: Comparison) -> dict[str, str]:
-    """Return one phrase per variant on how it compares with the baseline: `better`, `trade-off`, `worse and better`."""
-    words = {comparison.baseline: MISSING}
-    for verdict in verdicts(comparison):  # "undecided" comes before "equal"
-        if verdict.variant not in words:
-            words[verdict.variant] = comparison.decided(verdict.variant) or verdict.meaning
-    return words
+    """Return the overall verdict on each variant in one word, such as `better` or `trade-off`."""
+    judged = comparison.overall if comparison.replications > 1 else {}
+    return {comparison.baseline: MISSING} | {variant: verdict.word for variant, verdict in judged.items()}
 
 
 def not_compared(comparison: Comparison) -> tuple[str, ...]:
@@ -77,7 +75,7 @@ def not_compared(comparison: Comparison) -> tuple[str, ...]:
 def largest_difference(entries: Sequence[Difference]) -> str:
     """Describe the largest of some statistically significant differences between variants, with its traffic class or
     endpoint."""
-    return _values_text(_rank_differences_by_size(entries)[0], several=True)
+    return values_text(rank_by_size(entries)[0], several=True)
 
 
 def possible_loss_text(comparison: Comparison) -> str:
@@ -91,7 +89,7 @@ def possible_loss_text(comparison: Comparison) -> str:
         and entry.measure.meaning(entry.difference.value) == "worse"
     ]
     several = len({entry.source for entry in primary}) > 1
-    return f"{_values_text(max(losses, key=_change_factor), several)}, which may be noise" if losses else ""
+    return f"{values_text(max(losses, key=change_factor), several)}, which may be noise" if losses else ""
 
 
 def difference_headline(entry: Difference, answered: str, then: str) -> str:
@@ -139,27 +137,6 @@ def _interval_span(entry: Difference) -> str:
     )
 
 
-def _rank_differences_by_size(decided: Sequence[Difference]) -> list[Difference]:
-    """Sort the differences between variants by size. Omit lower throughput and infinite percentiles where lower
-    availability explains them."""
-    explained = {(entry.variant, entry.source, entry.meaning) for entry in decided if entry.metric == "availability"}
-    return [
-        entry
-        for entry in sorted(decided, key=_change_factor, reverse=True)
-        if (entry.variant, entry.source, entry.meaning) not in explained
-        or not (entry.metric == "throughput_per_s" or math.isinf(entry.difference.value))
-    ]
-
-
-def _change_factor(entry: Difference) -> float:
-    """Return how many times better or worse the variant is; shares are judged by their distance from 100 %."""
-    ends = [entry.base.value, entry.other.value]
-    if entry.measure.unit == "share":
-        ends = [1.0 - end for end in ends]
-    low, high = sorted(max(end, LEAST_SHARE) for end in ends)
-    return high / low
-
-
 def winners_and_losers_text(gains: Sequence[Difference], losses: Sequence[Difference]) -> str:
     """Return `better for small, worse for big`. A group that both gains and loses is named as mixed."""
     winners, losers = (dict.fromkeys(entry.source for entry in entries) for entries in (gains, losses))
@@ -183,17 +160,9 @@ def _equal_and_undecided_verdicts(entries: Sequence[Difference], several: bool) 
         yield Verdict("equal", equal[0].variant, f"no relevant difference in {_metric_names(equal, several)}")
 
 
-def _values_text(entry: Difference, several: bool) -> str:
-    new, old = (
-        format_estimate(end, entry.measure.unit, spread=False, least_digits=2) for end in (entry.other, entry.base)
-    )
-    label = subject(entry.label) + (f" for {quoted(entry.source)}" if several else "")
-    return change_clause(label, old, new, rises=entry.other.value > entry.base.value)
-
-
 def _difference_text(entry: Difference, several: bool) -> str:
     """Return `p99 rises from 220 ms to 743 ms (by 511–532 ms)`."""
-    text = _values_text(entry, several)
+    text = values_text(entry, several)
     if math.isinf(entry.difference.value):
         return f"{text} (∞ because {entry.difference.reason})"
     points = " points" if entry.measure.unit == "share" else ""

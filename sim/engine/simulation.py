@@ -162,6 +162,7 @@ class Simulation:
             blame,
             sampler.in_scenario_time(sample) if sampler and sample else sample,
             tuple(sampler.sampled_periods()) if sampler else (),
+            control_events=env.next_sequence_number(),
         )
 
     def _start(self, *, may_sample: bool = False, is_brief: bool = False) -> None:

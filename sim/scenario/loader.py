@@ -18,6 +18,7 @@ from sim.model.forms import unknown
 from sim.model.forms.named_files import record_named_files, restrict_files
 from sim.model.forms.parameters import as_identifier
 from sim.model.forms.spellings import is_recording_spellings
+from sim.scenario._choices import design_problems
 from sim.scenario._resolution.corners import (
     Assignment,
     VariantDocument,
@@ -379,6 +380,7 @@ def _build_scenario(
     origins, wrong_origins = read_origins(evidence)
     problems = [*document.problems, *problems, *wrong_claims, *wrong_knobs, *mixed_warmup_problems(judged)]
     problems += [*wrong_evidence, *wrong_unknowns, *wrong_origins]
+    problems += design_problems(list(documents.values()), checks_names=are_all and not changes)
     without_plugin = {v: as_messages(judgement.findings) for v, judgement in judged.items() if judgement.lacks_plugin}
     if len(without_plugin) == len(judged):
         without_plugin = {}

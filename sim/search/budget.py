@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import math
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
 from datetime import timedelta
 
@@ -56,6 +57,7 @@ class RunBudget:
     """The wall time from which `limit` is estimated after each batch, once `start_pacing` has been called."""
     _ends_s: float = math.inf
     _simulating_s: float = 0.0
+    is_interrupted: bool = False
 
     @classmethod
     def parse(
@@ -69,6 +71,15 @@ class RunBudget:
 
         prepare()  # compile time does not count against the budget
         return cls(MAX_BUDGET, workers, progress, _began_s=time.perf_counter(), seconds=budget.seconds)
+
+    @contextmanager
+    def until_stopped(self) -> Iterator[None]:
+        """End a block quietly when the budget is spent or on Ctrl-C, so that its partial answer can be given."""
+        try:
+            yield
+        except (BudgetSpentError, KeyboardInterrupt) as stop:
+            self.limit, self._ends_s, self.seconds = self.spent, math.inf, math.inf
+            self.is_interrupted |= isinstance(stop, KeyboardInterrupt)
 
     def start_pacing(self) -> None:
         """Enforce the wall time from now on. The runs so far, which measure the unchanged scenario, always finish."""

@@ -14,12 +14,14 @@ from sim.core.numbers import format_configured_duration
 from sim.engine.observed._effects import violations_text
 from sim.engine.observed.collapse import find_final_failure
 from sim.engine.observed.run import Run
+from sim.experiment._verdicts.concerns import harms
 from sim.experiment._verdicts.judging import ClaimJudgement, judge_claim
 from sim.experiment.results import Results
 from sim.model import Model
 from sim.model.claims import Claim
 from sim.model.forms.fields import LARGEST_SEED
 from sim.scenario import Scenario
+from sim.search._work import run_work
 from sim.search.budget import RunBudget
 from sim.search.objectives import claim_holds
 from sim.search.stability import Instability, StabilityCheck
@@ -49,6 +51,8 @@ class Confirmation:
     """The number of other runs that failed at their end, under an active fault or with a backlog that was draining."""
     violations: str = ""
     """The violations of the rules for effects per run, such as `288 duplicated effects`; empty if there are none."""
+    harms: tuple[str, ...] = ()
+    """Further harm that a claim about requests does not see, such as `12 % of the reads are stale`."""
 
     @property
     def collapse_probability_high(self) -> float:
@@ -61,7 +65,9 @@ class Confirmation:
     @property
     def sentence(self) -> str:
         """Return on how many runs the result rests, and how likely a collapse can still be."""
-        return self._collapse_text + (f". Note that each run has {self.violations}" if self.violations else "")
+        notes = [f"each run has {self.violations}"] if self.violations else []
+        notes += [f"{clause} in a run" for clause in self.harms]
+        return self._collapse_text + (f". Note that {'; '.join(notes)}" if notes else "")
 
     @property
     def _collapse_text(self) -> str:
@@ -104,7 +110,7 @@ def fresh_seed(seed: int, attempt: int = 1) -> int:
 def runs_to_confirm(searched: Sequence[Run], asked: int | None) -> int:
     """Return how many confirmation runs fit into the event budget at the cost of the `searched` runs, and at least
     `asked`."""
-    affordable = EVENTS // max(1, *(run.events for run in searched))
+    affordable = EVENTS // max(1, *(int(run_work(run)) for run in searched))
     return max(min(affordable, MOST_RUNS), FEWEST_RUNS, asked or 0)
 
 
@@ -120,6 +126,11 @@ def summarize_confirmation_runs(results: Results, variant: str, risk: float = RI
         risk,
         ends.count(True),
         violations_text(runs),
+        tuple(
+            concern.headline.format(concern.text(amount))
+            for concern, amount in harms(results.measured(variant).seen)
+            if concern.group != "delay" and not concern.metric.endswith(("availability", "_effects"))
+        ),
     )
 
 

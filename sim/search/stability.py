@@ -1,4 +1,5 @@
-"""The condition that every claim of a search implies: the system recovers, and no backlog grows without bound.
+"""The condition that every claim of a search implies: the system recovers, no backlog grows without bound, and no
+consumer keeps up only by dropping messages.
 
 From the second to the last quarter of a steady period, the mean length of a stable queue stays the same. At a
 utilization of exactly 1 it grows like the square root of time, by 53 %, and under overload linearly, by 133 %. These
@@ -16,13 +17,16 @@ from typing import NamedTuple
 
 import numpy as np
 
-from sim.answer.queues import backlog_by_window
 from sim.answer.trends import summarize_collapses
-from sim.engine.observed.backlog_growth import consumed_backlogs
+from sim.engine.measures._messages import dropped_by_queue
+from sim.engine.observed.amplifiers import downstream_services
+from sim.engine.observed.backlog_growth import backlog_by_window, consumed_backlogs
 from sim.engine.observed.collapse import find_final_failure, split_windows
+from sim.engine.observed.flows import services_behind_queues
 from sim.engine.observed.outline import Outline
 from sim.engine.observed.run import Run
 from sim.engine.observed.windows import scope_outcome_windows
+from sim.experiment._verdicts.concerns import NOTABLE_SHARE
 from sim.experiment.bottleneck import FULL
 from sim.experiment.bottleneck.consumers import consumer_station
 from sim.model import Model
@@ -90,7 +94,12 @@ class StabilityCheck:
             text = collapses.no_recovery_clause.lower() if collapses else "a run stops at a limit of the simulator"
             return Instability("", text, np.tile([2.0, 1.0], (len(runs), 1)), is_collapse=True)
         worst = Instability("", "", np.tile([0.0, 1.0], (len(runs), 1)))
-        for growth in chain(self._consumer_lags(runs), self._request_backlogs(runs)):
+        for growth in chain(
+            self._consumer_lags(runs),
+            self._request_backlogs(runs),
+            self._overload_drops(runs),
+            self._exceeded_quotas(runs),
+        ):
             if growth.excess >= 1.0:
                 return growth
             worst = growth if growth.excess > max(worst.excess, NOISE) else worst
@@ -128,6 +137,35 @@ class StabilityCheck:
             if counts[:, 0].mean() > 2.0 * SLACK_MESSAGES:
                 ages = [consumed_backlogs(run)[name]["oldest_s"] / (GROWTH / 2.0 * run.duration_s) for run in runs]
                 yield Instability(name, text, self._growth(runs, ages, 1.0))
+
+    def _overload_drops(self, runs: Sequence[Run]) -> Iterator[Instability]:
+        """Yield the messages that each queue drops in the last steady period. Those that fail in the handlers
+        themselves, without a rejection or a timeout, would be dropped at any load."""
+        for name in (name for name in consumed_backlogs(runs[0]) if any(dropped_by_queue(run)[name] for run in runs)):
+            consumers = [service.name for service in self.outline.consumers_of(name)]
+            path = {service for consumer in consumers for service in downstream_services(runs[0], consumer)}
+            budgets = np.tile([0.0, SLACK_MESSAGES], (len(runs), 1))
+            for budget, run in zip(budgets, runs, strict=True):
+                calls = (one for one in run.scopes if one.kind == "call" and one.call.to.service in path)
+                refused = sum(one.attempts.get("shed", 0) + one.attempts.get("timeout", 0) for one in calls)
+                failed = np.sum([one["failed"] for _, one in run.windows.columns_of_scopes("service", consumers)], 0)
+                if parts := self._last_steady_period(run):
+                    late = np.concatenate(parts[2:])
+                    share = (
+                        min(refused / failed.sum(), 1.0) * failed[late].sum() / failed.sum() if failed.any() else 0.0
+                    )
+                    allowed = NOTABLE_SHARE * run.scope("queue", name).total.offered * len(late) / len(failed)
+                    budget += share * dropped_by_queue(run)[name], allowed
+            yield Instability(name, f"the consumers of {name} drop messages", budgets)
+
+    def _exceeded_quotas(self, runs: Sequence[Run]) -> Iterator[Instability]:
+        """Yield the rate limits behind queues that admit more than their rate, until their burst is used up."""
+        for service in (service for service in self.outline.services if service.rate_limit_per_s):
+            if service.name in services_behind_queues(runs[0]) and not runs[0].faults:
+                most = (service.rate_limit_per_s or 0.0) * service.max_running_instances
+                excess = [max(run.scope("service", service.name).throughput_per_s / most - 0.95, 0.0) for run in runs]
+                text = f"consumers exceed the rate limit of {service.name}, and will drop or delay messages"
+                yield Instability(service.name, text, np.array([[100.0 * share, 5.0] for share in excess]))
 
     def _growth(self, runs: Sequence[Run], backlogs: Sequence[np.ndarray], slack: float) -> np.ndarray:
         """Return the growth of a backlog in each run's last steady period, and the allowed growth; shape (runs, 2)."""

@@ -116,15 +116,16 @@ def test_a_fair_queue_is_a_trade_off_and_a_lower_percentile_shows_its_gain() -> 
     on_page = change_verdict(
         StateResults(results.only(["fifo"])), StateResults(results.only(["fair"])), "fair queueing"
     )
-    assert (on_page["verdict"], on_page["text"]) == (first.meaning, first.text)
-    assert on_page["interval"].startswith(times[0])
+    assert (on_page["verdict"], on_page["text"]) == (first.meaning, comparison.overall["fair"].text)
+    assert on_page["text"].startswith(times[0]) and re.search(", but .* for “big” rises", on_page["text"])
 
 
 def test_a_trade_off_between_endpoints_is_found_though_the_total_stays() -> None:
     results = run(MIX)
     lines = printed(lambda console: print_comparison(results, results.compare(), console))
     assert lines[1].startswith("Worst hit     In before, users → web.write")
-    assert "trade-off after   better for users → web.write, worse for users → web.read" in lines
+    assert any(line.startswith("trade-off after ") for line in lines)
+    assert "better for users → web.write, worse for users → web.read" in map(str.strip, lines)
     assert (
         change_verdict(StateResults(results.only(["before"])), StateResults(results.only(["after"])), "")["verdict"]
         == "trade-off"

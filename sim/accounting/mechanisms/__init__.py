@@ -2,6 +2,7 @@
 
 from sim.accounting.mechanisms import (  # noqa: F401
     _clients,
+    _consistency,
     _effects,
     _geography,
     _placement,

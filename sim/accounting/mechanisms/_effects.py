@@ -72,11 +72,13 @@ def _outbox_changes(service: str, commit: WrittenStep, messages: list[Any]) -> d
 def relays(account: Account) -> Iterator[Resource]:
     for name, step in account.steps("relay"):
         key, polls = f"{step.key}.relay", step.body.get("mode") != "tail"
-        text = f"the relay in {name} {'polls for its rows, and ' if polls else ''}handles one row at a time"
+        every = f" every {step.body['every']}" if "every" in step.body else ""
+        text = f"the relay in {name} {f'polls for its rows{every}, and ' if polls else ''}handles one row at a time"
         station = account.station("concurrency limit", name)
         text += f"; its utilization is {percent(station.busy)}" if station else ""
         tail = {f"{key}.mode": "tail"} | ({f"{key}.every": None} if "every" in step.body else {})
         relaxations = [
+            Relaxation("a polling interval of 100 ms", {f"{key}.every": "100ms"} if polls else {}),
             Relaxation("a relay that follows the database's log", tail if polls else {}),
             Relaxation("batches of 10,000 rows", {f"{key}.batch": 10_000}),
         ]

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from sim.accounting.account import Account
+from sim.accounting.mechanisms._placement import colocations
 from sim.accounting.mechanisms.caches import _cached_calls
 from sim.accounting.mechanisms.network import DISTANT_S, _delayed_services
 from sim.accounting.phrases import calls, percent
@@ -37,6 +38,7 @@ def distances(account: Account) -> Iterator[Resource]:
         [Relaxation("everything in one place", changes)],
         (INHERENT + POSSIBLE * account.share(None, "way")) * plausible,
         contributes=longest.latency.mean() >= DISTANT_S,
+        remedies=[move for name in delayed for move in colocations(account, name)],
     )
 
 

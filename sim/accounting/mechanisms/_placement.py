@@ -7,7 +7,7 @@ from typing import Any
 
 from sim.accounting.account import Account
 from sim.accounting.mechanisms.detection import FAST_CHECKS
-from sim.accounting.phrases import calls, percent
+from sim.accounting.phrases import calls, names, percent
 from sim.accounting.registry import mechanism
 from sim.accounting.resource import CONTENDED, LIKELY, SOURCE_OF_LOAD, Relaxation, Resource
 from sim.model import Node
@@ -35,6 +35,38 @@ def _spread(account: Account, name: str, domain: str, failed: str) -> dict[str, 
         return {**added, **account.change_store(name, {"nodes": group})}
     unpinned = {f"{key}.zone": None} if "zone" in account.tree.get("services", {}).get(name, {}) else {}
     return {**added, **unpinned, f"{key}.nodes": group}
+
+
+def _moves(account: Account, name: str, neighbour: str, zones: list[str]) -> Iterator[dict[str, Any]]:
+    """Yield ways to move a service or store to a neighbour's zones. The network may still name those that it leaves."""
+    groups = [group for group, _, hosted in account.node_groups() if name in hosted]
+    if not groups and name in account.form.services:
+        yield (moved := {f"services.{name}.zone": zones[0]})
+        yield {**moved, "nodes.vacated": {"zones": [_hosts(account, name)[0].zone]}}
+        return
+    yield {f"nodes.{group}.zones": zones for group in groups}
+    added, old = (
+        f"near_{neighbour}",
+        account.tree["nodes"][groups[0]] if groups else {"count": len(_hosts(account, name))},
+    )
+    own = (
+        account.change_store(name, {"nodes": added})
+        if name in account.form.stores
+        else {f"services.{name}.nodes": added}
+    )
+    yield {f"nodes.{added}": {**old, "zones": zones}, **own}
+
+
+def colocations(account: Account, name: str) -> Iterator[Relaxation]:
+    """Yield the changes that put a service where one of its callers is, or that caller where the service is."""
+    callers = dict.fromkeys(
+        edge.client for edge in account.edges if edge.to.service == name and edge.section == "services"
+    )
+    zones = {one: list(dict.fromkeys(node.zone for node in _hosts(account, one))) for one in (name, *callers)}
+    for caller in (caller for caller in callers if set(zones[caller]).isdisjoint(zones[name])):
+        for moved, fixed in ((name, caller), (caller, name)) if zones[name] and zones[caller] else ():
+            text = f"{moved} next to {fixed}, in {names(zones[fixed])}"
+            yield from (Relaxation(text, changes) for changes in _moves(account, moved, fixed, zones[fixed]))
 
 
 @mechanism("placement", "protection")

@@ -59,6 +59,8 @@ def competitors(account: Account) -> Iterator[Resource]:
         bad[source.name] = sum(one.offered - one.good for one in cohorts)
         shares[source.name] = bad[source.name] / max(sum(one.offered for one in cohorts), 1)
     victim = max(bad, key=bad.__getitem__)
+    if account.significance(bad[victim] / len(account.runs)) < UNHARMED:
+        return  # the harm is not to requests
     for name, process in ((source.name, source.arrivals) for source in account.model.sources):
         if bad[name] < UNHARMED * bad[victim] and shares[name] < UNHARMED * shares[victim]:
             own = (edge for edge in account.edges if (edge.section, edge.client) == ("traffic", name))

@@ -128,7 +128,10 @@ def client_limits(account: Account) -> Iterator[Resource]:
             )
         station = account.station("rate limit" if noun == "rate limiter" else "pool", f"{edges[0].client} → {name}")
         busy = station.busy if station else None
-        evidence = max(account.significance(blocked), account.share([name], "line"), pressure(busy or 0.0), POSSIBLE)
+        evidence = max(account.significance(blocked), account.share([name], "line"), POSSIBLE)
+        evidence = max(
+            evidence, pressure(busy or 0.0) * (1.0 if evidence > POSSIBLE or (busy or 0.0) > SATURATED else STRUCTURAL)
+        )
         failures = {"barred": f"blocked before {{}} by a {noun}"} if blocked else {}
         waiting_s = account.waiting_s([name], "line")
         yield Resource((name,), text, relaxations, HELD * evidence, "", busy, waiting_s, blocked, "", failures)

@@ -69,7 +69,8 @@ def misses(account: Account) -> Iterator[Resource]:
             )
             limits["size"] = f"its size is limited ({key}: {written[key]})", ample
         largest = getattr(account.form.stores.get(cache.store), "largest_item_bytes", None)
-        if size and largest:
+        endpoints = account.services[cache.service].endpoints if cache.service in account.services else ()
+        if size and largest and any(one.response_bytes > largest / 2 for one in endpoints):
             keys = {"largest_item": format_size(8 * largest, 3), "memory": format_size(max(size, 20 * largest), 3)}
             raised = Relaxation("a higher item size limit", account.change_store(cache.store, keys))
             limits["item size"] = f"{cache.store} stores no item above {format_size(largest, 3)}", raised
@@ -148,9 +149,12 @@ def stampedes(account: Account) -> Iterator[Resource]:
             "one refill at a time" + (", and stale entries served meanwhile" if len(parameters) > 1 else ""),
             account.calls.change_parameters(edges, "cache", parameters),
         )
+        single = Relaxation(
+            "one call per key at a time", account.calls.change_parameters(edges, "cache", {"single_flight": True})
+        )
         is_likely = account.share(shielded) and culprit is not None and culprit.stampeding_cache == cache
         priority = SOURCE_OF_LOAD + POSSIBLE if is_likely else INHERENT * pressure(account.saturation(*shielded))
-        yield Resource(shielded, text, [once], priority, f"{cache.client} → {cache.service}")
+        yield Resource(shielded, text, [once], priority, f"{cache.client} → {cache.service}", remedies=[single])
 
 
 @mechanism("cache lock")

@@ -43,6 +43,12 @@ def _tcp(edge: Edge) -> Tcp:
     return edge.policy.transport
 
 
+def _larger_pools(account: Account, edges: list[Edge], size: int) -> Relaxation:
+    small = [edge for edge in edges if (_tcp(edge).max_connections or 0) < size]
+    changes = account.calls.change_parameters(small, "transport", {"max_connections": size})
+    return Relaxation(f"{size:,} connections to {edges[0].to.service}", changes)
+
+
 @mechanism("connection pool", stations=["pool"], keys="call.transport")
 def pools(account: Account) -> Iterator[Resource]:
     for name, edges in account.edges_by_callee(lambda policy: getattr(policy.transport, "max_connections", None)):
@@ -54,12 +60,11 @@ def pools(account: Account) -> Iterator[Resource]:
         text += f" with {streams} streams each" if (streams := _tcp(first).streams or 1) > 1 else ""
         text += f", at {percent(busy[first.client])} mean utilization"
         text += f"; {station.nonlinear}" if (station := stations[first.client]) and station.nonlinear else ""
-        larger = max(4 * size, 8)
-        small = [edge for edge in edges if (_tcp(edge).max_connections or 0) < larger]
-        changes = account.calls.change_parameters(small, "transport", {"max_connections": larger})
+        twice, relaxation = (_larger_pools(account, edges, larger) for larger in (2 * size, max(4 * size, 8)))
         evidence = max(pressure(busy[first.client]), account.share([name], "line", "way", "silent"), INHERENT)
-        relaxation = Relaxation(f"{larger:,} connections to {name}", changes)
-        yield Resource((name,), text, [relaxation], HELD * evidence, "", busy[first.client], waiting_s)
+        yield Resource(
+            (name,), text, [relaxation], HELD * evidence, "", busy[first.client], waiting_s, remedies=[twice]
+        )
 
 
 @mechanism("connection limit", stations=["connections"], keys="service.max_connections store.max_connections")

@@ -4,17 +4,29 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from functools import partial
 from typing import Any
 
+from sim.accounting import _timers
+from sim.accounting._timers import (
+    leaderless_suffix,
+    round_duration,
+    setting_text,
+    setting_value,
+    stale_instances,
+    with_timers,
+)
 from sim.accounting.account import Account
 from sim.accounting.culprits import CUT_OFF
 from sim.accounting.mechanisms._probes import probe_load
-from sim.accounting.mechanisms.machines import more_instances
-from sim.accounting.phrases import calls, counted, names
+from sim.accounting.mechanisms.machines import _is_pinned, more_instances
+from sim.accounting.phrases import calls, counted, duration, names
 from sim.accounting.registry import mechanism
 from sim.accounting.resource import (
     CONTENDED,
     INHERENT,
+    POSSIBLE,
     SATURATED,
     SOURCE_OF_LOAD,
     STRUCTURAL,
@@ -22,7 +34,7 @@ from sim.accounting.resource import (
     Resource,
     pressure,
 )
-from sim.accounting.settings import Edge, with_parameters
+from sim.accounting.settings import Edge, change_parameters, with_parameters
 from sim.core.numbers import format_configured_duration
 from sim.core.units import ascii_duration
 from sim.model.forms.scalar import to_inline_yaml
@@ -33,7 +45,7 @@ DETECTION_TIMERS = (
     "response_cache", "balancer_refresh", "refresh", "poll", "cache", "operator", "endpoint_batch", "proxy_sync",
 )  # fmt: skip
 """The parameters of registries that add to the time until clients learn of a change."""
-FOREVER_S = 1e9
+FOREVER_S = _timers.FOREVER_S
 NOTABLE = 0.03
 """The share of the harmed requests from which a service counts as affected."""
 PROBES = ("health checking", "readiness probing")
@@ -42,18 +54,15 @@ FAST_CHECKS = {"interval": "500ms", "timeout": "500ms", "fall": 1}
 
 def shorter_timers(settings: Any, keys: Sequence[str], factor: float = 0.1) -> tuple[str, dict[str, Any]]:
     """Return a description of the longest of these timers of a registry or store, and shorter values for all."""
-    values = {
-        key: getattr(settings, settings.parameters[key].attribute or key) for key in keys if key in settings.parameters
-    }
+    values = {key: setting_value(settings, key) for key in keys if key in settings.parameters}
     timers = {key: value for key, value in values.items() if isinstance(value, float) and value > 0.0}
-    longest = sorted(timers, key=lambda key: -timers[key])[:2]
-    text = ", ".join(
-        f"{key}: {ascii_duration(timers[key]) if timers[key] < FOREVER_S else 'forever'}" for key in longest
-    )
-    shorter = {
-        key: max(factor * min(value, 300.0), settings.parameters[key].at_least or 0.0) for key, value in timers.items()
-    }
-    return text, {key: ascii_duration(value, 6) for key, value in shorter.items()}
+    shorter = {}
+    for key in sorted(timers, key=lambda key: -timers[key]):
+        least_s = max(settings.parameters[key].at_least or 0.0, 1.0 if timers[key] >= 4.0 else 0.0)
+        direction = math.ceil if key == "ttl" else math.floor  # a ttl must cover the timers that renew it
+        value_s = factor * min(timers[key], 300.0)
+        shorter[key] = round_duration(value_s, direction) if value_s > least_s else ascii_duration(least_s)
+    return ", ".join(setting_text(settings, key) for key in list(shorter)[:2]), shorter
 
 
 def _affected(account: Account, *symptoms: str) -> tuple[str, ...]:
@@ -69,7 +78,7 @@ def _partly_failed(account: Account) -> tuple[tuple[str, ...], list[Edge]]:
     }
     cut_off = _affected(account, *CUT_OFF)
     found = tuple(name for name, own in hit.items() if len(own) > 1 and not all(own) and (any(own) or name in cut_off))
-    return found, [edge for edge in account.edges if edge.to.service in found]
+    return found, [edge for edge in account.edges if edge.to.service in found and not _is_pinned(edge)]
 
 
 @mechanism("stale registry view", "protection", keys="scenario.registry service.registry")
@@ -83,23 +92,39 @@ def registries(account: Account) -> Iterator[Resource]:
         shorter["self_preservation"] = False
     if "health" in registry.parameters and not (registry.health and registry.health.interval_s <= 2.0):
         shorter["health"] = {"haproxy": FAST_CHECKS}
+    written = account.tree["registry"]
+    (tuned,) = with_parameters(written, {}).values()
+    first = [key for key in shorter if key in tuned or key == "keep"][:1]
+    dead, stale_s = stale_instances(account, affected)
+    text = f"clients keep an outdated list of the instances of {names(affected)}"
+    text = f"clients keep calling {names(dead)} for {duration(stale_s)}" if dead else text
+    text += f", because their view of the registry {registry.kind} is stale"
+    election = leaderless_suffix(account, registry.kind)
+    drains_s = [account.services[name].serves_on_s for name in affected if account.events(name, "stopping")]
+    drain = f"; a stopping instance drains for only {duration(max(drains_s))}" if any(drains_s) else ""
+    priority = CONTENDED if any(len(account.instances(name)) > 1 for name in affected) else INHERENT
+    edges = [edge for edge in account.edges if edge.to.service in affected and not edge.policy.health]
+    bypasses = _client_side_detection(account, edges) if dead and priority == CONTENDED else []
     if timers:
-        relaxations = []
-        text = (
-            f"clients keep an outdated list of the instances of {names(affected)} until the "
-            f"registry {registry.kind} updates it ({timers})"
-        )
-        if "keep" in shorter:  # clients that ignore the time to live
-            by_ttl = {"registry": with_parameters(account.tree["registry"], {"keep": "ttl"})}
-            relaxations.append(Relaxation("clients that respect the ttl", by_ttl))
-        faster = Relaxation("shorter registry timers", {"registry": with_parameters(account.tree["registry"], shorter)})
-        yield Resource(
-            affected,
-            text,
-            [*relaxations, faster],
-            CONTENDED if any(len(account.instances(name)) > 1 for name in affected) else INHERENT,
-            "registry",
-        )
+        change = partial(change_parameters, "registry", written)
+        shorter |= {"keep": "ttl"} if "keep" in shorter else {}
+        if drain and stale_s > max(2 * max(drains_s), 10.0):  # no usual drain outlasts such a view
+            priority = SOURCE_OF_LOAD + POSSIBLE
+        slow = Resource(affected, f"{text} ({{timers}}){election}{drain}", [], priority, "registry")
+        slow = replace(slow, priority=INHERENT) if election and bypasses else slow  # no timer helps without a leader
+        yield with_timers(slow, registry, {key: shorter[key] for key in (*first, *shorter)}, change)
+    if bypasses:
+        yield Resource(affected, text + election, bypasses, (CONTENDED + SATURATED) / 2, "clients of the registry")
+
+
+def _client_side_detection(account: Account, edges: Sequence[Edge]) -> list[Relaxation]:
+    """Return the ways in which callers can avoid a bad instance by themselves."""
+    return [
+        Relaxation(
+            "health checks every 500 ms", account.calls.change_widely(edges, "health", {"haproxy": FAST_CHECKS})
+        ),
+        Relaxation("outlier ejection", account.calls.change_widely(edges, "eject", {"envoy": {"share": "50%"}})),
+    ]
 
 
 @mechanism("slow failure detection", "protection", keys="call.health")
@@ -122,7 +147,7 @@ def health_checks(account: Account) -> Iterator[Resource]:
         text = f"the balancer {balancers} keeps sending calls to the affected instances of {names(services)}"
         relaxations = [
             Relaxation(
-                "a balancer that prefers instances with few active requests",
+                "balancing by least outstanding requests",
                 account.calls.change_widely(edges, "balance", "least_outstanding"),
             ),
             Relaxation(
@@ -159,6 +184,8 @@ def long_timeouts(account: Account) -> Iterator[Resource]:
     for name, all_edges in account.edges_by_callee(lambda policy: (policy.timeout_s or math.inf) > 2 * normal_s):
         edges = [edge for edge in all_edges if edge.section == "services"]
         is_optional = any((edge.client, name) in account.outline.dispensable for edge in edges)
+        if is_optional:
+            edges = [edge for edge in edges if (edge.client, name) in account.outline.dispensable]
         holds_workers = account.attempts(edges, "timeout") > 0 and max(account.workers.values(), default=0) >= SATURATED
         holds_workers = holds_workers and account.saturation(name) < SATURATED
         is_awaited = (account.runs[0].faults or is_optional) and account.share([name], "silent", "work", "queue")
@@ -168,15 +195,17 @@ def long_timeouts(account: Account) -> Iterator[Resource]:
                 f"{calls(edges)} wait "
                 f"{f'up to {format_configured_duration(limit_s)}' if limit_s else 'without a timeout'}"
             )
+            text += ", although the caller can do without them" if is_optional else ""
+            timeout = round_duration(normal_s)
             shorter = Relaxation(
-                f"a timeout of {ascii_duration(normal_s)} for {name}",
-                account.calls.change(edges, "timeout", ascii_duration(normal_s)),
+                f"a timeout of {timeout} for {name}",
+                account.calls.change(edges, "timeout", timeout),
             )
             yield Resource(
                 (name,),
                 text,
                 [shorter],
-                INHERENT if limit_s else CONTENDED,
+                (SATURATED if is_optional and account.has_harmful_fault else INHERENT) if limit_s else CONTENDED,
                 contributes=is_optional or holds_workers,
                 remedies=[shorter] if is_optional else [],
             )

@@ -6,6 +6,7 @@ import math
 from collections.abc import Iterator, Mapping
 from typing import Any
 
+from sim.accounting._timers import round_duration
 from sim.accounting.account import Account
 from sim.accounting.mechanisms.machines import more_instances
 from sim.accounting.phrases import counted, duration, names, overload_suffix, percent
@@ -209,7 +210,11 @@ def shutdowns(account: Account) -> Iterator[Resource]:
         grace_s = delay_s + max(
             service.stop.grace_s if service.stop else 0.0, 30.0, 4 * account.service_latency_s(name)
         )
-        stop = {"pre_stop": ascii_duration(delay_s), "on_sigterm": "finish", "grace": ascii_duration(grace_s)}
+        stop = {
+            "pre_stop": ascii_duration(delay_s),
+            "on_sigterm": "finish",
+            "grace": round_duration(grace_s, math.ceil),
+        }
         graceful = Relaxation(
             f"a preStop delay of {format_configured_duration(delay_s)} and a graceful shutdown of {name}",
             {f"services.{name}.stop": stop},

@@ -10,7 +10,7 @@ from typing import Any
 import numpy as np
 
 from sim.accounting.account import Account
-from sim.accounting.holders import cpu_holder, demand_suffix, disk_holder
+from sim.accounting.holders import cpu_holder, declared_time_s, demand_suffix, disk_holder
 from sim.accounting.phrases import counted, duration, load_text, names, percent
 from sim.accounting.registry import mechanism
 from sim.accounting.resource import (
@@ -26,10 +26,11 @@ from sim.accounting.resource import (
     Resource,
     pressure,
 )
-from sim.accounting.settings import change_parameters, scaled_time, with_parameters
-from sim.core.units import ascii_duration, format_size
+from sim.accounting.settings import Edge, change_parameters, scaled_time, with_parameters
+from sim.core.units import ascii_duration, format_size, plain_number
 from sim.engine.observed.recovery import OUT_OF_MEMORY
 from sim.model import EventLoop, Threads
+from sim.model.steps.cpu import Cpu
 
 DEMAND_KEYS = ("read_cpu", "write_cpu", "cpu", "command", "batch_cpu")
 """The parameters in which stores declare their CPU time."""
@@ -74,6 +75,49 @@ def _more_cpu(account: Account, name: str) -> Iterator[Relaxation]:
         yield Relaxation(f"{cores} cores for each instance of {name}", {f"services.{name}.cores": cores})
 
 
+def _is_pinned(edge: Edge) -> bool:
+    """Return whether each request of these calls has only one instance that it can go to."""
+    return any(use.params.get("size") == 1 for use in edge.policy.filters.get("subset", ()))
+
+
+def _cpu_text(account: Account, name: str) -> str:
+    """Describe the load on a service's cores. A consumer's arrivals are its own pace, so it gets its queues' rate."""
+    service = account.services[name]
+    edges = [edge for edge in account.edges if edge.to.service == name]
+    cores, cpu_s = sum(one.cores for one in service.instances), declared_time_s(service.steps, (Cpu,))
+    if (
+        service.consumes
+        and cpu_s
+        and not edges
+        and len(service.endpoints) == 1
+        and service.most == len(service.instances)
+    ):
+        queues = [edge for edge in account.edges if edge.to in [(one.broker, one.queue) for one in service.consumes]]
+        rate = sum(scope.throughput_per_s for scope in account.call_scopes(queues)) / len(account.runs)
+        return (
+            f"{name} has {counted(cores, 'core')}, needs {duration(cpu_s)} of CPU per message and can finish "
+            f"{counted(cores / cpu_s, 'message')} a second; {rate:,.0f} arrive on average over the run"
+        )
+    pinned = "; its requests cannot go to another shard" if edges and all(map(_is_pinned, edges)) else ""
+    return load_text(account, name, of_cpu=True) + pinned
+
+
+def _modest_cpu(account: Account, name: str) -> Iterator[Relaxation]:
+    """Yield smaller additions than those that prove the cause, and real ones for a store."""
+    instances = account.services[name].instances
+    cores = math.ceil(2 * instances[0].cores)
+    groups = [group for group, nodes, _ in account.node_groups() if instances[0].node in nodes]
+    if name in account.form.services and not account.outline.service(name).is_elastic:
+        for count in dict.fromkeys(math.ceil(factor * len(instances)) for factor in (1.25, 1.5)):
+            yield Relaxation(f"{count:,} instances of {name}", {f"services.{name}.instances": count})
+    elif name in account.form.stores:
+        for size in (cores, 2 * cores):
+            own = {f"nodes.{name}_nodes": {"count": len(instances), "cores": size}}
+            larger: dict[str, Any] = {f"nodes.{group}.cores": size for group in groups}
+            changes = larger or {**own, **account.change_store(name, {"nodes": f"{name}_nodes"})}
+            yield Relaxation(f"{size} cores for each server of {name}", changes)
+
+
 def _with_own_nodes_doubled(account: Account, name: str, scaled: Relaxation) -> Relaxation:
     """Add nodes to the groups that a service has to itself, if they are too busy for twice its instances."""
     own = {group: nodes for group, nodes, hosted in account.node_groups() if tuple(hosted) == (name,)}
@@ -96,7 +140,7 @@ def _larger_nodes(account: Account, group: str, member: str) -> Relaxation:
 def cores(account: Account) -> Iterator[Resource]:
     for name, busy in account.cpu.items():
         if pressure(busy) and account.services[name].instances:
-            text, relaxations = load_text(account, name, of_cpu=True), list(_more_cpu(account, name))
+            text, relaxations = _cpu_text(account, name), list(_more_cpu(account, name))
             waiting_s = account.waiting_s([name], "queue", "work")
             holder, usage = cpu_holder(account, name)
             yield Resource(
@@ -108,7 +152,15 @@ def cores(account: Account) -> Iterator[Resource]:
                 min(busy, 1.0),
                 waiting_s,
                 holder=holder,
+                remedies=list(_modest_cpu(account, name)),
             )
+
+
+def _without_cpu_limit(name: str, requested_cores: float) -> Relaxation:
+    request = float(plain_number(requested_cores))
+    return Relaxation(
+        "a request and no limit", {f"services.{name}.cores": {"request": request if request % 1 else int(request)}}
+    )
 
 
 @mechanism("CPU throttling", stations=["cpu", "instance"])
@@ -128,7 +180,14 @@ def quotas(account: Account) -> Iterator[Resource]:
         limit = min(4 * cgroup.limit, most) if "nodes" in written else 4 * cgroup.limit
         raised = Relaxation(f"a CPU limit of {counted(limit, 'core')} for {name}", {key: f"{limit * 1000:.0f}m"})
         priority = CONTENDED * max(min(worst.throttled_share / 0.03, 1.0), pressure(account.cpu[name]))
-        yield Resource((name,), text, [raised], priority, utilization=worst.utilization)
+        yield Resource(
+            (name,),
+            text,
+            [raised],
+            priority,
+            utilization=worst.utilization,
+            remedies=[_without_cpu_limit(name, cgroup.requested_cores)],
+        )
 
 
 @mechanism("single-threaded runtime", stations=["cpu", "event loop", "workers"], keys="service.scheduler")

@@ -9,8 +9,9 @@ from typing import Any, NamedTuple
 
 from sim.accounting.account import Account
 from sim.accounting.holders import holder_suffix, main_holder
+from sim.accounting.mechanisms._retries import OUTCOMES
 from sim.accounting.mechanisms.stores import spread_keys
-from sim.accounting.phrases import counted
+from sim.accounting.phrases import counted, names, percent
 from sim.accounting.registry import mechanism
 from sim.accounting.resource import (
     CONTENDED,
@@ -26,6 +27,7 @@ from sim.accounting.resource import (
 from sim.core.names import Endpoint
 from sim.core.numbers import format_configured_duration
 from sim.core.units import ascii_duration, format_size
+from sim.engine.measures._messages import dropped_by_queue
 from sim.model.steps.fail import Fail
 from sim.model.steps.step import walk_steps
 
@@ -67,7 +69,10 @@ def consumers(account: Account) -> Iterator[Resource]:
         text = f"an instance of {one.service} takes {counted(each, 'message')} of {one.queue} at a time ({key}: {each})"
         text += holder_suffix(account, one.service, "its handlers")
         more = Relaxation(f"more messages at a time in {one.service}", one.change(**{key: 4 * each}))
-        yield Resource((one.service,), text, [more], HELD * pressure(busy), one.backlog, busy, holder=callee)
+        twice = Relaxation(more.text, one.change(**{key: 2 * each}))
+        yield Resource(
+            (one.service,), text, [more], HELD * pressure(busy), one.backlog, busy, holder=callee, remedies=[twice]
+        )
 
 
 @mechanism("topic partitions", stations=["queue"], keys="store.topics")
@@ -77,6 +82,11 @@ def partitions(account: Account) -> Iterator[Resource]:
         busy = station.busy if station else 0.0
         if station and station.skew:
             text = f"{one.queue} has a hot partition, which one consumer of {one.service} handles: {station.skew}"
+            text += " over the whole run" if any(source.varies for source in account.outline.sources) else ""
+            keys = {
+                f"topics.{one.queue.name}.{key}": value for key, value in (("partitioner", "sticky"), ("batch", "0B"))
+            }
+            unkeyed = account.change_store(one.queue.service, keys)
             yield Resource(
                 (one.service,),
                 text,
@@ -84,6 +94,7 @@ def partitions(account: Account) -> Iterator[Resource]:
                 SOURCE_OF_LOAD * pressure(busy),
                 f"keys of {one.backlog}",
                 busy,
+                remedies=[Relaxation("the sticky partitioner, which gives up the order within a key", unkeyed)],
             )
         instances = max(len(account.services[one.service].instances), 1)
         # More partitions also help producers, so a rerun alone cannot show that the consumers are too few.
@@ -142,6 +153,28 @@ def redeliveries(account: Account) -> Iterator[Resource]:
             yield Resource(
                 (one.service,), text, [relaxation], SOURCE_OF_LOAD * share, f"{relaxation.text} for {one.backlog}"
             )
+
+
+@mechanism("no backoff in consumers")
+def _impatient_consumers(account: Account) -> Iterator[Resource]:
+    for one in _subscriptions(account):
+        dropped = fmean(dropped_by_queue(run)[one.backlog] for run in account.runs)
+        own = (edge for edge in account.edges if (edge.section, edge.client) == ("services", one.service))
+        edges = [edge for edge in own if (one.service, edge.to.service) not in account.outline.dispensable]
+        if not dropped or not (edges := [edge for edge in edges if account.attempts([edge], *OUTCOMES)]):
+            continue
+        callees, retries = [edge.to.service for edge in edges], getattr(one.settings, "retries", 0)
+        text = f"{one.service} drops a message when its calls to {names(callees)} keep failing"
+        if retries and one.settings.failed == "requeue":
+            text += f", after {retries} immediate redeliveries"
+        rejected = account.attempts(edges, "shed") / account.attempts(edges, *OUTCOMES)
+        rates = [rate for name in callees if (rate := account.outline.service(name).rate_limit_per_s)]
+        if rejected > 0.5 and rates:
+            text += f"; {percent(rejected)} of those failures are rejections by the rate limit of {rates[0]:,g}/s"
+        policy = {"attempts": 10, "on": list(OUTCOMES), "backoff": {"initial": "100ms", "max": "2s", "jitter": "full"}}
+        patient = Relaxation(f"retries with a backoff in {one.service}", account.calls.change(edges, "retry", policy))
+        priority = (SOURCE_OF_LOAD + POSSIBLE) * account.significance(dropped)
+        yield Resource((one.service, *callees), text, [patient], priority, one.backlog, rejections=dropped)
 
 
 @mechanism("consumer rebalancing", "protection")

@@ -5,13 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Any
 
+from sim.accounting._timers import round_duration
 from sim.accounting.account import Account
 from sim.accounting.holders import link_holder
+from sim.accounting.mechanisms._placement import colocations
 from sim.accounting.phrases import duration, names, percent
 from sim.accounting.registry import mechanism
 from sim.accounting.resource import CONTENDED, HELD, INHERENT, POSSIBLE, STRUCTURAL, Relaxation, Resource, pressure
 from sim.accounting.settings import scaled_time
-from sim.core.units import ascii_duration, format_bit_rate, parse_bandwidth
+from sim.core.units import format_bit_rate, parse_bandwidth
 from sim.model import Udp
 from sim.model.forms.scalar import to_inline_yaml
 
@@ -78,7 +80,7 @@ def _loss_remedies(account: Account) -> Iterator[Relaxation]:
     if datagrams := [edge for edge in edges if isinstance(edge.policy.transport, Udp)]:
         yield Relaxation("TCP instead of UDP", account.calls.change(datagrams, "transport", "tcp"))
     if medians_s := [one.latency.quantile_s(0.5) for one in account.call_scopes(edges) if len(one.latency.bins)]:
-        hedge = {"after": ascii_duration(3 * max(medians_s), 2), "attempts": 3}
+        hedge = {"after": round_duration(3 * max(medians_s)), "attempts": 3}
         text = f"hedged requests after {hedge['after']}, if the calls are idempotent"
         yield Relaxation(text, account.calls.change(edges, "hedge", hedge))
 
@@ -108,4 +110,5 @@ def distance(account: Account) -> Iterator[Resource]:
             key,
             waiting_s=waiting_s if delayed else None,
             contributes=longest_s >= DISTANT_S and ".same_" not in key,
+            remedies=[move for name in delayed for move in colocations(account, name)],
         )

@@ -6,6 +6,7 @@ import math
 from collections.abc import Iterator, Sequence
 from statistics import fmean
 
+from sim.accounting._timers import round_duration
 from sim.accounting.account import Account
 from sim.accounting.holders import backoff_s
 from sim.accounting.overload_text import BUSY, RETRIED
@@ -119,7 +120,7 @@ def backoffs(account: Account) -> Iterator[Resource]:
             policy = {
                 "attempts": retry.attempts,
                 "on": list(retry.on),
-                "backoff": ascii_duration(min(objective_s, retry.initial_s) / 20),
+                "backoff": round_duration(min(objective_s, retry.initial_s) / 20),
             }
             sooner = Relaxation(f"a backoff of {policy['backoff']}", account.calls.change(edges, "retry", policy))
             yield Resource(
@@ -208,6 +209,8 @@ def imbalance(account: Account) -> Iterator[Resource]:
         share = counts[hottest] / max(sum(counts.values()), 1)
         busy = [run.gauge_of["instance", one].utilization for one in instances[:running]]
         has_skew = max(share * running, max(busy) / (fmean(busy) or 1.0)) >= SKEWED
+        if account.has_harmful_fault and share * running < SKEWED:
+            continue  # the fault makes some instances busier, and another balancer would only route around it
         fact = f"{hottest} gets {percent(share)} of the requests to {name}"
         if skew := next((one.skew for one in account.stations() if one.skew and one.services == (name,)), ""):
             fact = skew
@@ -217,6 +220,7 @@ def imbalance(account: Account) -> Iterator[Resource]:
                 f"{percent(min(busy))} to {percent(max(busy))}"
             )
         fact += _slow_node_suffix(account, name)
+        is_hit = account.has_harmful_fault and any(fault.target[1] in instances for fault in account.outline.faults)
         for key, rule, value in _routing_rules(edges[0].policy):
             is_keyed = key == "balance" and ("hash" in rule or "maglev" in rule)
             hot_share = max(source.hottest_key_share for source in account.outline.sources) if is_keyed else 0.0
@@ -224,7 +228,9 @@ def imbalance(account: Account) -> Iterator[Resource]:
                 f"; the hottest key has {percent(hot_share)} of the traffic" if hot_share else ""
             )
             lifted = Relaxation(f"{key}: {value} for {name}", account.calls.change(edges, key, value))
-            is_by_design = has_skew and (not account.events(name, "down", "paused", "up") or key != "balance")
+            is_by_design = (
+                has_skew and not is_hit and (not account.events(name, "down", "paused", "up") or key != "balance")
+            )
             priority = (SOURCE_OF_LOAD if is_by_design else POSSIBLE) * evidence
             if key == "balance" and not has_skew and (mean := _utilization_beside_idle_instances(account, name, edges)):
                 text = (

@@ -43,15 +43,30 @@ def threads(account: Account) -> Iterator[Resource]:
         text += f"; its queue of {pool.queue:,} overflows" if shed and not account.services[name].limits else ""
         text += _priority_suffix(account, name) or demand_suffix(account, name)
         size = max(4 * pool.workers, 8)
-        changes = change_parameters(f"services.{name}.concurrency", written["concurrency"], {"workers": size})
-        larger = Relaxation(f"{size:,} threads in each instance of {name}", changes)
+        twice, larger = (
+            Relaxation(
+                f"{count:,} threads in each instance of {name}",
+                change_parameters(f"services.{name}.concurrency", written["concurrency"], {"workers": count}),
+            )
+            for count in (2 * pool.workers, size)
+        )
         failures = {"shed": "rejected by {} under load"} if shed else {}
         waiting_s = account.waiting_s([name], "queue")
         length = max(10 * (pool.queue or 0), 4 * size)
         longer = change_parameters(f"services.{name}.concurrency", written["concurrency"], {"queue": length})
         remedies = [Relaxation(f"a queue of {length:,} in {name}", longer)] if shed and busy < HELD else []
         yield Resource(
-            (name,), text, [larger], HELD * evidence, "", busy, waiting_s, shed, endpoint or callee, failures, remedies
+            (name,),
+            text,
+            [larger],
+            HELD * evidence,
+            "",
+            busy,
+            waiting_s,
+            shed,
+            endpoint or callee,
+            failures,
+            [*remedies, twice],
         )
 
 

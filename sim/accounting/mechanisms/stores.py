@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterable, Iterator, Mapping
+from functools import partial
 from typing import Any
 
+from sim.accounting._timers import leaderless_suffix, with_timers
 from sim.accounting.account import Account
 from sim.accounting.culprits import CUT_OFF
 from sim.accounting.mechanisms.detection import shorter_timers
@@ -48,6 +50,12 @@ def spread_keys(account: Account) -> Relaxation:
     return Relaxation("evenly spread keys", dict.fromkeys(keys, "uniform(100000)"))
 
 
+def _hot_key_cache(account: Account, store: str) -> Relaxation:
+    reads = (step for _, step in account.steps("call") if step.body in (f"{store}.read", f"{store}.get"))
+    changes = {f"{step.key}.cache": {"local": {"entries": 1000, "ttl": "1s"}} for step in reads}
+    return Relaxation("a local cache that keeps hot keys for 1 s", changes)
+
+
 @mechanism("partition limit", stations=["partition"], keys="store.partition_capacity store.partitions")
 def partition_limits(account: Account) -> Iterator[Resource]:
     for name, store in account.stores("partition_capacity"):
@@ -79,6 +87,7 @@ def partition_limits(account: Account) -> Iterator[Resource]:
             priority,
             rejections=throttled,
             failures=failures if is_main else {},
+            remedies=[_hot_key_cache(account, name)],
         )
 
 
@@ -94,6 +103,7 @@ def hot_shards(account: Account) -> Iterator[Resource]:
                 [spread_keys(account)],
                 priority,
                 utilization=station.busy,
+                remedies=[_hot_key_cache(account, name)],
             )
 
 
@@ -162,19 +172,30 @@ def replication(account: Account) -> Iterator[Resource]:
 def failovers(account: Account) -> Iterator[Resource]:
     for name, store in account.stores():
         unused = "down_after" if getattr(store, "shards", 1) > 1 else "node_timeout"
-        timers, shorter = shorter_timers(store, [key for key in FAILOVER_TIMERS if key != unused], 0.25)
-        if not timers or name not in account.services or not account.runs[0].faults:
+        _, shorter = shorter_timers(store, [key for key in FAILOVER_TIMERS if key != unused], 0.25)
+        shorter |= {"raft_multiplier": 1} if getattr(store, "raft_multiplier", 1) > 1 else {}
+        if not shorter or name not in account.services or not account.runs[0].faults:
             continue
-        text, remedy = (
-            f"{name} notices a failure only after its timers expire ({timers})",
-            f"shorter failover timers in {name}",
-        )
-        if getattr(store, "replicas", None) == 0:
-            text, remedy, shorter["replicas"] = f"{name} has no replica to fail over to", f"a replica and {remedy}", 1
-        if getattr(store, "shards", 1) > 1 and getattr(store, "full_coverage", False):
-            text += ", and with full_coverage all shards stop while one has no primary"
         priority = CONTENDED if account.events(name, "down", "paused") or account.share([name], *CUT_OFF) else POSSIBLE
-        yield Resource((name,), text, [Relaxation(remedy, account.change_store(name, shorter))], priority)
+        text, change = (
+            f"{name} fails over only after its timers expire ({{timers}})",
+            partial(account.change_store, name),
+        )
+        errors = account.outcomes(name, "error")
+        if has_no_replica := getattr(store, "replicas", None) == 0:
+            text = f"{name} has no replica to fail over to"
+        if (
+            getattr(store, "shards", 1) > 1
+            and getattr(store, "full_coverage", False)
+            and account.significance(errors) >= 1.0
+        ):
+            text += f", and with full_coverage all shards stop meanwhile ({counted(errors, 'error')} per run)"
+        if has_no_replica:
+            replica = Relaxation(f"a replica and shorter failover timers in {name}", change(shorter | {"replicas": 1}))
+            yield Resource((name,), text, [replica], priority)
+        else:
+            text += leaderless_suffix(account, name) if "leader_zone" in store.parameters else ""
+            yield with_timers(Resource((name,), text, [], priority), store, shorter, change)
     for name, _, written in account.written_services():
         if election := written.get("leader_elected"):
             given = election if isinstance(election, Mapping) else {"store": election}
@@ -206,7 +227,13 @@ def full_stores(account: Account) -> Iterator[Resource]:
                 f"with evict: {store.evict}, {name} refuses writes once its {format_size(store.memory_bytes)} are full"
             )
             evicting = Relaxation("eviction of old keys", account.change_store(name, {"evict": "allkeys-lru"}))
-            yield Resource((name,), text, [evicting], CONTENDED * account.significance(failed), rejections=failed)
+            yield Resource(
+                (name,),
+                text,
+                [evicting],
+                (POSSIBLE if account.has_harmful_fault else CONTENDED) * account.significance(failed),
+                rejections=failed,
+            )
 
 
 @mechanism("reads at the leader", keys=_store_keys(["leader_zone", "message_cpu", "watch_cpu"]))
@@ -214,7 +241,7 @@ def _leader_reads(account: Account) -> Iterator[Resource]:
     for name, _ in account.stores("leader_zone"):
         reads = [step for _, step in account.steps("call") if step.body in (f"{name}.get", f"{name}.get_consistent")]
         if reads and (members := len(account.instances(name))) > 1:
-            text = f"each read of {name} needs its leader, one of {members} members"
+            text = f"each read of {name} needs its leader, one of {members} members{leaderless_suffix(account, name)}"
             changes = {f"{step.key}.call": f"{name}.get_stale" for step in reads}
             stale = Relaxation("stale reads, which may return outdated values", changes)
             priority = max(SOURCE_OF_LOAD * pressure(1.5 * account.cpu.get(name, 0.0)), INHERENT)

@@ -9,6 +9,7 @@ from contextlib import suppress
 from statistics import fmean
 from typing import Any
 
+from sim.accounting._timers import round_duration
 from sim.accounting.account import Account
 from sim.accounting.holders import declared_time_s
 from sim.accounting.mechanisms.machines import DEMAND_KEYS, faster_store
@@ -88,7 +89,7 @@ def fan_outs(account: Account) -> Iterator[Resource]:
             f"errors reach its requests; the mean call takes {duration(fmean(times_s))}"
         )
         edges = [edge for edge in account.edges if edge.client == name and edge.to.service in callees]
-        hedge = {"after": ascii_duration(2 * max(times_s), 2), "attempts": 2}
+        hedge = {"after": round_duration(2 * max(times_s)), "attempts": 2}
         relaxations = [
             Relaxation(f"a hedged request after {hedge['after']}", account.calls.change(edges, "hedge", hedge)),
             Relaxation(

@@ -8,6 +8,7 @@ from sim.core.statistics import Estimate
 from sim.core.words import listed
 from sim.engine.measures.measure import MARGIN, Measure, MeasureInput, register
 from sim.engine.observed._clients import CONNECTED, DOWN_BELOW, GATHERED, TENANTS, client_counts
+from sim.engine.observed._optional_calls import incomplete_shares
 from sim.engine.observed.run import Run
 
 LEAST_SHARE = 0.002
@@ -72,13 +73,28 @@ class Disconnected(ClientShare):
 
 @register
 class IncompleteAnswers(ClientShare):
-    """Of the `scatter` and `broadcast` steps after which a handler went on, the share that lacked a reply."""
+    """Of the `scatter` and `broadcast` steps after which a handler went on, the share that lacked a reply. For
+    optional calls, the same share in the handler where it is highest."""
 
     name, claim, label, heading = "incomplete_share", "incomplete", "incomplete answers", "Incomplete"
     event, part, whole, place = GATHERED, "incomplete", "answers", 57
 
     def of_run(self, run: Run, seen: MeasureInput) -> float:
-        return self.count(run, seen, self.part) / (self.count(run, seen, self.whole) or 1.0)
+        gathered = self.count(run, seen, self.part) / (self.count(run, seen, self.whole) or 1.0)
+        return max([gathered, *self._by_handler(run, seen).values()])
+
+    def _by_handler(self, run: Run, seen: MeasureInput) -> dict[str, float]:
+        others = [
+            name for name in seen.names if not any(one[self.whole] for one in client_counts(run, GATHERED, [name]))
+        ]
+        return incomplete_shares(run, seen.outline, others, seen.span) if seen.outline else {}
+
+    def matters(self, seen: MeasureInput, *, claimed: bool) -> bool:
+        return super().matters(seen, claimed=claimed) or any(self.of_run(run, seen) > LEAST_SHARE for run in seen.runs)
 
     def sentence(self, of: Estimate, seen: MeasureInput) -> str:
+        run = max(seen.runs, key=lambda run: self.of_run(run, seen))
+        for handler in (name for name, share in self._by_handler(run, seen).items() if share == self.of_run(run, seen)):
+            owner = handler.removesuffix(".main")
+            return f"at least {self.text(of)} of the answers of {owner} lack the reply of an optional call"
         return f"{self.text(of)} of the gathered answers lack the reply of a shard or an instance"

@@ -37,6 +37,7 @@ class CompletionTimeQuantile(LatencyQuantile):
         super().__init__(p)
         self.name, self.claim, self.label = f"done_{p}_s", f"done_{p}", f"time until all work is done, {self.label}"
         self.phrase = self.phrase and f"{self.phrase} until all work is done"
+        self.infinite += " or were still queued at the end"
 
 
 for _p in QUANTILES:

@@ -14,6 +14,7 @@ from sim.core.statistics.estimate import withheld_estimate
 from sim.core.statistics.means import CONFIDENCE
 from sim.core.statistics.paired import sign_test
 from sim.engine.measures.measure import Measure, MeasureInput, register
+from sim.engine.observed.collapse import _is_recovering
 from sim.engine.observed.recovery import Recovery, find_recoveries
 from sim.engine.observed.run import Run
 
@@ -76,6 +77,8 @@ class RecoveryTime(Measure):
         longest = self.samples(seen).longest
         causes = Counter(one.detail for one in longest if one.detail and math.isinf(one.time_s) == math.isinf(of.value))
         cause = causes.most_common(1)[0][0] if causes else ""
+        if self.is_unfinished(seen):
+            return "still recovering when the run ended; a longer run.duration shows how long it takes"
         if math.isinf(of.value):
             return RecoveryTimes(longest).estimate().reason + (f"; {cause} stays abnormal" if cause else "")
         window = format_quantity(seen.outline.run.window_s, "time")
@@ -85,6 +88,11 @@ class RecoveryTime(Measure):
         return (
             f"back to normal {self.text(of)} after the fault or spike ends (in windows of {window}){slowest}{omitted}"
         )
+
+    def is_unfinished(self, seen: MeasureInput) -> bool:
+        """Return whether some runs have not recovered, and all of those were still recovering at their end."""
+        late = [run for run in seen.runs if math.isinf(self.of_run(run, seen))]
+        return bool(late) and all(seen.outline and _is_recovering(run, seen.outline) for run in late)
 
     def missing_value_sentence(self, of: Estimate) -> str:
         return of.reason

@@ -50,3 +50,19 @@ def growing_backlogs(runs: Sequence[Run], outline: Outline) -> dict[str, np.ndar
 def _grows_steadily(present: np.ndarray) -> bool:
     enough = present[-1] >= GROWTH * present[0] and present[-1] - present[0] >= MIN_GROWTH
     return bool(enough and (np.diff(present) > 0.0).all())
+
+
+def backlog_by_window(run: Run, outline: Outline, name: str) -> np.ndarray:
+    """Return the messages that waited in each window, at the broker or inside a consumer; shape (windows,)."""
+    return np.asarray(
+        dict(run.windows.columns_of_scopes("queue", [name]))[name]["queue"] + _prefetched_messages(run, outline, name)
+    )
+
+
+def _prefetched_messages(run: Run, outline: Outline, name: str) -> np.ndarray:
+    """Return the number of messages per time window that were delivered to a consumer but waited for a worker. Other
+    requests may wait there too, so the result is capped at the number of unacknowledged messages."""
+    columns = dict(run.windows.columns_of_scopes("queue", [name]))[name]
+    instances = [instance for service in outline.consumers_of(name) for instance in service.all_instances]
+    for_workers = sum(instance["queue"] for _, instance in run.windows.columns_of_scopes("instance", instances))
+    return np.asarray(np.clip(for_workers, 0.0, np.maximum(columns["in_system"] - columns["queue"], 0.0)))

@@ -35,8 +35,8 @@ class FinalFailure(NamedTuple):
     is_overload: bool = False
     """Whether the run never handled its final load, so that it had no normal state to return to."""
     may_recover: bool = False
-    """Whether a fault or spike was still active, a backlog was draining, or such outages come and go. Otherwise the run
-    has collapsed."""
+    """Whether a fault or spike was still active, a backlog or the failures were shrinking, or such outages come and
+    go. Otherwise the run has collapsed."""
 
 
 def has_collapsed(run: Run, outline: Outline | None = None) -> bool:
@@ -66,6 +66,7 @@ def find_final_failure(run: Run, outline: Outline | None = None) -> FinalFailure
         or (not intervals and _has_recovered_before(run, [failure.source] if failure.source else names))
         or is_backlog_draining(run, (since_s + run.end_s) / 2.0)
         or is_backlog_draining(run, since_s, MIN_DRAINED_REQUESTS)
+        or _is_improving(run, failure.source, since_s)
     )
 
 
@@ -89,6 +90,26 @@ def is_backlog_draining(run: Run, since_s: float, step: float = 0.0) -> bool:
     total = np.sum(backlogs, axis=0)
     means = np.array([total[part].mean() for part in parts])
     return bool((np.diff(means) < -step).all() and means[0] - means[-1] >= MIN_DRAINED_REQUESTS)
+
+
+def _is_improving(run: Run, source: str, since_s: float) -> bool:
+    """Return whether the availability rises, beyond binomial noise, in each quarter from `since_s` on."""
+    traffic = _Traffic(run, [source] if source else source_names(run), counts_late=True)
+    if not (parts := split_windows(run, since_s)):
+        return False
+    shares, requests = (np.array([amount(part) for part in parts]) for amount in (traffic.good_share, traffic.requests))
+    noise = np.sqrt(2.0 * shares * (1.0 - shares) / np.maximum(requests, 1.0))[1:]
+    return bool((np.diff(shares) > np.maximum(noise, 0.01)).all() and shares[-1] - shares[0] > LASTING_GAP)
+
+
+def _is_recovering(run: Run, outline: Outline) -> bool:
+    """Return whether failures or a backlog were still shrinking at the end of a run, after its last disturbance."""
+    calm_s = max((end_s for _, end_s in disturbance_intervals(run, outline)), default=math.inf)
+    if has_collapsed(run, outline):
+        return False
+    since_s = max(calm_s, failure.since_s) if (failure := find_final_failure(run, outline)) else calm_s
+    is_improving = any(_is_improving(run, source, since_s) for source in ("", *source_names(run)))
+    return is_improving or is_backlog_draining(run, (since_s + run.end_s) / 2.0)
 
 
 class _Traffic:

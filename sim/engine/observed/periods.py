@@ -56,13 +56,14 @@ def run_during_peak(run: Run, peak: LoadPeak, outline: Outline | None = None) ->
 
 def _candidate_periods(runs: Sequence[Run], outline: Outline) -> list[tuple[list[np.ndarray], str, int]]:
     """Return the periods, best first: a mask of windows for each run, its words, and the requests that it needs."""
+    before = [_is_measured(run) & (_active_faults(run).sum(axis=0).cumsum() == 0) for run in runs]
     if not outline.faults and any(service.new for service in outline.services):  # its episodes are rollouts
         after = [_calm_windows(run) & (_active_faults(run).sum(axis=0)[::-1].cumsum()[::-1] == 0) for run in runs]
-        return [(after, "after the rollout", ENOUGH_REQUESTS)]
+        sides = [(after, "after the rollout"), (before, "before the rollout")]
+        return [(*side, least) for least in (ENOUGH_REQUESTS, FEWEST_REQUESTS) for side in sides]
     if not any(_active_faults(run)[:, _is_measured(run)].any() for run in runs):
         return []
     noun = "the faults" if len({fault.cause for fault in outline.faults}) > 1 else "the fault"
-    before = [_is_measured(run) & (_active_faults(run).sum(axis=0).cumsum() == 0) for run in runs]
     calm = [_calm_windows(run) for run in runs]
     options = [(before, f"before {noun}"), (list(map(_longest_stretch, calm)), f"outside {noun}")]
     if not any(service.is_elastic for service in outline.services):

@@ -53,7 +53,11 @@ class ClientLimit:
             caller, to, about, twin = scope.call
             is_plain = not (caller.probe or about) and twin == 1
             if is_plain and caller.client == self.client and str(to) in self.endpoints:
-                yield scope, (scope.attempts["ok"] + scope.attempts["error"]) / run.end_s
+                # Attempts are counted for the whole run, including the calls that arrive while it drains.
+                ended = max(scope.total.offered - scope.total.unfinished, 1)
+                per_s = sum(scope.cohort.outcomes.values()) / run.measured_s
+                answered = scope.attempts["ok"] + scope.attempts["error"]
+                yield scope, min(answered / ended * per_s, answered / run.end_s)
 
     def utilization(self, run: Run, clients: float) -> float:
         """Return the utilization of the limit by `clients` instances; for per-server pools, that of the busiest

@@ -243,6 +243,8 @@ class Run:
     """The periods that were sampled (`run.sampling`); all other time was simulated in full."""
     fault_free: HasWindows | None = field(default=None, compare=False, repr=False)
     """The same run without its faults and rollouts; reading its `windows` may simulate it."""
+    control_events: int = field(default=0, compare=False, repr=False)
+    """The number of events that the control plane scheduled in Python; 0 in saved results."""
 
     def without_faults(self) -> Run | None:
         """Return this run with the time series that it would have had without its faults and rollouts; None if they are

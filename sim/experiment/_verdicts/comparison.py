@@ -6,7 +6,7 @@ docs/reference/statistics.md explains the methods.
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING
 
 from sim.core.errors import DsimError
@@ -21,14 +21,22 @@ from sim.experiment._metrics.bimodal import BimodalOutcome
 from sim.experiment._metrics.estimates import Estimates
 from sim.experiment._metrics.replications import Replications
 from sim.experiment._storage.tables import make_data_frame, record_to_row
+from sim.experiment._verdicts.concerns import DIAGNOSTICS
 from sim.experiment._verdicts.differences import (
     Difference,
     Meaning,
     VariantPair,
     differences,
     endpoint_differences,
-    find_trade_off,
     traffic_class_pair,
+)
+from sim.experiment._verdicts.overall import (
+    RUNS,
+    Change,
+    OverallVerdict,
+    overall_verdict,
+    unmeasured_changes,
+    weigh_tests,
 )
 from sim.experiment.display import NotebookDisplay
 
@@ -76,24 +84,27 @@ class Comparison(NotebookDisplay):
     """Instance-hours by variant, as in `extras`; empty if no variant starts or stops instances."""
     lost_writes: Mapping[str, Estimate] = field(default_factory=dict, kw_only=True, repr=False)
     """Acknowledged writes that a database lost, by variant, as in `extras`; empty if no variant lost any."""
+    overall: Mapping[str, OverallVerdict] = field(default_factory=dict, kw_only=True, repr=False)
+    """The verdict on each variant over everything that matters: its `word` (better, worse, trade-off, equal or
+    undecided), its `text`, and its `gains` and `losses`."""
 
     def __post_init__(self) -> None:
         """Keep `instance_hours` and `lost_writes` equal to their entries in `extras`. If either field is given, it
-        takes precedence."""
+        takes precedence. A missing overall verdict follows from the differences."""
         named = {"instance_hours": self.instance_hours, "lost_writes": self.lost_writes}
         extras = {**self.extras, **{name: estimates for name, estimates in named.items() if estimates}}
         object.__setattr__(self, "extras", extras)
         for name in named:
             object.__setattr__(self, name, extras.get(name, {}))
+        for variant in dict.fromkeys(entry.variant for entry in self.differences if entry.variant not in self.overall):
+            entries = [one for one in (*self.differences, *self.endpoints) if one.primary and one.variant == variant]
+            changes = [Change(meaning, "", text) for meaning, name, text in self.changes if name == variant]
+            object.__setattr__(self, "overall", {**self.overall, variant: weigh_tests(entries, changes)})
 
     def decided(self, variant: str) -> str:
-        """Return in one phrase how a variant significantly differs from the baseline, such as `worse and better`; empty
-        if no metric is decided."""
-        own = [entry for entry in (*self.differences, *self.endpoints) if entry.primary and entry.variant == variant]
-        if find_trade_off(own):
-            return "trade-off"
-        meanings = {entry.meaning for entry in own} | {word for word, name, _ in self.changes if name == variant}
-        return " and ".join(word for word in ("worse", "better", "differs") if word in meanings)
+        """Return `better`, `worse` or `trade-off` if a variant differs significantly from the baseline, or ""."""
+        found = self.overall.get(variant)
+        return found.word if found and (found.gains or found.losses) else ""
 
     def of(self, variant: str, source: str, metric: str) -> Difference:
         """Return the difference for one variant, traffic class and metric. Raises: DsimError if it was not compared."""
@@ -136,16 +147,36 @@ def compare(
     notes, extra = tuple(_comparison_notes(results, baseline)), results.extra_measures()
     measured = {variant: results.measured(variant) for variant in results.variants}
     extras = {measure.name: {variant: own[measure.name] for variant, own in measured.items()} for measure in extra}
-    changes = tuple(change for measure in extra for change in _extra_measure_changes(measure, measured, baseline))
+    changes = [change for measure in extra for change in _extra_measure_changes(results, measure, measured, baseline)]
     outlooks = _variant_outlooks(results)
     offered = {variant: measured[variant]["offered_per_s"].value for variant in outlooks}
     bimodal = results.fates()
-    changes += tuple(_bimodal_changes(bimodal, found, baseline, replications, confidence))
+    changes += _bimodal_changes(bimodal, found, baseline, replications, confidence)
     others = [variant for variant in results.variants if variant != baseline]
     sides = [((results, baseline), (results, variant)) for variant in others]
     endpoints = endpoint_differences(sides, found, margin, confidence)
+    overall = dict.fromkeys(others, OverallVerdict("undecided"))
+    for variant, pair in zip(others, sides, strict=True) if replications > 1 else ():
+        entries = [entry for entry in (*found, *endpoints) if entry.variant == variant]
+        own = [change for name, change in changes if name == variant]
+        more = list(unmeasured_changes(*pair, margin, confidence))
+        overall[variant] = overall_verdict(*pair, entries, own + more, margin)
+        shown = {one.meaning for one in own} | {entry.meaning for entry in entries if entry.primary}
+        changes += [(variant, change) for change in more if change.meaning not in shown]
+    texts = tuple((change.meaning, variant, change.text) for variant, change in changes)
     return Comparison(
-        baseline, replications, found, bimodal, notes, results.caveat, extras, changes, outlooks, offered, (), endpoints
+        baseline, replications, found, bimodal, notes, results.caveat, extras, texts, outlooks, offered, (), endpoints,
+        overall=overall,
+    )  # fmt: skip
+
+
+def compare_results(before: Replications, now: Replications, confidence: float = CONFIDENCE) -> Comparison:
+    """Compare two results of one variant each, as the variants `before` and `now`."""
+    sides = {"now": now, "before": before}
+    models = {name: side.models[side.variants[0]] for name, side in sides.items()}
+    runs = [replace(run, variant=name) for name, side in sides.items() for run in side.runs]
+    return compare(
+        Replications(models, runs, 0.0, origin=now.origin, warmup=now.warmup), "before", confidence=confidence
     )
 
 
@@ -157,17 +188,18 @@ def _variant_outlooks(results: Replications) -> dict[str, Outlook]:
 
 
 def _extra_measure_changes(
-    measure: Measure, measured: Mapping[str, Estimates], baseline: str
-) -> Iterator[tuple[Meaning, str, str]]:
+    results: Replications, measure: Measure, measured: Mapping[str, Estimates], baseline: str
+) -> Iterator[tuple[str, Change]]:
     name, base = measure.name, measured[baseline]
     for variant, own in measured.items():
         if variant != baseline and (text := measure.verdict(base.samples(name), own.samples(name))):
-            yield measure.meaning(own[name].value - base[name].value), variant, text
+            is_minor = name in DIAGNOSTICS and not (results.judged and results.judged.measure is measure)
+            yield variant, Change(measure.meaning(own[name].value - base[name].value), name, text, is_minor)
 
 
 def _bimodal_changes(
     bimodal: Sequence[BimodalOutcome], found: Sequence[Difference], baseline: str, replications: int, confidence: float
-) -> Iterator[tuple[Meaning, str, str]]:
+) -> Iterator[tuple[str, Change]]:
     """Compare variants by their numbers of runs that went badly, if their runs split into two groups (a bimodal
     outcome) and the means are therefore inconclusive."""
     decided = {(entry.variant, entry.source) for entry in found if entry.primary and entry.verdict == "differs"}
@@ -186,7 +218,7 @@ def _bimodal_changes(
         if agrees and sign_test(len(bad - bad_before), len(bad_before - bad)) <= 1.0 - confidence:
             whose = f" for {entry.source}" if several else ""
             text = f"{len(bad)} of {replications} runs {outcome.happened}{whose}, instead of {len(bad_before)}"
-            yield meaning, entry.variant, text
+            yield entry.variant, Change(meaning, RUNS, text)
 
 
 def _choose_baseline(results: Replications, baseline: str | None) -> str:

@@ -28,8 +28,8 @@ from sim.experiment._metrics.replications import PrimaryMeasure, Replications
 
 Meaning = Literal["better", "worse", "differs", "equal", "undecided"]
 Outcome = Meaning | Literal["trade-off"]
-"""The overall result of comparing a variant with the baseline. `trade-off` means better for one traffic class or
-endpoint, and worse for another."""
+"""The overall result of comparing a variant with the baseline. `trade-off` means better in one respect, and worse in
+another."""
 LOWER_PERCENTILES = {"latency_p99_s": ("latency_p95_s", "latency_p50_s"), "done_p99_s": ("done_p95_s", "done_p50_s")}
 """Lower percentiles that replace a p99 which cannot be compared; the first comparable one gives the verdict."""
 Side = tuple[Replications, str]

@@ -19,6 +19,8 @@ from sim.core.statistics import Estimate, Latencies, Samples, slower_share
 from sim.core.statistics.means import CONFIDENCE
 from sim.engine.measures import CLAIMED, Measure
 from sim.engine.measures._workloads import GuaranteeViolations
+from sim.engine.measures.recovery import RecoveryTime
+from sim.engine.observed.recovery import disturbance_intervals
 from sim.engine.observed.run import Run
 from sim.experiment._metrics.estimates import Estimates
 from sim.experiment._metrics.replications import Replications
@@ -84,6 +86,10 @@ def judge_claim(results: Replications, claim: Claim, variant: str, *, confidence
         and measure.judge(runs)[0] == "fails"
     ):
         return replace(judged, status="holds")  # one violation proves it
+    if isinstance(measure, RecoveryTime) and claim.of is None and measure.is_unfinished(own.seen):
+        observed_s = max(run.end_s - disturbance_intervals(run, results.models[variant])[-1][1] for run in runs)
+        if observed_s < claim.limit:
+            return replace(judged, reason="it was still recovering; the run is too short to tell")
     if claim.of is None:
         above = _excess_over_limit_interval(claim, samples, value, confidence)
     elif claim.of not in results.variants or claim.of in results.unstable():

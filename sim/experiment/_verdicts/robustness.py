@@ -57,15 +57,8 @@ def check_verdict_robustness(
 
 
 def overall_verdict(comparison: Comparison, variant: str) -> str:
-    """Return all verdicts on a variant's primary metrics in one phrase. Identical values count as equal."""
-    primary = [entry for entry in comparison.differences if entry.primary and entry.variant == variant]
-    if decided := comparison.decided(variant):
-        return decided
-    is_equal = all(
-        entry.verdict == "equal" or (entry.difference.has_interval and entry.base.value == entry.other.value)
-        for entry in primary
-    )
-    return "equal" if primary and is_equal else "undecided"
+    """Return the overall verdict on a variant in one word."""
+    return comparison.overall[variant].word if variant in comparison.overall else "undecided"
 
 
 def _candidate_unknowns(results: Replications, variants: Sequence[str]) -> tuple[Unknown, ...]:

@@ -11,7 +11,7 @@ from abc import ABC, abstractmethod
 from sim.scenario._builder.arguments import UNCHANGED, given_keys
 
 if TYPE_CHECKING:
-    from sim.scenario._builder.types import Arrivals, Balance, Breaker, Cache, CallForm, CallPolicyForm, Cgroup, ChannelForm, ChaosForm, ChaosFormPatch, Claim, DefaultsForm, DefaultsFormPatch, Distribution, Duration, EffectsForm, EffectsFormPatch, Eject, ElectedForm, Endpoint, FailureOutageDict, FaultPatch, Filters, FromForm, Group, Health, Hedge, Instances, Integer, Keys, Limit, Limits, LinkNameForm, Locality, LongLivedForm, MirrorForm, NetworkForm, NetworkFormPatch, Nodes, NodesAutoscaleDict, NodesClockDict, NodesDiskDict, Number, OneWayForm, PoolFormPatch, PricesForm, PricesFormPatch, Process, RecordedForm, Registry, RegistryPatch, Retry, RolloutFormPatch, RolloutReshardDict, RunForm, RunFormVariant, Scaler, Scheduler, ServiceBatchDict, ServiceConcurrencyDict, ServiceConsumeEntryDict, ServiceCoreContentionDict, ServiceDisruptionBudgetDict, ServiceFormPatch, ServiceLivenessProbeDict, ServiceMemoryDict, ServiceReadinessProbeDict, ServiceSchedulerDict, ServiceSlowdownItemDict, ServiceSpeedVariationDict, ServiceStartDict, ServiceStopDict, Sharding, SloForm, Step, Stick, StorePatch, Strategy, Subset, SystemOriginsEntryDict, SystemUnknownsEntryDict, Targets, TrafficFormPatch, Transport, UserCode, WorkersForm, Workload
+    from sim.scenario._builder.types import Arrivals, Balance, Breaker, Cache, CallForm, CallPolicyForm, Cgroup, ChannelForm, ChaosForm, ChaosFormPatch, Claim, DefaultsForm, DefaultsFormPatch, DesignForm, Distribution, Duration, EffectsForm, EffectsFormPatch, Eject, ElectedForm, Endpoint, FailureOutageDict, FaultPatch, Filters, FromForm, Group, Health, Hedge, Instances, Integer, Keys, Limit, Limits, LinkNameForm, Locality, LongLivedForm, MirrorForm, NetworkForm, NetworkFormPatch, Nodes, NodesAutoscaleDict, NodesClockDict, NodesDiskDict, Number, OneWayForm, PoolFormPatch, PricesForm, PricesFormPatch, Process, RecordedForm, Registry, RegistryPatch, Retry, RolloutFormPatch, RolloutReshardDict, RunForm, RunFormVariant, Scaler, Scheduler, ServiceBatchDict, ServiceConcurrencyDict, ServiceConsumeEntryDict, ServiceCoreContentionDict, ServiceDisruptionBudgetDict, ServiceFormPatch, ServiceLivenessProbeDict, ServiceMemoryDict, ServiceReadinessProbeDict, ServiceSchedulerDict, ServiceSlowdownItemDict, ServiceSpeedVariationDict, ServiceStartDict, ServiceStopDict, Sharding, SloForm, Step, Stick, StorePatch, Strategy, Subset, SystemOriginsEntryDict, SystemUnknownsEntryDict, Targets, TrafficFormPatch, Transport, UserCode, WorkersForm, Workload
 
 
 class SystemMethods(ABC):
@@ -48,6 +48,7 @@ class SystemMethods(ABC):
         play: Mapping[Any, str | Sequence[Any] | Mapping[Any, Any]] | None = None,
         unknowns: Mapping[Any, SystemUnknownsEntryDict] | None = None,
         origins: Mapping[Any, Literal['assumed', 'configured', 'inferred', 'measured'] | SystemOriginsEntryDict] | None = None,
+        design: DesignForm | None = None,
         recorded: RecordedForm | None = None,
         include: str | Sequence[str] | None = None,
     ) -> None:
@@ -72,6 +73,7 @@ class SystemMethods(ABC):
             play: the settings that can be changed on the interactive page; in YAML e.g. `{run.load: 50%..300%}`
             unknowns: keys whose true value is not known, with their pessimistic and optimistic values; in YAML e.g. `{services.api.cores: {pessimistic: 1, optimistic: 8}}`
             origins: whether values were measured, configured, inferred or assumed; in YAML e.g. `{services.api.cores: assumed}`
+            design: which keys a fix may change; in YAML e.g. `{facts: [services.*.instances]}`
             recorded: the load at which the system was observed; in YAML e.g. `{rate: 11.4/s}`
             include: other files, merged below this one; in YAML e.g. `parts/network.yaml`
         """

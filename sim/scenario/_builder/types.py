@@ -170,6 +170,8 @@ DefaultsForm: TypeAlias = "DefaultsFormDict"
 DefaultsFormDict = TypedDict("DefaultsFormDict", {"calls": "CallPolicyForm"}, total=False)
 DefaultsFormPatch: TypeAlias = "DefaultsFormPatchDict"
 DefaultsFormPatchDict = TypedDict("DefaultsFormPatchDict", {"calls": "CallPolicyFormPatch | None"}, total=False)
+DesignForm: TypeAlias = "DesignFormDict"
+DesignFormDict = TypedDict("DesignFormDict", {"choices": "Sequence[str]", "facts": "Sequence[str]", "only": "Sequence[str]"}, total=False)
 DiskStepForm: TypeAlias = "DiskStepFormDict"
 DiskStepFormDict = TypedDict("DiskStepFormDict", {"disk": "OperationForm", "draw": "Literal['attempt', 'request']"}, total=False)
 Distribution: TypeAlias = "BuiltDistribution | Duration | DistributionDict | DistributionPercentilesDict"

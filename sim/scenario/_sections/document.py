@@ -33,6 +33,7 @@ from sim.model.forms.fields import (
     require,
 )
 from sim.model.forms.schemas import any_of, choices_schema, list_schema, one_or_list_schema
+from sim.scenario._sections.design import DesignForm
 from sim.scenario._sections.effects import EffectsForm
 from sim.scenario._sections.expectations import ExpectForm
 from sim.scenario._sections.machines import NetworkForm, PoolForm
@@ -349,6 +350,12 @@ class ScenarioForm(Form):
     )
     origins: Annotated[Any, WithJsonSchema(ORIGINS_SCHEMA)] = declare_optional(
         "whether values were measured, configured, inferred or assumed", "{services.api.cores: assumed}"
+    )
+    design: DesignForm = declare_optional(
+        "which keys a fix may change",
+        "{facts: [services.*.instances]}",
+        DesignForm(),
+        left_out="all but traffic, distances, faults, service times and providers",
     )
     recorded: RecordedForm | None = declare_optional("the load at which the system was observed", "{rate: 11.4/s}")
     include: Annotated[Any, WithJsonSchema(INCLUDE_SCHEMA)] = declare_optional(

@@ -41,6 +41,7 @@ FIXED: dict[Path, str] = {
     ("play",): "the interactive page has the same controls for every variant",
     ("unknowns",): "a variant pins an unknown by setting its key",
     ("origins",): "it is about the file's own values",
+    ("design",): "all variants have the same choices",
     ("recorded",): "there is one recording",
     ("include",): "files are included before variants are made",
     **dict.fromkeys(

@@ -25,7 +25,7 @@ Corner = Literal["pessimistic", "optimistic"]
 CORNERS: tuple[Corner, ...] = ("pessimistic", "optimistic")
 PHRASES = ("about", "narrow")
 ENTRY_EXAMPLE = "{pessimistic: 1, optimistic: 8}"
-NOT_VARIED = frozenset({*UNREACHABLE, KEY, "origins", "recorded", "run", "scenario"})
+NOT_VARIED = frozenset({*UNREACHABLE, KEY, "design", "origins", "recorded", "run", "scenario"})
 """Top-level scenario sections whose keys cannot be listed under `unknowns:`, because they do not describe the simulated
 system."""
 KeyPath = tuple[str, ...]

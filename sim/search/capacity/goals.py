@@ -14,6 +14,7 @@ from sim.core.errors import DsimError
 from sim.core.numbers import format_configured_duration, format_quantity
 from sim.core.words import listed
 from sim.engine.measures import CLAIMED, MeasureInput
+from sim.engine.observed.outline import Outline
 from sim.engine.observed.run import Run
 from sim.model.claims import Claim
 from sim.model.forms import MistakeError
@@ -50,11 +51,11 @@ class CapacityGoal:
             return words.format_percentage(value)
         return f"{100.0 * value:.{max(0, 2 - math.floor(math.log10(100.0 * (1.0 - value))))}f} %"
 
-    def amount_and_allowance(self, run: Run) -> tuple[float, float]:
+    def amount_and_allowance(self, run: Run, outline: Outline | None = None) -> tuple[float, float]:
         """Return a run's observed amount, such as its slow requests, and the amount that the claim allows. The claim
         holds if the ratio of their sums over all replications is below 1."""
         measure = CLAIMED[self.claim.metric]
-        seen = measure.looks_at(MeasureInput([run], self.sources))
+        seen = measure.looks_at(MeasureInput([run], self.sources, outline=outline))
         if run.stopped is not None:
             offered = max(float(seen.scope(run).intended_request_count), 1.0)
             return STOPPED * offered, offered

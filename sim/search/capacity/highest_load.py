@@ -6,6 +6,7 @@ import math
 from collections.abc import Callable, Sequence
 from concurrent.futures import Executor
 from dataclasses import replace
+from datetime import timedelta
 from functools import partial
 
 import numpy as np
@@ -13,8 +14,9 @@ import numpy as np
 from sim.core.errors import DsimError, ScenarioErrors
 from sim.core.statistics import Estimate
 from sim.core.statistics.crossing import ObjectiveExcess, interpolate_crossing_load
+from sim.core.traffic import Closed
+from sim.core.traffic.simple import Renewal, SteadyArrivals
 from sim.experiment._running.execution import check_plan, check_workers
-from sim.experiment._running.jobs import Workers
 from sim.experiment._verdicts.judging import judge_claim
 from sim.experiment.busiest import busiest_stations
 from sim.model import Model
@@ -25,6 +27,7 @@ from sim.scenario.analysis import Explanation, explain, words
 from sim.scenario.analysis.outlook import Outlook, outlook
 from sim.scenario.analysis.ranges import saturation_point
 from sim.scenario.loader import ScenarioLike
+from sim.search._work import is_large_system
 from sim.search.budget import RunBudget
 from sim.search.capacity.goals import CapacityGoal, read_goals
 from sim.search.capacity.load_search import (
@@ -46,6 +49,10 @@ REPLICATIONS = 5
 STEP_BACK = 0.02
 """Share by which the load is first reduced when confirmation runs refute the capacity found. Each further reduction is
 twice as large, up to a half."""
+_DEFAULT_RUNS, _LARGE_RUNS = 1000, 9
+"""The default budget for a variant, and that for a large system, whose loads get one run each."""
+_LARGE_MEASURED_S, _LARGE_START = 20.0, 0.6
+"""The measured time of a large, steady system's runs, and its first load as a share of the saturation load."""
 
 
 def find_capacity(
@@ -58,6 +65,7 @@ def find_capacity(
     workers: int | None = None,
     executor: Executor | None = None,
     progress: Callable[[SearchProgress], None] = lambda attempt: None,
+    budget: int | str | timedelta | None = None,
 ) -> Capacities:
     """Find the highest load at which a claim holds, for each variant.
 
@@ -69,7 +77,8 @@ def find_capacity(
             four times as many, until the capacity is known to 2 %. It is then confirmed on fresh seeds.
         seed, workers, executor: see `run_scenario`.
         progress: called repeatedly with the state of the search.
-
+        budget: `200runs`, `60s` or `5x` for each variant. If it ends first, or after Ctrl-C, the answer is the range
+            known so far. By default 1,000 runs; for a large system, 9 short ones.
     Raises: DsimError for a claim that cannot be searched for, or if no variant has a capacity.
     """
     replications, seed = check_plan(replications, seed)
@@ -82,23 +91,32 @@ def find_capacity(
         name: read_goals(claim, [s.name for s in model.sources], scenario.variants, model._consumers)
         for name, model in models.items()
     }
-    found, without = [], {}
+    found, without, is_interrupted = [], {}, False
     for name, model in models.items():
         first = replications or max(model.run.replications, REPLICATIONS)
-        search = partial(_CapacitySearch, scenario, goals[name], seed, runners, progress)
+        if is_interrupted:
+            without[name] = f"{name}: not searched, because of the interrupt"
+            continue
+        runs = RunBudget.parse(
+            max(_DEFAULT_RUNS, 100 * first) if budget is None else budget, _DEFAULT_RUNS, runners, lambda _: None
+        )
+        search = partial(_CapacitySearch, scenario, goals[name], seed, runs, progress)
         limit = outlook(scenario, name) if scenario.unknowns_in(name) or scenario.recorded else None
         try:
             if limit and limit.unknowns:
                 capacity = _search_across_unknowns(scenario, name, search, first, limit)
             else:
-                capacity = search(model).find_capacity(first)
+                capacity = search(model).find_capacity(first, may_economize=budget is None and replications is None)
             found.append(replace(capacity, outlook=limit))
         except DsimError as error:
             without[name] = str(error)
+        is_interrupted = runs.is_interrupted
+    if is_interrupted and not found:
+        raise KeyboardInterrupt
     if not found:
         raise ScenarioErrors(list(without.values()))
     found.sort(key=lambda one: (one.values == "pessimistic", one.amount, one.users.value), reverse=True)
-    return Capacities(scenario.name, claim, tuple(found), without)
+    return Capacities(scenario.name, claim, tuple(found), without, is_interrupted)
 
 
 def _search_across_unknowns(
@@ -122,6 +140,10 @@ def _search_across_unknowns(
                 found if is_same else search(other, CORNER_EXECUTIONS, is_coarse=True).find_capacity(runs[corner])
             )
         except DsimError:
+            if point.trials.budget.left <= 0:
+                return replace(
+                    found, values="most plausible", stopped_after=point.trials.budget.spent, confirmation=None
+                )
             corners[corner] = None  # no load meets the claim
     ends = [found, *filter(None, corners.values())]
     limits = [end.amount for end in ends if end.is_limit]
@@ -146,7 +168,7 @@ class _CapacitySearch:
         scenario: Scenario,
         goals: tuple[CapacityGoal, ...],
         seed: int | None,
-        workers: Workers,
+        budget: RunBudget,
         progress: Callable[[SearchProgress], None],
         model: Model,
         executions: int | None = None,
@@ -156,7 +178,7 @@ class _CapacitySearch:
         """Set up the search. With `executions`, runs are limited to about that many handler executions, and finding no
         limit is not an error."""
         self.model, self.goals, self.progress = with_plan(model, seed=seed), goals, progress
-        self.trials = ClaimTrials(scenario, [goal.claim for goal in goals], RunBudget(workers=workers))
+        self.trials = ClaimTrials(scenario, [goal.claim for goal in goals], budget)
         self.explained: Explanation = explain(model)
         opened = [source for source in self.explained.sources if source.users is None]
         self.declared_per_s = sum(source.rate_per_s for source in opened)
@@ -173,7 +195,33 @@ class _CapacitySearch:
             if (point := saturation_point(model)).is_contended:
                 self.most = point.rate_per_s / sum(source.rate_per_s for source in self.explained.sources)
 
-    def find_capacity(self, replications: int) -> Capacity:
+    def find_capacity(self, replications: int, *, may_economize: bool = False) -> Capacity:
+        """Return the capacity or, if the budget ends first, what is known of it."""
+        start = 0.0
+        if is_rough := may_economize and is_large_system(sum(one.rate_per_s for one in self.explained.endpoints)):
+            self.model, self.is_coarse, replications = _shortened(self.model), True, 1
+            self.trials.budget.limit, start = _LARGE_RUNS, _LARGE_START * self.most if math.isfinite(self.most) else 1.0
+        with self.trials.budget.until_stopped():
+            found = self._search(replications, start)
+            if not is_rough:
+                return found
+        return self._partial_capacity()
+
+    def _partial_capacity(self) -> Capacity:
+        self.search.replications, spent = 1, self.trials.budget.spent
+        below, above = self.search.bracketing_trials()
+        if below is None:
+            known = (
+                f"the claim fails at {words.format_percentage(above.load)} of the file's load"
+                if above
+                else "no load was judged"
+            )
+            raise DsimError(f"{self.model.variant}: the budget ended after {spent} runs; {known}; raise --budget")
+        self.search.trials = {trial.load: trial for trial in (below, above) if trial}
+        found = self._capacity(Estimate(below.load, below.load, (above or below).load), is_limit=above is not None)
+        return replace(found, replications=below.replications, stopped_after=spent)
+
+    def _search(self, replications: int, start: float) -> Capacity:
         users = None if self.is_open else self.declared_users
         self.search = LoadSearch(
             self._try_load,
@@ -183,6 +231,7 @@ class _CapacitySearch:
             not self.is_open,
             ceiling=self.ceiling,
             is_coarse=self.is_coarse,
+            _start=start,
         )
         is_limit = True
         try:
@@ -194,8 +243,12 @@ class _CapacitySearch:
                 raise DsimError(self._holds_at_all_loads_message()) from None
             highest = max(self.points)
             load, is_limit = Estimate(highest, highest, highest), False
+        found = self._capacity(load, is_limit=is_limit)
+        return self._confirm_capacity(found, replications) if is_limit and not self.is_coarse else found
+
+    def _capacity(self, load: Estimate, *, is_limit: bool) -> Capacity:
         curve = tuple(self.points[at] for at in sorted(self.points))
-        found = Capacity(
+        return Capacity(
             self.model.variant,
             load,
             self.declared_per_s,
@@ -208,7 +261,6 @@ class _CapacitySearch:
             tuple(service.name for service in self.model.services if service.most > len(service.instances)),
             is_limit=is_limit,
         )
-        return self._confirm_capacity(found, replications) if is_limit and not self.is_coarse else found
 
     def _confirm_capacity(self, found: Capacity, replications: int) -> Capacity:
         """Rerun the load that was found on fresh seeds, and lower it until the claim is not refuted.
@@ -224,6 +276,7 @@ class _CapacitySearch:
                 break
             refuted.append(point)
             found = replace(found, binding=self._first_failing_goal(trial))
+            self.search.trials[load], self.points[load] = trial, point  # for a partial answer
             load, step = self._whole_users(load * (1.0 - step)), min(2.0 * step, 0.5)
             if load < LEAST:
                 raise DsimError(
@@ -253,6 +306,7 @@ class _CapacitySearch:
         judged = self.trials.judge(with_plan(self._start_load(load), replications=replications))
         trial, self.points[load] = self._evaluate_load(load, judged)
         self.fresh_runs[load] = runs_to_confirm(judged.results.runs, None)
+        self.trials.budget.start_pacing()
         return trial
 
     def _start_load(self, load: float) -> Model:
@@ -267,7 +321,8 @@ class _CapacitySearch:
             judge_claim(results, Claim("", rate, ">", 0.0), self.model.variant).value.value
             for rate in ("offered", "throughput")
         )
-        measured = [[goal.amount_and_allowance(run) for run in results.runs] for goal in self.goals]
+        outline = results.models[self.model.variant]
+        measured = [[goal.amount_and_allowance(run, outline) for run in results.runs] for goal in self.goals]
         trial = LoadTrial(load, np.array([*measured, judged.stability.budgets]).transpose(0, 2, 1), throughput_per_s)
         return trial, LoadPoint(
             load,
@@ -317,6 +372,16 @@ class _CapacitySearch:
             f"succeed; ask for "
             "something that overload breaks, e.g. 'availability >= 99%'"
         )
+
+
+def _shortened(model: Model) -> Model:
+    """Return a model with a short measured time, unless something happens in it."""
+    plan = model.run
+    is_steady = all(isinstance(source.arrivals, SteadyArrivals | Renewal | Closed) for source in model.sources)
+    if not is_steady or plan.warmup_auto or model.faults or any(one.is_disturbance for one in model.components):
+        return model
+    duration_s = min(plan.duration_s, plan.warmup_s + max(_LARGE_MEASURED_S, 10 * plan.window_s))
+    return with_plan(model, duration_s=duration_s, spans=())
 
 
 def scenario_at_load(scenario: Scenario, model: Model, load: float) -> Scenario:

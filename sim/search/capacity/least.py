@@ -9,7 +9,9 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from concurrent.futures import Executor
 from dataclasses import dataclass, field, replace
+from datetime import timedelta
 from functools import partial
+from itertools import takewhile
 from typing import Any
 
 from sim.answer.claims import claim_sentence
@@ -34,6 +36,7 @@ from sim.search.trials import trial_model, with_plan
 MANY_FAILURES = 0.01
 """Share of failed requests above which the failures are reported instead of the bottleneck alone."""
 MAX_INTEGER_RANGE = 10_000
+_DEFAULT_RUNS = 2000
 
 
 @dataclass(frozen=True, slots=True)
@@ -76,6 +79,9 @@ class MinimumSearchResult:
     extrapolation: str = ""
     """A note on how far the simulated load exceeds the load recorded on the real system; empty unless it clearly
     does."""
+    stopped_after: int = 0
+    """The number of runs after which the budget or Ctrl-C ended the search, or 0."""
+    is_interrupted: bool = False
 
     @property
     def last_insufficient_value(self) -> TriedValue | None:
@@ -87,6 +93,11 @@ class MinimumSearchResult:
     def sentences(self) -> list[str]:
         """Return the search result as sentences: its range across the uncertain parameters, if there are any, and then
         the result with the values in the scenario file."""
+        if self.stopped_after:
+            held, little = self.enough, self.last_insufficient_value
+            known = [f"{verb} with {one.value}" for verb, one in (("holds", held), ("fails", little)) if one]
+            caveat = f"This is a partial answer after {self.stopped_after} runs; a larger --budget searches further"
+            return [f"{self.key}: so far, {self.claim} {' and '.join(known)}", caveat]
         first, *rest = self._point_sentences()
         if self.corners:
             first, rest = self._range_sentence(), [f"With the most plausible values, {first}", *rest]
@@ -142,6 +153,7 @@ def find_least(
     workers: int | None = None,
     executor: Executor | None = None,
     progress: Callable[[str], None] = lambda value: None,
+    budget: int | str | timedelta | None = None,
 ) -> MinimumSearchResult:
     """Return the first value of a range with which a claim holds, confirmed on 10 to 60 fresh runs.
 
@@ -153,6 +165,7 @@ def find_least(
         variant: by default the scenario's baseline.
         replications, seed, workers, executor: see `run_scenario`.
         progress: called with each value that is tried.
+        budget: `200runs`, `60s` or `5x`; by default 2,000 runs. If it ends first, the answer is what is known so far.
     Raises: DsimError for a claim or a range that cannot be read.
     """
     scenario = scenario_of(scenario)
@@ -164,8 +177,27 @@ def find_least(
     name = variant or scenario.baseline
     scenario.resolve(name)  # raises for an unknown variant
     replications, seed = check_plan(replications, seed)
-    trials = ClaimTrials(scenario, claims, RunBudget(workers=check_workers(workers, executor)))
-    search = _MinimumValueSearch(trials, name, key, values, replications, seed, progress)
+    default = max(_DEFAULT_RUNS, 100 * (replications or scenario.models[name].run.replications))
+    runs = RunBudget.parse(
+        default if budget is None else budget, default, check_workers(workers, executor), lambda _: None
+    )
+    search = _MinimumValueSearch(ClaimTrials(scenario, claims, runs), name, key, values, replications, seed, progress)
+    complete: MinimumSearchResult | None = None
+    with runs.until_stopped():
+        complete = _complete_search(search, claim)
+    if complete and not runs.is_interrupted:
+        return complete
+    if not (tried := tuple(one for _, one in sorted(search.tried.items()))):
+        raise (
+            KeyboardInterrupt if runs.is_interrupted else DsimError(f"budget: got {budget}; too small to try one value")
+        )
+    held = list(takewhile(lambda one: one.holds, reversed(tried)))
+    found = MinimumSearchResult(scenario.name, key, claim, held[-1] if held else None, tried)
+    return replace(found, stopped_after=runs.spent, is_interrupted=runs.is_interrupted)
+
+
+def _complete_search(search: _MinimumValueSearch, claim: str) -> MinimumSearchResult:
+    scenario, name, key, values = search.trials.scenario, search.variant, search.key, search.values
     enough = search.first_confirmed_index(0)
     tried = {index: one for index, one in sorted(search.tried.items()) if not (one.holds and index < enough)}
     found = MinimumSearchResult(scenario.name, key, claim, tried.get(enough), tuple(tried.values()))
@@ -228,6 +260,7 @@ class _MinimumValueSearch:
         if self.corner:
             model = with_plan(model, replications=min(model.run.replications, SCOUT_REPLICATIONS))
         trial = self.trials.confirm(model, self.fresh_runs) if is_fresh else self.trials.judge(model)
+        self.trials.budget.start_pacing()
         if not is_fresh and trial.holds:
             self.fresh_runs = runs_to_confirm(trial.results.runs, self.replications)
         why = "" if self.corner else _limiting_factor(trial.results, name, has_unknowns=bool(changed.unknowns_in(name)))

@@ -104,7 +104,7 @@ class LoadSearch:
 
     def __post_init__(self) -> None:
         self.replications = min(SCOUT_REPLICATIONS, self.wanted)
-        self._start = self.most / STEPS if self._has_analytic_saturation else UNKNOWN[0]
+        self._start = self._start or (self.most / STEPS if self._has_analytic_saturation else UNKNOWN[0])
 
     @property
     def _has_analytic_saturation(self) -> bool:

@@ -105,6 +105,9 @@ class Capacity:
     with all uncertain parameters pessimistic or optimistic."""
     refuted_load: float | None = None
     """The load that the search had found, if fresh runs refuted it and `load` is lower."""
+    stopped_after: int = 0
+    """The number of runs after which the budget or Ctrl-C ended the search, or 0. `load` is then the highest load that
+    held, its upper bound the lowest that failed, and nothing is confirmed."""
 
     @property
     def amount(self) -> float:
@@ -148,6 +151,7 @@ class Capacities(NotebookDisplay):
     claim: str
     found: tuple[Capacity, ...]
     without: Mapping[str, str] = field(default_factory=dict)
+    is_interrupted: bool = False
 
     def __iter__(self) -> Iterator[Capacity]:
         return iter(self.found)

@@ -2,11 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+import math
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from statistics import fmean
 from typing import NamedTuple
+
+import numpy as np
 
 from sim.accounting.registry import Candidate
 from sim.accounting.resource import Relaxation
@@ -19,11 +23,16 @@ from sim.experiment import Results
 from sim.model import Model
 from sim.model.forms.scalar import to_inline_yaml
 from sim.scenario import Scenario
+from sim.scenario._sections.document import ScenarioForm
+from sim.search._work import run_work
 from sim.search.budget import BudgetSpentError
+from sim.search.causes._judging import Pair
 from sim.search.trials import outline_of
 
 Simulate = Callable[[Model, int], Run]
 """Simulates one replication of a model."""
+_COVERED, _WORTH_CUTTING, _CHEAP_WORK = 0.995, 0.75, 500_000
+"""Trials end once this share of the harm is over, if that is within this share of a run with more than this work."""
 
 
 class Step(NamedTuple):
@@ -57,6 +66,10 @@ class Counterfactual:
     def outline(self) -> Outline:
         return outline_of(self.model)
 
+    @property
+    def form(self) -> ScenarioForm:
+        return self.scenario.forms[self.model.variant]
+
 
 class Reruns:
     """Builds and runs the counterfactuals of one variant. A run beyond `limit` raises BudgetSpentError."""
@@ -66,7 +79,10 @@ class Reruns:
         name = diagnosis.variant
         scenario, self.variant = diagnosis.scenario.derived.get(name, (diagnosis.scenario, name))
         self.harm, self._simulate = diagnosis.harm, simulate
-        self.spent = self.limit = 0
+        self.spent = self.limit = 0.0
+        """The work of the reruns and its limit, in runs of the actual system."""
+        self.count = 0
+        self.expectations = (*diagnosis.results.origin.expectations, *scenario.expectations)
         outline, runs = diagnosis.results.models[name], diagnosis.results.of(name)
         model = replace(scenario.models[self.variant], run=replace(outline.run, record="none", warmup_auto=False))
         self.actual = Counterfactual((), scenario, model, {run.replication: run for run in runs}, diagnosis.candidates)
@@ -77,6 +93,56 @@ class Reruns:
         )
         """The replication on which every candidate is tried first."""
         self._known: dict[frozenset[str], Counterfactual | None] = {frozenset(): self.actual}
+        self._whole: dict[Counterfactual, Counterfactual] = {}
+        self._trial_plan = replace(model.run, duration_s=self._needed_s())
+
+    def _needed_s(self) -> float:
+        """Return how long a trial must be to see the harm: until it is over, and its last requests have ended."""
+        outline, runs, plan = self.actual.outline, self.actual.runs.values(), self.actual.model.run
+        is_cheap = fmean(map(run_work, runs)) < _CHEAP_WORK
+        if is_cheap or type(self.harm) is not Harm or any(run.stopped or run.sampled or not run.faults for run in runs):
+            return plan.duration_s
+        ends_s = [end_s for _, end_s in plan.spans]
+        for run in runs:
+            harm = np.cumsum(self.harm.by_window(run, outline))
+            ends_s.append(run.windows.start_s[np.searchsorted(harm, _COVERED * harm[-1])])
+        needed_s = plan.window_s * (math.ceil((max(*ends_s, plan.warmup_s) + outline.patience_s) / plan.window_s) + 3)
+        return needed_s if needed_s <= _WORTH_CUTTING * plan.duration_s else plan.duration_s
+
+    def whole(self, system: Counterfactual) -> Counterfactual:
+        """Return a counterfactual with the duration of the actual runs, which shows what its trials cut off."""
+        if system.model.run == self.actual.model.run:
+            return system
+        model = replace(system.model, run=self.actual.model.run)
+        return self._whole.setdefault(system, Counterfactual(system.steps, system.scenario, model))
+
+    @contextmanager
+    def unlimited(self) -> Iterator[None]:
+        """Allow the runs of a block whatever the limit, because a result must not be reported without them."""
+        limit, self.limit = self.limit, math.inf
+        try:
+            yield
+        finally:
+            self.limit = limit
+
+    def pair(self, before: Counterfactual, after: Counterfactual, replications: Sequence[int]) -> Pair:
+        """Return these replications of two systems for a comparison, simulating them if necessary."""
+        sides = []
+        for system in (before, after):
+            runs = [
+                replace(self._run(system, number), variant=self.variant, fault_free=None) for number in replications
+            ]
+            sides.append((Results({self.variant: system.outline}, runs, 0.0), self.variant))
+        return sides[0], sides[1]
+
+    def _run(self, system: Counterfactual, replication: int) -> Run:
+        if replication not in system.runs:
+            if self.spent >= self.limit:
+                raise BudgetSpentError
+            self.spent, self.count = self.spent + 1.0, self.count + 1
+            system.runs[replication] = run = self._simulate(system.model, replication)
+            self.spent += (run_work(run) + _CHEAP_WORK) / (run_work(self.actual.runs[replication]) + _CHEAP_WORK) - 1.0
+        return system.runs[replication]
 
     def build(self, steps: Sequence[Step]) -> Counterfactual | None:
         """Return the variant with these steps, or None if the scenario does not allow them."""
@@ -84,7 +150,7 @@ class Reruns:
         if (key := frozenset(changes)) not in self._known:
             try:
                 scenario = self.actual.scenario.changed(changes, [self.variant])
-                model = replace(scenario.resolve(self.variant), run=self.actual.model.run)
+                model = replace(scenario.resolve(self.variant), run=self._trial_plan)
                 self._known[key] = Counterfactual(tuple(steps), scenario, model)
             except DsimError:
                 self._known[key] = None
@@ -92,14 +158,15 @@ class Reruns:
 
     def amount(self, system: Counterfactual, replication: int) -> float:
         """Return the harm in one replication, which is simulated if necessary."""
-        if replication not in system.runs:
-            if self.spent >= self.limit:
-                raise BudgetSpentError
-            self.spent += 1
-            system.runs[replication] = self._simulate(system.model, replication)
-        run, failures = system.runs[replication], Harm()
-        added = failures.amount(run, system.outline) - failures.amount(self.actual.runs[replication], system.outline)
+        run, actual, failures = self._run(system, replication), self.actual.runs[replication], Harm()
         amount = self.harm.amount(run, system.outline)
+        if run.duration_s < actual.duration_s:  # a share of all requests, of which the later ones are unharmed
+            return (
+                amount
+                if run.stopped
+                else amount * _requests(run) / (_requests(run) + _later_requests(actual, run.duration_s))
+            )
+        added = failures.amount(run, system.outline) - failures.amount(actual, system.outline)
         return max(amount, self.amounts[replication]) if added > NOTABLE_SHARE else amount  # failing is no relief
 
     def remaining(self, system: Counterfactual, replications: Sequence[int] = ()) -> float:
@@ -114,3 +181,12 @@ class Reruns:
             results = Results({self.variant: system.outline}, list(system.runs.values()), 0.0, scenario=system.scenario)
             system.candidates = candidates_of(results, system.scenario, self.variant, self.harm)
         return system.candidates
+
+
+def _requests(run: Run) -> int:
+    return max(sum(scope.intended_request_count for scope in run.scopes if scope.kind == "source"), 1)
+
+
+def _later_requests(run: Run, from_s: float) -> float:
+    later = run.windows.start_s >= from_s
+    return float(sum(columns["offered"][later].sum() for _, columns in run.windows.columns_of_kind("source")))

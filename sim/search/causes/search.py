@@ -7,7 +7,7 @@ two causes can hide each other.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Generator, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from heapq import heappop, heappush
@@ -41,14 +41,24 @@ def _replaces_named_step(step: Step, named: Sequence[Step]) -> bool:
     return any(key.startswith(replaced) for one in named for key in one.relaxation.changes)
 
 
+def _smaller_subsets(settings: Sequence[str]) -> Generator[Sequence[str], bool, None]:
+    """Yield subsets to try, and receive whether each sufficed: the likeliest alone, then all but one at a time."""
+    for key in settings[:2] if settings[1:] else ():
+        if (yield [key]):
+            return
+    for key in reversed(settings):
+        if (rest := [other for other in settings if other != key]) and (yield rest):
+            settings = rest
+
+
 @dataclass
 class CauseSearch:
     """One search. It tries no new candidate after `usual_runs` reruns, or `most_runs` while most harm is
     unexplained."""
 
     reruns: Reruns
-    usual_runs: int
-    most_runs: int
+    usual_runs: float
+    most_runs: float
     refuted: set[tuple[str, str]] = field(default_factory=set)
     """The candidates that did not help on their own."""
     excluded: Collection[str] = ()
@@ -57,35 +67,63 @@ class CauseSearch:
     def find_causes(self) -> Counterfactual:
         """Return the counterfactual without the confirmed causes. It has no steps if there are none."""
         self.reruns.limit = self.most_runs
-        return self._extend(self.reruns.actual, CAUSES)
+        found = self._extend(self.reruns.actual, CAUSES)
+        return found if found.steps else self._alike_together() or found
+
+    def _alike_together(self) -> Counterfactual | None:
+        """Return the relaxation of all resources of one mechanism, if that helps: small delays add up along a chain."""
+        reruns, groups = self.reruns, dict[str, dict[tuple[str, str], Step]]()
+        for _, step in self._options(reruns.actual, ("limit",)):
+            groups.setdefault(step.candidate.mechanism.name, {}).setdefault(step.candidate.identity, step)
+        for steps in islice((list(group.values()) for group in groups.values() if len(group) > 2), 2):
+            reruns.limit = max(reruns.limit, reruns.spent + 1)
+            with suppress(BudgetSpentError, DsimError):
+                if (system := reruns.build(steps)) and self._helps(system, reruns.actual):
+                    return self._without_needless_steps(system, reruns.actual)
+        return None
 
     def find_fix(self, causes: Counterfactual) -> Counterfactual:
-        """Return a change of the design that removes the harm although the triggers occur, as far as one is found."""
+        """Return the relaxations that remove the harm although the triggers occur: the proof of the mechanism."""
         design = self.reruns.build([step for step in causes.steps if not step.is_trigger]) or self.reruns.actual
         self.reruns.limit = max(self.usual_runs - CONFIRMING_RUNS + 1, self.reruns.spent + 2)
-        with suppress(BudgetSpentError):
-            design = causes if design is causes else self._extend(design, AMPLIFIERS)
-            self.reruns.limit = self.usual_runs
-            self.reruns.remaining(design, self._replications(CONFIRMING_RUNS))
+        design = causes if design is causes else self._extend(design, AMPLIFIERS)
         return design if design.runs and self.reruns.remaining(design) <= 1.0 - MIN_RELIEF else self.reruns.actual
 
-    def find_remedy(self, design: Counterfactual, contributors: Sequence[Counterfactual]) -> Counterfactual:
-        """Return the design with each relaxation replaced by a more practical change that helps about as much."""
-        reruns, numbers = self.reruns, list(design.runs)
-        tolerated, reruns.limit = reruns.remaining(design) + MIN_SHARE, self.usual_runs
-        for other in contributors:
-            (step,) = other.steps
-            if step.relaxation in step.candidate.resource.remedies and reruns.remaining(other) <= tolerated:
-                return other
+    def find_remedy(self, design: Counterfactual, contributors: Sequence[Counterfactual] = ()) -> Counterfactual:
+        """Return the proof without the settings that were changed along with others, but do not matter."""
+        reruns, typical = self.reruns, [self.reruns.typical]
+        reruns.limit = self.usual_runs
         with suppress(BudgetSpentError, DsimError):
-            for identity, candidate in {one.candidate.identity: one.candidate for one in design.steps[::-1]}.items():
-                others = [step for step in design.steps if step.candidate.identity != identity]
-                for remedy in (one for one in candidate.resource.remedies if one.changes):
-                    system = reruns.build([*others, Step(candidate, remedy)])
-                    if system and all(reruns.remaining(system, part) <= tolerated for part in (numbers[:1], numbers)):
-                        design = system
-                        break
+            for index, (candidate, relaxation) in enumerate(design.steps):
+                resource, tolerated = candidate.resource, reruns.remaining(design, typical) + MIN_SHARE
+                if not resource.narrowed or relaxation != resource.relaxations[0]:
+                    continue
+                trials = _smaller_subsets(resource.settings)
+                with suppress(StopIteration):
+                    keys = next(trials)
+                    while True:
+                        part = resource.narrowed(keys)
+                        step = Step(candidate._replace(resource=part), part.relaxations[0])
+                        system = reruns.build([*design.steps[:index], step, *design.steps[index + 1 :]])
+                        if system and reruns.remaining(system, typical) <= tolerated:
+                            design = system
+                        keys = trials.send(design is system)
         return design
+
+    def find_mechanism(self) -> Counterfactual:
+        """Return the relaxations that remove the harm, without testing its triggers."""
+        self.reruns.limit = self.usual_runs
+        return self._extend(self.reruns.actual, AMPLIFIERS)
+
+    def find_aggravating_faults(self, named: Sequence[Step]) -> Iterator[Counterfactual]:
+        """Yield each further fault without which clearly less of the harm remains."""
+        reruns, known = self.reruns, {step.candidate.identity for step in named} | self.refuted
+        reruns.limit = self.usual_runs
+        for _, step in islice(self._options(reruns.actual, ("trigger",)), 3):
+            if step.candidate.identity not in known and (system := reruns.build([step])):
+                with suppress(BudgetSpentError, DsimError):
+                    if self._helps(system, reruns.actual) and reruns.remaining(system) <= 1.0 - 2 * MIN_SHARE:
+                        yield system
 
     def find_contributors(self, named: Sequence[Step]) -> list[Counterfactual]:
         """Return further single steps that each remove most of the harm, as far as the usual reruns allow.
@@ -175,6 +213,10 @@ class CauseSearch:
             is_added = is_resized or all(step.relaxation.changes.keys() <= changed for step in steps)
             if candidate.mechanism.name in self.excluded:
                 continue
+            if candidate.resource.narrowed and any(
+                one.candidate.identity == candidate.identity for one in system.steps
+            ):
+                continue  # timers that are shortened twice have implausible values
             if is_added and candidate.identity not in known:
                 continue  # a relaxation has added this resource
             for number, step in enumerate(step for step in steps if not applied.issuperset(overrides([step]))):
@@ -211,7 +253,10 @@ class CauseSearch:
                 if parent is self.reruns.actual:
                     self.refuted.add(step.candidate.identity)
                 if len(system.steps) - len(start.steps) < 3 and system is not parent:
-                    heappush(queue, (-PAIRED * min(score, 1.0), next(order), system, None))
+                    is_close = roles == AMPLIFIERS and self.reruns.remaining(system) < 0.8 * self.reruns.remaining(
+                        start
+                    )
+                    heappush(queue, (-score if is_close else -PAIRED * min(score, 1.0), next(order), system, None))
         return None
 
     def _replications(self, most: int) -> list[int]:

@@ -7,26 +7,27 @@ from concurrent.futures import Executor
 from dataclasses import asdict, replace
 from statistics import fmean
 
-from sim.accounting.phrases import counted, duration
-from sim.answer.cause import Factor, Fix, RootCause
+from sim.answer.cause import Factor, RootCause
 from sim.answer.diagnosis import Diagnosis, needs_reruns
-from sim.answer.harm import Backlog, success_p99_s
+from sim.answer.harm import Backlog, _harm_to_data
 from sim.answer.queues import summarize_queues
 from sim.answer.trends import deadlock_sentence, find_backlog_growth
 from sim.core.words import listed
-from sim.engine.observed._effects import allowed_repeats, mean_count, violations_text
 from sim.experiment import Results
+from sim.search._work import has_python_steps, python_events_per_run, run_work
 from sim.search.budget import RunBudget
-from sim.search.causes.reruns import Counterfactual, Reruns, Simulate, overrides
+from sim.search.causes._fixes import FixSearch
+from sim.search.causes._summary import summarize_cause
+from sim.search.causes.reruns import Counterfactual, Reruns, Simulate
 from sim.search.causes.search import MAJORITY, MAX_CONTRIBUTORS, CauseSearch
 
-USUAL_EVENTS, MOST_EVENTS, RUN_OVERHEAD_EVENTS = 5_000_000, 40_000_000, 100_000
-"""The simulated events that reruns may always use; those while most harm is unexplained; and the fixed cost of a
-run."""
-USUAL_SHARE = 0.7
+USUAL_EVENTS, MOST_EVENTS, RUN_OVERHEAD_EVENTS = 12_000_000, 40_000_000, 200_000
+"""The work that reruns may always use; that while most harm is unexplained; and the fixed cost of a run."""
+USUAL_SHARE = 0.8
 """The number of reruns that is always allowed, relative to the variant's replications."""
 FEWEST_RUNS, MOST_RUNS = 6, 60
-"""The bounds on the reruns for a variant while most of its harm is unexplained."""
+"""The bounds on the reruns for a variant while most of its harm is unexplained. All variants together may always make
+the lower number."""
 
 
 def find_causes(
@@ -60,9 +61,12 @@ def prove_cause(results: Results, variant: str, simulate: Simulate, *, thorough:
     is_wanted = needs_reruns(results, variant, thorough=thorough)
     if not (is_wanted and diagnosis.symptom and diagnosis.scenario and diagnosis.scenario.file):
         return diagnosis.cause
-    cost = (fmean(run.events for run in runs) + RUN_OVERHEAD_EVENTS) * len(results.variants)
-    most = MOST_RUNS if thorough else min(max(int(MOST_EVENTS / cost), FEWEST_RUNS, 2 * len(runs)), MOST_RUNS)
-    usual = most if thorough else min(int(max(USUAL_EVENTS / cost, USUAL_SHARE * len(runs))), most)
+    model = diagnosis.scenario.models[variant]
+    python_work = python_events_per_run(model) if has_python_steps(model) else 0.0
+    cost = (fmean(map(run_work, runs)) + python_work + RUN_OVERHEAD_EVENTS) * len(results.variants)
+    most = MOST_RUNS if thorough else min(max(MOST_EVENTS / cost, FEWEST_RUNS, 1.5 * len(runs)), MOST_RUNS)
+    usual = max(USUAL_EVENTS / cost, USUAL_SHARE * len(runs), FEWEST_RUNS / len(results.variants))
+    usual = most if thorough else min(usual, most)
     search = CauseSearch(Reruns(diagnosis, simulate), usual, most)
     if not (thorough or is_growing) and diagnosis.has_excessive_delay:
         search.excluded = ("service time",)  # less work shortens any p99, but this delay far exceeds the work
@@ -71,15 +75,37 @@ def prove_cause(results: Results, variant: str, simulate: Simulate, *, thorough:
     if not (causes := search.find_causes()).steps:
         causes = search.find_setting((), diagnosis.symptom.culprits) or causes
     if causes.steps:
-        cause = _confirmed_cause(diagnosis.symptom, search, causes)
+        cause = _with_harm_to_data(_confirmed_cause(diagnosis.symptom, search, causes), diagnosis, search, simulate)
     else:
         untested = [one for one in diagnosis.candidates if one.identity not in search.refuted]
         cause = diagnosis.suspicion(untested, "Suspected, not confirmed")
         if refuted := sorted({mechanism for mechanism, _ in search.refuted}):
             cause = replace(cause, sentence=f"{cause.sentence}. Reruns found little effect of: {', '.join(refuted)}")
-    cause = replace(cause, reruns=search.reruns.spent)
+    cause = replace(cause, reruns=search.reruns.count)
     results.causes = {**results.causes, variant: asdict(cause)}
     return cause
+
+
+def _with_harm_to_data(cause: RootCause, first: Diagnosis, search: CauseSearch, simulate: Simulate) -> RootCause:
+    """Add the mechanism of lost, stale or duplicated data, if that is not the harm that was explained."""
+    results, diagnosis = first.results, replace(first)
+    harm = diagnosis.harm = _harm_to_data(results.models[first.variant], results.of(first.variant), first.queues)
+    if harm is None or harm.label == search.reruns.harm.label:
+        return cause
+    reruns = Reruns(diagnosis, simulate)
+    proof = CauseSearch(reruns, max(search.usual_runs / 6, 0.5), 0).find_mechanism()
+    search.reruns.count += reruns.count
+    if not proof.steps:
+        return cause
+    factors = [Factor.from_candidate(step.candidate, "contributor") for step in proof.steps[:1]]
+    removed, change = (
+        100 * (1.0 - reruns.remaining(proof)),
+        listed(dict.fromkeys(one.relaxation.text for one in proof.steps)),
+    )
+    text = (
+        f". As for {harm.label}: {factors[0].text.partition('; ')[0]}; with {change}, {removed:.0f} % of them disappear"
+    )
+    return replace(cause, sentence=cause.sentence + text, summary=cause.summary + text)
 
 
 def _factors(reruns: Reruns, causes: Counterfactual, design: Counterfactual) -> list[Factor]:
@@ -89,9 +115,8 @@ def _factors(reruns: Reruns, causes: Counterfactual, design: Counterfactual) -> 
     for role, system in (("cause", causes), ("amplifier", design)):
         for step in system.steps:
             candidate = actual.get(step.candidate.identity, step.candidate)
-            candidate = (
-                step.candidate if candidate.resource.priority < step.candidate.resource.priority / 2 else candidate
-            )
+            if candidate.resource.priority < step.candidate.resource.priority / 2 or candidate.resource.narrowed:
+                candidate = step.candidate
             found.setdefault(
                 candidate.identity, Factor.from_candidate(candidate, "trigger" if step.is_trigger else role)
             )
@@ -99,7 +124,7 @@ def _factors(reruns: Reruns, causes: Counterfactual, design: Counterfactual) -> 
 
 
 def _confirmed_cause(symptom: RootCause, search: CauseSearch, causes: Counterfactual) -> RootCause:
-    reruns, design = search.reruns, search.find_fix(causes)
+    reruns, design = search.reruns, search.find_remedy(search.find_fix(causes))
     factors, share = _factors(reruns, causes, design), 1.0 - reruns.remaining(causes)
     main = [factor for factor in factors if factor.role != "amplifier"]
     parts = [factor.sentence for factor in main]
@@ -107,23 +132,33 @@ def _confirmed_cause(symptom: RootCause, search: CauseSearch, causes: Counterfac
         parts.append(symptom.sentence)
     subject = "this explains" if len(main) == 1 else "together they explain"
     extent = f"{'only ' if share < MAJORITY else ''}{100 * share:.0f} %"
-    parts.append(f"Confirmed by a rerun: {subject} {extent} of {reruns.harm.noun}")
+    parts.append(f"Confirmed by a rerun: {subject} {extent} of {reruns.harm.label}")
     parts += [factor.sentence for factor in factors if factor.role == "amplifier"]
+    triggers = [step for step in causes.steps if step.is_trigger]
+    faults = list(search.find_aggravating_faults(causes.steps)) if triggers else []
+    usual_runs, search.usual_runs = search.usual_runs, 0.8 * search.usual_runs - 4  # the rest is for the fix
     contributors = search.find_contributors([*causes.steps, *design.steps])
     named = [step for system in (causes, design, *contributors) for step in system.steps]
-    design = search.find_remedy(design, contributors)
     if len(contributors) < MAX_CONTRIBUTORS and (setting := search.find_setting(named, symptom.culprits)):
         contributors.append(setting)
-        design = design if design.steps else setting
-    for system in contributors:
+    for system in dict.fromkeys([*contributors, *faults]):
         (candidate, relaxation), removed = system.steps[0], 1.0 - reruns.remaining(system)
         factors.append(Factor.from_candidate(candidate, "contributor"))
         parts.append(f"{factors[-1].sentence}; with {relaxation.text}, {100 * removed:.0f} % of the harm disappears")
     culprits = _culprits(symptom, main)
     on_path = [symptom.chain.index(name, 1) for name in culprits if name in symptom.chain[1:]]
     chain = symptom.chain[: max(on_path) + 1] if on_path else ()
-    fix = _fix(reruns, design) if design.steps else None
-    return RootCause(". ".join(parts), culprits, chain, share, True, True, tuple(factors), fix)
+    reruns.limit = max(usual_runs, reruns.spent + (0 if triggers else 2))
+    fixes = FixSearch(reruns, [*triggers, *(system.steps[0] for system in faults)], design, contributors)
+    fix = fixes.find()
+    proof = design if design.steps else fixes.chosen or next((one for one in contributors if one not in faults), causes)
+    mechanisms = [one for one in _factors(reruns, causes, proof) if one.role != "trigger"]
+    events = {system.steps[0].candidate.resource.event: 1.0 - reruns.remaining(system) for system in faults}
+    summary = summarize_cause(
+        [step.candidate for step in triggers], mechanisms, symptom.sentence, 1.0 - reruns.remaining(proof), events
+    )
+    found = RootCause(". ".join(parts), culprits, chain, share, True, True, tuple(factors), fix)
+    return replace(found, summary=summary, no_fix="" if fix else fixes.no_fix_sentence)
 
 
 def _culprits(symptom: RootCause, factors: Sequence[Factor]) -> tuple[str, ...]:
@@ -134,22 +169,3 @@ def _culprits(symptom: RootCause, factors: Sequence[Factor]) -> tuple[str, ...]:
             seen or ([factor.holder] if factor.holder in factor.services else factor.services[:1]) or symptom.culprits
         )
     return tuple(dict.fromkeys(found))
-
-
-def _fix(reruns: Reruns, design: Counterfactual) -> Fix:
-    harm, numbers = reruns.harm, list(design.runs)
-    before, after = (fmean(reruns.amount(system, number) for number in numbers) for system in (reruns.actual, design))
-    latest = {
-        (step.candidate.identity, next(iter(step.relaxation.changes))): step.relaxation.text for step in design.steps
-    }
-    text = f"With {listed(latest.values())}, {harm.noun} fell from {harm.text(before)} to {harm.text(after)}"
-    text += f" in {counted(len(numbers), 'paired run')}"
-    old, new = ([system.runs[number] for number in numbers] for system in (reruns.actual, design))
-    was_s, is_s = success_p99_s(old), success_p99_s(new)
-    if is_s > 1.5 * was_s:
-        text += f", but the p99 of successful requests rose from {duration(was_s)} to {duration(is_s)}"
-    if any(mean_count(new, kind) > mean_count(old, kind) for kind in ("duplicated", "lost", "partial", "late")):
-        text += f". It costs correctness: {violations_text(new)} per run, instead of {violations_text(old) or 'none'}"
-    elif allowed_repeats(new) > allowed_repeats(old):
-        text += f". It repeats {counted(allowed_repeats(new), 'effect')} per run, which no rule forbids"
-    return Fix(text, overrides(design.steps), before, after, len(numbers), listed(latest.values()))

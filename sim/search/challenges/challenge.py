@@ -11,6 +11,7 @@ from pathlib import Path
 from sim.core.errors import DsimError
 from sim.experiment._running.execution import check_plan, check_workers
 from sim.experiment.display import NotebookDisplay
+from sim.model.forms.scalar import to_inline_yaml
 from sim.scenario import Scenario
 from sim.scenario._builder.system import scenario_file
 from sim.scenario._editing.editing import parse_value, set_value_in_text
@@ -54,10 +55,14 @@ class Challenge(NotebookDisplay):
 
     @property
     def starting_text(self) -> str:
-        """Return the scenario to start from, with the task as a comment."""
+        """Return the scenario to start from, with the task as a comment, and with what a fix may change."""
         notes = [*self.sentences, "The grading ignores failures: and expect:, so use them for your own experiments"]
         lines = [line for note in notes for line in textwrap.wrap(note, COMMENT_WIDTH, subsequent_indent="  ")]
-        return "".join(f"# {line}\n" for line in lines) + self.definition.scenario_text
+        text = "".join(f"# {line}\n" for line in lines) + self.definition.scenario_text
+        if "design" in self.definition.start.form.given or self.definition.scenario_text.lstrip().startswith("{"):
+            return text
+        allowed = "".join(f"    - {to_inline_yaml(change.text)}\n" for change in self.definition.may_change)
+        return f"{text.rstrip()}\ndesign:\n  only:\n{allowed}"
 
     def solution_text(self, changes: Overrides = ()) -> str:
         """Return the starting text with changes, which are written as for `sim.load`. Raises: DsimError."""

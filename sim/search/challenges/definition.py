@@ -13,11 +13,11 @@ from sim.core.errors import DsimError, ScenarioErrors
 from sim.core.units import UnitError, parse_duration
 from sim.model.claims import Claim
 from sim.model.forms import MistakeError, show, unknown
+from sim.scenario._choices import AllowedChange, parse_allowed_change
 from sim.scenario._yaml.files import read_scenario
 from sim.scenario._yaml.reader import read_tree
 from sim.scenario._yaml.tree import YamlMapping, locate_mark
 from sim.scenario.loader import load_untrusted_text
-from sim.search.challenges.submissions import AllowedChange, parse_allowed_change
 from sim.search.disturbances import KINDS, Disturbance
 from sim.search.objectives import read_metric, read_upper_bounds
 from sim.search.system import LintedSystem

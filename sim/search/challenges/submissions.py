@@ -3,16 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
-from fnmatch import fnmatchcase
+from dataclasses import replace
 from typing import Any
 
 from sim.core.errors import ScenarioErrors
-from sim.model.forms import MistakeError
 from sim.model.forms.scalar import to_inline_yaml
+from sim.scenario._choices import AllowedChange, KeyPath
 from sim.scenario._sections.document import TEXTS
 from sim.scenario._variants.includes import read_document
-from sim.scenario._variants.ranges import KeyRange, amount_in_unit, read_range
+from sim.scenario._variants.ranges import amount_in_unit
 from sim.scenario._variants.unknowns import key_path
 from sim.scenario.loader import load_untrusted_text
 from sim.search.system import LintedSystem
@@ -23,41 +22,8 @@ MAX_COUNT, MAX_INSTANCES = 200, 1000
 _MAX_NUMBER = 100_000
 """The largest plain number under a key without a range, such as the size of a table."""
 COUNT_KEYS = frozenset({"instances", "count", "min", "max", "spare", "replicas", "members", "shards", "partitions"})
-FREE_SECTIONS = frozenset({"scenario", *TEXTS, "failures", "expect", "play"})
+FREE_SECTIONS = frozenset({"scenario", *TEXTS, "failures", "expect", "play", "design"})
 """The sections that a solution may use for its own experiments. The grading ignores them."""
-KeyPath = tuple[str, ...]
-
-
-@dataclass(frozen=True, slots=True)
-class AllowedChange:
-    """A key that a solution may change, with everything below it. `*` matches any name."""
-
-    text: str
-    """The entry of `may_change`: `KEY`, `KEY=LOW..HIGH` or `KEY=[A, B]`."""
-    pattern: KeyPath
-    values: KeyRange | None = None
-    is_interval: bool = False
-
-    def matches_start_of(self, path: KeyPath) -> bool:
-        """Return whether the pattern and the path agree as far as both go."""
-        return all(fnmatchcase(part, wanted) for part, wanted in zip(path, self.pattern, strict=False))
-
-    def permits_value(self, text: str) -> bool:
-        """Return whether the key may have this value."""
-        if self.values is None:
-            return True
-        if not self.is_interval:
-            return text in self.values.values
-        amount = amount_in_unit(text, self.values.unit)
-        return amount is not None and self.values.numbers[0] <= amount <= self.values.numbers[-1]
-
-
-def parse_allowed_change(text: str) -> AllowedChange:
-    """Parse an entry of `may_change`. Raises: MistakeError."""
-    key, equals, values = (part.strip() for part in text.partition("="))
-    if not all(key.split(".")) or any(fnmatchcase(section, key.split(".")[0]) for section in ("run", "include")):
-        raise MistakeError(f"got {text}; must be a key outside of run and include, such as services.*.instances=1..20")
-    return AllowedChange(text, key_path(key), read_range(key, values) if equals else None, not values.startswith("["))
 
 
 def load_submission(text: str, name: str, start: LintedSystem, allowed: Sequence[AllowedChange]) -> LintedSystem:

@@ -8,20 +8,12 @@ from dataclasses import dataclass, field
 
 from sim.core.numbers import format_configured_duration
 from sim.experiment._budget import Budget
-from sim.model import Model
-from sim.model.steps.behaviour import Behaviour
-from sim.model.steps.mutex import Mutex
-from sim.model.steps.step import Step, walk_steps
-from sim.scenario.analysis.operational import analyse_loads
 from sim.search.budget import BudgetSpentError
 from sim.search.system import LintedSystem
 
 DEFAULT_EVENTS = 100_000_000
 SETUP_EVENTS = 10_000
 """The cost of setting up one instance for one run, as a number of events."""
-PYTHON_STEP_EVENTS, MUTEX_EVENTS = 200, 50
-"""The charge for one execution of a step that runs in Python, as a number of events. It is well below the real cost, so
-that the default budget still covers a trial with some hundred such requests a second."""
 MAX_TRIAL_SHARE = 0.5
 """The largest share of the budget that the runs of one trial or fix may take."""
 LARGE_TRIAL_SHARE = 0.15
@@ -75,26 +67,3 @@ def expected_events(system: LintedSystem, duration_s: float) -> float:
     """Estimate the events of one run at the file's load, or at the saturation load if that is lower; 0 if unknown."""
     per_s = sum(system.rates_per_s.values()) / max(1.0, *map(system.utilization, system.services))
     return EVENTS_PER_EXECUTION * per_s * duration_s if math.isfinite(per_s) else 0.0
-
-
-def _python_step_events(step: Step) -> int:
-    """Return the charge for one execution of a step. Behaviours, and steps with a `handle`, run in Python."""
-    if isinstance(step, Mutex):
-        return MUTEX_EVENTS
-    return PYTHON_STEP_EVENTS if isinstance(step, Behaviour) or hasattr(step, "handle") else 0
-
-
-def has_python_steps(model: Model) -> bool:
-    """Return whether any handler has a step that runs in Python."""
-    return any(_python_step_events(step) for service in model.services for step in walk_steps(service.steps))
-
-
-def python_events_per_run(model: Model) -> float:
-    """Return the charge for the steps that one run is expected to execute in Python, as a number of events."""
-    loads = analyse_loads(model)
-    return model.run.duration_s * sum(
-        endpoint.rate_per_s * reached * _python_step_events(step)
-        for handler, endpoint in zip(loads.handlers, loads.endpoints, strict=True)
-        for reached, step in handler.executions
-        if math.isfinite(endpoint.rate_per_s)
-    )

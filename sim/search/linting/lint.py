@@ -51,6 +51,8 @@ class Lint(NotebookDisplay):
     """Limit on simulated work, as a multiple of the default; infinite if the budget is a wall time."""
     max_runs: float = math.inf
     """Limit on the number of runs; infinite if the budget has another unit."""
+    is_interrupted: bool = False
+    """Whether Ctrl-C ended the search; the remaining suspicions are in `not_tried`."""
 
     def __repr__(self) -> str:
         return f"<Lint of {self.system.scenario.name}: {[finding.suspicion.title for finding in self.findings]}>"
@@ -138,6 +140,7 @@ def lint_scenario(
         _command_options(seed),
         allowed.work,
         allowed.runs,
+        prover.is_interrupted,
     )
 
 
@@ -157,7 +160,7 @@ def _search_all_mechanisms(
         if trial.changes in explained:
             continue
         explained.append(trial.changes)
-        if cause := prover.proved_cause(trial):
+        if (cause := prover.proved_cause(trial)) and cause.cures:
             cures = (one.cure for one in (*findings, *found) if isinstance(one, LintFinding) and one.cure)
             if not cause.cures[0].changes.keys() <= {key for cure in cures for key in cure.changes}:
                 result = prover.judge_suspicion(cause, partial(progress, cause.title))

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import math
 import time
-from collections.abc import Callable, Mapping, Sequence
-from contextlib import suppress
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Any, Literal
@@ -20,7 +20,10 @@ from sim.experiment._running.execution import check_workers
 from sim.experiment.results import Results
 from sim.model import Model
 from sim.scenario import Scenario
+from sim.scenario._choices import changed_facts
+from sim.search._work import has_python_steps, python_events_per_run, run_work
 from sim.search.budget import BudgetSpentError, EventLimitError, RunBudget, TimeLimitError
+from sim.search.causes._judging import judge_change, price_clauses
 from sim.search.linting._causes import Suspect, find_suspect
 from sim.search.linting.assumptions import FindingAssumptions, assumptions_behind_suspicion
 from sim.search.linting.budget import (
@@ -30,12 +33,10 @@ from sim.search.linting.budget import (
     SETUP_EVENTS,
     LintBudget,
     expected_events,
-    has_python_steps,
-    python_events_per_run,
 )
 from sim.search.linting.figures import MIN_FIXED_SHARE
 from sim.search.linting.rule import Changes, LintFix, LintSuspicion, LintTrial
-from sim.search.linting.trials import LENGTH_S, baseline_changes, unmodified_scenario_trial
+from sim.search.linting.trials import LENGTH_S, _is_large, baseline_changes, unmodified_scenario_trial
 from sim.search.system import LintedSystem
 from sim.search.trials import trial_model
 
@@ -76,6 +77,10 @@ class LintFinding:
     harm: float
     """Severity, from 0 to 1."""
     assumptions: FindingAssumptions = field(default_factory=FindingAssumptions)
+    price: tuple[str, ...] = ()
+    """What the fix makes worse, and the machines that it adds."""
+    objection: str = ""
+    """Why the change that removed the harm is not offered as a fix."""
 
 
 @dataclass(frozen=True)
@@ -118,6 +123,16 @@ class TrialRunner:
     suspicions: int = 0
     """The number of suspicions that share the budget."""
     _causes: dict[object, Suspect | None] = field(default_factory=dict)
+    is_interrupted: bool = False
+
+    @contextmanager
+    def _interruptible(self) -> Iterator[None]:
+        """Turn Ctrl-C into the end of the budget, so that the findings so far are reported."""
+        try:
+            yield
+        except KeyboardInterrupt:
+            self.is_interrupted = True
+            raise BudgetSpentError from None
 
     def judge_suspicion(self, suspicion: LintSuspicion, tick: Callable[[], None]) -> LintFinding | DroppedSuspicion:
         """Run the stress tests of a suspected weakness until one confirms it. `tick` is called repeatedly to report
@@ -125,7 +140,8 @@ class TrialRunner:
         self._tick, dropped = tick, []
         for trial in suspicion.trials:
             try:
-                found = self._try_suspicion(suspicion, replace(trial, runs=self._affordable_runs(trial.runs)))
+                with self._interruptible():
+                    found = self._try_suspicion(suspicion, replace(trial, runs=self._affordable_runs(trial.runs)))
             except BudgetSpentError:
                 found = DroppedSuspicion(
                     suspicion, "not_tried", OUT_OF_WORK if math.isinf(self.budget.seconds) else OUT_OF_TIME
@@ -156,7 +172,7 @@ class TrialRunner:
         trial = trial or unmodified_scenario_trial(self.system)
         if (key := tuple(trial.changes.items())) not in self._causes:
             self._causes[key] = None
-            with suppress(BudgetSpentError, EventLimitError, TimeLimitError):
+            with suppress(BudgetSpentError, EventLimitError, TimeLimitError), self._interruptible():
                 results = self._run_with_changes(self._affordable_runs(trial.runs), trial.changes).results
                 reserved = self.budget.next_trial_allowance(MAX_TRIAL_SHARE)[1]
                 rerun = partial(self._rerun, self.budget.spent_events + reserved)
@@ -166,13 +182,13 @@ class TrialRunner:
 
     def _rerun(self, until_events: float, model: Model, replication: int) -> Run:
         """Simulate one run. Raises: BudgetSpentError if the budget has been spent up to `until_events`."""
-        if self.budget.spent_events >= until_events:
+        if self.budget.spent_events >= until_events or self.is_interrupted:
             raise BudgetSpentError
         deadline_s, allowed = self.budget.next_trial_allowance(MAX_TRIAL_SHARE)
         runs = RunBudget(workers=1, watch=lambda _: self._tick(), deadline_s=deadline_s, events_per_run=allowed)
         self.budget.charge_runs(1)
         run = runs.run_one(model, replication)
-        self.budget.spent_events += run.events
+        self.budget.spent_events += run_work(run)
         return run
 
     def _try_suspicion(self, suspicion: LintSuspicion, trial: LintTrial) -> LintFinding | DroppedSuspicion:
@@ -192,13 +208,18 @@ class TrialRunner:
         harm = figure.harm_score(under_trial.value, baseline.value if baseline else figure.ideal_value)
         if not suspicion.cures:
             return LintFinding(suspicion, trial, None, baseline, under_trial, None, harm, assumed)
+        unfixed = None
         for cure in suspicion.cures:
             cured = self._run_with_changes(trial.runs, trial.changes, cure.changes)
             gain = figure.harm_score(under_trial.value, figure.compute(cured.runs))
             if gain >= MIN_FIXED_SHARE * harm and _fix_helps(trial, tried, cured):
-                return LintFinding(
-                    suspicion, trial, cure, baseline, under_trial, cured.trial_result(trial), gain, assumed
-                )
+                found = LintFinding(suspicion, trial, None, baseline, under_trial, None, gain, assumed)
+                price, objection = self._judge_fix(cure, tried, cured, before)
+                if not objection:
+                    return replace(found, cure=cure, cured=cured.trial_result(trial), price=price)
+                unfixed = unfixed or replace(found, objection=f"{cure.text} would help, but {objection}")
+        if unfixed:
+            return unfixed
         after = f"{description}, and {phrase(figure.compute(cured.runs))} with {cure.text}"
         return (
             DroppedSuspicion(suspicion, "not_cured", after, trial)
@@ -206,8 +227,29 @@ class TrialRunner:
             else DroppedSuspicion(suspicion, "harmless", after)
         )
 
+    def _judge_fix(
+        self, cure: LintFix, tried: _TrialRuns, cured: _TrialRuns, calm: _TrialRuns | None
+    ) -> tuple[tuple[str, ...], str]:
+        """Return the price of a change that helps, and why it is no fix, by the same rules as the line `Fix`."""
+        name, old, new = self.system.variant, tried.results.scenario, cured.results.scenario
+        assert old and new
+        if facts := changed_facts(old.forms[name], new.forms[name], old.models[name]):
+            return (), f"{facts[0]} is not a design choice"
+        normal, unchecked = None, tuple[str, ...]()
+        try:
+            if calm:
+                fixed = self._run_with_changes(1, baseline_changes(self.system), cure.changes)
+                normal = (replace(calm.results, runs=calm.runs[:1]), name), (fixed.results, name)
+        except (BudgetSpentError, DsimError):
+            unchecked = ("it was not tried without the fault",)
+        judged = judge_change(((tried.results, name), (cured.results, name)), normal, self.system.scenario.expectations)
+        return (*price_clauses(judged.verdict, old.models[name], new.models[name]), *unchecked), judged.objection
+
     def _affordable_runs(self, runs: int) -> int:
-        """Return `runs`, or a third as many if the budget is tight or even the baseline is a large trial."""
+        """Return `runs`, or a third as many if the budget is tight or even the baseline is a large trial. A very
+        large system gets one run."""
+        if _is_large(self.system) and self.budget.work <= 1.0:
+            return 1
         is_large = (
             BASELINE_RUNS * expected_events(self.system, LENGTH_S)
             > LARGE_TRIAL_SHARE * self.budget.work * DEFAULT_EVENTS
@@ -230,7 +272,7 @@ class TrialRunner:
         if (texts, count) not in self._done:
             deadline_s, allowed = budget.next_trial_allowance(MAX_TRIAL_SHARE if is_first else 1.0)
             setup: float = SETUP_EVENTS * count * sum(len(service.all_instances) for service in system.model.services)
-            if setup > allowed or time.perf_counter() > deadline_s:
+            if self.is_interrupted or setup > allowed or time.perf_counter() > deadline_s:
                 raise BudgetSpentError
             changed = system.scenario.changed(texts, [system.variant])
             model = trial_model(changed, system.variant, seed=self.plan.get("seed"), replications=count)
@@ -259,8 +301,8 @@ class TrialRunner:
         runs.events_per_run = allowed / model.run.replications * (PILOT_FACTOR if model.run.warmup_auto else 1.0)
         with suppress(EventLimitError, TimeLimitError):
             (results,) = runs.results(scenario, [model])
-            if (events := sum(run.events for run in results.runs)) <= allowed:
-                self.budget.spent_events += events
+            if sum(run.events for run in results.runs) <= allowed:
+                self.budget.spent_events += sum(map(run_work, results.runs))
                 outline = results.models[model.variant]
                 never = summarize_collapses(results.runs, outline)
                 return _TrialRuns(

@@ -9,6 +9,7 @@ from sim.core.numbers import format_quantity
 from sim.core.traffic import Closed
 from sim.core.traffic.simple import Renewal, SteadyArrivals
 from sim.core.units import ascii_duration, plain_number
+from sim.search._work import is_large_system
 from sim.search.disturbances import Disturbance
 from sim.search.linting.figures import AVAILABILITY, TrialMetric
 from sim.search.linting.rule import Changes, LintTrial, Urgency
@@ -20,6 +21,12 @@ OVERLOAD_LENGTH_S = 60.0
 BUSY_DAY_FACTOR = 5.0
 """The multiple of the current load that a busy day may bring."""
 STEADY = (SteadyArrivals, Renewal, Closed)
+_SHORT_LENGTH_S, _SHORT_WARMUP_S, _SHORT_FAULT_AT_S, _AFTERMATH_S = 30.0, 5.0, 10.0, 15.0
+"""The timeline of a large system's trials. It sees as many requests in seconds as a small one does in minutes."""
+
+
+def _is_large(system: LintedSystem) -> bool:
+    return is_large_system(sum(system.rates_per_s.values()))
 
 
 @lru_cache(maxsize=4)
@@ -29,6 +36,9 @@ def baseline_changes(system: LintedSystem, length_s: float = LENGTH_S) -> dict[s
     changes = {"run.duration": ascii_duration(length_s)}
     if system.form.run.warmup is not None or length_s > LENGTH_S:
         changes["run.warmup"] = ascii_duration(WARMUP_S)
+    if _is_large(system):
+        length_s = _SHORT_LENGTH_S if length_s in (LENGTH_S, OVERLOAD_LENGTH_S) else length_s
+        changes = {"run.duration": ascii_duration(length_s), "run.warmup": ascii_duration(_SHORT_WARMUP_S)}
     if (system.form.run.window or 0.0) > WARMUP_S:
         changes["run.window"] = "null"
     changes |= {key: "null" for key in ("failures", "chaos", "rollouts") if getattr(system.form, key)}
@@ -95,8 +105,14 @@ def busy_day_trial(system: LintedSystem, factor: float, figure: TrialMetric = AV
 def fault_changes(system: LintedSystem, spec: str, for_s: float, length_s: float = LENGTH_S) -> Changes:
     """Return overrides that inject a fault for `for_s` seconds. `spec` is the fault without its timing: `crash:
     api-1`."""
-    entry = f"{{trial: {{at: {ascii_duration(FAULT_AT_S)}, {spec}, for: {ascii_duration(for_s)}}}}}"
-    return baseline_changes(system, length_s) | {"failures": entry}
+    at_s = FAULT_AT_S
+    if _is_large(system) and length_s == LENGTH_S:
+        at_s, length_s = (
+            _SHORT_FAULT_AT_S,
+            _SHORT_FAULT_AT_S + (for_s if for_s < LENGTH_S else _AFTERMATH_S) + _AFTERMATH_S,
+        )
+    entry = f"{{trial: {{at: {ascii_duration(at_s)}, {spec}, for: {ascii_duration(for_s)}}}}}"
+    return baseline_changes(system, length_s) | {"run.duration": ascii_duration(length_s), "failures": entry}
 
 
 def disturbance_trial(

@@ -52,6 +52,7 @@ class Worker:
         return {
             "variant": variant,
             "replications": found["replications"],
+            "outcome": found["outcome"] or None,
             "summary": [f"{label}: {text}" for label, text in found["answer"]["lines"].items()],
             "traffic": _traffic_rows(found),
             "claims": [_select(claim, "status", "sentence") for claim in document["expect"]],
@@ -69,7 +70,7 @@ class Worker:
         results = self._simulate(scenario, scenario.variants, replications)
         document = sim.report.comparison_document(results, results.compare(variant))
         found = document["comparison"]
-        return _select(found, "baseline", "replications", "verdicts") | {
+        return _select(found, "baseline", "replications", "overall", "verdicts") | {
             "across_unknowns": [entry["sentence"] for entry in found["across_unknowns"].values()],
             "notes": [*found["notes"], *_notes(results, document)],
         }

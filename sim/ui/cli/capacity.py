@@ -51,6 +51,10 @@ def capacity(
         ),
     ] = None,
     as_json: options.AsJson = False,
+    budget: Annotated[
+        str | None,
+        typer.Option(help="Stop with a partial answer after 200runs, 60s or 5x the default.", metavar="AMOUNT"),
+    ] = None,
 ) -> None:
     """Find the highest load at which a claim holds, and what saturates first.
 
@@ -78,7 +82,7 @@ def capacity(
                 )
             if out is not None or (variant and len(variant) > 1):
                 raise DsimError("--over: cannot be combined with --out or with several --variant options; remove them")
-            _search_range(scenario, claim, over[0], variant[0] if variant else None, stage, given, as_json)
+            _search_range(scenario, claim, over[0], variant[0] if variant else None, stage, given, as_json, budget)
             return
         with dask_executor(given.cluster) as executor, _progress_line(stage, given.quiet) as show_status:
 
@@ -86,7 +90,13 @@ def capacity(
                 show_status(attempt.text)
 
             found = find_capacity(
-                scenario, claim, variants=variant, executor=executor, progress=progress, **given.run_arguments
+                scenario,
+                claim,
+                variants=variant,
+                executor=executor,
+                progress=progress,
+                budget=budget,
+                **given.run_arguments,
             )
         if out is not None:
             _write_output_files(found, out)
@@ -96,6 +106,8 @@ def capacity(
             print_json(capacity_document(found))
         elif not given.quiet:
             print_rich(lambda console: _print_capacities(found, out, console))
+        if found.is_interrupted:
+            raise KeyboardInterrupt
 
 
 def _search_range(
@@ -106,6 +118,7 @@ def _search_range(
     stage: CommandStage,
     given: options.RunOptions,
     as_json: bool,
+    budget: str | None,
 ) -> None:
     """Run the search of `--over`, and print the first value at which the claim holds."""
     from sim.experiment._running.cluster import dask_executor
@@ -114,7 +127,14 @@ def _search_range(
 
     with dask_executor(given.cluster) as executor, _progress_line(stage, given.quiet) as show_status:
         found = find_least(
-            scenario, claim, over, variant=variant, executor=executor, progress=show_status, **given.run_arguments
+            scenario,
+            claim,
+            over,
+            variant=variant,
+            executor=executor,
+            progress=show_status,
+            budget=budget,
+            **given.run_arguments,
         )
     if as_json:
         tried = [
@@ -130,6 +150,8 @@ def _search_range(
     elif not given.quiet:
         for sentence in found.sentences:
             print_rich(partial(print_paragraph, text=sentence))
+    if found.is_interrupted:
+        raise KeyboardInterrupt
 
 
 def _progress_line(stage: CommandStage, quiet: bool) -> AbstractContextManager[Callable[[str], None]]:

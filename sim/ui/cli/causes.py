@@ -1,4 +1,4 @@
-"""The reruns of `dsim run` and `dsim compare`, which follow the figures and end with the lines `Why` and `Fix`."""
+"""The reruns of `dsim run` and `dsim compare`, which follow the outcome and give the lines `Why` and `Fix`."""
 
 from __future__ import annotations
 
@@ -10,9 +10,11 @@ from typing import TYPE_CHECKING
 
 from sim.ui.cli.errors import CommandStage
 from sim.ui.cli.options import RunOptions
-from sim.ui.cli.output import print_rich
+from sim.ui.cli.output import _flush, print_rich
 
 if TYPE_CHECKING:
+    from rich.console import Console
+
     from sim.answer.cause import RootCause
     from sim.experiment import Results
 
@@ -57,8 +59,18 @@ class CauseTests:
             write_manifest(self.results, self.results.directory)
         return {name: cause for name, cause in found.items() if name in self.variants}
 
-    def run_and_print(self) -> None:
+    def print_summary(self, console: Console, *, full: bool) -> None:
+        """Print the summary of `dsim run`, and make the reruns once the outcome is on the screen."""
+        from sim.ui.report import print_summary
+
+        def run() -> dict[str, RootCause]:
+            _flush(console)
+            return self.run()
+
+        print_summary(self.results, console, full=full, pending=self.variants, test_causes=run)
+
+    def run_and_print(self, *, full: bool = False) -> None:
         from sim.ui.report.summary import print_causes
 
         causes = self.run()
-        print_rich(lambda console: print_causes(self.results, causes, console))
+        print_rich(lambda console: print_causes(self.results, causes, console, full=full))

@@ -273,7 +273,7 @@ def _print_comparison_output(causes: CauseTests, comparison: Comparison, picture
     results = causes.results
     print_rich(lambda console: print_comparison(results, comparison, console, full=full, pending=causes.variants))
     if full or causes.reruns or len(results.variants) <= MAX_UNSORTED_VARIANTS:
-        causes.run_and_print()
+        causes.run_and_print(full=full)
     print_rich(lambda console: print_output_paths(results, console, pictures))
     print_rich(lambda console: print_hints(console, _option_hints(comparison, full)))
 

@@ -60,5 +60,7 @@ def lint(
             print(lint_comment(found))
         elif not given.quiet:
             print_rich(lambda console: print_lint(found, console, full))
+        if found.is_interrupted:
+            raise KeyboardInterrupt
         if found.findings or found.not_tried:
             raise typer.Exit(ExitStatus.VIOLATED if found.findings else ExitStatus.UNDECIDED)

@@ -66,6 +66,12 @@ def print_rich(render: Callable[[Console], None]) -> None:
     print(captured.get(), end="")
 
 
+def _flush(console: Console) -> None:
+    """Print what a `render` function of `print_rich` has written so far."""
+    print(console.end_capture(), end="", flush=True)
+    console.begin_capture()
+
+
 def _printable_text(text: Text) -> Text:
     """Escape the control characters of a styled text, keeping its styles."""
     if not (offsets := [found.end() for found in _CONTROL.finditer(text.plain)]):

@@ -55,10 +55,7 @@ def run(
                 }
             print_json(data)
         elif not given.quiet:
-            from sim.ui.report import print_summary
-
-            print_rich(lambda console: print_summary(results, console, full=full, pending=causes.variants))
-            causes.run_and_print()
+            print_rich(lambda console: causes.print_summary(console, full=full))
             for name, ranges in _latency_ranges(results, reruns).items():
                 print_answer([_range_sentence(f" of {name}" if len(results.variants) > 1 else "", ranges)])
             print_rich(lambda console: _print_footer(results, console, full))

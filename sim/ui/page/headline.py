@@ -8,6 +8,7 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Any, Literal
 
+from sim.answer._outcome import harm_clauses, missed_objectives
 from sim.answer.answer import NOT_RECOVERED, Answer, brief_answer, primary_measure_text
 from sim.answer.outlier_groups import group_outcome_text
 from sim.answer.traffic import total_traffic
@@ -69,6 +70,14 @@ class StateResults:
     def answer(self) -> Answer:
         return brief_answer(self.results, self.variant)
 
+    @cached_property
+    def problem(self) -> str:
+        """The most serious harm or missed objective, unless it is the availability, which the headline has anyway."""
+        harms = harm_clauses(self.results, self.variant)
+        if harms:
+            return "" if next(iter(harms)) == "availability" else next(iter(harms.values()))
+        return next((f"it misses {claim}" for claim in missed_objectives(self.results, self.variant)), "")
+
     def estimates(self, sources: Sequence[str]) -> Estimates:
         """Return the estimates of the given traffic classes together."""
         found = self.answer.all_traffic.estimates
@@ -103,10 +112,15 @@ def headline(look: StateResults) -> dict[str, Any]:
     share = traffic.estimates["availability"]
     text, spread = share_and_spread(share, answer.failures.offered)
     in_time = f"{text} {traffic.success_criterion_text}"
+    tone: Tone = "bad" if look.problem else "good"
     if judged := primary_measure_text(look.results, look.variant, spread=False):
-        return _headline_json(judged[0].upper() + judged[1:] if judged[1].isalpha() else judged, aside=in_time)
+        return _headline_json(
+            judged[0].upper() + judged[1:] if judged[1].isalpha() else judged, aside=in_time, tone=tone
+        )
     if answer.growth is not None and share.value < GOOD:
         return _headline_json(f"{answer.growth.service} cannot keep up", aside=in_time, tone="bad")
+    if look.problem:
+        return _headline_json(look.problem[0].upper() + look.problem[1:], aside=in_time, tone=tone)
     if answer.minorities:
         worst = answer.minorities[0]
         figure = group_outcome_text(worst) if worst.slow_p50_s else format_quantity(1.0 - worst.bad_share, "share")
@@ -194,6 +208,7 @@ def run_markers(look: StateResults) -> list[dict[str, Any]]:
             f"run {run.replication + 1}: {format_quantity(share, 'share')} {answered}",
             availability_tone(share, look),
         )
+        tone = "late" if look.problem and tone == "good" else tone
         if look.bad_runs and run.replication in look.bad_runs.runs:
             text, tone = f"{text}, {look.bad_runs.short}", "bad"
         found.append({"replication": run.replication, "tone": tone, "text": text})

@@ -144,6 +144,7 @@ def _cache_key(state: State) -> str:
 def _new_state(scenario: Scenario, state: State) -> CachedState:
     found, variant = scenario_of_state(scenario, state), state["variant"]
     model, given = adapt_model_for_page(found.resolve(variant)), found.forms[variant].given
+    found = replace(found, expectations=scenario.expectations)  # selecting a variant drops them
     return CachedState(state, model, [], [], given=given, outlook=outlook_if_shown(found, variant), scenario=found)
 
 

@@ -6,6 +6,7 @@ from dataclasses import asdict, dataclass, field, replace
 from functools import cached_property
 from typing import Any
 
+from sim.answer._outcome import plain_lines
 from sim.answer.answer import Answer
 from sim.answer.cause import RootCause
 from sim.answer.simplifications import SIMPLIFIED
@@ -18,6 +19,7 @@ from sim.engine.observed.run import Run
 from sim.engine.observed.series import Series
 from sim.experiment import Results
 from sim.experiment._running.warmup import Warmup
+from sim.experiment._storage.origin import ResultProvenance
 from sim.model import Model
 from sim.scenario import Scenario
 from sim.scenario.analysis.outlook import Outlook
@@ -68,6 +70,7 @@ class SimulatedState:
                     runs,
                     0.0,
                     warmup=self.warmup,
+                    origin=ResultProvenance(expectations=self.scenario.expectations if self.scenario else ()),
                     outlooks=outlooks,
                     scenario=self.scenario,
                     causes=self.causes,
@@ -130,7 +133,7 @@ def state_json(
         "view": view,
         "answer": answer,
         "outlook": _outlook_paragraph(found.answer.uncertainty_lines),
-        "cause": found.answer.cause and asdict(found.answer.cause),
+        "cause": (cause := found.answer.cause) and asdict(replace(cause, sentence=cause.summary or cause.sentence)),
         "unfolded": _expanded_groups(now.system_layout, found.answer.cause),
         "changed": change,
         "against_file": against_file,
@@ -166,7 +169,7 @@ def _summary_lines(answer: Answer) -> list[tuple[str, str]]:
     """Return the labelled lines of the result summary, followed by the model simplifications that may affect the
     result."""
     simplified = [(SIMPLIFIED, " ".join(answer.simplifications))] if answer.simplifications else []
-    return [*answer.lines.items(), *simplified]
+    return [*plain_lines(answer).items(), *simplified]
 
 
 def run_timeline(simulated: SimulatedState, run: Run) -> Figures:

@@ -72,6 +72,12 @@ def capacity_caveats(found: Capacities) -> list[str]:
 
 
 def _capacity_remarks(capacity: Capacity) -> Iterator[str]:
+    if capacity.stopped_after:
+        yield (
+            f"This is a partial answer after {capacity.stopped_after} runs: the range is from the highest load "
+            "that held to the lowest that failed, and nothing is confirmed on fresh seeds. "
+            f"--budget {max(5 * capacity.stopped_after, 100)}runs searches further."
+        )
     if capacity.outlook and (beyond := capacity.outlook.extrapolation(capacity.total_per_s.value)):
         yield f"This is an extrapolation: {words.format_rate(capacity.total_per_s.value)} is {beyond}."
     if capacity.across:
@@ -96,6 +102,7 @@ def _capacity_remarks(capacity: Capacity) -> Iterator[str]:
         yield f"{capacity.confirmation.sentence}."
     if (
         capacity.refuted_load is None
+        and not capacity.stopped_after
         and capacity.values != "pessimistic"
         and capacity.load.half_width > PRECISION * capacity.load.value
     ):
@@ -115,6 +122,8 @@ def _capacity_remarks(capacity: Capacity) -> Iterator[str]:
 
 def _capacity_text(capacity: Capacity) -> str:
     """Return `812/s (798 to 826)`, `40 users (38 to 41)`, or for mixed traffic the total rate and its users."""
+    if capacity.stopped_after and not capacity.is_limit:
+        return f"at least {_load_text(capacity, capacity.load.value)}"
     users, total = capacity.users, _with_interval(capacity.total_per_s, "/s")
     if not capacity.declared_users:
         return total

@@ -11,13 +11,13 @@ from rich.text import Text
 from sim.answer import Answer, answers, not_compared, runs_sentence, verdicts
 from sim.answer.traffic import MAX_UNSORTED_VARIANTS, PERCENTILES
 from sim.answer.unknowns import comparison_lines
-from sim.answer.verdicts import possible_loss_text
+from sim.answer.verdicts import ORDER, possible_loss_text
 from sim.core.grid import TextTable, html_paragraph, to_html
 from sim.core.numbers import MISSING, format_estimate
 from sim.core.words import listed
 from sim.experiment import Results
 from sim.experiment._verdicts.comparison import Comparison
-from sim.experiment._verdicts.differences import Difference, Outcome
+from sim.experiment._verdicts.differences import Difference
 from sim.experiment._verdicts.judging import judge_all_claims
 from sim.experiment._verdicts.robustness import overall_verdict
 from sim.scenario._editing.pairing import ScenarioPair
@@ -40,7 +40,7 @@ from sim.ui.report.summary import (
     worst_period_lines,
 )
 
-STYLES: dict[Outcome, str] = {
+STYLES: dict[str, str] = {
     "trade-off": "bold magenta",
     "better": "bold blue", "worse": "bold red", "differs": "bold", "equal": "dim", "undecided": "bold yellow",
 }  # fmt: skip
@@ -106,7 +106,7 @@ def print_comparison(
         from sim.ui.report.evidence import full_details
 
         print_parts(console, (*difference_grids(comparison), *full_details(results)))
-    print_causes(results, tested if full or not many else {}, console)
+    print_causes(results, tested if full or not many else {}, console, full=full)
 
 
 def comparison_headline(results: Results, comparison: Comparison, found: Sequence[Answer]) -> str:
@@ -133,11 +133,8 @@ def comparison_headline(results: Results, comparison: Comparison, found: Sequenc
 def _variant_sentences(comparison: Comparison, own: Answer, found: Sequence[Answer]) -> list[str]:
     """Return the sentences that summarize a variant: its first warning, its largest gain and largest loss, and a loss
     that is not yet statistically significant."""
-    largest: dict[Outcome, str] = {}
-    for verdict in verdicts(comparison):
-        if verdict.meaning not in ("equal", "undecided"):
-            largest.setdefault(verdict.meaning, verdict.text)
-    sentences = [f"{meaning.capitalize()}: {text}." for meaning, text in largest.items()]
+    verdict = comparison.overall[own.variant]
+    sentences = [f"{verdict.word.capitalize()}: {verdict.text}."] if comparison.decided(own.variant) else []
     warned = [own] if sentences else [own, *found]
     alerts = [f"Warning for {answer.variant}: {alert.rstrip('.')}." for answer in warned for alert in answer.alerts]
     if doubt := possible_loss_text(comparison):
@@ -165,14 +162,29 @@ def _print_key_changes(pair: ScenarioPair, console: Console, full: bool) -> None
     console.print()
 
 
-def _print_verdicts(comparison: Comparison, console: Console, names: int, full: bool) -> None:
+def _verdict_rows(comparison: Comparison, *, full: bool) -> Iterator[tuple[str, str, str]]:
+    """Yield the overall verdict on each variant as (word, variant, text), the worst first, and its details below it."""
     found = verdicts(comparison)
-    most = len(found) if full or len(found) <= MOST_VERDICTS + 1 else MOST_VERDICTS
-    for verdict in found[:most]:
-        first = _verdict_prefix(verdict.meaning, verdict.variant, names, STYLES[verdict.meaning])
-        print_paragraph(console, verdict.text, first, indent=VERDICT_WIDTH + names)
-    if most < len(found):
-        print_paragraph(console, f"and {len(found) - most} more: --full")
+    most = max(MOST_VERDICTS // max(len(comparison.overall), 1), 2)
+    ranked = sorted(comparison.overall.items(), key=lambda item: ORDER.index(item[1].word))
+    for variant, overall in ranked if comparison.replications > 1 else ():
+        own = [one for one in found if one.variant == variant and one.text != overall.text]
+        texts = [one.text for one in sorted(own, key=lambda one: one.meaning != overall.word)]
+        stated = tuple(changes[0].text for changes in (overall.gains, overall.losses) if changes)
+        if comparison.decided(variant) or not own:
+            first = next((text for text in texts if text.startswith(overall.text)), overall.text)  # with its interval
+            texts = [first, *(text for text in texts if text != first and (full or not text.startswith(stated)))]
+        if not full and len(texts) > most + 1:
+            texts[most:] = [f"and {len(texts) - most} more: --full"]
+        yield overall.word, variant, texts[0]
+        yield from (("", "", text) for text in texts[1:])
+
+
+def _print_verdicts(comparison: Comparison, console: Console, names: int, full: bool) -> None:
+    for word, variant, text in _verdict_rows(comparison, full=full):
+        print_paragraph(
+            console, text, _verdict_prefix(word, variant, names, STYLES.get(word, "")), indent=VERDICT_WIDTH + names
+        )
     for sentence in not_compared(comparison):
         print_paragraph(console, sentence)
 
@@ -232,7 +244,7 @@ def _interval_gain(difference: Difference) -> str:
 
 def comparison_html(comparison: Comparison) -> str:
     """Return the verdicts of a comparison as HTML, for a notebook."""
-    rows = [[verdict.meaning, verdict.variant, verdict.text] for verdict in verdicts(comparison)]
+    rows = [list(row) for row in _verdict_rows(comparison, full=True)]
     table = to_html(TextTable(baseline_sentence(comparison), ["", "", ""], rows, names=3))
     first = first_lines_html(comparison_lines(comparison))
     return first + table + html_paragraph([*not_compared(comparison), *comparison.notes])

@@ -7,6 +7,7 @@ from dataclasses import asdict, fields, replace
 from typing import TYPE_CHECKING, Any
 
 from sim.answer import Answer, answer, verdicts
+from sim.answer._outcome import outcome_sentence
 from sim.answer.bimodal import bimodal_sentences
 from sim.answer.claims import claim_sentence
 from sim.answer.saturation import saturation_load
@@ -70,6 +71,9 @@ def comparison_document(results: Results, comparison: Comparison) -> dict[str, A
     found = {
         "baseline": comparison.baseline,
         "replications": comparison.replications,
+        "overall": [
+            {"variant": variant, "verdict": one.word, "text": one.text} for variant, one in comparison.overall.items()
+        ],
         "verdicts": [asdict(verdict) for verdict in verdicts(comparison)],
         "differences": [
             {field.name: getattr(difference, field.name) for field in fields(difference)}
@@ -101,6 +105,7 @@ def _variant_document(results: Results, variant: str) -> dict[str, Any]:
     kinds = ("node", "disk", "link")
     return {
         "replications": len(runs),
+        "outcome": outcome_sentence(results, variant),
         "stopped": [run.stopped for run in runs],
         "answer": {
             **_answer_document(found, found.outlook or results.outlook(variant)),

@@ -83,7 +83,9 @@ def evidence_rows(finding: LintFinding) -> list[tuple[str, str]]:
             (f"when {finding.trial.text}", describe(finding.tried)),
         ]
     if finding.cure is None or finding.cured is None:
-        return [*rows, ("no fix was tried", "dsim cannot replicate this store")]
+        if finding.suspicion.rule == OBVIOUS_RULE and not finding.objection:
+            return [*rows, ("no fix was tried", "dsim cannot replicate this store")]
+        return [*rows, ("no fix", finding.objection or "none was found among the design choices")]
     return [*rows, (f"{'the same with' if finding.calm else 'with'} {finding.cure.text}", describe(finding.cured))]
 
 
@@ -135,7 +137,9 @@ def untried_and_unexplained_notes(found: Lint) -> list[str]:
         if guesses := assumptions_behind_suspicion(found.system).describe_guesses:
             state = f"{AVAILABILITY.describe_value(found.availability, is_rough=True)} with {guesses}"
         sentences.insert(0, f"As written, {state}. No rule has a fix for that; dsim run says what fails.")
-    if late:
+    if found.is_interrupted:
+        sentences.append(f"Interrupted; {_count_with_noun(len(late), 'suspicion')} not tried.")
+    elif late:
         names = "; ".join(truncate_names([entry.suspicion.title for entry in late], 3))
         sentences.append(
             f"Not tried within {found.budget.describe_limit}: {names}. {found.budget.larger_budget_option}."
@@ -194,6 +198,8 @@ def _print_finding(found: Lint, finding: LintFinding, number: int, console: Cons
             print_paragraph(console, figure, f"      {when}", indent=width)
         else:
             print_paragraph(console, f"{when}: {figure}", indent=6)
+    if finding.price:
+        print_paragraph(console, "; ".join(finding.price), "    Price:", indent=13)
     print_command(console, "See it:  ", found.command(finding))
     if finding.cure is not None:
         print_command(console, "Fix it:  add ", format_set_options(finding.cure.changes))
@@ -215,6 +221,7 @@ def _finding_document(found: Lint, finding: LintFinding) -> dict[str, Any]:
     cure = finding.cure and {
         "text": finding.cure.text,
         "changes": dict(finding.cure.changes),
+        "price": finding.price,
         "command": f"{command} {format_set_options(finding.cure.changes)}",
     }
     return suspicion_document(finding.suspicion) | {
@@ -259,6 +266,7 @@ def lint_html(found: Lint) -> str:
             f"<br>Fix it: add <code>{escape(format_set_options(finding.cure.changes))}</code>" if finding.cure else ""
         )
         reasons = [f"{finding.suspicion.place}: {finding.suspicion.why}", *filter(None, [finding.assumptions.sentence])]
+        cure += f"<br>Price: {escape('; '.join(finding.price))}" if finding.price else ""
         items.append(
             f"<li><b>{escape(finding.suspicion.title)}</b>{html_paragraph(reasons)}"
             f"<table>{rows}</table>See it: <code>{escape(found.command(finding))}</code>{cure}"

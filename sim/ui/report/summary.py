@@ -12,6 +12,7 @@ from rich.console import Console
 from rich.text import Text
 
 from sim.answer import Answer, answers, runs_sentence
+from sim.answer._outcome import outcome_sentence, plain_lines
 from sim.answer.cause import RootCause
 from sim.answer.claims import claim_lines
 from sim.answer.long_runs import WORST_PERIOD
@@ -26,6 +27,7 @@ from sim.engine.measures import MEASURES, Measure
 from sim.experiment import Results
 from sim.experiment._verdicts.comparison import Comparison
 from sim.scenario.notes import summarize_notes
+from sim.ui.report._queues import queues_grid
 from sim.ui.report.columns import Columns, Row, latency_caption, latency_columns, outcome_columns
 from sim.ui.report.screen import print_fitting_columns, print_heading, print_paragraph, print_parts
 
@@ -35,25 +37,40 @@ MOST_BLOCKS = 3
 """With more variants than this, they are printed as rows of one table."""
 MOST_SERVICES = 20
 """Maximum number of rows in the table of services, without `--full`."""
+_FEW_SERVICES, _BUSY = 6, 0.6
+"""With more services than this, or with harm, that table has only those with this utilization or with a queue."""
 
 
-def print_summary(results: Results, console: Console, *, full: bool = False, pending: Collection[str] = ()) -> None:
-    """Print the summary of each variant. The causes of the `pending` variants are left to a later `print_causes`."""
+def print_summary(
+    results: Results,
+    console: Console,
+    *,
+    full: bool = False,
+    pending: Collection[str] = (),
+    test_causes: Callable[[], Mapping[str, RootCause]] = dict,
+) -> None:
+    """Print the outcome of each variant, then the causes and fixes, then the figures.
+
+    `test_causes` makes the reruns for the `pending` variants, once the outcomes are on the screen.
+    """
     found, tested = without_tested_causes(results, answers(results, None if full else MOST_SERVICES), pending)
     if len(found) == 1 and found[0].worst_period:
         print_paragraph(console, f"{found[0].worst_period}.", style="bold")
         console.print()
         found = (replace(found[0], worst_period=""),)
     print_heading(console, results.title, runs_sentence(results))
+    is_harmed = _print_outcomes(results, found, console)
+    print_causes(results, {**tested, **test_causes()}, console, full=full)
     if len(found) > MOST_BLOCKS:
         _print_rows(found, console)
     else:
         for answer in found:
-            _print_block(answer, console, named=len(found) > 1)
+            _print_block(answer, console, named=len(found) > 1, full=full)
     print_first_lines(simplified_lines(found), console)
     print_notes(results, console)
     if len(found) == 1:
-        print_parts(console, _detail_tables(found[0]))
+        is_brief = not full and (is_harmed or len(found[0].services) > _FEW_SERVICES)
+        print_parts(console, _detail_tables(_with_busy_services(found[0]) if is_brief else found[0]))
     print_claims(results, console)
     notes = dict.fromkeys(note for answer in found for note in answer.all_traffic.notes)
     if notes:
@@ -62,7 +79,28 @@ def print_summary(results: Results, console: Console, *, full: bool = False, pen
         from sim.ui.report.evidence import full_details
 
         print_parts(console, full_details(results))
-    print_causes(results, tested, console)
+
+
+def _print_outcomes(results: Results, found: Sequence[Answer], console: Console) -> bool:
+    """Print the alerts and the harm of each variant, and return whether there are any."""
+    prefixes = {answer.variant: f"{answer.variant}: " if found[1:] else "" for answer in found}
+    alerts = [prefixes[answer.variant] + alert for answer in found for alert in answer.alerts]
+    outcomes = [prefix + text for name, prefix in prefixes.items() if (text := outcome_sentence(results, name))]
+    if alerts or outcomes:
+        console.print()
+    for alert in alerts:
+        print_paragraph(console, alert, "  ! ", indent=4, style="bold red")
+    for label, text in _labelled_lines("  Outcome", outcomes):
+        print_paragraph(console, text, Text(label, "dim"), indent=LABEL_WIDTH, style="bold")
+    return bool(alerts or outcomes)
+
+
+def _with_busy_services(answer: Answer) -> Answer:
+    busy = tuple(
+        one for one in answer.services if max(one.workers_busy or 0.0, one.cores_busy) >= _BUSY or one.waiting >= 1
+    )
+    busy = answer.services if answer.services_left_out else busy  # they have been selected already
+    return replace(answer, services=busy, services_left_out=answer.services_left_out + len(answer.services) - len(busy))
 
 
 def without_tested_causes(
@@ -75,19 +113,40 @@ def without_tested_causes(
     return rest, {variant: tested[variant] for variant in results.variants if variant in tested}
 
 
-def print_causes(results: Results, causes: Mapping[str, RootCause], console: Console) -> None:
-    """Print the lines `Why` and `Fix` of each variant. The options of a fix are not wrapped, so they can be pasted."""
-    named = len(results.variants) > 1
-    needs_selection = named and not (results.scenario and results.scenario.derived)
+def print_causes(results: Results, causes: Mapping[str, RootCause], console: Console, *, full: bool = False) -> None:
+    """Print the lines `Why` and `Fix`, once for the variants that share them. Options are not wrapped, for pasting."""
+    groups: dict[object, dict[str, RootCause]] = {}
     for variant, cause in causes.items():
+        factors = tuple((one.mechanism, one.name) for one in cause.factors if one.role != "contributor")
+        groups.setdefault(factors if cause.is_confirmed and not full else variant, {})[variant] = cause
+    for group in groups.values():
+        (first, cause), *others = group.items()
         console.print()
-        if named:
-            print_paragraph(console, variant, style="bold")
-        print_paragraph(console, cause.sentence, Text("  Why", "dim"), indent=LABEL_WIDTH)
-        if cause.fix:
-            print_paragraph(console, f"{cause.fix.sentence}:", Text("  Fix", "dim"), indent=LABEL_WIDTH)
-            selection = f"--variant {variant} " if needs_selection else ""
-            console.print(Text(" " * LABEL_WIDTH + selection + cause.fix.options), soft_wrap=True, highlight=False)
+        if results.variants[1:]:
+            print_paragraph(console, listed(group), style="bold")
+        text = cause.sentence if full else cause.summary or cause.sentence
+        if any(other.summary != cause.summary for _, other in others):
+            text += f". The details are those of {first}"
+        print_paragraph(console, text, Text("  Why", "dim"), indent=LABEL_WIDTH)
+        _print_fixes(results, group, console)
+
+
+def _print_fixes(results: Results, causes: Mapping[str, RootCause], console: Console) -> None:
+    needs_selection = len(results.variants) > 1 and not (results.scenario and results.scenario.derived)
+    alike: dict[tuple[str, tuple[str, ...]], list[str]] = {}
+    for variant, cause in causes.items():
+        if cause.fix or cause.no_fix:
+            alike.setdefault((cause.fix.options, cause.fix.price) if cause.fix else (cause.no_fix, ()), []).append(
+                variant
+            )
+    for (text, _), variants in alike.items():
+        if fix := causes[variants[0]].fix:
+            text = fix.sentence + (f". It also helps {listed(variants[1:])}" if variants[1:] else "")
+        prefix = f"{variants[0] if fix else listed(variants)}: " if len(causes) > 1 else ""
+        print_paragraph(console, prefix + text, Text("  Fix", "dim"), indent=LABEL_WIDTH)
+        if fix:
+            selection = "".join(f"--variant {variant} " for variant in variants if needs_selection)
+            console.print(Text(" " * LABEL_WIDTH + selection + fix.options), soft_wrap=True, highlight=False)
 
 
 def print_notes(results: Results, console: Console) -> None:
@@ -108,14 +167,14 @@ def print_claims(results: Results, console: Console) -> None:
         print_paragraph(console, claim[2:], claim[:2], indent=2)
 
 
-def _print_block(answer: Answer, console: Console, named: bool) -> None:
+def _print_block(answer: Answer, console: Console, named: bool, full: bool) -> None:
     console.print()
     if named:
         print_paragraph(console, answer.variant, style="bold")
-    for alert in answer.alerts:
-        print_paragraph(console, alert, "  ! ", indent=4, style="bold red")
-    for label, text in answer.lines.items():
-        print_paragraph(console, text, Text(f"  {label} ", "dim"), indent=LABEL_WIDTH)
+    for label, text in (answer.lines if full else plain_lines(answer)).items():
+        if label != "Queues":
+            print_paragraph(console, text, Text(f"  {label} ", "dim"), indent=LABEL_WIDTH)
+    print_parts(console, queues_grid(answer.queues, full=full))
 
 
 def print_first_lines(lines: Sequence[LabelledLine], console: Console) -> None:
@@ -167,15 +226,10 @@ def _labelled_lines(label: str, texts: Sequence[str]) -> list[LabelledLine]:
 
 
 def _print_rows(found: Sequence[Answer], console: Console) -> None:
-    """Print a table with one row per variant, followed by each variant's alerts and causes."""
+    """Print a table with one row per variant, followed by each variant's untested causes and failures."""
     print_first_lines(_first_lines(found), console)
     console.print()
     print_fitting_columns(console, variants_grid(found))
-    alerts = [f"{answer.variant}: {alert}" for answer in found for alert in answer.alerts]
-    if alerts:
-        console.print()
-    for alert in alerts:
-        print_paragraph(console, alert, "! ", indent=2, style="bold red")
     whys = {answer.variant: answer.why for answer in found}
     for title, texts in (
         ("Why", whys),
@@ -344,8 +398,10 @@ def results_html(results: Results) -> str:
         alerts = [f"{answer.variant}: {alert}" if len(found) > 1 else alert for alert in answer.alerts]
         parts.append("".join(f"<p><b>{escape(alert)}</b></p>" for alert in alerts))
         if len(found) <= MOST_BLOCKS:
-            rows = [[label, text] for label, text in answer.lines.items()]
+            lines = {"Outcome": outcome_sentence(results, answer.variant), **plain_lines(answer)}
+            rows = [[label, text] for label, text in lines.items() if text and label != "Queues"]
             parts.append(to_html(TextTable(answer.variant if len(found) > 1 else "", ["", ""], rows, names=2)))
+            parts += map(to_html, queues_grid(answer.queues, full=False))
     parts.append(first_lines_html(simplified_lines(found)))
     parts += [html_paragraph([str(note)]) for note in results.notes]
     if len(found) == 1:

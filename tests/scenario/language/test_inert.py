@@ -65,7 +65,8 @@ USES_PLUGIN = re.compile(r"\b(inert_plugin|odd|eager|busy)\b")
 
 ELSEWHERE = {
     *(f"ScenarioForm.{key}" for key in ("variants", "baseline", "expect", "include", "play")),
-    *(f"ScenarioForm.{key}" for key in ("unknowns", "origins", "recorded", "prices")),
+    *(f"ScenarioForm.{key}" for key in ("unknowns", "origins", "recorded", "prices", "design")),
+    *(f"DesignForm.{key}" for key in ("choices", "facts", "only")),
     "RunForm.sampling",
     *NOTED,
     *(f"PricesForm.{key}" for key in ("currency", "nodes", "core", "memory", "across_zones", "requests")),

@@ -90,6 +90,8 @@ def score(seed: int, kinds: list[str]) -> Score | None:
     harm = find_harm(results.models["baseline"], results.runs, summarize_queues(results, "baseline"))
     if harm is None or not harm.is_notable or amount(harm, results) < 0.01:
         return None
+    if "incomplete" in harm.label:  # the decoy's only effect
+        return None
     cause, planted = sim.why(results)["baseline"], list(zip(kinds, sites, strict=False))
     confirmed = cause.factors if cause.is_confirmed else ()
 

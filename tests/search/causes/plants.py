@@ -761,6 +761,31 @@ def reconnect_storm(at: Site) -> None:
     at.fault("1ms", crash=f"{gateway}-1")
 
 
+@plant("slow reconnects", "fault", is_local=False)
+def slow_reconnects(at: Site) -> None:
+    gateway = at.add("services", "gateway", {"cpu": "0.1ms"})
+    clients = {"closed": {"users": 200, "think": "exponential(10h)"}}
+    held = {"backoff": {"initial": "30s", "jitter": "full"}}
+    sockets = at.add("traffic", "sockets", {"to": gateway, "arrivals": clients, "timeout": "2s", "long_lived": held})
+    at.add("traffic", "typing", {"to": gateway, "arrivals": "poisson(50/s)", "over": sockets})
+    at.fault("1ms", crash=f"{gateway}-1")
+
+
+@plant("no backoff in consumers", "fault", is_local=False)
+def impatient_consumers(at: Site) -> None:
+    provider = at.add("services", "provider", {"io": "2ms"})
+    at.queue({"kafka": {"topics": {"jobs": {"partitions": 4}}}}, {}, steps=[{"call": provider, "retry": "none"}])
+    at.fault("5s", crash=f"{provider}-1")
+
+
+@plant("asynchronous replication", "network latency", is_local=False)
+def asynchronous_replication(at: Site) -> None:
+    node = at.add("nodes", "node", {"count": 3, "zones": ["default", at.link(latency="30ms")]})
+    db = at.store({"cassandra": {"nodes": node, "read_consistency": "one", "write_consistency": "one"}}, "write")
+    at.serve(steps=[{"call": f"{db}.write"}, {"call": f"{db}.read"}])
+    at.keys("uniform(2)")
+
+
 @plant("reads at the leader", CPU)
 def leader_reads(at: Site) -> None:
     at.store({"consul": {"read_cpu": at.overload()}}, "get")

@@ -207,7 +207,8 @@ def test_failures_are_named_by_their_mechanism(name: str, phrase: str) -> None:
 @pytest.mark.parametrize("name", ["core-contention", "idle-connections-fill-server"])
 def test_a_harmful_setting_is_found_without_any_mechanism(monkeypatch: pytest.MonkeyPatch, name: str) -> None:
     monkeypatch.setattr("sim.accounting.registry.mechanisms", list)
-    (cause,) = sim.why(run(name)).values()
+    scenario = sim.load(CASES / f"{name}.yaml", ["design.choices=[services.*.core_contention]"])
+    (cause,) = sim.why(sim.run(scenario, variants=[scenario.baseline], workers=1)).values()
     assert cause.is_confirmed and cause.sentence.startswith("Non-default setting: services.")
     fixed = sim.run(sim.load(CASES / f"{name}.yaml", [*cause.fix.changes, "run.seed=99"]), workers=1)
     assert pooled_availability(fixed.runs, "users") > 0.97

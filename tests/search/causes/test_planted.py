@@ -15,7 +15,7 @@ from sim.systems.stores import STORES
 from tests.search.causes.planted import MECHANISMS, score, tally
 
 CANNOT_DELAY = {
-    "scenario": " ".join([*TEXTS, *FILE_ONLY, "scenario run judge_by prices invariants recorded include"])
+    "scenario": " ".join([*TEXTS, *FILE_ONLY, "scenario run judge_by prices invariants recorded include design"])
     + " nodes defaults services stores",  # their own keys are checked
     "service": "calls endpoints steps",  # likewise
     "step": "read_model",  # it only counts stale reads

@@ -33,6 +33,14 @@ services:
   pay: {consume: {mq.jobs: {prefetch: 5}}, steps: [{transaction: {store: db, steps: [{effect: charge}]}}, {io: 20ms}]}
 """
     + USERS,
+    "reconnect_storm": """
+services: {gateway: {instances: 2, steps: [{call: auth}]}, auth: {cpu: 10ms}}
+traffic:
+  users: {to: auth, arrivals: poisson(20/s), timeout: 1s}
+  sockets:
+    {to: gateway, arrivals: {closed: {users: 2000, think: exponential(10h)}}, timeout: 2s,
+     health: haproxy, long_lived: {}}
+""",
     "single_replica": "services: {web: {cpu: 5ms}}\n" + USERS,
     "single_replica of a database": """
 stores: {db: {postgres: {replicas: 0}}}
@@ -255,7 +263,7 @@ def test_a_healthy_system_raises_no_alarm() -> None:
 
 
 def test_a_suspicion_that_does_no_harm_is_no_finding() -> None:
-    text = "services: {web: {instances: 2, steps: [{call: ads, optional: true}]}, ads: {io: 1ms}}\n" + USERS
+    text = "services: {web: {instances: 2, steps: [{call: ads, optional: true}]}, ads: {cpu: 1ms}}\n" + USERS
     found = lint(sim.load_text(text, "my.yaml"))
     assert not found.findings
     assert [(dropped.suspicion.subject, dropped.outcome) for dropped in found.dropped] == [("ads", "harmless")]

@@ -95,7 +95,9 @@ def height(tab: Page, part: str) -> float:
 def test_the_cause_is_shown_announced_and_exported(tab: Page, is_phone: bool) -> None:
     if is_phone:
         tab.set_viewport_size(PHONE)
-    tab.locator("#answer [role=status]", has_text=CAUSE).filter(has_text="Confirmed").wait_for(state="attached")
+    tab.locator("#answer [role=status]", has_text=CAUSE).filter(has_text="confirmed by a rerun").wait_for(
+        state="attached"
+    )
     assert CAUSE in tab.inner_text("#cause") and tab.locator("#cause").evaluate(IS_WHOLE)
     assert "recommend" in (tab.locator("#system .culprit").text_content() or "")
     assert tab.evaluate("document.documentElement.scrollWidth <= innerWidth")

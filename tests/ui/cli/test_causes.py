@@ -40,9 +40,9 @@ def marked_reruns(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.mark.parametrize("command, variant", [(run, "small"), (compare, "changed")])
-def test_the_figures_come_first_and_the_fix_can_be_pasted(command: Command, variant: str, marked_reruns) -> None:
+def test_the_outcome_comes_first_and_the_fix_can_be_pasted(command: Command, variant: str, marked_reruns) -> None:
     figures, _, rest = command("pool.yaml").stdout.partition("RERUN")
-    assert "p99" in figures and "Suspected" not in figures and "Connection pool: web has a pool of 2" in rest
+    assert "100 %" in figures and "Suspected" not in figures and "Connection pool: web has a pool of 2" in rest
     options = shlex.split(next(line for line in rest.splitlines() if "--change" in line))
     assert cause_of(command("pool.yaml", *options, "--json", "--no-reruns").stdout, variant) is None
 

@@ -88,6 +88,10 @@ def test_exit_statuses_distinguish_a_clean_file_from_an_untested_one() -> None:
 
 def test_failures_that_no_rule_explains_are_reported() -> None:
     result = dsim("my shop.yaml", "--variant", "two", "--set", "services.web.fail=100%")
+    assert "none was found among the design choices" in result.stdout and "Fix it" not in result.stdout
+    result = dsim(
+        "my shop.yaml", "--variant", "two", "--set", "services.web.fail=100%", "--set", "design.choices=[services.web]"
+    )
     assert "Fix it:  add --set services.web.fail=0%" in result.stdout
     result = dsim("my shop.yaml", "--variant", "two", "--set", "services.web.fail=100%", "--rule", "overload")
     assert "its availability is 0 %. No rule has a fix" in result.stdout
@@ -103,8 +107,8 @@ def test_an_interrupt_ends_the_trials() -> None:
     def interrupt(_: str) -> None:
         raise KeyboardInterrupt
 
-    with pytest.raises(KeyboardInterrupt):
-        sim.lint("my shop.yaml", progress=interrupt)
+    found = sim.lint("my shop.yaml", progress=interrupt)
+    assert found.is_interrupted and found.not_tried and not found.findings
 
 
 def test_a_notebook_shows_the_findings_and_names_stay_text() -> None:

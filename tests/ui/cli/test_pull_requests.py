@@ -45,7 +45,7 @@ def test_the_first_line_gives_the_loss_and_the_saving():
         result = compare("old.yaml", "new.yaml", *options)
         assert result.exit_code == 0, result.output
         first = result.stdout.splitlines()[0]
-        assert first.strip("*").startswith("Worse: p9") and "Better: monthly cost falls from 20.0 to 10.0" in first
+        assert first.strip("*").startswith("Trade-off: monthly cost falls from 20.0 to 10.0") and ", but p9" in first
         assert "services.api.instances: 2 → 1" in result.stdout
     assert "@team" not in result.stdout and "<b>" not in result.stdout
     changes = json.loads(compare("old.yaml", "new.yaml", "--json").stdout)["changes"]

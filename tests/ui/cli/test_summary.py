@@ -37,6 +37,8 @@ def row_of(text: str, *words: str) -> str:
 def test_the_answer_comes_first() -> None:
     lines = printed(results(failed=100)).splitlines()
     assert lines[0].startswith("fake ") and lines[0].endswith("3 runs of 12 s")
+    assert " ".join(lines[2].split()) == "Outcome 3.2 % of the requests fail or are late (users 4.8 %)"
+    del lines[2:4]
     assert [line.split()[0] for line in lines[2:7]] == ["Load", "Latency", "Availability", "Bottleneck", "Failed"]
     assert lines[2].endswith("310/s") or "310 requests a second" in lines[2]
     assert lines[3].endswith("of successful requests")  # 3 % failed, so that p99 is infinite

@@ -80,9 +80,9 @@ def test_no_mean_is_shown_for_a_bimodal_outcome() -> None:
 @pytest.mark.parametrize(
     "before, now, verdict, text",
     [
-        ({}, SLOW, "worse", "answered in time instead of"),
-        (SLOW, {}, "better", "answered in time instead of"),
-        ({}, {}, "no difference", "answered in time, as before"),
+        ({}, SLOW, "worse", "availability falls from"),
+        (SLOW, {}, "better", "availability rises from"),
+        ({}, {}, "equal", "no relevant difference"),
     ],
 )
 def test_a_change_is_judged(before: dict[str, str], now: dict[str, str], verdict: str, text: str) -> None:
@@ -90,7 +90,7 @@ def test_a_change_is_judged(before: dict[str, str], now: dict[str, str], verdict
     found = state_json(states[1], states[0], states[0], None, 4)
     assert found["changed"]["verdict"] == verdict
     assert text in found["changed"]["text"]
-    assert found["against_file"]["text"] == found["changed"]["text"].replace("as before", "as in the file")
+    assert found["against_file"]["text"] == found["changed"]["text"]
     first = SimulatedState(states[1].state, states[1].model, states[1].runs[:1], [])
     assert state_json(first, states[0], None, None, 4)["changed"]["verdict"] == "first look"
 
@@ -103,7 +103,7 @@ def test_all_runs_may_be_worse_though_few_never_recover() -> None:
     now, before = made(busy, 6), made(busy | {"services.api.cpu": "exponential(4ms)"}, 6)
     found = state_json(now, before, None, None, 6)["changed"]
     assert re.fullmatch(r"[1-4] of 6 runs never recover, 0 before", found["text"])
-    assert (found["verdict"], found["interval"]) == ("worse", "fewer answered in time in each of 6 runs")
+    assert found["verdict"] == "worse" and found["interval"].startswith("availability falls from")
 
 
 def test_runs_that_stopped_are_not_compared_by_their_numbers() -> None:
@@ -112,7 +112,7 @@ def test_runs_that_stopped_are_not_compared_by_their_numbers() -> None:
     for now, before, verdict in (
         (stopped, well, "worse"),
         (well, stopped, "better"),
-        (stopped, stopped, "not sure yet"),
+        (stopped, stopped, "undecided"),
     ):
         assert state_json(now, before, None, None, 2)["changed"]["verdict"] == verdict
 
@@ -120,7 +120,7 @@ def test_runs_that_stopped_are_not_compared_by_their_numbers() -> None:
 def test_states_without_common_traffic_are_not_compared() -> None:
     other = made({}, 2, API.replace("users", "robots"))
     found = state_json(made({}, 2), other, None, None, 2)["changed"]
-    assert (found["verdict"], found["text"]) == ("not sure yet", "The two scenarios have no traffic source in common")
+    assert (found["verdict"], found["text"]) == ("undecided", "The two scenarios have no traffic source in common")
 
 
 def test_sign_test() -> None:
@@ -133,30 +133,35 @@ def test_sign_test() -> None:
 @pytest.mark.parametrize(
     "name, variants, changes, cost",
     [
-        ("questions/daily-peak", ("peak", "autoscaled"), {"run.duration": "4h"}, r"\d\d % fewer instance-hours"),
-        ("database-failover", ("asynchronous", "synchronous"), {}, r"0 acknowledged writes lost instead of [\d,]+"),
+        (
+            "questions/daily-peak",
+            ("peak", "autoscaled"),
+            {"run.duration": "4h"},
+            r"instance-hours fall from \S+ to \S+, but .+",
+        ),
+        ("database-failover", ("asynchronous", "synchronous"), {}, r"lost writes fall from [\d,]+ to 0, but .+"),
     ],
 )
 def test_what_else_a_change_costs_or_saves(
     name: str, variants: tuple[str, str], changes: dict[str, str], cost: str
 ) -> None:
     before, now = (seen(name, variant, changes) for variant in variants)
-    assert re.fullmatch(cost, state_json(now, before, None, None, 3)["changed"]["interval"])
+    assert re.fullmatch(cost, state_json(now, before, None, None, 3)["changed"]["text"])
 
 
 def test_an_invariant_that_holds_again_is_reported() -> None:
     before, now = made({}, 2), made(SLOW, 2)
     before.runs[1].violations.append("fencing: a stale write is accepted")
-    interval = state_json(now, before, None, None, 2)["changed"]["interval"]
-    assert interval.endswith("; an invariant violated 0 times instead of 1")
+    found = state_json(now, before, None, None, 2)["changed"]
+    assert found["text"].startswith("invariant violations fall from 0.50 to 0")
 
 
 def test_regressions_are_reported_beside_improvements() -> None:
     usual = {"services.api.cores": "8", "traffic.users.slo": "null", "run.duration": "60s"}
     before, now = made({**usual, "services.api.fail": "0.5%"}), made({**usual, "services.api.cpu": "exponential(20ms)"})
     found = state_json(now, before, None, None, 3)["changed"]
-    assert found["verdict"] == "better"
-    assert re.fullmatch(r"100 % answered instead of .+ %, but p99 \S+ ms instead of \S+ ms", found["text"])
+    assert found["verdict"] == "trade-off"
+    assert re.fullmatch(r"availability rises from .+ %, but p99 rises from \S+ ms to \S+ ms", found["text"])
 
 
 def test_work_in_queues_counts() -> None:
@@ -171,4 +176,5 @@ variants: {three: {}, six: {services: {processor: {instances: 6}}}}
     before, now = (seen(sim.load_text(text, "stream.yaml"), variant, {}, 3) for variant in ("three", "six"))
     found = state_json(now, before, None, None, 3)["changed"]
     assert found["verdict"] == "better"
-    assert re.fullmatch(r"p99 \S+ ms until all work is done instead of \S+ s", found["text"])
+    assert found["text"].startswith("the peak backlog falls")
+    assert re.fullmatch(r"p99 until all work is done falls from \S+ s to \S+ ms", found["interval"])

@@ -1,6 +1,7 @@
 """The lint rules, one file per subject. Importing a file registers its rules."""
 
 import sim.search.linting.rules._duplicate_effects
+import sim.search.linting.rules._reconnect_storm
 import sim.search.linting.rules.blind_balancing
 import sim.search.linting.rules.blind_retries
 import sim.search.linting.rules.cache_stampede

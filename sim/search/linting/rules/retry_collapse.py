@@ -41,11 +41,19 @@ def retry_collapse(system: LintedSystem) -> Iterator[LintSuspicion]:
     for edge in system.edges:
         if edge.policy.timeout_s and edge.policy.retry and "timeout" in edge.policy.retry.on:
             if edge.to not in behind:
-                behind[edge.to] = max(reversed(system.services_behind(edge)), key=system.utilization)
+                behind[edge.to] = max(reversed(_awaited_services(system, edge)), key=system.utilization)
             by_bottleneck[behind[edge.to]].append(edge)
     for service, edges in by_bottleneck.items():
         if system.utilization(service) > 0.0 and (trials := tuple(_collapse_trials(system, service, edges))):
             yield _build_suspicion(system, service, edges, trials)
+
+
+def _awaited_services(system: LintedSystem, call: LintedCall) -> list[str]:
+    """Return the services for which a call waits. Consumers behind a queue cannot make it time out."""
+    reached = [call.to]
+    for to in (to for to in reached if to.service in system.form.services):
+        reached += [edge.to for edge in system.calls_of(to) if edge.to not in reached]
+    return [name for name in system.services_behind(call) if any(to.service == name for to in reached)]
 
 
 def _build_suspicion(

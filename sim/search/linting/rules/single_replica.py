@@ -31,6 +31,7 @@ def single_replica(system: LintedSystem) -> Iterator[LintSuspicion]:
             and not _is_assumed(system, f"services.{service.name}", "instances")
             and key not in growing
             and service.name not in system.functions
+            and service.name not in system.model.billing.providers
         ):
             yield _build_suspicion(system, service, key, SERVICE_DOWN_S, (_second_instance_fix(system, service),))
     for store in system.model.directories:

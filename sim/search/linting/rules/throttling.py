@@ -4,10 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from sim.accounting.mechanisms.machines import _without_cpu_limit
 from sim.core.names import Endpoint
 from sim.core.units import plain_number
+from sim.search.linting._causes import lint_fix
 from sim.search.linting.figures import P99
-from sim.search.linting.rule import LintFix, LintSuspicion, rule
+from sim.search.linting.rule import LintSuspicion, rule
 from sim.search.linting.trials import unmodified_scenario_trial
 from sim.search.system import LintedSystem
 
@@ -32,6 +34,6 @@ def throttling(system: LintedSystem) -> Iterator[LintSuspicion]:
                 "When an instance has used its CPU quota, all its requests stall until the next period.",
                 system.source_location(key),
                 (unmodified_scenario_trial(system, P99),),
-                (LintFix("a request and no limit", {key: f"{{request: {plain_number(cgroup.requested_cores)}}}"}),),
+                (lint_fix(_without_cpu_limit(name, cgroup.requested_cores)),),
                 0.1 * system.dependent_request_share(name),
             )

@@ -266,7 +266,7 @@ def _decided_variants(
 ) -> dict[str, Direction]:
     """Return the variants that are better or worse than the baseline in one measure, according to the comparison.
 
-    An exploratory metric, such as the mean latency, counts only where the variant's overall verdict agrees.
+    A difference counts only where the variant's overall verdict agrees.
     """
     if comparison.replications == 1:
         return {}
@@ -274,9 +274,7 @@ def _decided_variants(
     if group is not None:
         for entry in (*comparison.differences, *comparison.endpoints):
             if (entry.source, entry.metric) == (group.name, measure.name):
-                overall = comparison.decided(entry.variant)
-                if entry.primary or entry.meaning in overall or overall == "trade-off":
-                    meanings[entry.variant] = entry.meaning
+                meanings[entry.variant] = entry.meaning
     elif measure.name in comparison.extras:
         base = results.measured(comparison.baseline)
         for variant in results.variants:
@@ -286,4 +284,9 @@ def _decided_variants(
             ):
                 meanings[variant] = measure.meaning(own[measure.name].value - base[measure.name].value)
     directions: tuple[Direction, ...] = ("better", "worse")
-    return {variant: word for variant, meaning in meanings.items() for word in directions if word == meaning}
+    return {
+        variant: word
+        for variant, meaning in meanings.items()
+        for word in directions
+        if word == meaning and comparison.decided(variant) in (word, "trade-off")
+    }

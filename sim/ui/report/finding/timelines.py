@@ -8,10 +8,10 @@ from dataclasses import dataclass, replace
 import numpy as np
 from matplotlib.axes import Axes
 
-from sim.answer.queues import backlog_by_window
 from sim.core.names import fault_of_episode
 from sim.core.numbers import Kind, format_number, format_percentage, format_quantity
 from sim.engine.measures.instance_hours import instance_lifetimes
+from sim.engine.observed.backlog_growth import backlog_by_window
 from sim.engine.observed.control_plane import merge_spans
 from sim.engine.observed.run import Run
 from sim.engine.observed.windows import scope_outcome_windows

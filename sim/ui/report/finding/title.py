@@ -32,7 +32,7 @@ def finding_title(results: Results, comparison: Comparison | None, indicators: S
     elif comparison is None:
         sentences = ["These variants cannot be compared"]
     else:
-        sentences = _difference_sentences(comparison.baseline, indicators)
+        sentences = _difference_sentences(comparison, indicators)
         if sentences:
             sentences.insert(1, _undecided_sentence(comparison, indicators[0]))
         elif not alert:
@@ -111,17 +111,17 @@ def _single_variant_sentence(variant: str, indicators: Sequence[Indicator]) -> s
     return listed(values) or "No request was measured"
 
 
-def _difference_sentences(baseline: str, indicators: Sequence[Indicator]) -> list[str]:
+def _difference_sentences(comparison: Comparison, indicators: Sequence[Indicator]) -> list[str]:
     """Return sentences on the variants that beat the baseline and on those that lose to it, each variant in one.
 
     A variant that is better in one indicator and worse in another is always described with both.
     """
     sentences: list[str] = []
     named: set[str] = set()
-    previous = None
+    previous, baseline = None, comparison.baseline
     for indicator, direction in product(indicators, OPPOSITE):
         variants = [name for name in _ranked_variants(indicator, baseline, direction) if name not in named]
-        for featured in _featured_variants(indicators, indicator, variants, direction):
+        for featured in _featured_variants(comparison, indicators, indicator, variants, direction):
             old = "" if indicator is previous else _value_text(indicator, baseline)
             if not sentences:
                 old += f" with {_variant_names([baseline])}"
@@ -133,22 +133,29 @@ def _difference_sentences(baseline: str, indicators: Sequence[Indicator]) -> lis
                 )
                 sentence += f", but {change_clause(other.noun_phrase, *ends, rises=rises)}"
                 previous = None
+            elif (overall := comparison.overall[featured[0]]).word == "trade-off":  # its other side has no panel
+                sentence += f", but {(overall.losses if direction == 'better' else overall.gains)[0].text}"
+                previous = None
             sentences.append(sentence)
             named.update(featured)
     return sentences
 
 
 def _featured_variants(
-    indicators: Sequence[Indicator], indicator: Indicator, variants: Sequence[str], direction: Direction
+    comparison: Comparison,
+    indicators: Sequence[Indicator],
+    indicator: Indicator,
+    variants: Sequence[str],
+    direction: Direction,
 ) -> list[list[str]]:
     """Split variants with the same verdict into the subjects of sentences.
 
     Those without an opposite verdict share one sentence. Of the others, the gain that costs least gets its own.
     """
     prices = {name: other for name in variants if (other := _counterweight(indicators, name, direction))}
-    plain = [name for name in variants if name not in prices]
+    plain = [name for name in variants if comparison.decided(name) != "trade-off"]
     if not prices:
-        return [plain] if plain else []
+        return [names for names in (plain, [name for name in variants if name not in plain][:1]) if names]
     traded, price = next(iter(prices.items()))
     if direction == "better":
         sign = -1.0 if price.better == "more" else 1.0
@@ -212,8 +219,8 @@ def _no_difference_sentence(comparison: Comparison) -> str:
     variants = dict.fromkeys(entry.variant for entry in primary)
     for variant in variants:
         if word := comparison.decided(variant):
-            verdict = {"trade-off": "a trade-off", "differs": "different"}.get(word, word)
+            verdict = f"{'a trade-off' if word == 'trade-off' else word}: {comparison.overall[variant].text}"
             return f"compared with {_variant_names([comparison.baseline])}, {_variant_names([variant])} is {verdict}"
-    if primary and all(entry.verdict == "equal" for entry in primary):
+    if primary and all(verdict.word == "equal" for verdict in comparison.overall.values()):
         return f"the variants are about equal in {listed(dict.fromkeys(subject(entry.label) for entry in primary))}"
     return f"the variants do not differ significantly after {comparison.replications} runs each"

@@ -1,0 +1,37 @@
+"""The table of message queues."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+
+from sim.answer.queues import QueueSummary
+from sim.core.grid import TextTable
+from sim.core.numbers import MISSING, format_quantity
+
+
+def queues_grid(queues: Sequence[QueueSummary], *, full: bool) -> list[TextTable]:
+    """Return a table of the queues with a backlog or with repeated or dropped messages; with `full`, of all."""
+    shown = [
+        one
+        for one in queues
+        if full or one.has_backlog or one.given_up or one.doubled or (one.longest and not one.is_read)
+    ]
+    labels = list(dict.fromkeys(label for queue in shown for label in queue.counts))
+    rows = [
+        [
+            queue.name,
+            f"{math.ceil(queue.longest):,}",
+            "prefetched" if queue.prefetched > queue.longest / 2.0 else format_quantity(queue.oldest_s, "time"),
+            _drained_text(queue),
+            *(f"{math.ceil(queue.counts.get(label, 0)):,}" for label in labels),
+        ]
+        for queue in shown
+    ]
+    return [TextTable("", ["queue", "largest backlog", "oldest", "drained after", *labels], rows)] if rows else []
+
+
+def _drained_text(queue: QueueSummary) -> str:
+    if not queue.has_backlog:
+        return MISSING if queue.is_read else "no consumer"
+    return "not by the end" if math.isinf(queue.empty_after_s) else format_quantity(queue.empty_after_s, "time", 2)

@@ -1,0 +1,115 @@
+"""Systems on which an answer needs judgement. The header of each file in `cases` gives the expected answer."""
+
+from __future__ import annotations
+
+import re
+from functools import cache
+from pathlib import Path
+
+import pytest
+from rich.console import Console
+
+import sim
+from sim.answer import answer
+from sim.answer._outcome import outcome_sentence
+from sim.answer.claims import claim_lines
+from sim.ui.page.view_data import state_json
+from sim.ui.report import print_summary
+from tests.ui.page.seen import seen
+
+CASES = Path(__file__).parent / "cases"
+EXPLAINED = {
+    "fix-shortens-ocean": ("one-way latency of 110ms", r"zones: \[us-1\].*db.postgres.nodes="),
+    "queue-verdict": ("can finish 33 messages a second", r"^\S+ services.worker.instances=4$"),
+    "fix-changes-the-customers": ("hot partition", "partitioner=sticky"),
+    "bottleneck-during-rollout": ("reconnect to gateway in a storm", "close_over="),
+    "double-charge-verdict": ("idempotency key", "idempotent"),
+    "etcd-crash-unexplained": ("registry etcd is stale.*worse because etcd-1 crashes", "health="),
+    "never-recovers-but-does": ("wait up to 240 s before they reconnect", "backoff.initial="),
+    "why-omits-election": (r"needs its leader.*no leader for [23]\.\d s, until an election", "get_stale"),
+    "why-outbox-polling": ("polls for its rows every 1s", "(every=100ms.*){5}"),
+    "why-wrong-timers": (r"\(balancer_refresh: 35s\).*drains for only 5", r"^\S+ registry.eureka.balancer_refresh=3s$"),
+}
+
+
+@cache
+def run(name: str) -> sim.Results:
+    scenario = sim.load(CASES / f"{name}.yaml")
+    return sim.run(scenario, variants=[scenario.baseline], workers=1)
+
+
+@pytest.mark.one_in(10)
+@pytest.mark.parametrize("name", EXPLAINED)
+def test_the_mechanism_is_named_and_the_design_is_fixed(name: str) -> None:
+    (cause,), (why, fix) = sim.why(run(name)).values(), EXPLAINED[name]
+    assert re.search(why, cause.summary) and re.search(fix, cause.fix.options), cause
+
+
+@pytest.mark.slow
+def test_the_outcome_comes_first_and_a_fix_states_its_price() -> None:
+    results, console = run("fix-changes-the-customers"), Console(width=200, record=True)
+    sim.why(results)
+    print_summary(results, console)
+    text = " ".join(console.export_text().split())
+    assert re.search("Outcome .* Why .* Fix .* Price: messages out of order rise .* Load .* largest backlog", text)
+    assert "still queued at the end" in text and "bus.messages/fanout" not in text
+
+
+@pytest.mark.slow
+def test_the_bottleneck_is_measured_before_a_rollout_that_does_not_end() -> None:
+    found = answer(run("bottleneck-during-rollout"), "baseline").bottleneck
+    # 100/s of 1 ms and 2.8/s of 30 ms on 2 cores; 3 standard errors of the 56 logins in that time.
+    assert found.period == "before the rollout" and found.full_at_per_s == pytest.approx(1120, rel=0.2)
+
+
+def test_calls_during_the_drain_do_not_count_as_utilization() -> None:
+    found = answer(run("bottleneck-envoy-limit"), "baseline")
+    assert found.bottleneck.full_at_per_s == pytest.approx(1024 / 2, rel=0.02) and not found.cause.factors
+
+
+@pytest.mark.slow
+def test_dropped_messages_limit_the_capacity() -> None:
+    (found,) = sim.capacity(CASES / "capacity-ignores-dropped-messages.yaml", "p99 < 300ms", workers=1)
+    assert found.amount == pytest.approx(250, rel=0.02)
+
+
+@pytest.mark.slow
+def test_dropped_messages_are_the_outcome_and_have_a_cause() -> None:
+    shorter = ["run.duration=4min", "run.replications=1", "failures.provider down.for=40s"]
+    scenario = sim.load(CASES / "dropped-messages-not-explained.yaml", shorter)
+    cause = sim.why(results := sim.run(scenario, workers=1))["baseline"]
+    assert re.match(r"[\d,]+ messages are dropped", outcome_sentence(results, "baseline"))
+    assert re.search("immediate redeliveries.*rate limit of 250/s", cause.summary) and "backoff" in cause.fix.options
+    unlimited = sim.run(scenario.changed(["services.apns.limit=null"]), workers=1)
+    assert 15.0 < answer(unlimited, "baseline").queues[0].empty_after_s < 170.0
+
+
+@pytest.mark.slow
+def test_a_system_that_is_recovering_has_not_collapsed() -> None:
+    results = run("never-recovers-but-does")
+    assert answer(results, "baseline").alerts == ("It was still recovering when the run ended",)
+    assert claim_lines(results)[0].startswith("? recovery")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "name, headline, gain",
+    [
+        ("queue-verdict", "still have work queued", "share of work done rises"),
+        ("double-charge-verdict", "effects are duplicated", "duplicated effects fall"),
+    ],
+)
+def test_the_page_sees_backlog_and_correctness(name: str, headline: str, gain: str) -> None:
+    ((variant, cause),), scenario = sim.why(run(name)).items(), run(name).scenario
+    before, now = (seen(scenario.changed(changes), variant, {}, 5) for changes in ((), cause.fix.changes))
+    changed = state_json(now, before, None, None, 5)["changed"]
+    assert headline in state_json(before, None, None, None, 5)["answer"]["text"]
+    assert changed["verdict"] == "better" and changed["text"].startswith(gain)
+
+
+def test_answers_without_an_optional_reply_are_counted() -> None:
+    results = run("partial-answers-uncounted")
+    # The shard is down for 60 of 108 measured seconds; 3 standard errors of 6,500 requests.
+    assert results.measured("baseline")["incomplete_share"].value == pytest.approx(60 / 108, abs=0.02)
+    assert "incomplete" in outcome_sentence(results, "baseline")
+    assert "s3 has only one instance" in sim.why(results)["baseline"].summary
