@@ -3,7 +3,8 @@
 GALLERY_FOLDERS = {
     "questions": "Questions that people ask",
     "incidents": "Outages that really happened",
+    "availability": "Availability",
     "correctness": "Correctness and isolation",
     "scale": "Shards and regions",
-    "protocols": "Protocols in Python",
+    "protocols": "Protocols",
 }
