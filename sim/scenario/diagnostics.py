@@ -10,7 +10,7 @@ from sim.model import CallPolicy, Model
 from sim.model.steps.step import calls_in
 from sim.scenario import Scenario
 from sim.scenario._infrastructure.billing import only_waits
-from sim.scenario._resolution.estimates import estimate_caveats
+from sim.scenario._resolution.estimates import ADVICE, estimate_caveats
 from sim.scenario.notes import Caveat, Note
 from sim.systems.base import System
 
@@ -42,9 +42,8 @@ def _ineffective_sampling(model: Model) -> Iterator[str]:
 def _collect_caveats(scenario: Scenario, variants: Sequence[str]) -> Iterator[Caveat]:
     cold = "A JIT compiler or a cache stays cold without requests; write e.g. warm_up: {requests: 5000, speed: 0.3}"
     outside = "If it is an outside provider, write registry: static in it; otherwise give it nodes"
-    measure = "Measure them if the answer depends on them"
     affected: dict[tuple[str, str], list[str]] = {}
-    for find, advice in ((_warm_ups_without_traffic, cold), (_probed_providers, outside), (estimate_caveats, measure)):
+    for find, advice in ((_warm_ups_without_traffic, cold), (_probed_providers, outside), (estimate_caveats, ADVICE)):
         for variant in variants:
             for text in dict.fromkeys(find(scenario.models[variant])):
                 affected.setdefault((text, advice), []).append(variant)

@@ -12,6 +12,7 @@ from sim.scenario._yaml.reader import parse_yaml_value
 from sim.scenario.findings import Findings
 
 ROUTE_FACTOR = "network.route_factor"
+ADVICE = "Measure them if the answer depends on them"
 
 
 def check_route_factor(form: ScenarioForm, network: Network, findings: Findings) -> None:

@@ -22,7 +22,8 @@ from sim.core.plugins import loaded_plugins
 from sim.engine.observed.blame import default_tracing
 from sim.engine.observed.series import Series
 from sim.scenario import Scenario
-from sim.scenario.notes import MAX_PRINTED
+from sim.scenario._resolution.estimates import ADVICE, estimate_caveats
+from sim.scenario.notes import MAX_PRINTED, Caveat, Note
 from sim.ui.page._in_memory import MemorySource
 from sim.ui.page.causes import prove_state_cause
 from sim.ui.page.injected_faults import available_faults
@@ -135,7 +136,7 @@ class PageSession:
             "needs_files": bool(loaded_plugins() or scenario.named_files),
             "title": scenario.title,
             "texts": dict(scenario.texts),
-            "notes": [str(note) for note in scenario.notes[:MAX_PRINTED]],
+            "notes": [str(note) for note in _page_notes(scenario)],
             "variants": list(scenario.models),
             "baseline": baseline,
             "parts": len(scenario.models[baseline].services),
@@ -333,3 +334,9 @@ class PageSession:
                     task.cancel()
                 ended = takewhile(lambda task: task.done() and not task.cancelled() and not task.exception(), tasks)
                 cached.runs.extend(task.result() for task in ended)
+
+
+def _page_notes(scenario: Scenario) -> list[Note]:
+    """Return the first few notes on a file, beginning with any warning that its latencies are estimates."""
+    texts = dict.fromkeys(text for model in scenario.models.values() for text in estimate_caveats(model))
+    return [*(Caveat(text, "", ADVICE) for text in texts), *scenario.notes][:MAX_PRINTED]

@@ -17,3 +17,4 @@ traffic:
   readers: {to: edge, arrivals: poisson(60/s), key: uniform(5)}
   editors: {to: cms, arrivals: poisson(10/s), key: uniform(5)}
   sockets: {to: edge, balance: least_outstanding, arrivals: {closed: {users: 20, think: exponential(1s)}}, long_lived: {}}
+variants: {baseline: {}}

@@ -12,6 +12,7 @@ from sim.core.errors import DsimError
 from sim.engine import simulate
 from sim.scenario._sections.geography import read_place
 from sim.scenario.diagnostics import scenario_notes
+from sim.ui.page.session import _page_notes
 from sim.ui.report.network_content import link_label
 
 REGIONS = """\
@@ -45,6 +46,7 @@ def link(scenario, *ends: str):
 def test_an_estimate_is_labelled_and_its_range_is_an_unknown(tmp_path: Path) -> None:
     scenario, label = load(tmp_path, LOCATED), "17.5 ms (estimate: 13.5 ms to 32.5 ms)"
     assert link_label(link(scenario)) == label and label in str(scenario_notes(scenario)[0])
+    assert label in str(_page_notes(scenario)[0])
     assert link(scenario.corner("pessimistic")).latency.mean() == 0.0325
     assert not load(tmp_path, f"{LOCATED}, route_factor: 2").unknowns
 
