@@ -17,11 +17,11 @@ from tests.search.causes.test_planted import built_in
 
 WITHOUT_STATION = {
     "change the demand on a station": "cache misses, cache stampede, connection churn, duplicated load, fan-out, "
-    "uneven shards, scatter-gather, resharding load, "
+    "uneven shards, scatter-gather, resharding load, cache purges, "
     "hot shard, load imbalance, redelivery, retry storm, slowdown under concurrency, contention between cores, "
     "varying machine speed, reads at the leader, reconnect storm, expensive health checks, calls to standbys",
     "add time for which a station is held": "connection setup, network latency, packet loss, producer batching, "
-    "cut-over pause, "
+    "cut-over pause, geographic distance, "
     "retry backoff, sequential calls, synchronous replication, TCP window, DNS lookups, "
     "blocking two-phase commit, cache lock",
     "concern correctness": "dual write, incomplete compensation, no safe idempotency key, rejected duplicates, "
