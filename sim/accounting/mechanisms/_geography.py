@@ -1,7 +1,8 @@
-"""Latencies that come from a map or a matrix, and cache purges."""
+"""Latencies that come from a map or a matrix, cache purges, and stale cache entries."""
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterator
 from typing import Any
 
@@ -9,9 +10,10 @@ from sim.accounting.account import Account
 from sim.accounting.mechanisms._placement import colocations
 from sim.accounting.mechanisms.caches import _cached_calls
 from sim.accounting.mechanisms.network import DISTANT_S, _delayed_services
-from sim.accounting.phrases import calls, percent
+from sim.accounting.phrases import calls, duration, names, percent
 from sim.accounting.registry import mechanism
 from sim.accounting.resource import INHERENT, LIKELY, POSSIBLE, SOURCE_OF_LOAD, Relaxation, Resource, pressure
+from sim.core.units import ascii_duration
 from sim.model.links import _latency_text
 from sim.model.steps._purge import SELF
 
@@ -57,3 +59,20 @@ def purges(account: Account) -> Iterator[Resource]:
                 4 * missed / lookups, 1.0
             )
             yield Resource(shielded, text, [kept], priority, f"{cache.client} → {cache.service}")
+
+
+@mechanism("stale cache entries")
+def stale_entries(account: Account) -> Iterator[Resource]:
+    """Report all caches together, because an outdated entry in any tier keeps the others outdated."""
+    if not account.share(None, "stale_read_share") or not (caches := list(_cached_calls(account))):
+        return
+    longest_s, changes = max(cache.ttl_s for cache, _, _ in caches), dict[str, Any]()
+    shorter_s = min(longest_s, account.outline.run.duration_s) / 20
+    for cache, edges, _ in caches:
+        if cache.ttl_s > shorter_s:
+            changes |= account.calls.change_parameters(edges, "cache", {"ttl": ascii_duration(shorter_s, 2)})
+    clients = tuple(dict.fromkeys(cache.client for cache, _, _ in caches))
+    life = f"for up to {duration(longest_s)}" if math.isfinite(longest_s) else "without a ttl"
+    text = f"the caches of {names(clients)} keep entries {life}, also after their data has changed"
+    shorter = Relaxation(f"a ttl of {ascii_duration(shorter_s, 2)} (more calls miss the cache)", changes)
+    yield Resource(tuple(dict.fromkeys(cache.service for cache, _, _ in caches)), text, [shorter], SOURCE_OF_LOAD)

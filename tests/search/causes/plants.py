@@ -353,6 +353,15 @@ def cache_purges(at: Site) -> None:
     at.add("traffic", "edits", {"to": editor, "arrivals": f"poisson({at.rate}/s)", "key": "uniform(20)"})
 
 
+@plant("stale cache entries", is_local=False)
+def stale_cache_entries(at: Site) -> None:
+    db = at.store({"postgres": {"replicas": 0}}, "read")
+    at.serve(steps=[{"call": f"{db}.read", "cache": {"local": {"entries": 100, "ttl": "10s"}}}])
+    at.add("traffic", "edits", {"to": f"{db}.write", "arrivals": "poisson(2/s)"})
+    at.keys("uniform(10)")
+    at.tree["judge_by"] = "stale"
+
+
 @plant("short timeout")
 def short_timeout(at: Site) -> None:
     at.serve(io="exponential(30ms)")
