@@ -4,7 +4,7 @@ var Or="http://www.w3.org/2000/svg";function E(t,e={},n=null,o=null){let r=docum
 traffic:
   users: {to: api, arrivals: poisson(10/s)}
 `;async function du(){let t=await Ft(location.hash);if(t&&"error"in t)return t;if(t?.challenge)return{file:t.challenge,solution:t.file};let e=t?.file??await Zo(location.hash);if(e)return"error"in e?e:{file:e};let n=new URLSearchParams(location.search).get("open");return n?fetch(new URL(`stored/${encodeURIComponent(n)}.json`,import.meta.url)).then(o=>o.json()).catch(()=>({error:`This site has no scenario or challenge called ${n}.`})):{file:{name:"system.yaml",text:uu,changes:[]}}}async function hu(){let t=new Yt,e=g("a",{id:"home",href:"index.html",title:`All scenarios. ${Tr}`},"dsim"),n=g("p",{id:"loading",role:"status"},lu);document.body.classList.add("site"),document.getElementById("header")?.append(e),document.querySelector("main")?.prepend(n);let o=await du();if("error"in o)return n.replaceChildren(o.error);let{file:r,solution:s,replies:i}=o,a=t.request("start",{file:r,solution:s}),{opening:l,challenge:c,error:u}=i?.start??await a;if(u)return n.replaceChildren(u,g("small",{},Tr));n.remove();let d=Mr(Cr(t,l,i,()=>window.page.notice("","stored")));await kr(d,f=>(i&&queueMicrotask(()=>f.notice(cu,"stored")),c&&(f.challenge=r,document.querySelector("main")?.prepend($r(f,t,c,r))),_r(f,d)))}addEventListener("hashchange",()=>(!window.page||location.hash.startsWith(yt))&&location.reload());hu();
-/*! @license @dagrejs/dagre 3.1.3, @dagrejs/graphlib 4.0.6
+/*! @license @dagrejs/dagre 3.1.3
 
 Copyright (c) 2012-2014 Chris Pettitt
 
