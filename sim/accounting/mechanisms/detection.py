@@ -49,6 +49,8 @@ FOREVER_S = _timers.FOREVER_S
 NOTABLE = 0.03
 """The share of the harmed requests from which a service counts as affected."""
 PROBES = ("health checking", "readiness probing")
+_MANY_PROBED_S = 10_000
+"""The instance-seconds beyond which frequent health checks cost many times the rest of a run."""
 FAST_CHECKS = {"interval": "500ms", "timeout": "500ms", "fall": 1}
 
 
@@ -118,13 +120,15 @@ def registries(account: Account) -> Iterator[Resource]:
 
 
 def _client_side_detection(account: Account, edges: Sequence[Edge]) -> list[Relaxation]:
-    """Return the ways in which callers can avoid a bad instance by themselves."""
-    return [
+    """Return the ways in which callers can avoid a bad instance by themselves, the cheaper to simulate first."""
+    probed = sum(len(account.instances(edge.to.service)) for edge in edges)
+    ways = [
         Relaxation(
             "health checks every 500 ms", account.calls.change_widely(edges, "health", {"haproxy": FAST_CHECKS})
         ),
         Relaxation("outlier ejection", account.calls.change_widely(edges, "eject", {"envoy": {"share": "50%"}})),
     ]
+    return ways[::-1] if probed * account.model.run.duration_s > _MANY_PROBED_S else ways
 
 
 @mechanism("slow failure detection", "protection", keys="call.health")

@@ -8,6 +8,7 @@ from sim.accounting.phrases import names
 from sim.accounting.registry import Candidate
 from sim.answer.cause import Factor
 from sim.core.words import listed
+from sim.search.causes.search import MAX_STEPS
 
 LONG_CHARS = 190
 """The length beyond which a mechanism's further clauses wait for `--full`."""
@@ -30,6 +31,7 @@ def summarize_cause(
         aggravating: further faults, each with the share of the harm that disappeared without it.
     """
     events = listed(one.resource.event or one.resource.text for one in triggers)
+    events = f"{len(triggers)} disturbances" if len(triggers) > MAX_STEPS else events
     kinds: dict[str, list[Factor]] = {}
     for factor in factors:
         kinds.setdefault(factor.mechanism, []).append(factor)

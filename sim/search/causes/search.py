@@ -67,8 +67,18 @@ class CauseSearch:
     def find_causes(self) -> Counterfactual:
         """Return the counterfactual without the confirmed causes. It has no steps if there are none."""
         self.reruns.limit = self.most_runs
-        found = self._extend(self.reruns.actual, CAUSES)
+        found = self._triggers_together() or self._extend(self.reruns.actual, CAUSES)
         return found if found.steps else self._alike_together() or found
+
+    def _triggers_together(self) -> Counterfactual | None:
+        """Return the system without any trigger, if they are too many to test one by one and explain the harm."""
+        steps: dict[tuple[str, str], Step] = {}
+        for _, step in self._options(self.reruns.actual, ("trigger",)):
+            steps.setdefault(step.candidate.identity, step)
+        if len(steps) > max(MAX_STEPS, self.most_runs / 2) and (system := self.reruns.build(list(steps.values()))):
+            with suppress(BudgetSpentError, DsimError):
+                return system if self.reruns.remaining(system) <= MIN_SHARE else None
+        return None
 
     def _alike_together(self) -> Counterfactual | None:
         """Return the relaxation of all resources of one mechanism, if that helps: small delays add up along a chain."""
