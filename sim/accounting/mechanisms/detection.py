@@ -166,7 +166,9 @@ def health_checks(account: Account) -> Iterator[Resource]:
             relaxations.insert(
                 0, Relaxation("ejection after 7 failures in a row, without a cap on the ejected share", uncapped)
             )
-        yield Resource(services, text, relaxations, CONTENDED * SATURATED, "balancers")
+        is_straggler = all(fault.kind == "slow" for fault in account.outline.faults)  # its full cores are a symptom
+        priority = (CONTENDED + SATURATED) / 2 if is_straggler else CONTENDED * SATURATED
+        yield Resource(services, text, relaxations, priority, "balancers")
 
 
 @mechanism("no redundancy", "protection")

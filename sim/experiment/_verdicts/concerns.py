@@ -127,7 +127,7 @@ def concerns() -> list[Concern]:
         Concern("backlog", "the peak backlog", "count", _peak_backlog, "delay", "the backlog reaches {} messages",
                 NOTABLE_BACKLOG),
         Concern("doubled", "messages processed twice", "count", twice, "data", "{} messages are processed twice"),
-        Concern("out_of_order", "messages out of order", "count", reordered, "data"),
+        Concern("out_of_order", "messages out of order", "count", reordered, "data", notable=NOTABLE_BACKLOG),
         Concern("latency_p99_s", "the p99 of successful requests", "time", _p99_s, "delay", is_per_class=True),
         Concern("done_p99_s", "the p99 until all work is done", "time", _done_p99_s, "delay"),
         _measured("monthly_cost", "cost"),

@@ -61,7 +61,10 @@ def added_resources(before: Model, after: Model) -> dict[str, float]:
 
 
 def _resources(model: Model) -> dict[str, float]:
-    hosts = Counter(instance.node for service in model.services for instance in service.instances)
+    """Count the instances, except the agents that a registry has on every node, and the cores of their nodes."""
+    hosts = Counter(
+        one.node for service in model.services for one in service.instances if one.name != f"{service.name}-{one.node}"
+    )
     return {"instance": hosts.total(), "core": sum(node.cores for node in model.nodes if node.name in hosts)}
 
 

@@ -127,6 +127,7 @@ def tally(count: int, first: int) -> Counter[str]:
         else:
             flaws = {"missed": not found.is_named, "false": found.is_false, "weak fix": found.fix_holds is False}
             counts.update({"systems": 1, "pairs": len(kinds) - 1, "fixes": found.fix_holds is not None, **flaws})
+            counts["no fix"] += bool(found.cause.no_fix)
             counts["contributors"] += sum(one.role == "contributor" for one in found.cause.factors)
             if any(flaws.values()):
                 named = [(one.role, one.mechanism, one.name) for one in found.cause.factors]

@@ -13,6 +13,8 @@ from sim.search.linting.trials import disturbance_trial
 from sim.search.system import LintedSystem
 
 DOWN_S = 30.0
+HEADROOM = 3.0
+"""The factor on the spread of a fix: with locality, only some instances take the storm."""
 
 
 @rule
@@ -31,6 +33,6 @@ def reconnect_storm(system: LintedSystem) -> Iterator[LintSuspicion]:
                 f"them takes half of a service's cores for {duration(needed_s)}.",
                 system.source_location(f"traffic.{source.name}.long_lived"),
                 (disturbance_trial(system, Disturbance("crash", server.name, DOWN_S), Urgency.ROUTINE),),
-                (lint_fix(spread_reconnects(source, needed_s)),),
+                (lint_fix(spread_reconnects(source, HEADROOM * needed_s)),),
                 1.0,
             )
