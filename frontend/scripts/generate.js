@@ -46,6 +46,7 @@ function outline(part) {
     required: part.required,
     description: part.description,
     example: part.examples?.[0]?.toString(),
+    defaults: part["x-defaults"],
     isText: !part.enum && types.some((type) => ["string", "number", "integer"].includes(type)),
     isChoice: part.maxProperties === 1,
   };

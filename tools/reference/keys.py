@@ -12,18 +12,15 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import replace
 from typing import Any, NamedTuple
 
 import sim.scenario  # noqa: F401 — declares all forms
-from sim.core.parameters import Parameter, Settings
+from sim.core.parameters import Settings
 from sim.model.filters import FILTERS
 from sim.model.forms import Form
 from sim.model.forms.base import example_value, fields_by_key
-from sim.model.forms.fields import LEFT_OUT
-from sim.model.forms.parameters import default_as_yaml
 from sim.model.forms.policy import RETRY
-from sim.model.forms.scalar import to_inline_yaml
+from sim.scenario._defaults import field_default, parameter_default, version_defaults
 from sim.systems.failures import FAULT_FORMS
 from sim.systems.rollouts import STRATEGIES
 from sim.systems.scaling import SCALERS
@@ -31,7 +28,6 @@ from sim.systems.scaling import SCALERS
 TABLE = re.compile(r"^\|.*<!-- keys: (.*?) -->.*\n(?:\|.*\n)+", re.MULTILINE)
 NAME = re.compile(r"`([\w.]+)(?::[^`]*)?`")
 """A key in the first column, perhaps with a value."""
-REQUIRED = "required"
 
 
 class Key(NamedTuple):
@@ -118,13 +114,13 @@ def _keys(sources: Sequence[str]) -> dict[str, Key]:
 
 def _declared(name: str) -> dict[str, Key]:
     if name == "retry":
-        return {key: Key(rule.meaning, _default(rule, key == "attempts")) for key, rule in RETRY.items()}
+        return {key: Key(rule.meaning, parameter_default(rule, key == "attempts")) for key, rule in RETRY.items()}
     if "/" in name:
         place, _, short = name.partition("/")
         kinds: Mapping[str, Any] = {**FILTERS, "by": STRATEGIES, "scaler": SCALERS}[place]
         kind = next(candidate for full, candidate in kinds.items() if full.partition("@")[0] == short)
         return {
-            key: Key(rule.meaning, "none" if key in kind.one_of else _default(rule, rule.default is None))
+            key: Key(rule.meaning, "none" if key in kind.one_of else parameter_default(rule, rule.default is None))
             for key, rule in kind.parameters.items()
         }
     cls = next(candidate for candidate in (*_below(Form), *_below(Settings)) if candidate.__name__ == name)
@@ -138,39 +134,16 @@ def _below(base: type) -> Iterator[Any]:
 
 
 def _of_form(form: Any) -> dict[str, Key]:
-    def default(info: Any) -> str:
-        if info.is_required():
-            return REQUIRED
-        is_plain = isinstance(info.default, str | int | float) and info.default != ""
-        return str(info.json_schema_extra[LEFT_OUT] or (_code(to_inline_yaml(info.default)) if is_plain else "none"))
-
-    return {key: Key(str(info.description), default(info)) for key, info in fields_by_key(form).items()}
+    return {key: Key(str(info.description), field_default(info)) for key, info in fields_by_key(form).items()}
 
 
 def _of_settings(cls: type[Settings]) -> dict[str, Key]:
-    def versions(rule: Parameter) -> dict[str, str]:
-        others = {
-            name: defaults[rule.attribute] for name, defaults in cls.versions.items() if rule.attribute in defaults
-        }
-        return {name: _default(replace(rule, default=value, left_out="")) for name, value in others.items()}
-
     is_preset = len(cls.versions) > 4  # too many for a cell; `dsim list` shows them
     return {
-        key: Key(rule.meaning, _default(rule, key in cls.required()), {} if is_preset else versions(rule))
+        key: Key(
+            rule.meaning,
+            parameter_default(rule, key in cls.required()),
+            {} if is_preset else version_defaults(cls, rule),
+        )
         for key, rule in cls.parameters.items()
     }
-
-
-def _default(rule: Parameter, is_required: bool = False) -> str:
-    if rule.left_out or is_required:
-        return rule.left_out or REQUIRED
-    if rule.item:
-        return _code(f"{{{', '.join(f'{key}: {default_as_yaml(item_rule)}' for key, item_rule in rule.item.items())}}}")
-    if rule.default is None and None not in rule.words.values():
-        return "hosts of its own" if rule.kind == "names" else "none"
-    return _code(default_as_yaml(rule).replace("µ", "u"))
-
-
-def _code(text: str) -> str:
-    text = text.strip('"')
-    return text if text.isdecimal() or text == "none" else f"`{text}`"

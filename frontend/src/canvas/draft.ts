@@ -9,6 +9,7 @@ import type { Page } from "../state/page";
 import { draftKey, loadStored, store } from "../state/storage";
 import { duplicateVariant } from "./model/parts";
 import { type Design, differences, equal, LAYOUT, Refusal, unusedName, withEdits } from "./model/tree";
+import { updateRegions } from "./model/zones";
 
 const EMPTY = "scenario: design\nrun: {duration: 60s, warmup: 5s, replications: 5}\n";
 const NEW_FILE = { name: "design.yaml", changes: [] };
@@ -134,6 +135,7 @@ export class Draft {
     const design = structuredClone(this.design());
     try {
       mutate(design);
+      updateRegions(design);
     } catch (error) {
       if (error instanceof Refusal) return this.say(error.message);
       if (this.isValid) throw error;

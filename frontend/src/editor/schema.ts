@@ -13,6 +13,8 @@ export interface SchemaNode {
   required?: string[];
   description?: string;
   example?: string;
+  /** What applies if the key is left out: by product or version, and under "" for all others. */
+  defaults?: Record<string, string>;
   isText?: boolean;
   /** The mapping has a single key, which selects a kind. */
   isChoice?: boolean;
@@ -39,3 +41,8 @@ export const valuesOf = (schema: Schema) => [...new Set(schema.flatMap(({ values
 export const exampleOf = (schema: Schema) => schema.find((node) => node.example)?.example;
 export const descriptionOf = (schema: Schema) =>
   schema.find((node) => node.description)?.description?.replaceAll("`", "");
+export function defaultOf(schema: Schema, product: string) {
+  const { defaults = {} } = schema.find((node) => node.defaults) ?? {};
+  const known = [product, product.split("@")[1], ""].find((name) => Object.hasOwn(defaults, name));
+  return known === undefined ? "none" : defaults[known];
+}

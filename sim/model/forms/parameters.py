@@ -49,7 +49,7 @@ from sim.model.forms.number_schemas import (
     quantity_pattern,
     ratio_schema,
 )
-from sim.model.forms.schemas import ALSO, Schema, any_of, choices_schema, list_schema
+from sim.model.forms.schemas import _DEFAULTS, ALSO, Schema, any_of, choices_schema, list_schema
 from sim.model.forms.spellings import is_recording_spellings, means_disabled, record_spelling
 
 _ALPHABETIC = "A-Za-z_À-ÖØ-öø-\u1fff\u3040-\ud7ff"
@@ -173,7 +173,13 @@ def value_schema(rule: Parameter) -> Schema:
 def parameters_schema(parameters: Mapping[str, Parameter], required: Iterable[str] = ()) -> Schema:
     """Return the JSON schema of a mapping with the given parameters as keys."""
     properties = {
-        name: {"description": rule.meaning, ALSO: rule.also, **value_schema(rule)} for name, rule in parameters.items()
+        name: {
+            "description": rule.meaning,
+            ALSO: rule.also,
+            _DEFAULTS: lambda rule=rule: {"": rule},
+            **value_schema(rule),
+        }
+        for name, rule in parameters.items()
     }
     needed: Schema = {"required": list(required)} if required else {}
     return {"type": "object", "properties": properties, "additionalProperties": False, **needed}

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, MutableMapping
+from dataclasses import replace
 from pathlib import Path
 from typing import Any, TypeVar
 
@@ -18,7 +19,7 @@ from sim.model.forms.parameters import (
     parameters_schema,
     read_parameters,
 )
-from sim.model.forms.schemas import Schema, at_least_one_key_rule, shared_schema
+from sim.model.forms.schemas import _DEFAULTS, Schema, at_least_one_key_rule, shared_schema
 
 _Settings = TypeVar("_Settings", bound=Settings)
 _NAMES = {"type": "object", "propertyNames": IDENTIFIER_SCHEMA, "minProperties": 1}
@@ -72,7 +73,20 @@ def _read_named_settings(rule: Parameter, value: Any, folder: Path | None) -> di
 
 def settings_schema(cls: type[Settings]) -> Schema:
     rules = {"allOf": [at_least_one_key_rule(*cls.some_of)]} if cls.some_of else {}
-    return parameters_schema(cls.parameters, cls.required()) | rules
+    schema = parameters_schema(cls.parameters, cls.required())
+    for key, part in schema["properties"].items():
+        part[_DEFAULTS] = lambda key=key: _by_version(cls, cls.parameters[key])
+    return schema | rules
+
+
+def _by_version(cls: type[Settings], rule: Parameter) -> dict[str, Parameter]:
+    """Return a key with the default of each version. A name without a version stands for its first one."""
+    found: dict[str, Parameter] = {}
+    for name, defaults in cls.versions.items():
+        own = replace(rule, default=defaults[rule.attribute], left_out="") if rule.attribute in defaults else rule
+        for spelling in "", name.partition("@")[0], name:
+            found.setdefault(spelling, own)
+    return found
 
 
 def settings_schema_reference(cls: type[Settings]) -> Schema:

@@ -35,7 +35,7 @@ from sim.model.forms.fields import (
 )
 from sim.model.forms.names import Names
 from sim.model.forms.parameters import IDENTIFIER_SCHEMA, parameters_schema, read_parameters, read_value
-from sim.model.forms.schemas import any_of, choices_schema, one_key_schema, shared_schema
+from sim.model.forms.schemas import _DEFAULTS, any_of, choices_schema, one_key_schema, shared_schema
 from sim.model.forms.settings import settings_schema, translate_native_settings
 from sim.model.forms.steps import STEPS_SCHEMA, read_steps, step_kind_schemas
 from sim.model.machines import (
@@ -48,6 +48,7 @@ from sim.model.machines import (
 )
 from sim.model.steps.lock import LEASE_S
 from sim.systems.stores import consuming_keys, consuming_kinds
+from sim.systems.stores.store import STORES, BrokerStore
 
 _CONCURRENCY = "goroutines | event_loop | {threads: {workers: 64, queue: 128}}"
 UNBOUNDED: Mapping[Any, Concurrency] = {"goroutines": Goroutines(), "event_loop": EventLoop()}
@@ -87,7 +88,18 @@ def _read_consume(value: Any) -> dict[str, Any]:
     return read_parameters(_consume_keys(), value, None)
 
 
-ConsumeField = Annotated[dict[str, Any], *custom_parser_metadata(_read_consume, parameters_schema(_consume_keys()))]
+def _consume_schema() -> dict[str, Any]:
+    def by_broker(key: str) -> dict[str, Parameter]:
+        kinds = {name: kind.consuming.parameters for name, kind in STORES.items() if issubclass(kind, BrokerStore)}
+        return {name.partition("@")[0]: rules[key] for name, rules in kinds.items() if key in rules}
+
+    schema = parameters_schema(_consume_keys())
+    for key in consuming_keys():
+        schema["properties"][key][_DEFAULTS] = lambda key=key: by_broker(key)
+    return schema
+
+
+ConsumeField = Annotated[dict[str, Any], *custom_parser_metadata(_read_consume, _consume_schema())]
 
 
 class EndpointForm(Form):

@@ -27,6 +27,7 @@ NOUNS = {
     "fsync": "Time to write to disk",
     "hedge": "Hedging",
     "io": "Waiting time",
+    "key": "Popularity of keys",
     "on_timeout": "After a timeout",
     "queue": "Queue limit",
     "retry": "Tries",

@@ -97,23 +97,49 @@ def describe_edits(before: Any, now: Any, path: tuple[str, ...] = ()) -> Iterato
     if before == now or (path and path[0] in UNSIMULATED):
         return
     old, new = _child_entries(before), _child_entries(now)
+    if len(path) == 2 and path[0] == "services" and old and new:
+        if ("steps" in old) != ("steps" in new):
+            old, new = _with_steps(old), _with_steps(new)
+        callees = [_callees(service) for service in (old, new)]
+        if set(callees[0]) != set(callees[1]):
+            yield from (f"{path[1]} now calls {name}" for name in callees[1] if name not in callees[0])
+            yield from (f"{path[1]} no longer calls {name}" for name in callees[0] if name not in callees[1])
+            old, new = ({key: value for key, value in one.items() if key not in _HANDLER_KEYS} for one in (old, new))
+            if not (old and new):
+                return
     is_section = len(path) == 1 and None in (before, now) and bool(old or new)
     if is_section or (old and new and type(before) is type(now) and (isinstance(now, dict) or len(old) == len(new))):
         for part in {**old, **new}:
             yield from describe_edits(old.get(part), new.get(part), (*path, part))
         return
     key = ".".join(path)
+    name = path[1] if len(path) == 2 and path[0] in _NAMED_SECTIONS else key_display_label(key)
     if (old or new) and None in (before, now):
-        yield f"{key} is {'new' if before is None else 'gone'}"
+        yield f"{name} {'added' if before is None else 'removed'}"
     elif old or new:
-        yield f"{key} is different"
+        yield f"{name} changed"
     else:
         texts = [
             "null" if value is None else value if isinstance(value, str) else to_inline_yaml(value)
             for value in (before, now)
         ]
-        labels = ["not set" if text == "null" else value_label(key, text) for text in texts]
+        labels = ["default" if text == "null" else value_label(key, text) for text in texts]
         yield f"{key_display_label(key)}: {' → '.join(texts if labels[0] == labels[1] else labels)}"
+
+
+_HANDLER_KEYS, _NAMED_SECTIONS = ("steps", "endpoints", "calls"), ("services", "stores", "traffic", "failures", "nodes")
+
+
+def _with_steps(service: dict[str, Any]) -> dict[str, Any]:
+    """Expand the short form of a service, which means the same as a list of steps."""
+    short = [key for key in ("cpu", "io", "fail") if key in service]
+    rest = {key: value for key, value in service.items() if key not in short}
+    return {"steps": [{key: service[key]} for key in short]} | rest
+
+
+def _callees(service: dict[str, Any]) -> dict[str, None]:
+    leaves = _leaf_values(service, ("service",))
+    return {str(value): None for key, value in leaves if key.endswith((".call", ".publish", ".shared.in"))}
 
 
 def _child_entries(value: Any) -> dict[str, Any]:

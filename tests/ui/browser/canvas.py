@@ -44,7 +44,7 @@ class Canvas:
         self._count()
 
     def enter(self, label: str, value: str) -> None:
-        field = self.tab.locator(f".inspector :is(input, select)[aria-label='{label}']").first
+        field = self.tab.locator(f".inspector :is(input, select):is([aria-label='{label}'], [name='{label}'])").first
         if field.evaluate("(field) => field.matches('select')"):
             field.select_option(value)
         else:

@@ -108,7 +108,7 @@ def test_each_number_of_a_value_can_have_a_slider() -> None:
 def test_an_edit_is_described_value_by_value() -> None:
     before = {"title": "a", "services": {"api": {"instances": 2}, "db": {"cpu": "1ms"}}}
     now = {"title": "b", "services": {"api": {"instances": 3, "io": "2ms"}}}
-    told = ["Instances of api: 2 → 3", "Waiting time of api: not set → 2 ms", "services.db is gone"]
+    told = ["Instances of api: 2 → 3", "Waiting time of api: default → 2 ms", "db removed"]
     assert list(describe_edits(before, now)) == told
 
 

@@ -3,17 +3,27 @@
 import { ArrowUp, ChevronRight, X } from "lucide-react";
 import { useState } from "react";
 import type { Path } from "../../data/protocol";
-import { childSchema, descriptionOf, exampleOf, keysOf, type Schema, schemaAt, valuesOf } from "../../editor/schema";
+import {
+  childSchema,
+  defaultOf,
+  descriptionOf,
+  exampleOf,
+  keysOf,
+  type Schema,
+  schemaAt,
+  valuesOf,
+} from "../../editor/schema";
 import { at, equal, inline, isMapping, names } from "../model/tree";
 import { IconButton, Menu } from "../panels/buttons";
 import { TextInput, useForm } from "./form";
 import { namesFor } from "./suggestions";
+import { choiceText, labelOf, shownText, typedYaml } from "./wording";
 
 const MAX_BLANK = 6; // a new mapping shows at most this many of its keys; a menu has the rest
 const MAX_OPEN = 130; // characters of YAML up to which a nested value starts expanded
 
 const asOptions = (schema: Schema, keys: string[]) =>
-  keys.map((value) => ({ value, hint: descriptionOf(childSchema(schema, value)) }));
+  keys.map((value) => ({ value, label: labelOf([value]), hint: descriptionOf(childSchema(schema, value)) }));
 
 /** Return the mappings of a schema that allow all these keys. */
 function fitting(schema: Schema, present: string[]) {
@@ -28,10 +38,12 @@ interface FieldsProps {
   hidden?: string[];
   /** The values that apply where this mapping sets none. */
   inherited?: unknown;
+  /** The product whose defaults apply, if it is not the mapping's own key. */
+  product?: string;
 }
 
 /** The entries of a mapping. */
-export function Fields({ path, featured, hidden = [], inherited }: FieldsProps) {
+export function Fields({ path, featured, hidden = [], inherited, product }: FieldsProps) {
   const [added, setAdded] = useState<string[]>([]);
   const present = names(at(useForm().design, ...path));
   const schema = fitting(schemaAt(path), present).filter(({ isChoice }) => !isChoice);
@@ -44,7 +56,13 @@ export function Fields({ path, featured, hidden = [], inherited }: FieldsProps) 
   return (
     <div className="fields">
       {shown.map((key) => (
-        <Field key={key} path={[...path, key]} inherited={at(inherited, key)} isNew={added.includes(key)} />
+        <Field
+          key={key}
+          path={[...path, key]}
+          inherited={at(inherited, key)}
+          product={product}
+          isNew={added.includes(key)}
+        />
       ))}
       <Menu
         label="Add a setting"
@@ -58,15 +76,23 @@ export function Fields({ path, featured, hidden = [], inherited }: FieldsProps) 
   );
 }
 
+/** Names that the user has chosen stay as they are. */
+function plainLabel(path: Path) {
+  const key = String(path.at(-1));
+  return keysOf(schemaAt(path.slice(0, -1))).includes(key) ? labelOf(path) : key;
+}
+
 interface FieldProps {
   path: Path;
   label?: string;
   inherited?: unknown;
+  product?: string;
   isNew?: boolean;
 }
 
 /** One value: a line that accepts any YAML, and below it the fields of its parts. */
-export function Field({ path, label = String(path.at(-1)), inherited, isNew }: FieldProps) {
+export function Field({ path, label = plainLabel(path), inherited, product, isNew }: FieldProps) {
+  const key = String(path.at(-1));
   const { design, submit, refused } = useForm();
   const [value, schema] = [at(design, ...path), schemaAt(path)];
   const [values, example, description] = [valuesOf(schema), exampleOf(schema), descriptionOf(schema)];
@@ -74,15 +100,29 @@ export function Field({ path, label = String(path.at(-1)), inherited, isNew }: F
   const hasParts =
     typeof value === "object" || schema.some(({ keys, other, items }) => keys || other || (items && !isText));
   const isNested = [value].flat().some(isMapping);
-  const isEssential = ["steps", "endpoints", "run"].includes(label) || typeof path.at(-2) === "number";
+  const isEssential = ["steps", "endpoints", "run"].includes(key) || typeof path.at(-2) === "number";
   const [toggled, setOpen] = useState<boolean>();
   const isOpen =
     hasParts &&
     (toggled ??
-      ((isNew && !isText) || (isNested && (isEssential || (path.length > 1 && inline(value).length < MAX_OPEN)))));
+      ((isNew && !isText) ||
+        (isNested &&
+          (isEssential ||
+            (path.length > 1 && shownText(path, value) === inline(value) && inline(value).length < MAX_OPEN)))));
   const isProse = path.length === 1 && isText && !isNested;
-  const commit = (text: string) => submit(!text ? { path } : isProse ? { path, value: text } : { path, yaml: text });
-  const placeholder = inherited === undefined ? "not set" : inline(inherited);
+  function commit(text: string) {
+    if (path.slice(-2).join() === "retry,attempts" && text === "1") submit({ path: path.slice(0, -1), value: "none" });
+    else submit(!text ? { path } : isProse ? { path, value: text } : { path, yaml: typedYaml(path, text, value) });
+  }
+  const isInPreset = path
+    .slice(0, -1)
+    .some((name, index) => path[index - 1] === "retry" && !["backoff", "budget"].includes(String(name)));
+  const usual = isInPreset
+    ? "as in the preset"
+    : key === "retry"
+      ? "1"
+      : defaultOf(schema, product ?? String(path.at(-2)));
+  const placeholder = choiceText(inherited === undefined ? usual : shownText(path, inherited));
   return (
     <div className="field">
       <div className="field-row">
@@ -104,22 +144,26 @@ export function Field({ path, label = String(path.at(-1)), inherited, isNew }: F
         )}
         {isOpen && (typeof value === "object" || (!isText && value === undefined && !values.length)) ? (
           <Kind path={path} />
-        ) : values.length && (!isText || values.length > 3) && typeof value !== "object" ? (
+        ) : key !== "retry" && values.length && (!isText || values.length > 3) && typeof value !== "object" ? (
           <select
+            name={key}
             aria-label={label}
             className={value === undefined ? "unset" : ""}
             value={inline(value)}
             onChange={({ target }) => commit(target.value)}
           >
             <option value="">{placeholder}</option>
-            {[...new Set([...values, example, inline(value)])].filter(Boolean).map((text) => (
-              <option key={text}>{text}</option>
+            {[...new Set([...values, example ?? "", inline(value)])].filter(Boolean).map((text) => (
+              <option key={text} value={text}>
+                {choiceText(text)}
+              </option>
             ))}
           </select>
         ) : (
           <TextInput
+            name={key}
             label={label}
-            value={inline(value)}
+            value={shownText(path, value)}
             commit={commit}
             placeholder={placeholder}
             suggestions={[...namesFor(design, path), ...values]}

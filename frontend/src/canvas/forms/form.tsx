@@ -3,6 +3,8 @@
 import { createContext, type ReactNode, useContext, useId, useState } from "react";
 import type { Edit, Path } from "../../data/protocol";
 import type { Draft } from "../draft";
+import { requireKeys } from "../model/connections";
+import { retargetRegistryFaults } from "../model/patterns";
 import { at, type Design, differences, equal, withEdits } from "../model/tree";
 import { resizeHosts } from "../model/zones";
 
@@ -21,6 +23,8 @@ export function Form({ draft, children }: { draft: Draft; children: ReactNode })
     const after = withEdits(before, edits);
     const resized = structuredClone(after);
     resizeHosts(before, resized);
+    if (edit.path.includes("shards")) requireKeys(resized);
+    if (edit.path.length === 1 && edit.path[0] === "registry") retargetRegistryFaults(before, resized);
     const parent = edit.path.slice(0, -1);
     const isEmptied =
       ["retry", "slo", "from", "calls"].includes(String(parent.at(-1))) && equal(at(after, ...parent), {});
@@ -50,6 +54,8 @@ export function Form({ draft, children }: { draft: Draft; children: ReactNode })
 
 interface InputProps {
   label: string;
+  /** The scenario key. */
+  name?: string;
   value: string;
   commit: (text: string) => void;
   placeholder?: string;
@@ -61,7 +67,16 @@ interface InputProps {
 const focus = (input: HTMLElement | null) => input?.focus();
 
 /** Commits on Enter, on leaving, and when a suggestion is picked. Escape restores the value. */
-export function TextInput({ label, value, commit, placeholder, suggestions = [], isInvalid, takesFocus }: InputProps) {
+export function TextInput({
+  label,
+  name,
+  value,
+  commit,
+  placeholder,
+  suggestions = [],
+  isInvalid,
+  takesFocus,
+}: InputProps) {
   const [typed, setTyped] = useState<string | null>(null);
   const list = useId();
   const finish = (text = typed) => {
@@ -73,6 +88,8 @@ export function TextInput({ label, value, commit, placeholder, suggestions = [],
       <input
         type="text"
         ref={takesFocus ? focus : undefined}
+        name={name}
+        title={value || placeholder}
         aria-label={label}
         aria-invalid={isInvalid}
         data-committed={typed === null || undefined}

@@ -100,18 +100,19 @@ function cacheAside(design: Design, service: Part, cache: Part, origin: Part) {
   requireKeys(design);
 }
 
-function requireKeys(design: Design) {
-  for (const users of Object.values(design.traffic ?? {})) users.key ??= "zipf(1000)";
+export function requireKeys(design: Design) {
+  for (const users of Object.values(design.traffic ?? {}))
+    if (!users.tenants && !users.workload) users.key ??= "zipf(1000)";
 }
 
 export function addCall(design: Design, service: Part, callee: Part, endpoint = endpointsOf(design, service)[0]) {
   const target = reference(design, callee);
   stepsOf(design, service, endpoint).push(callee.kind === "queue" ? { publish: target } : { call: target });
-  if (callee.kind === "cache") requireKeys(design);
+  if (callee.kind === "cache" || at(design, ...callee.settings, "shards")) requireKeys(design);
 }
 
 // The short form `cpu: 5ms` becomes a list of steps.
-function stepsOf(design: Design, service: Part, endpoint?: string): Step[] {
+export function stepsOf(design: Design, service: Part, endpoint?: string): Step[] {
   const handler = at(design, ...service.path, ...(endpoint ? ["endpoints", endpoint] : []));
   if (Array.isArray(handler)) return handler;
   if (!isMapping(handler) || handler.behaviour) throw new Refusal(`A plugin defines the calls of ${service.name}.`);
@@ -124,14 +125,14 @@ function stepsOf(design: Design, service: Part, endpoint?: string): Step[] {
 }
 
 // Percentages become plain weights, which need not add up to 100.
-function weights(design: Design, users: Part): [string, number][] {
+export function weights(design: Design, users: Part): [string, number][] {
   const to = at(design, ...users.path, "to");
   return isMapping(to)
     ? entries(to).map(([name, weight]) => [name, parseFloat(String(weight))])
     : strings(to).map((name) => [name, 1]);
 }
 
-function setTargets(design: Design, users: Part, targets: [string, number][]) {
+export function setTargets(design: Design, users: Part, targets: [string, number][]) {
   put(design, [...users.path, "to"], targets.length > 1 ? Object.fromEntries(targets) : targets[0][0]);
 }
 
@@ -170,11 +171,13 @@ function dropUnusedPolicies(design: Design, caller: Part, callee: Part) {
   for (const cache of caches) if (!outgoing(design, caller).some(({ to }) => to.name === cache)) drop(cache);
 }
 
-// A `parallel` or `repeat` step goes with its last branch.
+// A `parallel`, `repeat` or `choose` step goes with its last branch.
 function removeStep(design: Design, path: Path) {
   put(design, path, undefined);
   const list = path.slice(0, -1);
   const outer = list.findLastIndex((key) => typeof key === "number");
+  const options = list.at(-3) === "choose" && at(design, ...list.slice(0, -2));
   const needsSteps = outer === list.length - 1 || ["parallel", "repeat"].includes(String(list[outer + 1]));
-  if (needsSteps && equal(at(design, ...list), [])) removeStep(design, list.slice(0, outer + 1));
+  if (Array.isArray(options) && options.every(({ steps }) => !steps?.length)) removeStep(design, list.slice(0, -3));
+  else if (needsSteps && equal(at(design, ...list), [])) removeStep(design, list.slice(0, outer + 1));
 }

@@ -1,6 +1,7 @@
 // Finds the parts of a design and the connections between them.
 
 import type { Path } from "../../data/protocol";
+import { REGIONS } from "./regions";
 import { at, type Design, entries, isMapping, mappingsIn, names, strings, unusedName } from "./tree";
 
 export type PartKind = "users" | "service" | "database" | "cache" | "queue" | "registry";
@@ -10,6 +11,8 @@ export interface Part {
   id: string;
   name: string;
   kind: PartKind;
+  /** What a service is that only passes requests on. */
+  role?: "balancer" | "cdn";
   path: Path;
   /** The path of its keys, which for a store lie below the product. */
   settings: Path;
@@ -47,6 +50,7 @@ function readPart(design: Design, path: string[]): Part {
   const own = at(design, ...settings);
   const zones = [
     ...strings(at(own, "zone") ?? at(own, "from", "zone")),
+    ...REGIONS.filter(({ name }) => name === at(own, "from", "region")).map(({ zone }) => zone),
     ...strings(at(own, "nodes")).flatMap((group) => strings(at(design.nodes, group, "zones"))),
   ];
   const kind = kindOf(path[0], product, own);
@@ -54,11 +58,21 @@ function readPart(design: Design, path: string[]): Part {
     id: path.join("."),
     name: path[1] ?? product,
     kind,
+    role: kind === "service" ? roleOf(own) : undefined,
     path,
     settings,
     product,
     zones: [...new Set(zones)].sort(),
   };
+}
+
+function roleOf(service: unknown) {
+  const handlers = [at(service, "steps"), ...entries(at(service, "endpoints")).map(([, steps]) => steps)].filter(
+    Boolean,
+  );
+  if (!handlers.length || handlers.some((steps) => !at(steps, 0, "call") || at(steps, 1))) return undefined;
+  const policy = at(service, "calls", "default");
+  return at(policy, "cache", "local") ? "cdn" : policy ? "balancer" : undefined;
 }
 
 function kindOf(section: string, product: string, settings: unknown): PartKind {

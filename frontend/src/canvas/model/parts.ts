@@ -3,7 +3,7 @@
 import type { Scenario, ServiceForm, Store, TrafficForm } from "../../generated/scenario";
 import { connect, disconnect } from "./connections";
 import { removeFaultsOf } from "./faults";
-import { graphOf, type Part, type PartKind, unusedPartName } from "./graph";
+import { graphOf, type Part, unusedPartName } from "./graph";
 import { at, type Design, LAYOUT, names, put, Refusal, remove } from "./tree";
 import { type Point, releaseHosts, setZones, storedPosition, zoneAt } from "./zones";
 
@@ -11,13 +11,18 @@ const TEMPLATES = {
   users: ["traffic", "users", { arrivals: "poisson(100/s)", timeout: "1s" } satisfies Partial<TrafficForm>],
   service: ["services", "web", { instances: 1, cpu: "exponential(5ms)" } satisfies ServiceForm],
   database: ["stores", "db", { postgres: { read_cpu: "2ms", write_cpu: "4ms" } } satisfies Store],
+  shards: [
+    "stores",
+    "db",
+    { postgres: { shards: { count: 4, by: "directory" }, read_cpu: "2ms", write_cpu: "4ms" } } satisfies Store,
+  ],
   cache: ["stores", "cache", { redis: { memory: "1GB", evict: "allkeys-lru" } } satisfies Store],
   queue: ["stores", "queue", { rabbitmq: { queues: { jobs: {} } } } satisfies Store],
   registry: ["registry", "", "etcd" satisfies Scenario["registry"]],
 } as const;
 
 /** Add a part and return its id. Users without a target are connected to the first service. */
-export function addPart(design: Design, kind: PartKind, position?: Point) {
+export function addPart(design: Design, kind: keyof typeof TEMPLATES, position?: Point) {
   const [section, stem, template] = TEMPLATES[kind];
   if (kind === "registry" && design.registry)
     throw new Refusal("A system has one registry. Select it to change its kind.");

@@ -2,6 +2,7 @@
 
 import type { PoolForm } from "../../generated/scenario";
 import { graphOf, type Part } from "./graph";
+import { declareRegions, drawnRegions, hasOwnRegions, REGIONS, regionOfZone } from "./regions";
 import { at, type Design, entries, LAYOUT, mappingsIn, names, put, Refusal, remove, strings, unusedName } from "./tree";
 
 export type Point = { x: number; y: number };
@@ -53,9 +54,30 @@ export function setFrame(design: Design, id: string, { x, y, width, height }: Fr
 /** Add a frame for the first zone that has none, and return its id. */
 export function addZone(design: Design, position: Point) {
   const framed = framesOf(design).map(({ name }) => name);
-  const name = [...zonesOf(design), ..."abcdef"].find((zone) => !framed.includes(zone)) ?? unusedName("zone", framed);
+  const name =
+    [...zonesOf(design), ..."abcdef"].find((zone) => !framed.includes(zone) && !regionOfZone(zone)) ??
+    unusedName("zone", framed);
   setFrame(design, ZONE + name, { ...position, ...NEW_FRAME });
   return ZONE + name;
+}
+
+/** Add the frame of another region, and return its id. What was drawn before is in the home region. */
+export function addRegion(design: Design, position: Point) {
+  if (hasOwnRegions(design)) throw new Refusal("This file names its own regions. Add to them under Network.");
+  const region = REGIONS.slice(1).find((one) => !drawnRegions(design).includes(one));
+  if (!region) throw new Refusal(`A drawing has at most ${REGIONS.length} regions.`);
+  setFrame(design, ZONE + region.zone, { ...position, ...NEW_FRAME });
+  return ZONE + region.zone;
+}
+
+/** After each gesture: put new parts into the home region, since a part without a zone is near all regions. */
+export function updateRegions(design: Design) {
+  const isUsed = drawnRegions(design).length || at(design.network, "regions", REGIONS[0].name);
+  if (!isUsed || hasOwnRegions(design)) return;
+  for (const part of graphOf(design).parts)
+    if (!part.zones.length && !["from", "over"].some((key) => at(design, ...part.path, key)))
+      setZones(design, part, [REGIONS[0].zone]);
+  declareRegions(design, zonesOf({ ...design, traffic: {}, [LAYOUT]: {} }));
 }
 
 /** Remove a frame. The parts in it leave the zone. */
@@ -74,6 +96,9 @@ export const hostsOf = (part: Part) => `${part.name}_hosts`;
 export function setZones(design: Design, part: Part, zones: string[]) {
   if (part.kind === "users") {
     const zone = zones.at(-1);
+    const region = regionOfZone(zone)?.name;
+    if (region || regionOfZone(part.zones[0])) put(design, [...part.path, "from"], region && { region });
+    if (region) return;
     const isHosting = zone && zonesOf({ ...design, traffic: {}, [LAYOUT]: {} }).includes(zone);
     if (zone && !isHosting && !at(design.network, "between"))
       throw new Refusal(`Place a service in zone ${zone} first.`);

@@ -25,7 +25,7 @@ export function IconButton({
 
 interface MenuProps {
   label: string;
-  options: { value: string; hint?: string }[];
+  options: { value: string; label?: string; hint?: string }[];
   choose: (value: string) => void;
 }
 
@@ -41,7 +41,7 @@ export function Menu({ label, options, choose }: MenuProps) {
   if (!options.length) return null;
   const wanted = query?.toLowerCase() ?? "";
   const matches = options
-    .filter(({ value, hint = "" }) => `${value} ${hint}`.toLowerCase().includes(wanted))
+    .filter(({ value, label = "", hint = "" }) => `${value} ${label} ${hint}`.toLowerCase().includes(wanted))
     .sort((a, b) => Number(b.value.startsWith(wanted)) - Number(a.value.startsWith(wanted)));
 
   function close(value?: string) {
@@ -82,9 +82,9 @@ export function Menu({ label, options, choose }: MenuProps) {
             value={query}
             onChange={({ target }) => setQuery(target.value)}
           />
-          {matches.map(({ value, hint }) => (
+          {matches.map(({ value, label = value, hint }) => (
             <button type="button" key={value} onClick={() => close(value)}>
-              <b>{value}</b> <small>{hint}</small>
+              <b>{label}</b> <small>{hint}</small>
             </button>
           ))}
         </fieldset>

@@ -3,18 +3,19 @@
 import { ArrowRight, Flame, GitBranch, type LucideIcon, Settings, Trash2 } from "lucide-react";
 import { type ReactNode, useRef } from "react";
 import type { Path } from "../../data/protocol";
+import { childSchema, keysOf, schemaAt } from "../../editor/schema";
 import { ICONS } from "../board/shapes";
 import type { Draft } from "../draft";
-import { Field, Fields, Kind } from "../forms/fields";
+import { Field, Fields } from "../forms/fields";
 import { Form, TextInput, useForm } from "../forms/form";
 import { addCall, connect, obstacle } from "../model/connections";
 import { type Connection, endpointsOf, graphOf, type Part, partName } from "../model/graph";
-import { addOutbox, directPublishes, holdConnections } from "../model/patterns";
+import { accessOf, addOutbox, directPublishes, holdConnections, setWriteShare } from "../model/patterns";
+import { REGIONS, regionOfZone } from "../model/regions";
 import { at, isMapping, LAYOUT, names, put, remove, strings } from "../model/tree";
 import { framesOf, setZones, zonesOf } from "../model/zones";
 import { IconButton, Menu } from "./buttons";
-
-const STORE_KEYS = ["replicas", "members", "brokers", "read_cpu", "write_cpu", "memory", "queues", "topics"];
+import { PartSettings, Policy } from "./part-settings";
 
 interface Props {
   draft: Draft;
@@ -32,6 +33,7 @@ export function Inspector(props: Props) {
   const part = parts.find(({ id }) => id === selection);
   const call = connections.find(({ id }) => id === selection);
   const zone = framesOf(design).find(({ id }) => id === selection);
+  const region = regionOfZone(zone?.name);
   const fault = names(design.failures).find((name) => `failures.${name}` === selection);
 
   function nameInput(section: string, old: string) {
@@ -50,7 +52,7 @@ export function Inspector(props: Props) {
           <Heading icon={ICONS[part.kind]} kind={part.kind} onDelete={deleteSelection}>
             {part.kind === "registry" ? <h2>Registry</h2> : nameInput(String(part.path[0]), part.name)}
           </Heading>
-          <PartSettings id={part.id} />
+          <PartSettings draft={draft} id={part.id} />
           {part.kind === "users" && !at(design, ...part.path, "long_lived") && (
             <button
               type="button"
@@ -82,6 +84,18 @@ export function Inspector(props: Props) {
             {nameInput("failures", fault)}
           </Heading>
           <Fields path={["failures", fault]} />
+        </>
+      ) : region ? (
+        <>
+          <Heading icon={ICONS.zone} kind="region" onDelete={deleteSelection}>
+            <h2>Region {region.city}</h2>
+          </Heading>
+          <p className="soft">
+            Drag servers or users into the frame. Everything else is in {REGIONS[0].city}. The latencies between regions
+            are estimated from their distance.
+          </p>
+          <h3>Measured network between regions</h3>
+          <Fields path={["network", "across_regions"]} featured={["latency"]} inherited={{ latency: "estimated" }} />
         </>
       ) : zone ? (
         <>
@@ -118,54 +132,6 @@ function Heading({
       {children}
       {onDelete && <IconButton icon={Trash2} label={`Delete the ${kind}`} onClick={onDelete} />}
     </div>
-  );
-}
-
-function PartSettings({ id }: { id: string }) {
-  const { design } = useForm();
-  const { kind, path, settings, product } = graphOf(design).parts.find((part) => part.id === id)!;
-  if (kind === "users") return <Policy path={path} leading={["arrivals"]} trailing={["slo"]} />;
-  if (kind === "service") {
-    const handler = ["steps", "endpoints"].filter((key) => at(design, ...path, key));
-    return (
-      <Fields
-        path={path}
-        featured={["instances", "cores", "concurrency", ...(handler.length ? handler : ["cpu", "io"])]}
-        inherited={{ instances: 1 }}
-      />
-    );
-  }
-  return (
-    <>
-      <div className="field-row">
-        <span className="key">kind</span>
-        <Kind path={path} label="kind" />
-      </div>
-      <Fields key={product} path={settings} featured={kind === "registry" ? undefined : STORE_KEYS} />
-    </>
-  );
-}
-
-function Policy({
-  path,
-  leading = [],
-  trailing = [],
-  hidden,
-  inherited,
-}: {
-  path: Path;
-  leading?: string[];
-  trailing?: string[];
-  hidden?: string[];
-  inherited?: unknown;
-}) {
-  return (
-    <Fields
-      path={path}
-      featured={[...leading, "timeout", "retry", "balance", ...trailing]}
-      hidden={hidden}
-      inherited={inherited}
-    />
   );
 }
 
@@ -215,15 +181,23 @@ function Placement({ draft, part, select }: Props & { part: Part }) {
   );
 }
 
-function CallSettings({ draft, call: { from, to, uses } }: { draft: Draft; call: Connection }) {
+function otherBrokersKeys(path: Path, product: string) {
+  const schema = schemaAt(path);
+  return keysOf(schema).filter((key) =>
+    childSchema(schema, key).some(({ defaults }) => defaults && !(product in defaults || "" in defaults)),
+  );
+}
+
+function CallSettings({ draft, call }: { draft: Draft; call: Connection }) {
   const { design } = useForm();
+  const { from, to, uses } = call;
   if (from.kind === "users")
     return <Policy path={from.path} trailing={["breaker"]} hidden={["arrivals", "key", "slo", "from"]} />;
   if (from.kind === "queue")
     return uses.map(({ path }) => (
       <div key={String(path)}>
         <h3>Consumer of {path.at(-1)}</h3>
-        <Fields path={path} />
+        <Fields path={path} hidden={otherBrokersKeys(path, from.product)} product={from.product} />
       </div>
     ));
   const calls = [...from.path, "calls"];
@@ -231,8 +205,19 @@ function CallSettings({ draft, call: { from, to, uses } }: { draft: Draft; call:
   const inherited = Object.fromEntries(
     [at(design.defaults, "calls"), at(design, ...calls, "default")].filter(isMapping).flatMap(Object.entries),
   );
+  const access = accessOf(design, call);
   return (
     <>
+      {access && (
+        <div className="field-row">
+          <span className="key">Share of writes</span>
+          <TextInput
+            label="Share of writes"
+            value={`${access.percent} %`}
+            commit={(text) => draft.change((next) => setWriteShare(next, call, text))}
+          />
+        </div>
+      )}
       <Policy path={[...calls, to.name]} trailing={["breaker"]} inherited={inherited} />
       {narrower.map((key) => (
         <div key={key}>
