@@ -266,7 +266,7 @@ class LintedSystem:
 
 
 def _callee_of(step: YamlMapping) -> Any:
-    return step.get("call") or step.get("scatter") or step.get("broadcast")
+    return next((step[key] for key in ("call", "scatter", "broadcast") if isinstance(step.get(key), str)), None)
 
 
 def _declared_calls(model: Model) -> Iterator[LintedCall]:

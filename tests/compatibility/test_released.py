@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import inspect
+import subprocess
 import sys
 from importlib import import_module
 from importlib.util import find_spec
@@ -153,3 +154,40 @@ def test_renamed_members_are_found_by_their_old_names() -> None:
 )
 def test_released_keywords_are_accepted(path: str, keyword: str) -> None:
     assert keyword in inspect.signature(resolve_name(path)).parameters
+
+
+PLUGIN_WITH_LATER_NAMES = """
+import sim
+from sim.engine.measures import Measure, register as register_measure
+from sim.model.steps import HookedStep, register
+
+for step in "purge", "scatter", "broadcast", "read_model":
+    @register
+    class Waits(HookedStep):
+        name = step
+
+        def enter(now):
+            return 0.25
+
+@register_measure
+class Dropped(Measure):
+    name, claim, label, unit, better = "my_drops", "dropped", "my drops", "count", "less"
+
+    def of_run(self, run, seen):
+        return 7.0
+"""
+
+
+@pytest.mark.slow
+def test_a_plugin_keeps_names_that_dsim_has_taken_since(tmp_path):
+    (tmp_path / "mine.py").write_text(PLUGIN_WITH_LATER_NAMES)
+    (tmp_path / "s.yaml").write_text("""
+    run: {duration: 20s, replications: 2}
+    services: {a: {steps: [{purge: {}}, {scatter: {}}, {broadcast: {}}, {read_model: {}}, {fail: 10%}]}}
+    traffic: {u: {to: a, arrivals: poisson(50/s)}}
+    expect: [dropped > 6, p50 > 990ms, p50 < 1010ms]
+    """)
+    for command in "run", "check":
+        arguments = [sys.executable, "-m", "sim", command, "s.yaml", "--plugin", "mine.py", "--workers", "1"]
+        done = subprocess.run(arguments, cwd=tmp_path, capture_output=True, text=True, check=False)
+        assert done.returncode == 0, done.stdout + done.stderr

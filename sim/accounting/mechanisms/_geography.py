@@ -46,7 +46,11 @@ def distances(account: Account) -> Iterator[Resource]:
 
 @mechanism("cache purges", keys="step.purge")
 def purges(account: Account) -> Iterator[Resource]:
-    steps = [(name if step.body == SELF else step.body, step.key) for name, step in account.steps("purge")]
+    steps = [
+        (name if step.body == SELF else step.body, step.key)
+        for name, step in account.steps("purge")
+        if isinstance(step.body, str)
+    ]
     for cache, edges, shielded in _cached_calls(account) if steps else ():
         removed = {key: {"io": "0s"} for target, key in steps if target == cache.client and not cache.store}
         lookups, missed = cache.lookup_and_miss_rates(account.runs[0])

@@ -43,6 +43,8 @@ def uneven_shards(account: Account) -> Iterator[Resource]:
 def gathers(account: Account) -> Iterator[Resource]:
     shards = {shard_map.name: shard_map.shards for shard_map in shard_maps(account.model)}
     for name, step in account.steps("scatter", "broadcast"):
+        if not isinstance(step.body, str):  # a plugin's step of this name
+            continue
         if "steps" in step.step or "keys" in step.step or ("need" in step.step and "rest" in step.step):
             continue
         callee, noun = Endpoint.parse(step.body).service, "shard" if step.kind == "scatter" else "instance"

@@ -225,10 +225,21 @@ CLAIMED: dict[str, Measure] = {}
 _Kind = TypeVar("_Kind", bound=type[Measure])
 
 
+_LATER_CLAIMS = {
+    "incomplete",
+    "dropped",
+    "delivered",
+    *(f"delivery_{of}" for of in ("mean", "p50", "p95", "p99", "p999")),
+}
+"""Names that were free for plugins in an earlier release. A plugin that uses one keeps it."""
+
+
 def register(kind: _Kind, *arguments: Any) -> _Kind:
     """Register a measure: as a class decorator, or with the arguments of one member of a family."""
     measure = kind(*arguments)
     for known in filter(None, (MEASURES.get(measure.name), CLAIMED.get(measure.claim))):
+        if known.claim in _LATER_CLAIMS and not kind.__module__.startswith("sim.engine"):
+            continue
         if type(known) is kind or repr(type(known)) != repr(kind):  # a new definition of a class replaces the old one
             raise ValueError(f"there is already a measure called {measure.name} or {measure.claim}")
     MEASURES[measure.name] = measure

@@ -34,7 +34,7 @@ class ShardResolver:
         body = getattr(form, form.kind, None)
         if form.kind in ("call", "broadcast") and (name := str(body).partition(".")[0]) in self._maps:
             return self.by_key(name, lambda _: resolve(form))
-        if form.kind == "purge" and body in self._maps:
+        if form.kind == "purge" and str(body) in self._maps:
             return self.by_key(str(body), lambda shard: resolve(form.model_copy(update={form.kind: shard})))
         if form.kind in STEPS_IN_A_STORE and body is not None and body.store in self._maps:
             return self.by_key(
