@@ -22,6 +22,7 @@ const ENTRIES = [
   "play",
   "report",
   "canvas",
+  "picture",
   "site/site",
   "site/worker",
   "site/home",

@@ -3,7 +3,6 @@
 import { timeSeriesCharts } from "./charts/time-series";
 import { make } from "./common/dom";
 import type { DataSource } from "./data/source";
-import { system } from "./diagram/system";
 import { answer } from "./panels/answer";
 import { controlBar } from "./panels/controls";
 import { header } from "./panels/header";
@@ -12,6 +11,7 @@ import { isLink } from "./sharing/link";
 import { follow, receive } from "./sharing/open-link";
 import { Page } from "./state/page";
 import { keepChanges } from "./state/storage";
+import { parseView, showView } from "./state/view";
 import { traceTable } from "./trace/table";
 
 declare global {
@@ -20,7 +20,7 @@ declare global {
   }
 }
 
-const PLACES = { answer, system, charts: timeSeriesCharts, trace: panel, controls: controlBar };
+const PLACES = { answer, charts: timeSeriesCharts, trace: panel, controls: controlBar };
 
 // `createTools` returns header buttons that only this entry point has.
 export async function start(source: DataSource, createTools: (page: Page) => HTMLElement[] = () => []) {
@@ -29,7 +29,6 @@ export async function start(source: DataSource, createTools: (page: Page) => HTM
   header(document.getElementById("header")!, page, createTools(page));
   for (const [name, fill] of Object.entries(PLACES)) fill(document.getElementById(name)!, page);
   listenToKeys(page);
-  const answered = new Promise<void>((resolve) => page.on("result", () => page.last && resolve()));
   const address = location.hash;
   const link = await receive(page);
   await page.open();
@@ -37,10 +36,18 @@ export async function start(source: DataSource, createTools: (page: Page) => HTM
   const wasKept = source.watch && (await keepChanges(page, link));
   if (link && !wasKept) await follow(link, page);
   source.watch?.((news) => page.handleServerEvent(news));
-  if (!isLink(address)) await askPrediction(page); // a shared link goes straight to the result
-  await answered;
+  const read = (parameters: Parameters<typeof parseView>[0]) =>
+    parseView(parameters, (problem) => page.notice(problem, "view"));
+  const view = link?.shown ?? { ...read(address === "#new" ? "" : page.info.view), ...read(address.slice(1)) };
+  const isDirect = isLink(address) || (page.can.act && Object.keys(view).length > 0);
+  addEventListener("hashchange", () => showView(page, read(location.hash.slice(1))));
+  if (!isDirect) await askPrediction(page);
+  await page.answered();
+  if (!link) page.clock.begin();
+  await showView(page, view);
+  const { at, speed, until } = parseView(address.slice(1));
   if (link) page.seek(link.at_s);
-  else page.clock.begin();
+  else if (at !== undefined && (speed ?? until) === undefined) page.seek(at);
 }
 
 // Create the request trace panel: title, close button, and the container that trace/table.ts fills.
@@ -52,7 +59,7 @@ function panel(root: HTMLElement, page: Page) {
   traceTable(place, page);
 }
 
-const MOVES: Record<string, number> = { ArrowLeft: -1, ArrowRight: 1, PageUp: -5, PageDown: 5 }; // in time windows
+const MOVES: Record<string, number> = { ArrowLeft: -1, ArrowRight: 1, PageUp: -5, PageDown: 5 }; // in time windows, or less in slow motion
 
 function listenToKeys(page: Page) {
   addEventListener("keydown", (event) => {
@@ -71,10 +78,15 @@ function action({ key, target, shiftKey, ctrlKey, metaKey, altKey }: KeyboardEve
     const does = ({ z: shiftKey ? "redo" : "undo", y: "redo" } as const)[key.toLowerCase()];
     return does && (!writes || target.matches("[data-committed]")) ? () => page[does]() : null;
   }
-  if (altKey || writes || target.closest(".react-flow")) return null;
+  if (altKey || writes) return null;
+  const evidence = document.querySelector<HTMLElement>("[aria-controls=evidence][aria-expanded=true]");
   if (key === "Escape" && page.trace) return () => page.closeTrace();
+  if (key === "Escape" && evidence) return () => evidence.click();
+  if ((key === "." || key === ",") && !target.matches("input:not([type=range], [type=checkbox])"))
+    return () => page.inside.step(key === "." ? 1 : -1);
+  if (target.closest(".react-flow__node, .react-flow__edge, [type=checkbox], [type=radio]")) return null;
   if (key === " " && !target.matches("select, button, [role=button]")) return () => page.play(!page.clock.playing);
   if (key in MOVES && page.last && !target.matches("select, input"))
-    return () => page.seek(page.clock.time_s + MOVES[key] * page.last!.course.window_s);
+    return () => page.seek(page.clock.time_s + MOVES[key] * Math.min(page.last!.course.window_s, page.clock.speed / 2));
   return null;
 }

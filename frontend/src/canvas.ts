@@ -1,8 +1,6 @@
 // Entry point of the canvas, which live-tools.ts loads on demand.
 
-import "@xyflow/react/dist/base.css";
-import "./canvas/workspace.css";
-import "./canvas/board/board.css";
+import "./canvas/styles";
 import "./canvas/forms/forms.css";
 import { createElement } from "react";
 import { createRoot } from "react-dom/client";
@@ -13,7 +11,6 @@ import * as graph from "./canvas/model/graph";
 import * as parts from "./canvas/model/parts";
 import * as zones from "./canvas/model/zones";
 import { Workspace } from "./canvas/workspace";
-import { make } from "./common/dom";
 import type { LiveSource } from "./data/source";
 import type { Page } from "./state/page";
 
@@ -21,7 +18,5 @@ export async function mountCanvas(page: Page, source: LiveSource, isEmpty: boole
   const draft = new Draft(page, source);
   await draft.open(isEmpty);
   Object.assign(window, { draft, gestures: { ...connections, ...faults, ...graph, ...parts, ...zones } }); // for tests and grading
-  const root = make("div", { id: "canvas" });
-  document.getElementById("picture")!.prepend(root);
-  createRoot(root).render(createElement(Workspace, { draft }));
+  createRoot(document.getElementById("canvas")!).render(createElement(Workspace, { draft }));
 }

@@ -26,4 +26,8 @@ expect:
   - {variant: crash, that: errors > 5%}
   - {variant: short_pause, that: errors < 5%}
 
-x-canvas: {view: {open: [consul], at: 4.5, speed: 0.3}}
+x-canvas:
+  view: {open: [consul], at: 4.5, speed: 0.3}
+  traffic.users: [0, 0]
+  services.api: [0, 160]
+  registry: [220, 80]

@@ -25,4 +25,4 @@ expect:
   - {variant: quorum, that: stale < 5%}
   - {variant: one, that: stale > 10%}
 
-x-canvas: {view: {open: [db], at: 3.9, speed: 0.1}}
+x-canvas: {view: {open: [db], at: 3.9, speed: 0.1, hide: [db/driver, replica]}}

@@ -23,4 +23,4 @@ variants:
 expect:
   - {variant: leader_crashes, that: errors < 5%}
 
-x-canvas: {view: {open: [etcd], at: 4.7, speed: 0.1}}
+x-canvas: {view: {open: [etcd], at: 4.7, speed: 0.1, hide: [listener]}}

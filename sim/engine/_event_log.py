@@ -21,15 +21,31 @@ from sim.model import Model
 MOST_EVENTS = 200_000
 FOLLOW_S = 2.0
 """How long the run goes on after the last window, to see its messages arrive."""
+POLL_EVERY_S = 0.02
 Windows = Sequence[tuple[float, float]]
 
 
+class TooManyEvents(DsimError):
+    """The log has reached its limit at `time_s`."""
+
+    time_s = 0.0
+
+
 def record_events(
-    model: Model, replication: int, windows: Windows, *, may_fail: bool = False, detailed: bool = False
+    model: Model,
+    replication: int,
+    windows: Windows,
+    *,
+    may_fail: bool = False,
+    detailed: bool = False,
+    with_waits: bool = False,
+    max_events: int | None = None,
+    poll: Callable[[], None] | None = None,
 ) -> list[Event]:
     """Return the events in time order. With `may_fail`, an exception of the user's code only ends the log.
 
-    `detailed` adds the events of `sim.engine._inspection`, from the first window to the last.
+    `detailed` adds the events of `sim.engine._inspection`, from the first window to the last, and `with_waits` its
+    waits. `poll` is called regularly, and may raise an exception to cancel the run. Raises: TooManyEvents.
     """
     from_s, until_s = min(start for start, _ in windows), max(end for _, end in windows)
     model, tracing = (
@@ -37,12 +53,19 @@ def record_events(
         tracing_of(from_s, until_s) if detailed else None,
     )
     simulation = Simulation(model, replication, trace_messages=True, tracing=tracing)
-    runtime, recorder = simulation.behaviours._runtime, _Recorder(simulation, windows, with_states=not detailed)
+    runtime, recorder = (
+        simulation.behaviours._runtime,
+        _Recorder(simulation, windows, max_events or MOST_EVENTS, with_states=not detailed),
+    )
     inspector = Inspector(simulation, from_s, until_s, recorder.add) if detailed else None
+    if poll:
+        simulation.env.on_look, simulation.env.look_every_s = poll, POLL_EVERY_S
+    if detailed and not runtime and from_s > FOLLOW_S:
+        _fast_forward(simulation, from_s - FOLLOW_S)
     try:
         with suppress(*[PluginError] if may_fail else []):
             simulation.env.run(until=min(until_s, model.run.duration_s + model.run.drain_s) + FOLLOW_S)
-        for event in request_events(simulation, inspector) if inspector else ():
+        for event in request_events(simulation, inspector, with_waits=with_waits) if inspector else ():
             recorder.add(event)
         if runtime:
             with runtime.advancing():
@@ -52,6 +75,18 @@ def record_events(
     events = [event for event in _control_events(simulation) if event.time_s <= until_s and from_s <= _last_s(event)]
     events += (_completed(event, message_text if detailed else str) for event in recorder.events)
     return sorted(events, key=lambda event: event.time_s)
+
+
+def _fast_forward(simulation: Simulation, until_s: float) -> None:
+    """Trace no messages until a time, so that steady heartbeats are skipped as in an ordinary run."""
+    cluster = simulation.cluster
+    trace, cluster.messages.trace = cluster.messages.trace, None
+
+    def resume() -> None:
+        cluster.messages.trace = trace
+        cluster.quiescence.wake_all()
+
+    simulation.env.call_later(until_s, resume)
 
 
 def _last_s(event: Event) -> float:
@@ -91,7 +126,8 @@ def _completed(event: Event, describe: Callable[[Any], str]) -> Event:
 class _Recorder(list[MessageRecord]):
     """Stands in for the list of traced messages, and keeps only those in the windows."""
 
-    def __init__(self, simulation: Simulation, windows: Windows, *, with_states: bool) -> None:
+    def __init__(self, simulation: Simulation, windows: Windows, max_events: int, *, with_states: bool) -> None:
+        self._max_events = max_events
         self.events: list[Event] = []
         self._env, self._runtime, self._windows = simulation.env, simulation.behaviours._runtime, windows
         self._origins: dict[int, tuple[str, float]] = {}
@@ -117,8 +153,12 @@ class _Recorder(list[MessageRecord]):
         return any(start_s <= time_s <= end_s for start_s, end_s in self._windows)
 
     def add(self, event: Event) -> None:
-        if len(self.events) >= MOST_EVENTS:
-            raise DsimError(f"more than {MOST_EVENTS:,} events by {event.time_s:g} s; choose a shorter window")
+        if len(self.events) >= self._max_events:
+            error = TooManyEvents(
+                f"more than {self._max_events:,} events by {event.time_s:g} s; choose a shorter window"
+            )
+            error.time_s = event.time_s
+            raise error
         position = len(self.events)
         while (
             event.kind == "state"

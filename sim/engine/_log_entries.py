@@ -25,7 +25,8 @@ class Event(NamedTuple):
     """One entry of an event log."""
 
     time_s: float
-    kind: Literal["message", "state", "fault"]
+    kind: Literal["message", "state", "fault", "wait"]
+    """Only the page's log has waits: periods in which a request is pending, queued or served at a place."""
     place: str
     """The sender, the instance whose state has changed, or the fault's target."""
     text: str

@@ -3,12 +3,24 @@
 // A gesture is drawn at once, from its edits. The simulator then writes it into the text and validates that. A gesture
 // that would make a valid scenario invalid is taken back. Undo restores the earlier text itself.
 
-import type { DraftVersion, Edit, Gesture } from "../data/protocol";
+import type { DraftVersion, Edit, Fault, Gesture, State } from "../data/protocol";
 import type { LiveSource } from "../data/source";
 import type { Page } from "../state/page";
 import { draftKey, loadStored, store } from "../state/storage";
 import { duplicateVariant } from "./model/parts";
-import { type Design, differences, equal, LAYOUT, Refusal, unusedName, withEdits } from "./model/tree";
+import {
+  at,
+  type Design,
+  differences,
+  equal,
+  LAYOUT,
+  put,
+  Refusal,
+  remove,
+  strings,
+  unusedName,
+  withEdits,
+} from "./model/tree";
 import { updateRegions } from "./model/zones";
 
 const EMPTY = "scenario: design\nrun: {duration: 60s, warmup: 5s, replications: 5}\n";
@@ -38,6 +50,7 @@ export class Draft {
   #pending: { variant: string; edits: Edit[] }[] = [];
   #changedKeys: string[] = [];
   #queue: Promise<unknown> = Promise.resolve();
+  #saving: Promise<unknown> = Promise.resolve();
   #queued = 0;
   #isOpen = false; // until then, the stored draft is still to be restored
   #designs = new Map<string, Design>();
@@ -150,7 +163,8 @@ export class Draft {
   perform(gesture: Gesture, selected?: string) {
     const pending = { variant: this.variant, edits: gesture.edits ?? [] };
     // Variants are comparable only under the same faults.
-    const shared = this.isShared || Boolean(gesture.edits?.every(({ path }) => path[0] === "failures"));
+    const shared =
+      (gesture.shared ?? this.isShared) || Boolean(gesture.edits?.every(({ path }) => path[0] === "failures"));
     this.#pending.push(pending);
     this.#designs.clear();
     return this.#undoable(async () => {
@@ -187,7 +201,41 @@ export class Draft {
     this.say(await this.perform({ edits: differences(this.design(), design) }, name));
   }
 
-  save() {
+  /** Add a fault to all variants. The simulator writes its entry, since that may have to name machines. */
+  async inject(fault: Fault) {
+    await this.#queue;
+    return this.#write({ variant: this.variant, set: {}, acts: [fault] }, true);
+  }
+
+  /** Write the sliders, the injected faults and the open parts into the text. Resolve to an error, or "". */
+  async keepShown() {
+    await this.#queue;
+    const { state, inside } = this.page;
+    if (!this.isValid) return "";
+    if (Object.keys(state.set).length || state.acts.length) {
+      const error = await this.#write(state);
+      if (error) return error;
+      await this.#queue;
+      await this.page.adopt({ set: {}, acts: [] });
+    }
+    const [path, open] = [[LAYOUT, "view", "open"], [...inside.open]];
+    if (equal(strings(at(this.design(), ...path)), open)) return "";
+    return this.change((next) => (open.length ? put(next, path, open) : remove(next, path)));
+  }
+
+  async #write(state: State, shared?: boolean) {
+    const reply = await this.page.request(this.#source.overrides(state));
+    if (!reply || reply.error) return this.say(reply?.error ?? UNREACHABLE);
+    const error = await this.perform({ overrides: reply.overrides, shared });
+    return error && this.say(`Not changed: ${error}`);
+  }
+
+  async save() {
+    this.#saving = this.keepShown().then((error) => error || this.#saveText());
+    await this.#saving;
+  }
+
+  #saveText() {
     return this.#enqueue(async () => {
       const reply = await this.page.request(this.#source.saveText(this.#file(this.version), this.#saved.file!.id));
       if (!reply || reply.error) return this.say(reply?.error ?? UNREACHABLE);
@@ -201,6 +249,7 @@ export class Draft {
 
   /** Resolve to the text once all gestures so far have been written into it. */
   async settled() {
+    await this.#saving;
     await this.#queue;
     return this.version.text;
   }

@@ -1,6 +1,6 @@
 // Connects React components to the page's events.
 
-import { useCallback, useEffect, useState, useSyncExternalStore } from "react";
+import { useCallback, useEffect, useMemo, useState, useSyncExternalStore } from "react";
 import type { Result, Structure } from "../data/protocol";
 import type { Page, PageEvent } from "../state/page";
 
@@ -9,7 +9,7 @@ export interface Outcome {
   structure: Structure;
 }
 
-const EVENTS: PageEvent[] = ["opened", "state", "structure", "result", "clock"];
+const EVENTS: PageEvent[] = ["opened", "state", "structure", "result", "clock", "inside"];
 
 /** Return a value of the page, and render again when it changes. */
 export function usePage<T>(page: Page, read: () => T) {
@@ -21,6 +21,23 @@ export function usePage<T>(page: Page, read: () => T) {
     [page],
   );
   return useSyncExternalStore(subscribe, read);
+}
+
+/** Return the last complete result, with the structure that it belongs to. */
+export function useOutcome(page: Page, isBlank = false) {
+  const result = usePage(page, () => (isBlank ? null : page.last));
+  return useMemo(() => (result && page.structure ? { result, structure: page.structure } : undefined), [result, page]);
+}
+
+/** Return a ref, and the size of the element that gets it. */
+export function useSize() {
+  const [size, setSize] = useState<DOMRectReadOnly>();
+  const ref = useCallback((element: HTMLDivElement) => {
+    const observer = new ResizeObserver(([{ contentRect }]) => setSize(contentRect.width ? contentRect : undefined));
+    observer.observe(element);
+    return () => observer.disconnect();
+  }, []);
+  return [ref, size] as const;
 }
 
 /** Return the results of the variant that the selected one is compared with. */

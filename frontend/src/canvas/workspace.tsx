@@ -1,7 +1,6 @@
 // Arranges the canvas: palette, drawings, timeline and side panel. It holds the selection.
 
 import { ReactFlowProvider } from "@xyflow/react";
-import { PanelRightClose } from "lucide-react";
 import {
   useCallback,
   useEffect,
@@ -11,31 +10,33 @@ import {
   useState,
   useSyncExternalStore,
 } from "react";
-import { Board } from "./board/board";
+import { Board, type DropTarget } from "./board/board";
+import { isFoldable } from "./board/folding";
 import { freePosition, positionsOf } from "./board/layout";
 import { ICONS } from "./board/shapes";
 import type { Draft } from "./draft";
-import { usePage, usePointedControl, useReference } from "./hooks";
+import { useOutcome, usePage, usePointedControl, useReference } from "./hooks";
+import { instancesOf } from "./inside/instances";
 import { disconnect } from "./model/connections";
 import { addFault, FAULTS, type FaultKind, parseSeconds } from "./model/faults";
-import { graphOf, type Part } from "./model/graph";
+import { graphOf } from "./model/graph";
 import { addPart, deletePart } from "./model/parts";
 import { at, equal, remove } from "./model/tree";
 import { addZone, CARD, COLUMN, deleteZone, NEW_FRAME, type Point } from "./model/zones";
 import { Banners } from "./panels/banners";
-import { draggable, IconButton } from "./panels/buttons";
+import { draggable } from "./panels/buttons";
 import { Inspector } from "./panels/inspector";
+import { SideTabs, useSideTab } from "./panels/side-tabs";
 import { TextPane } from "./panels/text-pane";
 import { snapTime, Timeline } from "./panels/timeline";
 import { download, Toolbar } from "./panels/toolbar";
 
 type Item = keyof typeof ICONS;
-const TABS = ["Settings", "Charts", "YAML"];
+const TABS = ["Settings", "Charts", "Messages", "YAML"];
 const MANY_PARTS = 8; // from this size on, the side panel starts closed
 
 export function Workspace({ draft }: { draft: Draft }) {
   useSyncExternalStore(draft.subscribe, () => draft.revision);
-  const isShown = usePage(draft.page, () => document.documentElement.dataset.mode === "draw");
   const [layouts] = useState(() => new Map<string, Map<string, Point>>());
   const isBlank = usePage(draft.page, () => draft.isBlank || Boolean(draft.version.newId && !draft.page.last));
   useLayoutEffect(() => void document.documentElement.toggleAttribute("data-blank", isBlank), [isBlank]);
@@ -44,7 +45,7 @@ export function Workspace({ draft }: { draft: Draft }) {
     if (!layouts.has(key)) layouts.set(key, new Map());
     return layouts.get(key)!;
   }
-  return isShown && <Editor key={draft.version.newId} draft={draft} automatic={automatic} />;
+  return <Editor key={draft.version.newId} draft={draft} automatic={automatic} />;
 }
 
 /** `automatic` returns the positions of a variant's parts that the user has not placed. */
@@ -53,16 +54,11 @@ function Editor({ draft, automatic }: { draft: Draft; automatic: (variant: strin
   const design = draft.design();
   const graph = useMemo(() => graphOf(design), [design]);
   const [selection, setSelection] = useState("");
-  const [tab, setTab] = useState(!draft.isValid ? "Settings" : graph.parts.length < MANY_PARTS ? "Charts" : "");
+  const [tab, setTab] = useSideTab(page, !draft.isValid ? "Settings" : graph.parts.length < MANY_PARTS ? "Charts" : "");
   const showSettings = useCallback(() => setTab("Settings"), []);
-  useLayoutEffect(() => document.getElementById("picture")!.setAttribute("data-tab", tab), [tab]);
   const control = usePointedControl();
-  const result = usePage(page, () => (draft.isBlank ? null : page.last));
   const isStale = usePage(page, () => !page.isAnswered) || !draft.isValid || !draft.isRunning;
-  const outcome = useMemo(
-    () => (result && page.structure ? { result, structure: page.structure } : undefined),
-    [result, page],
-  );
+  const outcome = useOutcome(page, draft.isBlank);
   const reference = usePage(page, () =>
     page.reference !== variant && draft.variants.includes(page.reference ?? "") ? page.reference : null,
   );
@@ -73,7 +69,9 @@ function Editor({ draft, automatic }: { draft: Draft; automatic: (variant: strin
   // A copy of a variant starts with the same picture.
   if (reference && !automatic(variant).size && equal(draft.design(reference).services, design.services))
     for (const entry of automatic(reference)) automatic(variant).set(...entry);
-  const positions = positionsOf(design, graph, automatic(variant));
+  const positions = isFoldable(graph) ? new Map<string, Point>() : positionsOf(design, graph, automatic(variant));
+  const selectedCall = graph.connections.find(({ id }) => id === selection);
+  const selectedZone = selection.match(/^zones\.(.*)/)?.[1];
 
   function select(id: string) {
     setSelection(id);
@@ -95,18 +93,30 @@ function Editor({ draft, automatic }: { draft: Draft; automatic: (variant: strin
     draft.change((next) => select(item === "zone" ? addZone(next, position) : addPart(next, item, position)));
   }
 
-  function inject(kind: FaultKind, at_s = duration_s / 3, part = target) {
+  function inject(kind: FaultKind, at_s = duration_s / 3, dropped?: DropTarget) {
     const [start_s, for_s] = [at_s, Math.min(duration_s / 6, duration_s - at_s)].map((time_s) =>
       snapTime(time_s, duration_s),
     );
-    draft.change((next) => select(addFault(next, kind, part, start_s, for_s)));
+    const { part, zone, instance: chosen } = dropped ?? (selectedZone ? { zone: selectedZone } : { part: target });
+    const instance = chosen ?? (part && outcome && instancesOf(part, outcome.structure)[0]?.name);
+    const call =
+      !dropped &&
+      outcome?.structure.calls.find(({ from, to }) => from === selectedCall?.from.name && to === selectedCall.to.name);
+    const times = { at_s: start_s, for_s };
+    if (call && (kind === "cut" || kind === "slow"))
+      draft.inject({ do: kind === "cut" ? kind : "delay", target: call.name, ...times });
+    else if (!part) draft.inject({ do: kind === "outage" ? "crash" : kind, target: zone!, ...times });
+    else if (kind === "cut" || kind === "loss")
+      draft.inject({ do: kind, target: `instance ${instance ?? `${part.name}-1`}`, ...times });
+    else draft.change((next) => select(addFault(next, kind, part, start_s, for_s, { instance, zone })));
     page.seek(start_s + for_s / 2);
   }
 
-  function drop(item: string, centre: Point, part?: Part) {
+  function drop(item: string, centre: Point, on: DropTarget) {
     if (Object.hasOwn(ICONS, item)) add(item as Item, centre);
-    else if (Object.hasOwn(FAULTS, item) && part && part.kind !== "users") inject(item as FaultKind, undefined, part);
-    else draft.say("Drop a fault on a service, a store or the timeline.");
+    else if (Object.hasOwn(FAULTS, item) && (on.part ? on.part.kind !== "users" : on.zone))
+      inject(item as FaultKind, undefined, on);
+    else draft.say("Drop a fault on a service, a store, a zone or the timeline.");
   }
 
   function deleteItem(id: string) {
@@ -165,7 +175,10 @@ function Editor({ draft, automatic }: { draft: Draft; automatic: (variant: strin
                   )}
                   <ReactFlowProvider>
                     <Board
-                      draft={draft}
+                      page={page}
+                      design={draft.design(name)}
+                      isReference={!isSelected}
+                      change={isSelected ? (mutate) => draft.change(mutate) : undefined}
                       variant={name}
                       automatic={automatic(name)}
                       outcome={shown}
@@ -182,14 +195,7 @@ function Editor({ draft, automatic }: { draft: Draft; automatic: (variant: strin
         </div>
         <Banners draft={draft} showText={() => setTab("YAML")} />
       </section>
-      <div className="tabs">
-        {TABS.map((name) => (
-          <button type="button" key={name} aria-expanded={name === tab} onClick={() => setTab(name)}>
-            {name}
-          </button>
-        ))}
-        {tab && <IconButton icon={PanelRightClose} label="Close the side panel" onClick={() => setTab("")} />}
-      </div>
+      <SideTabs page={page} names={TABS} tab={tab} setTab={setTab} />
       {tab === "Settings" && (
         <section className="side inspector" aria-label="Settings">
           <Inspector
@@ -209,7 +215,7 @@ function Editor({ draft, automatic }: { draft: Draft; automatic: (variant: strin
         draft={draft}
         outcome={outcome}
         duration_s={duration_s}
-        target={target?.name}
+        target={selectedZone ? `zone ${selectedZone}` : selectedCall ? "the selected call" : target?.name}
         selection={selection}
         select={select}
         add={inject}
@@ -222,7 +228,9 @@ function useShortcuts(draft: Draft, selection: string, select: (id: string) => v
   const onKeyDown = useEffectEvent((event: KeyboardEvent) => {
     const target = event.target as HTMLElement;
     if (target.closest("dialog, .menu fieldset")) return;
-    const focused = target.closest<HTMLElement>("#selected [data-id], .fault-bar")?.dataset.id;
+    const focused = target.matches(".opener")
+      ? undefined
+      : target.closest<HTMLElement>("#selected [data-id], .fault-bar")?.dataset.id;
     const focus = (selector: string) => document.querySelector<HTMLElement>(selector)?.focus();
     if (event.key === "s" && (event.ctrlKey || event.metaKey)) {
       target.blur(); // commits what was typed

@@ -66,17 +66,19 @@ function pieces<Y>(
 
 const at = (value: number) => value.toFixed(1);
 
+// A line bridges up to this many windows that have too few requests for its quantile.
+const MAX_GAP = 8;
+
 export function line(
   series: Series,
   windows: number[],
   x: (value: number) => number,
   y: (window: number) => number | null,
 ) {
-  let path = "",
-    open = false;
+  let [path, gap] = ["", Infinity];
   for (const [from, to, height] of pieces(series, windows, x, y)) {
-    if (height !== null) path += `${open ? "V" : `M${at(from)} `}${at(height)}H${at(to)}`;
-    open = height !== null;
+    if (height !== null) path += `${gap > MAX_GAP ? "M" : "L"}${at(from)} ${at(height)}H${at(to)}`;
+    gap = height === null ? gap + 1 : 0;
   }
   return path;
 }

@@ -1,9 +1,9 @@
 // The time marker on the charts, and the values of the time window under the pointer, or else at the clock time. A
 // native range input lies underneath, so pointer, keyboard and screen reader operate the same control.
 
+import type { Point } from "../canvas/model/zones";
 import { make, setText } from "../common/dom";
 import { clock, number, share, svg } from "../common/drawing";
-import type { Position } from "../diagram/types";
 import type { Page } from "../state/page";
 import type { Series } from "./curves";
 import { windowAt } from "./curves";
@@ -129,9 +129,7 @@ function nearest(frame: ChartLayout, series: Series | null, time_s: number, y: n
   const curves = [
     { slow: true, x, y: frame.delay(series.p99_s[window]) },
     { slow: false, x, y: frame.delay(series.p50_s[window], 1) },
-  ].filter(
-    (curve): curve is Position & { slow: boolean } => curve.y !== null && Math.abs(curve.y - y) < 1.3 * frame.rem,
-  );
+  ].filter((curve): curve is Point & { slow: boolean } => curve.y !== null && Math.abs(curve.y - y) < 1.3 * frame.rem);
   return curves.sort((a, b) => Math.abs(a.y - y) - Math.abs(b.y - y))[0] ?? null;
 }
 

@@ -21,6 +21,8 @@ export function liveSource(transport: Transport): LiveSource {
     numbers: (state) => answer("numbers", { state }),
     structure: (state) => answer("structure", { state }),
     journey: (question) => answer("journey", question),
+    events: (question) => answer("events", question),
+    overrides: (state) => answer("overrides", { state }),
     patch: (state) => answer("patch", { state }),
     save: (state, name) => answer("save", { state, name }),
     saveFaults: (state) => answer("save-faults", { state }),

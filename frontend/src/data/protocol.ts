@@ -1,6 +1,7 @@
 // The JSON that the page exchanges with sim/ui/page/session.py. Stored reports and links use the same keys.
 
 import type { Scenario } from "../generated/scenario";
+import type { View } from "../state/view";
 
 /** If `error` is set, the other fields may be missing. */
 export type Reply<T> = T & { error?: string };
@@ -59,11 +60,17 @@ export interface Gesture {
   own?: boolean;
 }
 
+/** The baseline is the first variant. */
+export interface Drawing {
+  common: Partial<Scenario>;
+  variants: [string, Partial<Scenario>][];
+}
+
 export interface DraftVersion {
   text: string;
   problems: Problem[];
-  /** Missing if the text is not YAML. The baseline is the first variant. */
-  content?: { common: Partial<Scenario>; variants: [string, Partial<Scenario>][] };
+  /** Missing if the text is not YAML. */
+  content?: Drawing;
   /** What to simulate, with includes merged. Missing if there are problems. */
   file?: ScenarioFile & { id: string };
   needs_files?: boolean;
@@ -73,8 +80,8 @@ export interface DraftVersion {
 }
 
 export interface ScenarioInfo {
-  /** The number of services and stores. */
-  parts?: number;
+  /** `x-canvas.view`, as URL parameters. */
+  view: Record<string, string>;
   title: string;
   scenario: string;
   path: string;
@@ -191,6 +198,53 @@ export interface Messages {
   routes: [string | number, number][];
 }
 
+export interface Moment {
+  at_s: number;
+  kind: "fault" | "repair" | "reaction" | "violation";
+  text: string;
+  place: string;
+}
+
+export interface NetworkFault {
+  condition: string;
+  periods: [from_s: number, to_s: number][];
+  directions: [senders: string[], receivers: string[]][];
+}
+
+export interface Countdown {
+  ends_s: number;
+  text: string;
+}
+
+export type FieldValue = string | number | string[] | Countdown;
+
+/** A window of the event log. sim/engine/_log_entries.py describes the events. */
+export interface StoredLog {
+  from_s: number;
+  until_s: number;
+  events: [
+    time_s: number,
+    kind: "message" | "state" | "fault" | "wait",
+    place: string,
+    text: string,
+    to: string | null,
+    end_s: number | null,
+    topic: string,
+    state: Record<string, FieldValue | null> | null,
+  ][];
+  /** The style of each highlighted role. */
+  tones: Record<string, string>;
+}
+
+/** The replies to a page's first requests. `events` is there if the scenario opens with an open part. */
+export interface StoredRun {
+  start: { opening: ScenarioInfo };
+  structure: Structure;
+  ask: Result;
+  draw: DraftVersion;
+  events?: StoredLog;
+}
+
 export interface Result {
   growing?: false;
   answer: { text: string; spread: string; aside: string };
@@ -211,6 +265,8 @@ export interface Result {
   others: number[][];
   shaded: Interval[];
   events: [number, string][];
+  moments: Moment[];
+  network_faults: NetworkFault[];
   cells: Record<"present" | "waiting" | "busy", number[][]>;
   flows: (Omit<Call, "name"> & { calls: number[]; failed: number[]; tries: number })[];
   messages: Messages;
@@ -218,9 +274,6 @@ export interface Result {
   unfolded: number[];
   out: Outage<string>[];
   hurt_instances: Outage<string>[];
-  down: Outage<number>[];
-  down_cells: Outage<number>[];
-  hurt?: Outage<number>[];
 }
 
 /** The curves of a run that is still in progress. */
@@ -236,6 +289,7 @@ export interface Span {
   parent: number;
   who: string;
   what: string;
+  in_store?: boolean;
   attempt: number;
   outcome: string;
   sent_s: number;
@@ -269,6 +323,7 @@ export interface Link {
   file: ScenarioFile | null;
   state: State;
   labels: Record<string, string>;
+  shown: View;
   at_s: number;
   view: number | null;
 }
@@ -280,11 +335,13 @@ export interface StoredState {
   patch: string;
   others: Record<number, Partial<Result>>;
   changed: Record<number, Comparison>;
+  log?: StoredLog | { error: string };
   journeys?: Record<"slow" | "typical", (Trace | null)[]>;
 }
 
 export interface ReportData {
   opening: ScenarioInfo;
+  drawing: Drawing;
   structures: Structure[];
   states: StoredState[];
 }

@@ -58,6 +58,11 @@ export function reportSource({ opening, structures, states }: ReportData): DataS
     structure: async (state) => structures[find(state).structure],
     ask: async (question, onUpdate) => onUpdate(look(question)),
     look: async (question) => look(question),
+    async events({ state, view }) {
+      const { log, point } = find(state);
+      if (log && view !== point.view) return { error: `Messages are stored for run ${point.view + 1} only.` };
+      return log ?? { error: "No messages are stored for these settings." };
+    },
     patch: async (state) => ({ text: find(state).patch }),
     journey: async ({ state, view, at_s, slow }) => journeyAt(find(state), view, at_s, slow),
   };

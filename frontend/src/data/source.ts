@@ -9,6 +9,7 @@ import type {
   ScenarioFile,
   ScenarioInfo,
   State,
+  StoredLog,
   Structure,
   Trace,
   TraceQuery,
@@ -21,6 +22,9 @@ export interface DataSource {
   ask(query: Query, onUpdate: (update: Update) => Promise<void>): Promise<void>;
   look(query: Query): Promise<Result | null>;
   journey(query: TraceQuery): Promise<Trace | { error: string }>;
+  /** Return the event log around a time. Stored data has only one window, which may lie elsewhere. */
+  events(query: Omit<TraceQuery, "slow">): Promise<Reply<StoredLog> | { error: string }>;
+  overrides?(state: State): RouteReply<"overrides">;
   patch(state: State): RouteReply<"patch">;
   nearest?(link: Link): { state: State; lacks: string[] };
   numbers?(state: State): RouteReply<"numbers">;

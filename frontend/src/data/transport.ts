@@ -9,6 +9,7 @@ import type {
   Reply,
   ScenarioFile,
   ScenarioInfo,
+  StoredLog,
   Structure,
   Trace,
   Update,
@@ -23,6 +24,8 @@ export interface Routes {
   structure: Structure;
   numbers: { numbers: NumericSetting[] };
   journey: Trace;
+  events: StoredLog;
+  overrides: { overrides: string[] };
   patch: { text: string };
   save: { variant: string };
   "save-faults": { faults: string[] };

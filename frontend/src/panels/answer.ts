@@ -6,7 +6,6 @@ import type { Page } from "../state/page";
 
 const ANNOUNCE_AFTER_MS = 1200; // screen readers hear an answer once it has settled
 const MOST_SQUARES = 16;
-const CAUSE_SIZES = ["1em", ".92em", ".84em"];
 
 export function answer(root: HTMLElement, page: Page) {
   const text = make("span", {}, "Simulating …");
@@ -22,7 +21,6 @@ export function answer(root: HTMLElement, page: Page) {
   const evidence = document.querySelector("#evidence dl")!;
   const headline = make("div", { id: "headline" }, make("h2", { id: "main-figure" }, text, spread, aside), outlook);
   root.append(headline, cause, change, runs, moreRunsButton(page), foot, notices, spoken);
-  addEventListener("resize", () => fit(cause));
 
   let announcement = 0;
   page.on("result", () => {
@@ -33,15 +31,12 @@ export function answer(root: HTMLElement, page: Page) {
     setText(text, result.answer.text);
     setText(spread, result.answer.spread);
     setText(aside, result.answer.aside);
-    aside.title = result.answer.aside;
     setText(outlook, result.outlook);
     outlook.hidden = !result.outlook;
     setText(cause, result.cause ? `${result.cause.sentence}.` : "");
     cause.classList.toggle("trouble", Boolean(result.cause?.is_trouble));
-    fit(cause);
     change.replaceChildren(...changed(result, page));
     foot.replaceChildren(...footnote(result));
-    foot.title = foot.textContent; // the text may be truncated
     updateChildren(runs, squares(result, page));
     evidence.replaceChildren(...lines(result, page.info));
     clearTimeout(announcement);
@@ -50,16 +45,6 @@ export function answer(root: HTMLElement, page: Page) {
   page.on("state", () => root.classList.add("growing"));
   page.on("opened", () => page.last && root.classList.add("growing"));
   page.on("notice", () => notices.replaceChildren(...[...page.notices].map((notice) => bar(notice, page))));
-}
-
-// Space for the cause is reserved up front. Long text first shrinks, then takes more lines; it is never truncated.
-function fit(cause: HTMLElement) {
-  cause.removeAttribute("tabindex");
-  for (const size of CAUSE_SIZES) {
-    cause.style.fontSize = size;
-    if (cause.scrollHeight <= parseFloat(getComputedStyle(cause).minHeight) + 1) return;
-  }
-  if (cause.scrollHeight > cause.clientHeight) cause.tabIndex = 0; // it scrolls above the canvas
 }
 
 // Button that adds runs to an inconclusive comparison. It stays while it has the focus, and then shows the result.

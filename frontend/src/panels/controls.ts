@@ -1,4 +1,4 @@
-// The bottom bar: the play/pause button, and a slider or a menu for each adjustable setting.
+// The bottom bar: a slider or a menu for each adjustable setting.
 
 import { make, setText } from "../common/dom";
 import type { Control } from "../data/protocol";
@@ -12,7 +12,7 @@ const ONE_GESTURE_MS = 1500; // a key press after a longer pause starts a new un
 export function controlBar(root: HTMLElement, page: Page) {
   const bar = make("div", { className: "bar" });
   const more = make("button", { className: "invisible", "aria-expanded": false }, "More");
-  root.append(playButton(page), bar, make("div", { className: "control-buttons" }, more, addButton(page)));
+  root.append(bar, make("div", { className: "control-buttons" }, more, addButton(page)));
   let shown = new Map<string, ReturnType<typeof control>>(); // serialized knob → its control
 
   function build(): void {
@@ -55,17 +55,6 @@ function control(knob: Control, page: Page) {
   made.element.dataset.key = knob.key;
   made.element.append(make("small", { title: knob.key }, controlTarget(knob.key).caption));
   return { ...made, declared: ["declared", "added"].includes(knob.why) };
-}
-
-function playButton(page: Page) {
-  const button = make("button", { id: "play", onclick: () => page.play(!page.clock.playing) });
-  const show = () => {
-    setText(button, page.clock.playing ? "❚❚" : "▶");
-    button.title = button.ariaLabel = page.clock.playing ? "Pause" : "Play";
-  };
-  page.on("clock", show);
-  show();
-  return button;
 }
 
 // A knob of the structure, and its position in the current state.

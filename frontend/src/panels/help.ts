@@ -7,7 +7,8 @@ const HELP = [
   ["The charts", "Click or drag to move the clock. Click a latency curve to see a request trace."],
   ["The squares", "One for each run. Each has its own random requests. Click one to see it."],
   ["Ctrl+Z, Ctrl+Shift+Z", "Undo, redo"],
-  ["V", "Switch between the service view and the machine view"],
+  ["Double click a part", "Look inside it. Then click an instance to crash it or to cut its links."],
+  [", and .", "Step to the previous or the next event"],
   [
     "Tab, Enter",
     "On the canvas: reach and select a part, a call or a fault. Enter again goes to its settings, Esc back.",

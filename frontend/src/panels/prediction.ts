@@ -15,7 +15,7 @@ export async function askPrediction(page: Page) {
     expected = await ask(title, texts);
     store("sessionStorage", key, expected);
   }
-  if (expected) document.getElementById("answer")!.after(reminder(expected, texts.look_at));
+  if (expected) document.getElementById("picture")!.before(reminder(expected, texts.look_at));
 }
 
 function ask(title: string, texts: ScenarioInfo["texts"]): Promise<string> {

@@ -1,10 +1,10 @@
 // Exports the page as one self-contained image: question, answer, cause, system diagram, charts and key metrics.
 
+import type { Size } from "../canvas/board/geometry";
 import { clock, svg } from "../common/drawing";
 import type { Result } from "../data/protocol";
-import type { Size } from "../diagram/types";
 import type { Page } from "../state/page";
-import { standalone } from "./inline-styles";
+import { drawingCopy, standalone } from "./inline-styles";
 
 const WIDTH = 1280;
 const MARGIN = 32;
@@ -32,9 +32,9 @@ export function pageImage(page: Page) {
   if (change) sheet.write(`${change.what}: ${change.verdict}, ${change.text}`, { size: 18, weight: 600, above: 6 });
   for (const alert of last.alerts) sheet.write(alert, { size: 16, colour: "--bad-text", above: 4 });
   sheet.draw(
-    ["#system .stage", "#charts"]
-      .map((place) => standalone(document.querySelector(place)!))
-      .filter((drawing) => drawing !== null),
+    [drawingCopy(document.getElementById("selected")), standalone(document.getElementById("charts")!)].filter(
+      (drawing) => drawing !== null,
+    ),
   );
   for (const [name, value] of last.lines) if (value !== cause?.sentence) sheet.figure(name, value);
   sheet.write(origin(page, last), { size: 14, colour: "--soft", above: 12 });

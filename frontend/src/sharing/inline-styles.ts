@@ -1,5 +1,6 @@
-// Copies the SVG drawings in a part of the page with their styles inlined, so that the copy needs no style sheet.
+// Copies the charts and the canvas as SVG with their styles inlined, so that the copy needs no style sheet.
 
+import { boundsOf, padded } from "../canvas/board/geometry";
 import { svg } from "../common/drawing";
 
 const INHERITED = [
@@ -26,6 +27,50 @@ export function standalone(place: Element) {
       copy?.setAttribute(name, String(value));
   }
   return { element, width: edge("right", Math.max) - left, height: edge("bottom", Math.max) - top };
+}
+
+/** Copy the whole canvas, whatever part of it is in view. Its HTML becomes rectangles and text. */
+export function drawingCopy(board: Element | null) {
+  const cards = [...(board?.querySelectorAll(".react-flow__node") ?? [])].map((card) => card.getBoundingClientRect());
+  if (!board || !cards.length) return null;
+  const viewport = board.querySelector(".react-flow__viewport")!;
+  const zoom = new DOMMatrix(getComputedStyle(viewport).transform).a;
+  const { x, y, width, height } = padded(boundsOf(cards), 24 * zoom);
+  const element = svg("g", { transform: `translate(${-x} ${-y})` });
+  copyBoxes(viewport, element, zoom);
+  return { element, width, height };
+}
+
+function copyBoxes(original: Element, parent: SVGElement, zoom: number) {
+  const looks = getComputedStyle(original);
+  if (looks.display === "none" || looks.opacity === "0" || original.matches(".react-flow__handle, .opener")) return;
+  const { x, y, width, height } = original.getBoundingClientRect();
+  if (original instanceof SVGElement) {
+    const copy = copied(original, null, svg("g", { transform: `translate(${x} ${y}) scale(${zoom})` }, parent));
+    for (const [name, value] of Object.entries({
+      width: width / zoom || 1,
+      height: height / zoom || 1,
+      overflow: "visible",
+    }))
+      copy?.setAttribute(name, String(value));
+    return;
+  }
+  const border = parseFloat(looks.borderTopWidth);
+  const fill = looks.backgroundColor === "rgba(0, 0, 0, 0)" ? "none" : plain(looks.backgroundColor);
+  const rx = Math.min(zoom * parseFloat(looks.borderTopLeftRadius), height / 2);
+  const stroke = { stroke: plain(looks.borderTopColor), "stroke-width": zoom * border };
+  if (border || fill !== "none") svg("rect", { x, y, width, height, rx, fill, ...stroke }, parent);
+  for (const child of original.childNodes) {
+    if (child instanceof Element) copyBoxes(child, parent, zoom);
+    else if (child.textContent?.trim()) {
+      const range = document.createRange();
+      range.selectNode(child);
+      const box = range.getBoundingClientRect();
+      const font = { "font-size": zoom * parseFloat(looks.fontSize), "font-weight": looks.fontWeight };
+      const text = child.textContent.replace(/^ /, "\u00a0");
+      svg("text", { x: box.x, y: box.y + 0.8 * box.height, fill: plain(looks.color), ...font }, parent, text);
+    }
+  }
 }
 
 function copied(original: Element, above: CSSStyleDeclaration | null, parent: SVGElement) {

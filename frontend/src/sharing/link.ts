@@ -3,6 +3,7 @@
 
 import type { Control, Link, ScenarioFile } from "../data/protocol";
 import type { Page } from "../state/page";
+import { parseView } from "../state/view";
 
 /** A link of any other shape makes `checked` throw. */
 interface UncheckedLink {
@@ -10,6 +11,7 @@ interface UncheckedLink {
   state: { variant: unknown; set: object; acts: Record<string, unknown>[]; sliders?: object };
   challenge?: UncheckedLink["file"];
   labels?: object;
+  shown?: object;
   at_s: unknown;
   view: unknown;
 }
@@ -30,7 +32,18 @@ export async function writeLink(page: Page) {
   const { state, info, clock, last, structure, challenge } = page;
   const label = ({ key, positions }: Control) => [key, positions.find(({ value }) => value === state.set[key])?.label];
   const labels = Object.fromEntries(structure?.knobs.map(label) ?? []);
-  const link = { version: VERSION, file: info.file, challenge, state, labels, at_s: clock.time_s, view: last?.view };
+  const { open, hiddenTopics } = page.inside;
+  const shown = { open: String([...open]), hide: String([...hiddenTopics]), speed: String(clock.speed) };
+  const link = {
+    version: VERSION,
+    file: info.file,
+    challenge,
+    state,
+    labels,
+    shown,
+    at_s: clock.time_s,
+    view: last?.view,
+  };
   const isWhole = new Blob([JSON.stringify(link)]).size <= LARGEST;
   const fragment = MARK + (await pack(isWhole ? link : { ...link, file: { id: info.file.id } }));
   return { address: location.href.split("#")[0] + fragment, isWhole };
@@ -108,7 +121,7 @@ function checkedFile(file: UncheckedLink["file"]): ScenarioFile {
   return { name: text(file.name), text: text(file.text), changes: file.changes.map(text) };
 }
 
-function checked({ file, challenge, state, labels, at_s, view }: UncheckedLink): Link {
+function checked({ file, challenge, state, labels, shown, at_s, view }: UncheckedLink): Link {
   const sliders = state.sliders ? { sliders: each(state.sliders, count) } : {};
   return {
     id: text(file.id),
@@ -116,6 +129,7 @@ function checked({ file, challenge, state, labels, at_s, view }: UncheckedLink):
     challenge: challenge && checkedFile(challenge),
     state: { variant: text(state.variant), set: each(state.set, text), acts: state.acts.map(act), ...sliders },
     labels: each(labels ?? {}, text),
+    shown: parseView(each(shown ?? {}, text)),
     at_s: time(at_s),
     view: view == null ? null : count(view),
   };

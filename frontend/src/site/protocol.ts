@@ -1,6 +1,6 @@
 // The messages between a site's page and its worker. sim/ui/_site/worker.py answers them.
 
-import type { Result, ScenarioFile, ScenarioInfo, Structure } from "../data/protocol";
+import type { ScenarioFile, ScenarioInfo, StoredRun } from "../data/protocol";
 
 /** The number of the message that says why the worker has stopped. */
 export const FAILED = -1;
@@ -29,5 +29,5 @@ export interface Started {
 export interface Content {
   file: ScenarioFile;
   solution?: ScenarioFile | null;
-  replies?: { start: Started; structure: Structure; ask: Result };
+  replies?: StoredRun & { start: Started };
 }

@@ -15,11 +15,18 @@ export function workerTransport(
   const unchanged = JSON.stringify({ variant: opening.baseline, set: {}, acts: [] });
   const storedFor = (body: RequestBody) =>
     !body.file && JSON.stringify(body.state) === unchanged ? stored : undefined;
+  function storedReply(route: keyof Routes, body: RequestBody) {
+    if (route === "draw") return !body.file && stored?.draw;
+    const { structure, events } = storedFor(body) ?? {};
+    if (route === "structure") return structure;
+    return (
+      route === "events" && events && !body.view && events.from_s <= body.at_s! && body.at_s! < events.until_s && events
+    );
+  }
   return {
     async request<R extends keyof Routes>(route: R, body?: RequestBody) {
       if (!body) return opening as Awaited<RouteReply<R>>;
-      const known = route === "structure" && storedFor(body)?.structure;
-      return (known || simulator.request(route, body)) as RouteReply<R>;
+      return (storedReply(route, body) || simulator.request(route, body)) as RouteReply<R>;
     },
 
     async *ask(body, signal) {

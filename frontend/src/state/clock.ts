@@ -4,13 +4,14 @@ import type { Page } from "./page";
 
 const WHOLE_RUN_S = 30; // playback time of a run, regardless of its simulated duration
 const LONGEST_FRAME_S = 0.1; // limits the step after the browser was suspended, so that the clock does not jump
-const READINGS = 60; // updates per run: numbers change twice a second, so that they stay readable
+const READING_S = 0.5; // numbers change twice a second, so that they stay readable
 const LEAD = 0.05; // playback starts this fraction of the run before the first fault
 
 export class Clock {
   time_s = 0;
   playing = false;
-  pace = 1; // playback speed factor: 2 is twice as fast
+  #speed = 0; // 0 until the user chooses one
+  #until_s = Infinity;
   #page;
   #last = 0;
   #next = 0; // the pending animation frame request
@@ -25,12 +26,21 @@ export class Clock {
 
   // Simulated seconds per wall-clock second.
   get speed() {
-    return (this.pace * this.end_s) / WHOLE_RUN_S;
+    return this.#speed || this.overviewSpeed;
+  }
+
+  set speed(speed: number) {
+    this.#speed = speed;
+    this.#page.emit("clock");
+  }
+
+  get overviewSpeed() {
+    return this.end_s / WHOLE_RUN_S || 1;
   }
 
   // The simulated time for which numbers are shown.
   get reading_s() {
-    const step_s = this.end_s / READINGS;
+    const step_s = this.speed * READING_S;
     return this.playing ? Math.floor(this.time_s / step_s) * step_s : this.time_s;
   }
 
@@ -40,7 +50,9 @@ export class Clock {
     this.#move(time_s);
   }
 
-  play(on: boolean) {
+  // Playback pauses at `until_s`; without it, the run repeats.
+  play(on: boolean, until_s?: number) {
+    this.#until_s = until_s === undefined ? Infinity : Math.min(until_s, this.end_s);
     if (on === this.playing) return;
     this.playing = on;
     this.#last = performance.now();
@@ -68,6 +80,8 @@ export class Clock {
     const passed_s = Math.min(Math.max(now - this.#last, 0) / 1000, LONGEST_FRAME_S);
     this.#last = now;
     const time_s = this.time_s + passed_s * this.speed;
+    if (this.#page.inside.isLoading) return this.#wait();
+    if (time_s >= this.#until_s) return this.seek(this.#until_s);
     this.#move(time_s < this.end_s ? time_s : 0);
     this.#wait();
   }

@@ -16,13 +16,24 @@ import type { DataSource } from "../data/source";
 import type { ServerEvent } from "../data/transport";
 import { Disconnected } from "../data/transport";
 import { Clock } from "./clock";
+import { Inside } from "./inside";
 import { QueryScheduler } from "./query-scheduler";
 
 /** An earlier state, or a function that swaps the text with its other version. */
 type UndoStep = State | (() => void);
 
 export type PageEvent =
-  "history" | "opened" | "state" | "structure" | "controls" | "result" | "clock" | "trace" | "notice" | "adding-runs";
+  | "history"
+  | "opened"
+  | "state"
+  | "structure"
+  | "controls"
+  | "result"
+  | "clock"
+  | "trace"
+  | "notice"
+  | "adding-runs"
+  | "inside";
 
 const same = (a: unknown, b: unknown) => JSON.stringify(a) === JSON.stringify(b);
 
@@ -33,6 +44,7 @@ const systemOf = ({ knobs, ...system }: Structure) => system;
 export class Page {
   readonly source: DataSource;
   readonly clock: Clock;
+  readonly inside: Inside;
   info!: ScenarioInfo; // unset until the first "opened" event, like `state`
   state!: State;
   structure!: Structure; // unset until the first "structure" event
@@ -63,6 +75,7 @@ export class Page {
   constructor(source: DataSource) {
     this.source = source;
     this.clock = new Clock(this);
+    this.inside = new Inside(this);
     this.#scheduler = new QueryScheduler(this);
   }
 
@@ -185,6 +198,15 @@ export class Page {
   // Whether the last complete result belongs to the current state rather than an earlier one.
   get isAnswered() {
     return this.state === this.#lastState;
+  }
+
+  // Resolve once the current state has a complete result.
+  answered() {
+    return new Promise<void>((resolve) => {
+      const check = () => this.last && this.structure && this.isAnswered && resolve(void stop());
+      const stop = this.on("result", check);
+      check();
+    });
   }
 
   get canUndo() {

@@ -49,7 +49,7 @@ export function piecesOf(spans: Span[], span: IndexedSpan, end_s: number) {
   const pieces = [
     { kind: "network", from_s: sent_s, to_s: arrived_s },
     { kind: "wait", from_s: arrived_s, to_s: begun },
-    { kind: "work", from_s: begun, to_s: until },
+    { kind: span.in_store ? "store" : "work", from_s: begun, to_s: until },
     ...callsWithin(spans, span.index, begun, until).map(([from_s, to_s]) => ({ kind: "calls", from_s, to_s })),
     { kind: "network", from_s: until, to_s: last },
   ];

@@ -19,6 +19,7 @@ interface Timeline {
 // The thickness is in percent of the row height.
 const KINDS: Record<string, { label: string; thickness: number }> = {
   work: { label: "working", thickness: 64 },
+  store: { label: "in a store: working or waiting", thickness: 64 },
   calls: { label: "waiting for calls", thickness: 64 },
   wait: { label: "queued", thickness: 36 },
   network: { label: "on the network", thickness: 10 },

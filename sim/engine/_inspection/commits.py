@@ -20,6 +20,10 @@ if TYPE_CHECKING:
 TOPIC = "two-phase commit"
 
 
+def _prepare_labels(name: str) -> tuple[str, str, str]:
+    return f"prepare {name}", f"vote yes {name}", f"vote no {name}"
+
+
 class CommitInspector:
     def __init__(self, writer: EventWriter, effects: EffectRecorder) -> None:
         self._writer, self._effects, self._tables = writer, effects, writer.tables
@@ -38,7 +42,7 @@ class CommitInspector:
             decision = "commit" if log[entry]["state"] == fx.COMMITTED else "abort"
             labels = f"{decision} {name}", f"{name} done", f"{name} not done"
         elif log[entry]["kind"] == fx.TRANSACTION and self._effects.control(COORDINATOR_OF, entry):
-            labels = f"prepare {name}", f"vote yes {name}", f"vote no {name}"
+            labels = _prepare_labels(name)
         else:
             return
         self._writer.call_labels[names[task.client_instance], names[task.instance], float(task.sent)] = labels
@@ -58,4 +62,8 @@ class CommitInspector:
         group = state["group"][state["service"][store]["group"]]
         for replica in state["replica"][group.first : group.first + group.count]:
             fields = {"prepared, awaiting a decision": tuple(shown)} if shown and replica["leading"] else {}
-            self._writer.set_state(self._writer.instances[replica["instance"]], TOPIC, fields)
+            server = self._writer.instances[replica["instance"]]
+            self._writer.set_state(server, TOPIC, fields)
+            if entry in prepared:  # a call that takes a row lock has no entry yet when it is sent
+                call = self._writer.instances[coordinator], server, self._writer.env.now
+                self._writer.response_labels[call] = _prepare_labels(f"T{log[entry]['index']}")

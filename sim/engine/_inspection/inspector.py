@@ -23,6 +23,10 @@ if TYPE_CHECKING:
     from sim.engine.simulation import Simulation
 
 
+def view_label(service: str) -> str:
+    return f"servers of {service}"
+
+
 class Inspector(EventWriter):
     def __init__(self, simulation: Simulation, from_s: float, until_s: float, add: Callable[[Event], None]) -> None:
         super().__init__(simulation, from_s, until_s, add)
@@ -85,7 +89,7 @@ class Inspector(EventWriter):
                 self.set_state(host.name, daemon.address.partition("/")[2], daemon._visible_state() if host.up else {})
             self.set_state(host.name, "held locks", dict(self._held_locks[host.name]))
             services = self.tables.clients.get(host.name, ()) if host.up else ()
-            views = {f"servers of {name}": self.cluster._views.known_instances(host.name, name) for name in services}
+            views = {view_label(name): self.cluster._views.known_instances(host.name, name) for name in services}
             self.set_state(host.name, VIEW, views)
             self._read_process(host.name)
 

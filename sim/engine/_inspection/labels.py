@@ -23,5 +23,6 @@ def message_text(message: Any) -> str:
         return "ping" if message is None else str(message)
     name = getattr(message, "_label", None) or re.sub("(?<=[a-z])(?=[A-Z])", " ", type(message).__name__).lower()
     subject = next((value for field in SUBJECTS if isinstance(value := getattr(message, field, None), str)), "")
+    subject = "" if "#" in subject else subject  # an internal identifier
     term = getattr(message, "term", None)
     return f"{name} {subject}".strip() + (f", term {term}" if term else "")

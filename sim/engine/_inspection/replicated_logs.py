@@ -13,7 +13,7 @@ from sim.model import ReplicatedLog
 if TYPE_CHECKING:
     from sim.engine._inspection.writer import EventWriter
 
-SHOWN_ENTRIES = 6
+SHOWN_ENTRIES = 4
 
 
 class LogInspector:

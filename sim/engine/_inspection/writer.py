@@ -23,6 +23,8 @@ class EventWriter:
         """The functions that take the row and the value of each kind of `sim.kernel.state._observations`."""
         self.call_labels: dict[tuple[str, str, float], tuple[str, str, str]] = {}
         """By caller, server and time: the texts of an attempt, of its success and of its failure."""
+        self.response_labels: dict[tuple[str, str, float], tuple[str, str, str]] = {}
+        """Like `call_labels`, but by the time of the response."""
         self._states: dict[tuple[str, str], State] = {}
         self._in_flight: dict[Hashable, MessageRecord] = {}
         self._changed_hosts: dict[Host, None] = {}

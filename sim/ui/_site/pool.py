@@ -22,6 +22,7 @@ from sim.engine.observed.run import Run
 from sim.engine.observed.traces import Tracing
 from sim.experiment._running.pool import JobCancelled
 from sim.model import Model
+from sim.ui.page._inside import LogWindow, event_log_json
 from sim.ui.page.worker import simulate_for_page
 from sim.ui.page.workers import Watch, WorkerPool
 
@@ -48,6 +49,9 @@ class InProcessPool(WorkerPool):
 
     async def first(self, model: Model, replication: int, on_part: Watch, tracing: Tracing | None = None) -> Run:
         return await self.run_exclusively(partial(simulate_for_page, model, replication, tracing, on_part))
+
+    async def _event_log(self, model: Model, replication: int, window: LogWindow) -> dict[str, Any]:
+        return await self.run_exclusively(partial(event_log_json, model, replication, window))
 
     async def more(self, model: Model, replication: int, tracing: Tracing | None = None) -> Run:
         async with self._background:  # at most one of these runs is ahead of an urgent one

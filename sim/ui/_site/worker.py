@@ -13,6 +13,7 @@ from sim.ui._site import challenges
 from sim.ui._site.pool import InProcessPool
 from sim.ui.page._channel import PageChannel
 from sim.ui.page._dispatch import Reply, dispatch
+from sim.ui.page._view import initial_time_s
 from sim.ui.page.link import LinkContent, LinkedSource
 from sim.ui.page.session import BUG, Line, PageSession
 
@@ -88,4 +89,8 @@ async def first_replies(file: LinkContent) -> Line:
         if variant != baseline:
             with suppress(DsimError):  # the page shows this message
                 await open_variant(variant)
-    return {"start": start} | await open_variant(baseline)
+    state = {"variant": baseline, "set": {}, "acts": []}
+    replies = {"start": start, "draw": await reply("draw", state=state)} | await open_variant(baseline)
+    if (view := start["opening"]["view"]).get("open"):
+        replies["events"] = await reply("events", state=state, at_s=initial_time_s(view, replies["ask"]))
+    return replies

@@ -131,6 +131,12 @@ def draw(scenario: Scenario, file: LinkContent | None, variant: str, gesture: Ge
     return _describe(draft) | checked
 
 
+def drawing_of(scenario: Scenario) -> Any:
+    """Return the variants and positions that a report draws. It reads no included file again."""
+    file = LinkContent.from_scenario(scenario)
+    return _describe(Draft(file.text, DraftReader(file).tree)).get("content")
+
+
 def _describe(draft: Draft) -> dict[str, Any]:
     try:
         common = {key: draft.tree[key] for key in FILE_ONLY if key in draft.tree}

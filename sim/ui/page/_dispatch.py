@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any
 from sim.core.errors import DsimError
 from sim.ui.page._canvas import DraftReader, Gesture, draw, save_text
 from sim.ui.page._in_memory import MemorySource
+from sim.ui.page.injected_faults import state_overrides
 from sim.ui.page.link import LinkContent
 from sim.ui.page.session import BUG, Line, PageSession, TabQuery
 from sim.ui.page.source_file import WatchedFile
@@ -173,6 +174,12 @@ async def _journey(session: PageSession, question: PageRequest) -> Line:
     return await session.journey(question.state, question.wish.view or 0, question.at_s, question.slow)
 
 
+async def _overrides(session: PageSession, question: PageRequest) -> Line:
+    """Return the sliders and injected faults in the syntax of `--set`."""
+    changes = await asyncio.to_thread(state_overrides, session.opened.scenario, question.state)
+    return {"overrides": [f"{key}={value}" for key, value in changes.items()]}
+
+
 ROUTES: dict[str, Handler] = {
     "link": with_scenario(lambda session, asked: asyncio.to_thread(session.open)),
     "check": _check_text,
@@ -183,6 +190,8 @@ ROUTES: dict[str, Handler] = {
     "numbers": with_scenario(lambda session, asked: session.numbers(asked.state)),
     "ask": with_scenario(_ask),
     "journey": with_scenario(_journey),
+    "events": with_scenario(lambda session, asked: session._events(asked.state, asked.wish.view or 0, asked.at_s)),
+    "overrides": with_scenario(_overrides),
     "patch": with_scenario(lambda session, asked: session.patch(asked.state)),
     "save-faults": with_scenario(lambda session, asked: session.save_faults(asked.state)),
     "save": with_scenario(lambda session, asked: session.save(asked.state, asked.name)),

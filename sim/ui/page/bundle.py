@@ -15,9 +15,9 @@ def bundle_script(entry: str) -> str:
 
 
 def bundle_style_sheets() -> str:
-    """Return the page's style sheets in order, followed by the one for reports."""
+    """Return the page's style sheets in order, followed by those of the picture and of reports."""
     page = (WEB / "index.html").read_text("utf-8")
-    return "".join((WEB / name).read_text("utf-8") for name in (*_SHEET.findall(page), "report.css"))
+    return "".join((WEB / name).read_text("utf-8") for name in (*_SHEET.findall(page), "picture.css", "report.css"))
 
 
 def html_body() -> str:

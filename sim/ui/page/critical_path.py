@@ -42,6 +42,7 @@ SEGMENT_PHRASES = {
     "unheard": "waiting for a response from {}, which was lost or late",
     "line": "waiting in the queue at {}",
     "work": "being processed in {}",
+    "store": "in {}, including any wait for replicas, locks or the disk",
     "network": "on the network",
     "pause": "waiting to retry",
     "shared": "waiting for the same response as another request",

@@ -26,6 +26,10 @@ ZONE = {**MACHINE, "cut": "is cut off"}
 CALL = {"cut": "is cut", "delay": "is slow"}
 INSTANCE = "instance "
 """Prefix of a target that is an instance, since a machine may have the same name."""
+_NETWORK = {"cut": "is cut off", "loss": "loses packets"}
+_LINK = " ↔ "
+"""Joins the two instances of a target that is the link between their machines."""
+_LOSS = "5%"
 SLOW = 0.2
 """Speed factor of a machine that is slowed down."""
 DELAY = "100ms"
@@ -123,6 +127,12 @@ def _fault_entry(model: Model, do: str, target: str) -> tuple[str, FaultEntry]:
     zones = dict.fromkeys(node.zone for node in model.nodes)
     if " → " in target:
         return _call_fault(model, do, target)
+    if _LINK in target and do == "cut":
+        return _link_fault(model, target)
+    if target.startswith(INSTANCE) and do in _NETWORK:
+        return _instance_network_fault(model, do, target.removeprefix(INSTANCE))
+    if target in zones and do == "loss":
+        return f"zone {target} {_NETWORK[do]}", {"loss": _LOSS, "to": {"zone": target}}
     if target.startswith(INSTANCE) and do in MACHINE:
         return _instance_fault(model, do, target.removeprefix(INSTANCE))
     if target in nodes and target not in _used_nodes(model):
@@ -139,9 +149,30 @@ def _used_nodes(model: Model) -> set[str]:
     return {instance.node for service in model.services for instance in service.all_instances}
 
 
+def _node_of(model: Model, name: str) -> str:
+    for instance in (instance for service in model.services for instance in service.all_instances):
+        if instance.name == name:
+            return instance.node
+    raise DsimError(f"There is no instance {name} in this variant.")
+
+
+def _link_fault(model: Model, target: str) -> tuple[str, FaultEntry]:
+    first, second = ([_node_of(model, name)] for name in target.split(_LINK, 1))
+    return f"{target} {CALL['cut']}", {"partition": _groups_to_separate(first, second, target)}
+
+
+def _instance_network_fault(model: Model, do: str, name: str) -> tuple[str, FaultEntry]:
+    """Drop some packets to an instance's machine, or cut it off from the other machines. Users still reach it."""
+    node, title = _node_of(model, name), f"{name} {_NETWORK[do]}"
+    if do == "loss":
+        return title, {"loss": _LOSS, "to": {"node": node}}
+    if not (others := sorted(_used_nodes(model) - {node})):
+        raise DsimError(f"Everything runs on {node}, so there is no network to cut; stop the machine instead.")
+    return title, {"partition": [{"node": node}, {"node": others}]}
+
+
 def _instance_fault(model: Model, do: str, name: str) -> tuple[str, FaultEntry]:
-    if not any(instance.name == name for service in model.services for instance in service.all_instances):
-        raise DsimError(f"There is no instance {name} in this variant.")
+    _node_of(model, name)  # raises an error for an unknown name
     target = {"instance": name} if any(node.name == name for node in model.nodes) else name
     return f"{name} {MACHINE[do]}", {do: target, **({"factor": SLOW} if do == "slow" else {})}
 

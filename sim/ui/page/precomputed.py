@@ -25,6 +25,8 @@ from sim.model import Model
 from sim.scenario import Scenario, load
 from sim.scenario._variants.ranges import KeyRange
 from sim.search.causes.why import find_causes
+from sim.ui.page._inside import STORED_EVENTS, event_log_json, window_around
+from sim.ui.page._view import initial_time_s, initial_view
 from sim.ui.page.controls import Knob, control_for_range
 from sim.ui.page.injected_faults import scenario_of_state
 from sim.ui.page.patch import patch_text
@@ -135,7 +137,8 @@ class PrecomputedReport:
                 for run in result.runs
                 if run.sample is None
             }
-            entry["journeys"] = _example_requests(traced[variant], entry["point"]["course"])
+            entry["journeys"] = _example_requests(traced[variant], entry["point"]["course"], result.model)
+            entry["log"] = _stored_log(result, initial_time_s(initial_view(self.scenario), entry["point"]))
             self.states.append(entry)
 
     def simulate_positions(
@@ -197,6 +200,14 @@ class PrecomputedReport:
         }
 
 
+def _stored_log(state: SimulatedState, at_s: float) -> Figures:
+    model, view = state.model, state.representative_run
+    try:
+        return event_log_json(model, view, window_around(state.runs[view], model.run.window_s, at_s, STORED_EVENTS))
+    except DsimError as error:  # the rest of the report does not need it
+        return {"error": str(error)}
+
+
 def _test_cause(state: SimulatedState) -> None:
     results = state.first_runs(len(state.runs)).results
     if needs_reruns(results, state.model.variant):
@@ -237,10 +248,10 @@ def _simulate_with_messages(result: SimulatedState, one_in: int) -> tuple[Simula
     return shown, run.traced
 
 
-def _example_requests(traced: Traced, series: Figures) -> Figures:
+def _example_requests(traced: Traced, series: Figures, model: Model) -> Figures:
     """Return a typical and a slow request for each window, or None for a window without any."""
     found = {
-        name: [request_trace(traced, start_s, series["window_s"], slow) for start_s in series["starts_s"]]
+        name: [request_trace(traced, start_s, series["window_s"], slow, model) for start_s in series["starts_s"]]
         for name, slow in (("typical", False), ("slow", True))
     }
     return {name: [None if "error" in entry else entry for entry in journeys] for name, journeys in found.items()}

@@ -21,6 +21,8 @@ from sim.experiment._storage.origin import software_versions
 from sim.scenario import Scenario
 from sim.scenario.resolved import model_to_yaml
 from sim.ui.page import bundle
+from sim.ui.page._canvas import drawing_of
+from sim.ui.page._view import initial_view
 from sim.ui.page.link import LinkContent
 from sim.ui.page.precomputed import PrecomputedReport
 from sim.ui.page.simplified import simplifications_used
@@ -43,6 +45,7 @@ def report(precomputed: PrecomputedReport, results: Results, command: str, *, as
     """Return the report's HTML. `command` reproduces it; with `ask`, it opens with the scenario's question."""
     document = {
         "opening": _initial_metadata(precomputed, ask),
+        "drawing": drawing_of(precomputed.scenario),
         "structures": precomputed.structures,
         "states": precomputed.states,
     }
@@ -86,6 +89,7 @@ def _initial_metadata(precomputed: PrecomputedReport, ask: bool) -> dict[str, An
         "variants": precomputed.variants,
         "baseline": precomputed.variants[0],
         "replications": max(len(result.runs) for result in precomputed.own.values()),
+        "view": initial_view(scenario),
         "error": "",
         "acts": {},
         "can": {"save": False, "act": False, "trace": True},

@@ -39,10 +39,13 @@ def tracing_for_window(model: Model, at_s: float, window_s: float) -> Tracing:
 # One request --------------------------------------------------------------------------------------------------------
 
 
-def request_trace(traced: Traced, at_s: float, window_s: float, slow: bool) -> dict[str, Any]:
+def request_trace(
+    traced: Traced, at_s: float, window_s: float, slow: bool, model: Model | None = None
+) -> dict[str, Any]:
     """Return the trace of one request that finished in [at_s, at_s + window_s), as JSON for the page.
 
-    It is the request at the p99 if `slow`, else at the median; failed requests count as infinitely slow.
+    It is the request at the p99 if `slow`, else at the median; failed requests count as infinitely slow. With the
+    `model`, time in a store is not called work, since the trace does not separate it from waits for replicas or locks.
     """
     number = _request_at_quantile(traced, at_s, at_s + window_s, QUANTILES[slow])
     if number is None:
@@ -51,14 +54,21 @@ def request_trace(traced: Traced, at_s: float, window_s: float, slow: bool) -> d
     started_s, took_s = float(requests["intended_s"]), float(requests["latency_s"])
     spans = list(_request_spans(traced, number))
     path = CriticalPath(spans, started_s, started_s + took_s)
+    stores = {member for directory in (model.directories if model else ()) for member in directory.members}
+    spent = {
+        part._replace(what="store") if part.what == "work" and part.at in stores else part: seconds
+        for part, seconds in path.spent.items()
+    }
     return {
         "source": requests["source"],
         "started_s": round(started_s, 6),
         "took_s": _round_time(took_s),
         "outcome": requests["outcome"],
-        "sentence": critical_path_sentence(spans, requests["outcome"], took_s, path.spent),
+        "sentence": critical_path_sentence(spans, requests["outcome"], took_s, spent),
         "faults": _active_faults(traced, started_s, started_s + took_s),
-        "spans": [_span_json(span, started_s) for span in spans],
+        "spans": [
+            _span_json(span, started_s) | ({"in_store": True} if span.instance in stores else {}) for span in spans
+        ],
     }
 
 
@@ -116,8 +126,8 @@ def _active_faults(traced: Traced, from_s: float, to_s: float) -> list[str]:
 def animated_messages(sample: AttemptSample | None, system: SystemLayout) -> dict[str, Any]:
     """Return the `messages` and `sampling_interval` fields of a point: each message's send time, route and outcome.
 
-    The outcome is 2 (failed) if it got no successful response, 1 (late) if the request that caused it missed its
-    latency objective, and 0 otherwise.
+    The outcome is 3 if it was cancelled or never answered, 2 if it failed, 1 (late) if the request that caused it
+    missed its latency objective, and 0 otherwise.
     """
     if sample is None:
         return {"messages": {"routes": [], "at_s": [], "route": [], "fate": []}, "one_in": 1}
@@ -133,6 +143,6 @@ def animated_messages(sample: AttemptSample | None, system: SystemLayout) -> dic
         "routes": [list(ends) for ends in routes],
         "at_s": np.round(sample.sent_s[shown], 3).tolist(),
         "route": route,
-        "fate": np.where(is_failed, 2, sample.is_late[shown]).tolist(),
+        "fate": np.where(is_failed, 2, np.where(sample.outcome[shown] == "ok", sample.is_late[shown], 3)).tolist(),
     }
     return {"messages": messages, "one_in": sample.one_in}

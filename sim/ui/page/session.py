@@ -25,6 +25,8 @@ from sim.scenario import Scenario
 from sim.scenario._resolution.estimates import ADVICE, estimate_caveats
 from sim.scenario.notes import MAX_PRINTED, Caveat, Note
 from sim.ui.page._in_memory import MemorySource
+from sim.ui.page._inside import window_around
+from sim.ui.page._view import initial_view
 from sim.ui.page.causes import prove_state_cause
 from sim.ui.page.injected_faults import available_faults
 from sim.ui.page.link import LinkContent, LinkedSource
@@ -140,6 +142,7 @@ class PageSession:
             "variants": list(scenario.models),
             "baseline": baseline,
             "parts": len(scenario.models[baseline].services),
+            "view": initial_view(scenario),
             "replications": scenario.models[baseline].run.replications,
             "error": self.opened.error,
             "acts": available_faults(scenario, baseline),
@@ -181,7 +184,15 @@ class PageSession:
         at_s = math.floor(at_s / window_s + 1e-9) * window_s  # where the window begins
         run = await self._workers.first(model, view, lambda windows: None, tracing_for_window(model, at_s, window_s))
         assert run.traced is not None
-        return await asyncio.to_thread(request_trace, run.traced, at_s, window_s, slow)
+        return await asyncio.to_thread(request_trace, run.traced, at_s, window_s, slow, model)
+
+    async def _events(self, state: State, view: int, at_s: float) -> Line:
+        """Return the event log of the displayed run around `at_s`."""
+        cached = await self._state_cache.find(state)
+        if not cached.runs:
+            await self._run_first_replication(cached, lambda line: None)
+        window = window_around(cached.runs[min(view, len(cached.runs) - 1)], cached.model.run.window_s, at_s)
+        return await self._workers._event_log(cached.model, view, window)
 
     async def patch(self, state: State) -> Line:
         """Return the changes made on the page as YAML for the scenario file."""
@@ -199,7 +210,7 @@ class PageSession:
     async def _write(self, write: Callable[[Scenario], object]) -> object:
         opened = self.opened
         if isinstance(opened, LinkedSource):
-            raise DsimError("This scenario came in a link or was edited here. Save or download it under Draw first.")
+            raise DsimError("This scenario came in a link or was edited here. Use Save or Download above the canvas.")
         if opened.is_in_gallery:
             copy = f"dsim new mine --from {opened.path.stem}"
             raise DsimError(

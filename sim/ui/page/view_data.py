@@ -24,6 +24,7 @@ from sim.model import Model
 from sim.scenario import Scenario
 from sim.scenario.analysis.outlook import Outlook
 from sim.scenario.resolved import model_to_plain_data
+from sim.ui.page._moments import moments, network_faults
 from sim.ui.page.difference import MAX_LISTED_CHANGES, change_verdict, describe_state_change, is_undecided
 from sim.ui.page.headline import StateResults, extra_alerts, headline, run_markers
 from sim.ui.page.incidents import InstanceOutages, control_plane_events, degraded_instances, degraded_rows, fault_bands
@@ -186,6 +187,8 @@ def run_timeline(simulated: SimulatedState, run: Run) -> Figures:
         "hurt_instances": degraded_instances(run, simulated.model),
         "shaded": fault_bands(run),
         "events": control_plane_events(run),
+        "moments": moments(run),
+        "network_faults": network_faults(run, simulated.model),
         "stopped": run.stopped or "",
         **animated_messages(run.sample, simulated.system_layout),
     }

@@ -26,12 +26,13 @@ from sim.experiment._running.pool import JobCancelled
 from sim.experiment._running.user_code import PackedCode
 from sim.experiment.live import follow
 from sim.model import Model
+from sim.ui.page._inside import LogWindow, event_log_json
 
 
 class WorkerJob(NamedTuple):
     """A job for the worker, cancelled by any newer one.
 
-    `payload` is the pickled (model, replication, tracing); an empty one only cancels the current run.
+    `payload` is the pickled (model, replication, tracing or log window); an empty one only cancels the current run.
     """
 
     number: int
@@ -41,8 +42,8 @@ class WorkerJob(NamedTuple):
 
 
 class WorkerReply(NamedTuple):
-    """A reply to job `number`. Its payload is the windows so far (`part`), a `Run` (`run`) or an exception
-    (`error`)."""
+    """A reply to job `number`. Its payload is the windows so far (`part`), a `Run` or an event log (`run`), or an
+    exception (`error`)."""
 
     number: int
     kind: Literal["begun", "compiling", "part", "run", "error"]
@@ -94,8 +95,11 @@ class Worker:
             for code in job.code:
                 code.install()
             model, replication, tracing = pickle.loads(job.payload)
-            watch = partial(self._reply, "part")
-            self._reply("run", simulate_for_page(model, replication, tracing, watch, self._is_job_current))
+            if isinstance(tracing, LogWindow):
+                self._reply("run", event_log_json(model, replication, tracing, self._is_job_current))
+            else:
+                watch = partial(self._reply, "part")
+                self._reply("run", simulate_for_page(model, replication, tracing, watch, self._is_job_current))
         except JobCancelled:
             pass
         except Exception as error:

@@ -21,6 +21,7 @@ from sim.experiment._running.pool import JobCancelled
 from sim.experiment._running.user_code import PackedCode
 from sim.model import Model
 from sim.scenario import load_text
+from sim.ui.page._inside import LogWindow
 from sim.ui.page.spawn import PROCESSES, get_worker_process
 from sim.ui.page.worker import WorkerJob, WorkerReply
 
@@ -78,6 +79,16 @@ class WorkerPool:
 
         Raises: DsimError if the model cannot run, or if other tabs keep all processes busy.
         """
+        run: Run = await self._run_urgently(model, replication, tracing, on_part)
+        return run
+
+    async def _event_log(self, model: Model, replication: int, window: LogWindow) -> dict[str, Any]:
+        """Return a window of a replication's event log as JSON, with the priority of `first`."""
+        return dict(await self._run_urgently(model, replication, window, lambda windows: None))
+
+    async def _run_urgently(
+        self, model: Model, replication: int, tracing: Tracing | LogWindow | None, on_part: Watch
+    ) -> Any:
         if not self._idle:
             any(process.preempt_run() for process in self._narrowing)
         process = await self._borrow_soon()
@@ -175,7 +186,11 @@ class _WorkerProcess:
         Thread(target=self._forward_replies, args=(self._process, asyncio.get_running_loop()), daemon=True).start()
 
     async def run(
-        self, model: Model, replication: int, tracing: Tracing | None = None, watch: Watch = lambda windows: None
+        self,
+        model: Model,
+        replication: int,
+        tracing: Tracing | LogWindow | None = None,
+        watch: Watch = lambda windows: None,
     ) -> Run:
         for _ in range(2):
             with suppress(EOFError):  # the process was killed: retry once in a new one

@@ -119,9 +119,9 @@ def test_every_message_moves(shop: Traced) -> None:
     assert moved == list(zip(spans["caller"], spans["instance"], strict=True))
     assert messages["at_s"] == [round(time_s, 3) for time_s in spans["sent_s"]]
     late = set(shop.requests.index[~shop.requests["good"] & (shop.requests["outcome"] == "ok")])
-    failed = ~spans["outcome"].isin(["ok", ""])
     assert messages["fate"] == [
-        2 if bad else int(request in late) for bad, request in zip(failed, spans["request"], strict=True)
+        {"ok": int(request in late), "": 3}.get(outcome, 2)
+        for outcome, request in zip(spans["outcome"], spans["request"], strict=True)
     ]
     assert {0, 1, 2} == set(messages["fate"])
     assert found["one_in"] == 1

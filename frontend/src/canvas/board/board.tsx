@@ -1,9 +1,8 @@
-// The drawing of one variant, on which parts are dropped, moved and connected.
+// The drawing of one variant, with its run. In an editor, parts are dropped, moved and connected on it.
 
 import {
   Background,
   type EdgeChange,
-  getViewportForBounds,
   type NodeChange,
   type OnConnectEnd,
   Panel,
@@ -12,65 +11,80 @@ import {
   useViewportStore,
 } from "@xyflow/react";
 import { Maximize, Minus, Plus } from "lucide-react";
-import { type DragEvent, type ReactNode, useEffect, useEffectEvent, useMemo, useRef, useState } from "react";
-import type { Draft } from "../draft";
+import { type CSSProperties, type DragEvent, type ReactNode, useMemo, useState } from "react";
+import type { Page } from "../../state/page";
 import { type Outcome, usePage } from "../hooks";
+import type { PressTile } from "../inside/tiles";
 import { connect } from "../model/connections";
-import { graphOf, type Part } from "../model/graph";
+import type { Part } from "../model/graph";
 import { movePart } from "../model/parts";
 import { type Design, LAYOUT, put } from "../model/tree";
 import { CARD, type Frame, framesOf, type Point, setFrame, zoneAt } from "../model/zones";
 import { DRAGGED, IconButton } from "../panels/buttons";
 import { callEdges, partNodes } from "./elements";
-import { positionsOf } from "./layout";
+import { type Fold, isFoldable } from "./folding";
+import { boundsOf, centreOf, contains, moved } from "./geometry";
+import { Overlay } from "./overlay";
 import { ReadingsContext, readingsAt } from "./readings";
-import { CallArrow, PartCard, ZoneFrame, type ZoneNode } from "./shapes";
+import { CallArrow, PartCard, ToggleContext, ZoneFrame, type ZoneNode } from "./shapes";
+import { MIN_ZOOM, useFit } from "./use-fit";
+import { type SceneProps, useScene } from "./use-scene";
 
 const NODE_TYPES = { part: PartCard, zone: ZoneFrame };
 const EDGE_TYPES = { call: CallArrow };
 const GRID: [number, number] = [10, 10];
-const DETAIL_ZOOM = 0.62; // below this, cards show only their name and load, in larger type
-const MAX_ANIMATED = 30; // arrows
-const MANY_PARTS = 40;
-const MIN_ZOOM = 0.05;
+const NAME_PX = { onScreen: 13, least: 15, detailed: 18, most: 24 }; // above `detailed`, cards show only name and load
+const CLOSE_UP = 1.35; // the largest automatic zoom
 
-interface Props {
-  draft: Draft;
-  variant: string;
-  automatic: Map<string, Point>;
-  outcome?: Outcome;
-  comparedWith?: Design;
-  control: string;
-  selection: string;
-  select: (id: string) => void;
-  drop: (item: string, centre: Point, part?: Part) => void;
+/** What an item is dropped on. */
+export interface DropTarget {
+  part?: Part;
+  instance?: string;
+  zone?: string;
 }
 
-export function Board({ draft, variant, automatic, outcome, comparedWith, control, selection, select, drop }: Props) {
+interface Props extends SceneProps {
+  variant: string;
+  comparedWith?: Design;
+  control?: string;
+  select?: (id: string) => void;
+  /** Without it, the drawing cannot be edited. */
+  change?: (mutate: (next: Design) => void) => void;
+  drop?: (item: string, centre: Point, target: DropTarget) => void;
+  press?: PressTile;
+  /** Whether panning and zooming are off, so that the surrounding page scrolls. */
+  isStill?: boolean;
+}
+
+export function Board(props: Props) {
+  const { page, design, variant, outcome, comparedWith, control = "", selection = "", select, change, drop } = props;
   const flow = useReactFlow();
-  const isDistant = useViewportStore((state) => state.transform[2] < DETAIL_ZOOM);
-  const isPlaying = usePage(draft.page, () => draft.page.clock.playing);
-  const design = draft.design(variant);
-  const isEditable = variant === draft.variant;
-  const graph = useMemo(() => graphOf(design), [design]);
-  const positions = useMemo(() => positionsOf(design, graph, automatic), [design, graph, automatic]);
-  const [dragged, setDragged] = useState<(Partial<Frame> & { id: string }) | null>(null);
-  const frames = framesOf(design);
-  const isLarge = graph.parts.length > MANY_PARTS;
-  const culprit = graph.parts.find(({ name }) => name === outcome?.result.cause?.culprits[0]);
-  const { fit, onMove, centre } = useFit(
-    [...frames, ...[...positions.values()].map((position) => ({ ...position, ...CARD }))],
-    isLarge ? (positions.get(selection) ?? positions.get((culprit ?? graph.parts[0]).id)) : undefined,
+  const nameSize = useViewportStore(({ transform }) =>
+    Math.max(NAME_PX.least, Math.min(Math.ceil(NAME_PX.onScreen / transform[2]), NAME_PX.most)),
   );
+  const log = usePage(page, () => (props.isReference ? null : page.inside.shownLog));
+  const { whole, graph, positions, scene, resting, open, isUpright, setDragged, toggleFold } = useScene(props);
+  const isEditable = Boolean(change);
+  const frames = framesOf(design);
+  const [visited, setVisited] = useState("");
+  const names = [[...page.inside.open].at(-1), outcome?.result.cause?.culprits[0]];
+  const ids = [visited, ...names.map((wanted) => graph.parts.find(({ name }) => name === wanted)?.id ?? "")];
+  const focus = ids.map((id) => resting.cards.get(id)).find(Boolean);
+  const { fit, release, onMove } = useFit(resting, focus, open.length || !select || graph.folds.size ? CLOSE_UP : 1);
+
+  function toggle(part: Part, fold?: Fold) {
+    setVisited(part.id);
+    release();
+    fold ? toggleFold(fold) : page.inside.toggle(part.name);
+  }
 
   const cards = useMemo(
-    () => partNodes(design, graph, positions, control, comparedWith),
-    [design, graph, positions, control, comparedWith],
+    () => partNodes(design, graph, scene, control, comparedWith),
+    [design, graph, scene, control, comparedWith],
   );
-  const arrows = useMemo(() => callEdges(design, graph, positions, control), [design, graph, positions, control]);
-  const zones = frames.map((stored): ZoneNode => {
-    const { id, name, x, y, width, height } = stored.id === dragged?.id ? { ...stored, ...dragged } : stored;
-    const data = { name, resize: (frame: Frame) => finish((next) => setFrame(next, id, frame)) };
+  const arrows = useMemo(() => callEdges(design, graph, scene, control), [design, graph, scene, control]);
+  const zones = scene.frames.map(({ id, name, x, y, width, height }): ZoneNode => {
+    const data = { name, resize: (frame: Frame) => finish((next) => setFrame(next, id, storedFrame(frame))) };
     return {
       id,
       type: "zone",
@@ -83,23 +97,40 @@ export function Board({ draft, variant, automatic, outcome, comparedWith, contro
       data,
     };
   });
-  const moved = cards.map((card) =>
-    card.id === dragged?.id ? { ...card, position: { x: dragged.x!, y: dragged.y! } } : card,
-  );
   const marked = <T extends { id: string }>(item: T) => (item.id === selection ? { ...item, selected: true } : item);
   const partWith = (id?: string) => graph.parts.find((part) => part.id === id);
   const partUnder = ({ clientX, clientY }: { clientX: number; clientY: number }) =>
-    partWith(document.elementFromPoint(clientX, clientY)?.closest<HTMLElement>(".react-flow__node")?.dataset.id);
+    [...scene.cards.values()].findLast((card) => contains(card, flow.screenToFlowPosition({ x: clientX, y: clientY })))
+      ?.part;
+
+  function storedFrame({ x, y, width, height }: Frame) {
+    const corners = [
+      { x, y },
+      { x: x + width, y: y + height },
+    ];
+    return boundsOf(corners.map((corner) => ({ ...resting.toStored(corner), width: 0, height: 0 })));
+  }
 
   function finish(mutate: (next: Design) => void) {
-    draft.change(mutate);
+    change?.(mutate);
     setDragged(null);
   }
 
   // A zone takes its parts along.
-  function move(next: Design, id: string, to: Point) {
+  function move(next: Design, id: string, shown: Point) {
     const frame = frames.find((one) => one.id === id);
-    if (!frame) return movePart(next, partWith(id)!, to);
+    const before = resting.cards.get(id) ?? resting.frames.find((one) => one.id === id)!;
+    const to = moved<Point>(frame ?? positions.get(id)!, {
+      x: Math.round(shown.x - before.x),
+      y: Math.round(shown.y - before.y),
+    });
+    if (!frame) {
+      // Where frames are stretched, the part goes into the zone in which it was dropped.
+      const centre = centreOf({ ...before, ...shown });
+      const isRight = zoneAt(design, to) === resting.frames.findLast((one) => contains(one, centre))?.name;
+      const corner = moved(resting.toStored(centre), { x: -CARD.width / 2, y: -CARD.height / 2 });
+      return movePart(next, partWith(id)!, isRight ? to : corner);
+    }
     for (const [part, { x, y }] of positions)
       if (zoneAt(design, { x, y }) === frame.name) put(next, [LAYOUT, part], [x + to.x - frame.x, y + to.y - frame.y]);
     setFrame(next, id, { ...frame, ...to });
@@ -107,7 +138,7 @@ export function Board({ draft, variant, automatic, outcome, comparedWith, contro
 
   function onChanges(changes: Iterable<NodeChange | EdgeChange>) {
     for (const change of changes) {
-      if (change.type === "select" && change.selected) select(change.id);
+      if (change.type === "select" && change.selected) select?.(change.id);
       if (change.type === "dimensions" && change.resizing)
         setDragged((old) => ({ ...old, id: change.id, ...change.dimensions }));
       if (change.type !== "position" || !change.position) continue;
@@ -121,118 +152,105 @@ export function Board({ draft, variant, automatic, outcome, comparedWith, contro
   const onConnectEnd: OnConnectEnd = (event, { fromNode, toNode }) => {
     const from = partWith(fromNode?.id);
     const to = partUnder("changedTouches" in event ? event.changedTouches[0] : event) ?? partWith(toNode?.id);
-    if (from && to && from !== to) draft.change((next) => connect(next, from, to));
+    if (from && to && from !== to) change?.((next) => connect(next, from, to));
   };
 
   function onDrop(event: DragEvent) {
     event.preventDefault();
-    drop(
-      event.dataTransfer.getData(DRAGGED),
-      flow.screenToFlowPosition({ x: event.clientX, y: event.clientY }),
-      partUnder(event),
-    );
+    const point = flow.screenToFlowPosition({ x: event.clientX, y: event.clientY });
+    const tile = [...scene.tiles.values()].find((one) => contains(one, point));
+    const zone = [...scene.zones, ...scene.frames].find((one) => contains(one, point))?.name;
+    drop?.(event.dataTransfer.getData(DRAGGED), scene.toStored(point), {
+      part: tile?.part ?? partUnder(event),
+      instance: tile?.name,
+      zone,
+    });
   }
 
   return (
-    <Measured draft={draft} outcome={outcome}>
-      <ReactFlow
-        aria-label={`Drawing of ${variant}`}
-        id={isEditable ? "selected" : "reference"}
-        nodes={[...zones, ...moved].map(marked)}
-        edges={arrows.map((arrow) =>
-          [arrow.source, arrow.target].includes(selection)
-            ? { ...arrow, className: `${arrow.className} adjacent` }
-            : marked(arrow),
-        )}
-        className={`${isDistant ? "distant" : ""} ${isPlaying && arrows.length <= MAX_ANIMATED ? "playing" : ""}`}
-        nodeTypes={NODE_TYPES}
-        edgeTypes={EDGE_TYPES}
-        onNodesChange={onChanges}
-        onEdgesChange={onChanges}
-        onConnectEnd={onConnectEnd}
-        onPaneClick={() => select("")}
-        onMove={onMove}
-        onDragOver={(event) => isEditable && event.dataTransfer.types.includes(DRAGGED) && event.preventDefault()}
-        onDrop={onDrop}
-        nodesDraggable={isEditable}
-        nodesConnectable={isEditable}
-        selectNodesOnDrag={false}
-        connectOnClick={false}
-        elevateNodesOnSelect={false}
-        deleteKeyCode={null}
-        selectionKeyCode={null}
-        multiSelectionKeyCode={null}
-        panActivationKeyCode={null}
-        minZoom={MIN_ZOOM}
-        onlyRenderVisibleElements={isLarge}
-        snapToGrid
-        snapGrid={GRID}
-      >
-        <Background gap={20} size={1.4} />
-        <Panel position="bottom-left" className="zoom">
-          <IconButton icon={Minus} label="Zoom out" onClick={() => flow.zoomOut()} />
-          <IconButton icon={Plus} label="Zoom in" onClick={() => flow.zoomIn()} />
-          <IconButton icon={Maximize} label="Fit the drawing" onClick={fit} />
-          {isLarge && (
-            <select
-              aria-label="Go to a part"
-              value=""
-              onChange={({ target }) => {
-                select(target.value);
-                centre(positions.get(target.value)!);
-              }}
-            >
-              <option value="">Go to …</option>
-              {graph.parts.map(({ id, name }) => (
-                <option key={id} value={id}>
-                  {name}
-                </option>
-              ))}
-            </select>
+    <Measured page={page} outcome={outcome}>
+      <ToggleContext value={toggle}>
+        <ReactFlow
+          aria-label={`Drawing of ${variant}`}
+          id={props.isReference ? "reference" : "selected"}
+          nodes={[...zones, ...cards].map(marked)}
+          edges={arrows.map((arrow) =>
+            [arrow.source, arrow.target].includes(selection)
+              ? { ...arrow, className: `${arrow.className} adjacent` }
+              : marked(arrow),
           )}
-        </Panel>
-      </ReactFlow>
+          className={`${nameSize > NAME_PX.detailed ? "distant" : ""} ${log ? "detailed" : ""} ${isEditable ? "" : "read-only"}`}
+          style={{ "--name-size": `${nameSize}px` } as CSSProperties}
+          nodeTypes={NODE_TYPES}
+          edgeTypes={EDGE_TYPES}
+          onNodesChange={onChanges}
+          onEdgesChange={onChanges}
+          onConnectEnd={onConnectEnd}
+          onPaneClick={() => select?.("")}
+          onNodeDoubleClick={(_, { id }) => partWith(id) && toggle(partWith(id)!)}
+          zoomOnDoubleClick={false}
+          zoomOnScroll={Boolean(select)}
+          preventScrolling={Boolean(select)}
+          panOnDrag={!props.isStill}
+          elementsSelectable={Boolean(select)}
+          onMove={onMove}
+          onDragOver={(event) => isEditable && event.dataTransfer.types.includes(DRAGGED) && event.preventDefault()}
+          onDrop={onDrop}
+          nodesDraggable={isEditable && !isUpright}
+          nodesConnectable={isEditable}
+          selectNodesOnDrag={false}
+          connectOnClick={false}
+          elevateNodesOnSelect={false}
+          deleteKeyCode={null}
+          selectionKeyCode={null}
+          multiSelectionKeyCode={null}
+          panActivationKeyCode={null}
+          minZoom={MIN_ZOOM}
+          snapToGrid
+          snapGrid={GRID}
+        >
+          <Background gap={20} size={1.4} />
+          {outcome && (
+            <Overlay
+              page={page}
+              scene={scene}
+              outcome={outcome}
+              log={log}
+              press={props.isReference ? () => select?.("") : props.press}
+            />
+          )}
+          <Panel position="bottom-left" className="zoom" hidden={props.isStill}>
+            <IconButton icon={Minus} label="Zoom out" onClick={() => flow.zoomOut()} />
+            <IconButton icon={Plus} label="Zoom in" onClick={() => flow.zoomIn()} />
+            <IconButton icon={Maximize} label="Fit the drawing" onClick={fit} />
+            {select && isFoldable(whole) && (
+              <select
+                aria-label="Go to a part"
+                value=""
+                onChange={({ target }) => {
+                  select(target.value);
+                  setVisited(target.value);
+                  release();
+                }}
+              >
+                <option value="">Go to …</option>
+                {whole.parts.map(({ id, name }) => (
+                  <option key={id} value={id}>
+                    {name}
+                  </option>
+                ))}
+              </select>
+            )}
+          </Panel>
+        </ReactFlow>
+      </ToggleContext>
     </Measured>
   );
 }
 
 // Only the cards and arrows render again as the clock advances.
-function Measured({ draft: { page }, outcome, children }: { draft: Draft; outcome?: Outcome; children: ReactNode }) {
+function Measured({ page, outcome, children }: { page: Page; outcome?: Outcome; children: ReactNode }) {
   const time_s = usePage(page, () => page.clock.reading_s);
   const readings = useMemo(() => outcome && readingsAt(outcome, time_s), [outcome, time_s]);
   return <ReadingsContext value={readings}>{children}</ReadingsContext>;
-}
-
-// Fit the drawing at first and when its width changes, and later if a part is out of sight, until the user pans or zooms.
-// A drawing that is too large to read as a whole is centred on `focus` instead.
-function useFit(frames: Frame[], focus?: Point) {
-  const flow = useReactFlow();
-  const [width, height] = [useViewportStore((state) => state.width), useViewportStore((state) => state.height)];
-  const state = useRef({ width: 0, isPanned: false }).current;
-  const [x, y] = [Math.min(...frames.map((one) => one.x)), Math.min(...frames.map((one) => one.y))];
-  const [right, bottom] = [
-    Math.max(...frames.map((one) => one.x + one.width)),
-    Math.max(...frames.map((one) => one.y + one.height)),
-  ];
-
-  const centre = (card: Point) => flow.setCenter(card.x + CARD.width / 2, card.y + CARD.height / 2, { zoom: 0.7 });
-
-  function fit() {
-    state.isPanned = false;
-    const bounds = { x, y, width: right - x, height: bottom - y };
-    if (frames.length) flow.setViewport(getViewportForBounds(bounds, width, height, MIN_ZOOM, 1, "24px"));
-  }
-
-  const follow = useEffectEvent((_count: number) => {
-    const { x: left, y: top, zoom } = flow.getViewport();
-    const isVisible =
-      x * zoom + left >= 0 && y * zoom + top >= 0 && right * zoom + left <= width && bottom * zoom + top <= height;
-    if (focus && !state.width) centre(focus);
-    if (!focus && !state.isPanned && (width !== state.width || !isVisible)) fit();
-    state.width = width;
-  });
-  useEffect(() => {
-    if (width && height && flow.viewportInitialized) follow(frames.length);
-  }, [width, height, frames.length, flow.viewportInitialized]);
-  return { fit, centre, onMove: (event: unknown) => (state.isPanned ||= Boolean(event)) };
 }

@@ -1,9 +1,11 @@
 // Turns a design into the nodes and edges of React Flow.
 
 import { controlTarget } from "../../panels/control-target";
+import type { Instance } from "../inside/instances";
 import { type Connection, type Graph, type Part, partName } from "../model/graph";
 import { at, type Design, differences, entries, inline, names } from "../model/tree";
-import { CARD, type Point } from "../model/zones";
+import type { FoldedGraph } from "./folding";
+import type { Scene } from "./scene";
 import type { CallEdge, PartNode } from "./shapes";
 
 const PRODUCTS = {
@@ -16,33 +18,28 @@ const PRODUCTS = {
 };
 
 /** `control` is the key of a slider, whose target is highlighted. `other` is the design to compare with. */
-export function partNodes(
-  design: Design,
-  graph: Graph,
-  positions: Map<string, Point>,
-  control: string,
-  other?: Design,
-) {
+export function partNodes(design: Design, graph: FoldedGraph, scene: Scene, control: string, other?: Design) {
   const target = controlTarget(control);
   return graph.parts.map((part): PartNode => {
+    const { x, y, width, height, summary, block } = scene.cards.get(part.id)!;
     const isChanged = Boolean(other && differences(at(other, ...part.path), at(design, ...part.path)).length);
     const isPointed = !target.isCall && (part.id === target.part || part.path[0] === target.part);
     return {
       id: part.id,
       type: "part",
-      position: positions.get(part.id)!,
-      ...CARD,
-      measured: CARD,
+      position: { x, y },
+      width,
+      height,
+      measured: { width, height },
       ariaLabel: `${part.kind} ${part.name}`,
       className: isPointed ? "pointed-at" : "",
-      data: { part, summary: summary(design, part), isChanged },
+      data: { part, summary, isChanged, isOpen: Boolean(block), fold: graph.folds.get(part.id) },
     };
   });
 }
 
-export function callEdges(design: Design, graph: Graph, positions: Map<string, Point>, control: string) {
+export function callEdges(design: Design, graph: Graph, scene: Scene, control: string) {
   const { isCall, part, callee } = controlTarget(control);
-  const cards = [...positions.values()];
   return graph.connections.map((connection): CallEdge => {
     const { id, from, to } = connection;
     const isPointed = isCall && (from.id === part || from.path[0] === part) && (!callee || callee === to.name);
@@ -53,18 +50,25 @@ export function callEdges(design: Design, graph: Graph, positions: Map<string, P
       target: to.id,
       ariaLabel: `${from.name} → ${to.name}`,
       className: isPointed ? "pointed-at" : "",
-      data: { connection, note: note(design, connection), cards },
+      data: {
+        connection,
+        note: note(design, connection),
+        route: scene.routes.get(id)!,
+        isOpen: [from, to].some((end) => scene.cards.get(end.id)!.block),
+      },
     };
   });
 }
 
-function summary(design: Design, part: Part) {
+/** The simulated `instances` are counted if there are any, since a slider may have changed their number. */
+export function summary(design: Design, part: Part, instances: Instance[]) {
   const value = at(design, ...part.path);
   if (part.kind === "registry") return "registry";
+  if (part.product === part.name) return "store";
   if (part.product) return inline(at(PRODUCTS, part.product) ?? part.product);
   if (at(value, "long_lived")) return "WebSockets";
   if (part.kind === "users") return names(at(value, "arrivals"))[0] ?? inline(at(value, "arrivals"));
-  const count = inline(at(value, "instances") ?? 1);
+  const count = inline(instances.filter(({ isSpare }) => !isSpare).length || (at(value, "instances") ?? 1));
   return at(value, "autoscale") ? "autoscaled" : `${count} instance${count === "1" ? "" : "s"}`;
 }
 

@@ -4,6 +4,7 @@ import dagre from "@dagrejs/dagre";
 import type { Graph } from "../model/graph";
 import type { Design } from "../model/tree";
 import { CARD, type Frame, framesOf, type Point, storedPosition } from "../model/zones";
+import type { Size } from "./geometry";
 
 const GAP = { x: 70, y: 20 };
 
@@ -37,11 +38,19 @@ export function freePosition({ x, y, width, height }: Frame, design: Design, pos
   }
 }
 
-function layOut({ parts, connections }: Graph) {
-  const graph = new dagre.graphlib.Graph().setGraph({ rankdir: "LR", ranksep: GAP.x, nodesep: GAP.y, edgesep: 20 });
-  for (const { id } of parts) graph.setNode(id, { ...CARD });
-  for (const { from, to } of connections.toReversed()) graph.setEdge(from.id, to.id, {});
+/** Lay out cards from left to right; or, given their sizes, from top to bottom for a narrow screen. */
+export function layOut({ parts, connections }: Graph, upright?: Map<string, Size>) {
+  const direction = upright ? { rankdir: "TB" as const, ranksep: 50 } : { rankdir: "LR" as const, ranksep: GAP.x };
+  const graph = new dagre.graphlib.Graph().setGraph({ ...direction, nodesep: GAP.y, edgesep: 20 });
+  const sizeOf = (id: string) => upright?.get(id) ?? CARD;
+  for (const { id } of parts) graph.setNode(id, { width: sizeOf(id).width, height: sizeOf(id).height });
+  for (const { from, to } of connections.toReversed()) if (from !== to) graph.setEdge(from.id, to.id, {});
+  const service = parts.find(({ kind }) => kind === "service");
+  if (service && graph.hasNode("registry")) graph.setEdge(service.id, "registry", {});
   dagre.layout(graph);
   const snap = (value: number) => 10 * Math.round(value / 10);
-  return (id: string) => ({ x: snap(graph.node(id).x - CARD.width / 2), y: snap(graph.node(id).y - CARD.height / 2) });
+  return (id: string) => ({
+    x: snap(graph.node(id).x - sizeOf(id).width / 2),
+    y: snap(graph.node(id).y - sizeOf(id).height / 2),
+  });
 }

@@ -2,16 +2,12 @@
 
 import { createContext } from "react";
 import type { Outage } from "../../data/protocol";
+import { partsOfColumn as partsOf } from "../../state/view";
 import type { Outcome } from "../hooks";
 import type { Part } from "../model/graph";
 
 export type Readings = ReturnType<typeof readingsAt>;
 export const ReadingsContext = createContext<Readings | undefined>(undefined);
-
-/** Return the names of the parts that a column counts for: its own, and for a shard such as `db-s3` also `db`. */
-const partsOf = (name: string) => [
-  ...new Set([name, name.replace(/-s\d+$/, "")]),
-];
 
 export function readingsAt({ result, structure }: Outcome, time_s: number) {
   const { starts_s, window_s, each } = result.course;
@@ -19,39 +15,22 @@ export function readingsAt({ result, structure }: Outcome, time_s: number) {
     0,
     starts_s.findLastIndex((start_s) => start_s <= time_s),
   );
-  const isNow = ([, from_s, to_s]: Outage<string>) =>
-    time_s >= from_s && time_s < to_s;
+  const isNow = ([, from_s, to_s]: Outage<string>) => time_s >= from_s && time_s < to_s;
   const states = new Map([
-    ...result.hurt_instances
-      .filter(isNow)
-      .map(([name]) => [name, "degraded"] as const),
-    ...result.out
-      .filter(isNow)
-      .map(
-        ([name, , , why]) => [name, why === "off" ? "off" : "down"] as const,
-      ),
+    ...result.hurt_instances.filter(isNow).map(([name]) => [name, "degraded"] as const),
+    ...result.out.filter(isNow).map(([name, , , why]) => [name, why === "off" ? "off" : "down"] as const),
   ]);
   const servers = new Map(
     structure.columns
       .flatMap(({ name }) => partsOf(name))
-      .map((name) => [
-        name,
-        { utilization: 0, queued: 0, instances: [] as string[] },
-      ]),
+      .map((name) => [name, { utilization: 0, queued: 0, instances: [] as string[] }]),
   );
   structure.cells.forEach(({ column, instances }, cell) => {
     const { name, helpers = [] } = structure.columns[column];
     for (const total of partsOf(name).map((part) => servers.get(part)!)) {
-      total.utilization = Math.max(
-        total.utilization,
-        result.cells.busy[cell]?.[index] ?? 0,
-      );
+      total.utilization = Math.max(total.utilization, result.cells.busy[cell]?.[index] ?? 0);
       total.queued += result.cells.waiting[cell]?.[index] ?? 0;
-      total.instances.push(
-        ...instances.filter(
-          (one) => !helpers.includes(one) && states.get(one) !== "off",
-        ),
-      );
+      total.instances.push(...instances.filter((one) => !helpers.includes(one) && states.get(one) !== "off"));
     }
   });
 
@@ -62,23 +41,29 @@ export function readingsAt({ result, structure }: Outcome, time_s: number) {
         one.by_source === (from.kind === "users") &&
         (!to || partsOf(one.to).includes(to.name)),
     );
-    const sum = (key: "calls" | "failed") =>
-      flows.reduce((total, one) => total + (one[key][index] ?? 0), 0);
+    const sum = (key: "calls" | "failed") => flows.reduce((total, one) => total + (one[key][index] ?? 0), 0);
     if (!flows.length) return undefined;
     const calls = to ? sum("calls") : (each[from.name]?.[index] ?? 0);
     return {
+      tries: Math.max(...flows.map(({ tries }) => tries)),
       rate: calls / window_s,
       failing: Math.min(sum("failed") / Math.max(sum("calls"), 1), 1),
     };
   }
 
+  /** Return the means of an instance. Those that share a cell are averaged. */
+  function instance(cell: number) {
+    const { busy, waiting, present } = result.cells;
+    const [utilization, queued, all] = [busy, waiting, present].map((series) => series[cell]?.[index] ?? 0);
+    const count = structure.cells[cell]?.instances.filter((name) => states.get(name) !== "off").length || 1;
+    return { utilization, queued: queued / count, served: Math.max(all - queued, 0) / count };
+  }
+
   return {
+    instance,
     servers,
     states,
     flow,
-    cause:
-      result.cause?.is_trouble || result.cause?.is_confirmed
-        ? result.cause
-        : null,
+    cause: result.cause?.is_trouble || result.cause?.is_confirmed ? result.cause : null,
   };
 }

@@ -10,13 +10,27 @@ import {
   NodeResizer,
   Position,
 } from "@xyflow/react";
-import { BookMarked, Database, Layers, Server, SquareDashed, Users, Zap } from "lucide-react";
-import { useContext } from "react";
+import {
+  BookMarked,
+  Database,
+  Layers,
+  Maximize2,
+  Minimize2,
+  Minus,
+  Plus,
+  Server,
+  SquareDashed,
+  Users,
+  Zap,
+} from "lucide-react";
+import { createContext, useContext } from "react";
 import { briefRate } from "../../common/drawing";
 import type { Connection, Part } from "../model/graph";
-import { CARD, type Frame, type Point } from "../model/zones";
+import { CARD, type Frame } from "../model/zones";
+import type { Fold } from "./folding";
+import { arrowhead, pathOf } from "./geometry";
 import { ReadingsContext } from "./readings";
-import { route } from "./routing";
+import type { Route } from "./routing";
 
 export const ICONS = {
   users: Users,
@@ -28,34 +42,69 @@ export const ICONS = {
   zone: SquareDashed,
 };
 
-export type PartNode = Node<{ part: Part; summary: string; isChanged: boolean }, "part">;
+export type PartNode = Node<{ part: Part; summary: string; isChanged: boolean; isOpen: boolean; fold?: Fold }, "part">;
 export type ZoneNode = Node<{ name: string; resize: (frame: Frame) => void }, "zone">;
-export type CallEdge = Edge<{ connection: Connection; note: string; cards: Point[] }, "call">;
+export type CallEdge = Edge<{ connection: Connection; note: string; route: Route; isOpen: boolean }, "call">;
+
+/** Opens or closes a part, or with `fold` its group. */
+export const ToggleContext = createContext((_part: Part, _fold?: Fold) => {});
 
 const MAX_DOTS = 6;
 const FAILING = 0.02;
 const percent = (share: number) => `${Math.round(100 * share)} %`;
 
-export function PartCard({ data: { part, summary, isChanged } }: NodeProps<PartNode>) {
-  const cause = useContext(ReadingsContext)?.cause;
+export function PartCard({ data: { part, summary, isChanged, isOpen, fold } }: NodeProps<PartNode>) {
+  const readings = useContext(ReadingsContext);
+  const cause = readings?.cause;
   const isCulprit = part.kind !== "users" && cause?.culprits.includes(part.name);
   const Icon = ICONS[part.kind];
+  const zones = part.zones.join(", ");
   return (
-    <div className={`card kind-${part.kind} ${isCulprit ? "culprit" : ""}`}>
+    <div
+      className={`card kind-${part.kind} ${isCulprit ? "culprit" : ""} ${isOpen ? "open" : ""} ${fold?.more ? "group" : ""}`}
+    >
       <Handle type="target" position={Position.Left} isConnectableStart={false} />
       <span className="icon">
         <Icon />
       </span>
-      <b title={part.name}>{part.name}</b>
-      <small title={summary}>{summary}</small>
-      {part.kind === "users" ? <Traffic part={part} /> : <Load part={part} />}
+      <b>{part.name}</b>
+      <small>{summary}</small>
+      {!isOpen && !fold?.more && (part.kind === "users" ? <Traffic part={part} /> : <Load part={part} />)}
+      {readings && part.kind !== "users" && !fold?.more && <Opener part={part} isOpen={isOpen} />}
+      {fold && <Opener part={part} isOpen={!fold.more} fold={fold} />}
       <span className="badges">
         {isCulprit && <span className="cause">{cause?.is_confirmed ? "cause" : "suspect"}</span>}
         {isChanged && <span className="changed">changed</span>}
-        {part.zones.length > 0 && <span title="Zones">{part.zones.join(" · ")}</span>}
+        {zones && zones !== "default" && (
+          <span title={`Zones: ${zones}`}>
+            {part.zones.length > 1 ? `${part.zones.length} zones` : `zone ${zones}`}
+          </span>
+        )}
       </span>
       <Handle type="source" position={Position.Right} title="Drag to another part to connect them" />
     </div>
+  );
+}
+
+function Opener({ part, isOpen, fold }: { part: Part; isOpen: boolean; fold?: Fold }) {
+  const toggle = useContext(ToggleContext);
+  const verbs = fold ? ["Expand the group of", "Collapse the group of"] : ["Look inside", "Close"];
+  const Icon = (fold ? [Plus, Minus] : [Maximize2, Minimize2])[Number(isOpen)];
+  const label = `${verbs[Number(isOpen)]} ${part.name}`;
+  return (
+    <button
+      type="button"
+      className={`opener nodrag nopan nokey ${fold ? "folder" : ""}`}
+      title={label}
+      aria-label={label}
+      onDoubleClick={(event) => event.stopPropagation()}
+      onClick={(event) => {
+        event.stopPropagation(); // it does not select the part
+        toggle(part, fold);
+      }}
+    >
+      <Icon />
+    </button>
   );
 }
 
@@ -84,7 +133,12 @@ function Load({ part }: { part: Part }) {
           ? up
           : instances.map((name) => <i key={name} className={readings.states.get(name)} />)}
       </span>
-      {queued >= 0.5 && <span className="queued">{briefRate(Math.round(queued))} queued</span>}
+      {queued >= 0.5 && (
+        <span className="queued">
+          <i style={{ width: 5 * Math.min(Math.ceil(Math.log2(queued + 1)), 9) }} />
+          {briefRate(Math.round(queued))} queued
+        </span>
+      )}
       <span className={`meter ${level}`}>
         <i style={{ width: `${100 * utilization}%` }} />
       </span>
@@ -110,33 +164,35 @@ export function ZoneFrame({ data, selected }: NodeProps<ZoneNode>) {
   );
 }
 
-export function CallArrow({ data, sourceX, sourceY, targetX, targetY }: EdgeProps<CallEdge>) {
+export function CallArrow({ data }: EdgeProps<CallEdge>) {
   const {
     connection: { from, to },
     note,
-    cards,
+    route: { points, label },
+    isOpen,
   } = data!;
   const readings = useContext(ReadingsContext);
   const flow = readings?.flow(from, to);
-  const { path, label, head } = route({ x: sourceX - 6, y: sourceY }, { x: targetX - 4, y: targetY }, cards);
+  if (isOpen && from === to) return null;
+  const policy = flow && flow.tries > 1 ? `×${flow.tries} tries` : note;
   const classes = [
     readings?.cause?.chain.some((name, index, chain) => name === from.name && chain[index + 1] === to.name) && "chain",
+    isOpen && "opened",
     flow && flow.failing >= FAILING && "failing",
     (from.kind === "queue" || to.kind === "queue") && "asynchronous",
   ];
   return (
     <g className={["arrow", ...classes].filter(Boolean).join(" ")}>
-      <BaseEdge path={path} interactionWidth={22} />
-      <path className="arrowhead" d={head} />
-      {Boolean(flow?.rate) && <path className="traffic" d={path} />}
+      <BaseEdge path={pathOf(points)} interactionWidth={22} />
+      <path className="arrowhead" d={arrowhead(points, 12)} />
       {flow && (
         <text x={label.x} y={label.y - 6}>
           {briefRate(flow.rate)}/s
         </text>
       )}
-      {note && (
+      {policy && (
         <text className="policy" x={label.x} y={label.y + 15}>
-          {note}
+          {policy}
         </text>
       )}
     </g>

@@ -4,7 +4,14 @@ import type { Fault } from "../../generated/scenario";
 import type { Part } from "./graph";
 import { type Design, entries, mappingsIn, names, put, Refusal, remove, strings, unusedName } from "./tree";
 
-export const FAULTS = { crash: "Crash", pause: "Pause", slow: "Slowdown", outage: "Zone outage", loss: "Packet loss" };
+export const FAULTS = {
+  crash: "Crash",
+  pause: "Pause",
+  slow: "Slowdown",
+  cut: "Partition",
+  outage: "Zone outage",
+  loss: "Packet loss",
+};
 export type FaultKind = keyof typeof FAULTS;
 
 const UNITS_S: Record<string, number> = {
@@ -31,17 +38,22 @@ export function parseSeconds(value: unknown) {
 
 const duration = (time_s: number) => `${Number(time_s.toFixed(3))}s`;
 
-/** Add a fault that strikes a part's first instance or zone, and return its id. */
-export function addFault(design: Design, kind: FaultKind, part: Part, at_s: number, for_s: number) {
-  const [instance, zone] = [`${part.name}-1`, part.zones[0]];
+/** Add a fault that strikes an instance or a zone, by default the part's first, and return its id. */
+export function addFault(
+  design: Design,
+  kind: Exclude<FaultKind, "cut" | "loss">,
+  part: Part,
+  at_s: number,
+  for_s: number,
+  { instance = `${part.name}-1`, zone = part.zones[0] } = {},
+) {
   if (kind === "outage" && !zone) throw new Refusal(`Place ${part.name} in a zone first.`);
   const target = names(design.nodes).includes(part.name) ? { instance } : instance;
-  const faults: Record<FaultKind, [string, Fault]> = {
+  const faults: Record<typeof kind, [string, Fault]> = {
     crash: [`${instance} crashes`, { crash: target }],
     pause: [`${instance} pauses`, { pause: target }],
     slow: [`${instance} slows down`, { slow: target, factor: 0.2 }],
     outage: [`zone ${zone} fails`, { outage: { zone } }],
-    loss: ["packet loss", { loss: "5%" }],
   };
   const name = unusedName(faults[kind][0], names(design.failures), " ");
   put(design, ["failures", name], { at: duration(at_s), ...faults[kind][1], for: duration(for_s) });

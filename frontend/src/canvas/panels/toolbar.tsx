@@ -7,6 +7,7 @@ import { usePage } from "../hooks";
 import { IconButton } from "./buttons";
 
 export async function download(draft: Draft) {
+  if (await draft.keepShown()) return;
   draft.downloaded = await draft.settled();
   const href = URL.createObjectURL(new Blob([draft.downloaded], { type: "text/yaml" }));
   make("a", { href, download: draft.fileName }).click();
@@ -21,7 +22,7 @@ function openFile(draft: Draft) {
 
 export function Toolbar({ draft, reference }: { draft: Draft; reference: string | null }) {
   const state = usePage(draft.page, () => draft.page.state);
-  const overrides = Object.entries(state.set).flatMap(([key, value]) => (value ? `${key}=${value}` : []));
+  const isTrying = Object.values(state.set).some(Boolean) || state.acts.length > 0;
   const others = draft.variants.filter((name) => name !== draft.variant);
   return (
     <div className="toolbar">
@@ -46,14 +47,14 @@ export function Toolbar({ draft, reference }: { draft: Draft; reference: string 
           Save
         </button>
       )}
-      {overrides.length > 0 && (
+      {isTrying && (
         <button
           type="button"
           className="main"
-          title={`Write into the scenario: ${overrides.join(", ")}`}
-          onClick={async () => draft.say(await draft.perform({ overrides }))}
+          title="Write the slider values and the injected faults into the scenario"
+          onClick={() => draft.keepShown()}
         >
-          Keep slider values
+          Keep changes
         </button>
       )}
       <span className="spacer" />

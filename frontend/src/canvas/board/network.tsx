@@ -1,0 +1,87 @@
+// Draws partitions and other network faults: a fence around the smaller side, and a mark on each affected link.
+
+import { Scissors, WifiOff } from "lucide-react";
+import { useMemo } from "react";
+import { groupBy } from "../../common/lists";
+import { textWidth } from "../../common/text";
+import { placeOf } from "../../data/event-log";
+import type { NetworkFault } from "../../data/protocol";
+import type { Page } from "../../state/page";
+import { usePage } from "../hooks";
+import type { Frame, Point } from "../model/zones";
+import { centreOf, contains, padded, pathOf, pointAlong } from "./geometry";
+import type { Scene } from "./scene";
+
+const MAX_LINKS = 12;
+
+export function NetworkFaultMarks({ page, scene, fault }: { page: Page; scene: Scene; fault: NetworkFault }) {
+  const isActive = usePage(page, () =>
+    fault.periods.some(([from_s, to_s]) => from_s <= page.clock.time_s && page.clock.time_s < to_s),
+  );
+  const marks = useMemo(() => isActive && marksOf(fault, scene), [isActive, fault, scene]);
+  if (!marks) return null;
+  const Icon = fault.condition === "cut" ? Scissors : WifiOff;
+  return (
+    <g className={`network-fault ${fault.condition === "cut" ? "cut" : "impaired"}`}>
+      {marks.links.map((points) => (
+        <g key={pathOf(points)} className="link">
+          <path className="broken" d={pathOf(points)} />
+          <g transform={`translate(${pointAlong(points, 0.5).x - 8} ${pointAlong(points, 0.5).y - 8})`}>
+            <circle className="seal" cx={8} cy={8} r={12} />
+            <Icon size={16} />
+          </g>
+        </g>
+      ))}
+      {marks.fences.map(({ frame, text }) => (
+        <g key={`${frame.x} ${frame.y}`} className="fence">
+          <rect className="broken" {...frame} rx={13} />
+          <rect
+            className="seal"
+            x={frame.x + 12}
+            y={frame.y + frame.height - 7}
+            width={textWidth(text, 13, true) + 14}
+            height={19}
+            rx={9}
+          />
+          <text x={frame.x + 19} y={frame.y + frame.height + 7}>
+            {text}
+          </text>
+        </g>
+      ))}
+    </g>
+  );
+}
+
+function marksOf({ condition, directions }: NetworkFault, scene: Scene) {
+  const sides = directions.map((ends) => ends.map((places) => new Set(places.map(placeOf))));
+  const members = groupBy(scene.places.values(), ({ name }) => scene.boxOf(name)!);
+  const boxesOf = (side: Set<string>) =>
+    [...members.keys()].filter((box) => members.get(box)!.some(({ name }) => side.has(name)));
+  const links = new Map<string, Point[]>();
+  for (const [senders, receivers] of sides.map((ends) => ends.map(boxesOf)))
+    for (const from of senders)
+      for (const to of receivers) {
+        const call = scene.routes.get(`${from.part.id}>${to.part.id}`);
+        const arePeers = from !== to && from.part === to.part && Boolean(call || from.part.kind !== "service");
+        const key = String([from, to].map(({ x, y }) => `${x} ${y}`).sort());
+        if (call && "block" in from && "block" in to) links.set(key, call.points);
+        else if (arePeers && links.size < MAX_LINKS) links.set(key, scene.curve(from, to));
+      }
+
+  const smaller = sides.flat().reduce((least, side) => (side.size < least.size ? side : least));
+  const servers = [...scene.places.values()].filter(({ cell }) => cell >= 0);
+  const isComplete = servers.every(({ name }) => sides.flat().some((side) => side.has(name)));
+  const text =
+    condition !== "cut" ? condition : directions.length < 2 ? "cut one way" : isComplete ? "cut off" : "link cut";
+  const zones = [...scene.frames, ...scene.zones].filter((zone) => {
+    const inside = servers.filter((server) => server.zone === zone.name);
+    return inside.length && inside.every(({ name }) => smaller.has(name));
+  });
+  const fences: { frame: Frame; text: string }[] = zones.map((zone) => ({ frame: padded(zone, 1), text }));
+  for (const box of boxesOf(smaller).filter((one) => !zones.some((zone) => contains(zone, centreOf(one))))) {
+    const all = members.get(box)!;
+    const count = all.filter(({ name }) => smaller.has(name)).length;
+    fences.push({ frame: padded(box, 5), text: count < all.length ? `${count} of ${all.length} ${text}` : text });
+  }
+  return { links: [...links.values()], fences: !isComplete && links.size && condition === "cut" ? [] : fences };
+}

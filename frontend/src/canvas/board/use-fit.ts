@@ -1,0 +1,56 @@
+// Keeps the drawing in view until the user pans or zooms.
+
+import { useReactFlow, useViewportStore } from "@xyflow/react";
+import { useEffectEvent, useLayoutEffect, useRef } from "react";
+import type { Frame } from "../model/zones";
+import { boundsOf, centreOf, padded } from "./geometry";
+import type { Scene } from "./scene";
+
+export const MIN_ZOOM = 0.05;
+/** At this zoom, names still have 13 pixels. A larger drawing is shown in part, around `focus`. */
+const LEGIBLE_ZOOM = 0.545;
+const MARGIN = 18;
+
+export function useFit(scene: Scene, focus: Frame | undefined, maxZoom: number) {
+  const flow = useReactFlow();
+  const [width, height] = [useViewportStore((state) => state.width), useViewportStore((state) => state.height)];
+  const state = useRef({ size: "", opened: "", isPanned: false }).current;
+  const cards = [...scene.cards.values()];
+  const bounds = padded(boundsOf([...cards, ...scene.frames]), MARGIN);
+  const opened = String(cards.flatMap(({ part, block }) => (block ? part.id : [])));
+
+  function fit(minZoom = MIN_ZOOM, around = focus ?? cards[0] ?? bounds) {
+    state.isPanned = minZoom === MIN_ZOOM;
+    if (!cards.length && !scene.frames.length) return;
+    const zoom = Math.max(Math.min(width / bounds.width, height / bounds.height, maxZoom), minZoom);
+    const offset = (axis: "x" | "y", extent: number, room: number) => {
+      const [middle, slack] = [centreOf(bounds)[axis], Math.max(extent - room / zoom, 0) / 2];
+      return room / 2 - zoom * Math.max(middle - slack, Math.min(centreOf(around)[axis], middle + slack));
+    };
+    flow.setViewport({ x: offset("x", bounds.width, width), y: offset("y", bounds.height, height), zoom });
+  }
+
+  // An edit leaves the viewport alone while everything stays in sight.
+  const follow = useEffectEvent((_layout: string) => {
+    const { x, y, zoom } = flow.getViewport();
+    const [left, top] = [bounds.x * zoom + x, bounds.y * zoom + y];
+    const isVisible =
+      left > -1 && top > -1 && left + bounds.width * zoom < width + 1 && top + bounds.height * zoom < height + 1;
+    const size = maxZoom > 1 ? String([width, height, bounds.width, bounds.height]) : String(width);
+    if (opened !== state.opened || (!state.isPanned && (size !== state.size || !isVisible))) fit(LEGIBLE_ZOOM);
+    Object.assign(state, { size, opened });
+  });
+  const layout = String([
+    scene.frames.length,
+    scene.tiles.size,
+    ...cards.map((card) => [card.part.id, card.width, card.height, card === focus]),
+  ]);
+  useLayoutEffect(() => {
+    if (width && height && flow.viewportInitialized) follow(layout);
+  }, [width, height, layout, flow.viewportInitialized]);
+  return {
+    fit: () => fit(),
+    release: () => (state.isPanned = false),
+    onMove: (event: unknown) => (state.isPanned ||= Boolean(event)),
+  };
+}

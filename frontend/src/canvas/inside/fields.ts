@@ -1,0 +1,85 @@
+// Lays out the fields of an instance as lines of text, and finds the size that its tile needs.
+
+import { textWidth, wrap } from "../../common/text";
+import { type EventLog, type Field, isCountdown } from "../../data/event-log";
+
+export const TILE = { padding: 9, header: 28, line: 20, font: 14, title: 15, footer: 24 };
+const [NARROW, WIDE] = [180, 214];
+const MAX_ITEMS = 13;
+const COUNTDOWN_WIDTH = 84;
+export const CHIP_PADDING = 4;
+
+export interface Token {
+  kind: "label" | "value" | "chip" | "countdown";
+  text: string;
+  x: number;
+  line: number;
+  width: number;
+}
+
+/** These fields are shown beside the name. */
+export const isInHeader = ({ label }: Field) => label === "role" || label === "status";
+
+const layouts = new WeakMap<Field, { width: number; tokens: Token[] }>();
+
+/** Return a field's label and value, wrapped to a tile's width. */
+export function tokensOf(field: Field, tileWidth: number) {
+  if (layouts.get(field)?.width === tileWidth) return layouts.get(field)!.tokens;
+  const [tokens, room]: [Token[], number] = [[], tileWidth - 2 * TILE.padding];
+  let [x, line] = [0, 0];
+
+  function add(kind: Token["kind"], whole: string) {
+    const margin = kind === "chip" ? 2 * CHIP_PADDING : 0;
+    for (const text of wrap(whole, room - margin, TILE.font, kind === "value")) {
+      const width = kind === "countdown" ? COUNTDOWN_WIDTH : textWidth(text, TILE.font, kind === "value") + margin;
+      if (x && x + width > room) [x, line] = [0, line + 1];
+      tokens.push({ kind, text, x, line, width: kind === "countdown" ? room - x : width });
+      x += width + (kind === "chip" ? 3 : 6);
+    }
+  }
+
+  const { label, value } = field;
+  add("label", label);
+  if (isCountdown(value)) {
+    if (value.text) add("value", value.text);
+    add("countdown", "");
+  } else if (Array.isArray(value)) {
+    const length = value.reduce((sum, item) => sum + textWidth(item, TILE.font) + 2 * CHIP_PADDING + 3, -3);
+    if (x + length > room && length <= room) x = room; // the list stays together, on the next line
+    for (const item of value.slice(0, MAX_ITEMS)) add("chip", item);
+    if (value.length > MAX_ITEMS) add("label", `${value.length - MAX_ITEMS} more`);
+    if (!value.length) add("value", "none");
+  } else add("value", String(value));
+  layouts.set(field, { width: tileWidth, tokens });
+  return tokens;
+}
+
+export const lineCount = (field: Field, tileWidth: number) => tokensOf(field, tileWidth).at(-1)!.line + 1;
+
+/** Whether a tile has a row for its requests. */
+export const hasFooter = (place: string, log: EventLog | null) =>
+  !log?.history.has(place) || log.waits.has(place) || place.startsWith("source:");
+
+/** Return a size that holds every state of these places in the log, so that nothing moves while the clock runs. */
+export function tileSize(places: string[], log: EventLog | null) {
+  const states = places.flatMap((place) => log?.history.get(place) ?? []).map(({ fields }) => fields);
+  const callees = new Set(places.flatMap((place) => log?.waits.get(place) ?? []).flatMap(({ to }) => to || []));
+  const roles = new Set(states.flatMap((fields) => fields.filter(isInHeader).map(({ value }) => String(value))));
+  const badge = Math.max(58, ...[...roles].map((role) => textWidth(role, 13, true) + 14));
+  const width = Math.ceil(
+    Math.max(
+      states.some((fields) => !fields.every(isInHeader)) ? WIDE : NARROW,
+      ...places.map(
+        (place) => textWidth(place.startsWith("source:") ? "888 waiting" : place, TILE.title, true) + badge + 26,
+      ),
+      ...[...callees].map((callee) => textWidth(`waits for ${callee} +88`, TILE.font) + 34),
+    ),
+  );
+  const linesOf = (fields: Field[]) =>
+    fields.reduce((sum, field) => sum + (isInHeader(field) ? 0 : lineCount(field, width)), 0);
+  const lines = states.reduce((most, fields) => Math.max(most, linesOf(fields)), 0) + Math.sign(callees.size);
+  return {
+    width,
+    height: TILE.header + TILE.line * lines + (places.some((place) => hasFooter(place, log)) ? TILE.footer : 6),
+  };
+}

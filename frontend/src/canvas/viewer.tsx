@@ -1,0 +1,66 @@
+// The picture without the editing tools, for reports and for stored runs.
+
+import { ReactFlowProvider } from "@xyflow/react";
+import { useMemo } from "react";
+import type { Drawing } from "../data/protocol";
+import type { Page } from "../state/page";
+import { Board } from "./board/board";
+import { useOutcome, usePage } from "./hooks";
+import type { PressTile } from "./inside/tiles";
+import { graphOf } from "./model/graph";
+import { SideTabs, useSideTab } from "./panels/side-tabs";
+import { Playback } from "./playback/playback";
+import { FixedBars, inLanes, Track } from "./playback/track";
+
+interface Props {
+  page: Page;
+  drawing: Drawing;
+  hasControls?: boolean;
+  press?: PressTile;
+}
+
+export function Viewer({ page, drawing, hasControls = true, press }: Props) {
+  const variant = usePage(page, () => page.state.variant);
+  const design = useMemo(() => ({ ...new Map(drawing.variants).get(variant), ...drawing.common }), [drawing, variant]);
+  const outcome = useOutcome(page);
+  const duration_s = outcome?.structure.duration_s ?? 0;
+  const bars = inLanes([], outcome?.result.shaded ?? [], duration_s);
+  return (
+    <>
+      <section className="drawing" aria-label="Canvas">
+        <div className="boards">
+          <div className="board">
+            <ReactFlowProvider key={variant}>
+              <Board
+                page={page}
+                variant={variant}
+                design={design}
+                outcome={outcome}
+                press={press}
+                isStill={!hasControls}
+              />
+            </ReactFlowProvider>
+          </div>
+        </div>
+      </section>
+      {hasControls && outcome && (
+        <section className="timeline" aria-label="Timeline">
+          <Playback page={page} />
+          <Track page={page} outcome={outcome} duration_s={duration_s} bars={bars}>
+            <FixedBars bars={bars} duration_s={duration_s} />
+          </Track>
+        </section>
+      )}
+    </>
+  );
+}
+
+export function ReportViewer({ page, drawing }: Props) {
+  const [tab, setTab] = useSideTab(page, graphOf(drawing.variants[0][1]).parts.length < 8 ? "Charts" : "");
+  return (
+    <>
+      <Viewer page={page} drawing={drawing} />
+      <SideTabs page={page} tab={tab} setTab={setTab} />
+    </>
+  );
+}
