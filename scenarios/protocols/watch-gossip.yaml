@@ -27,7 +27,7 @@ expect:
   - {variant: short_pause, that: errors < 5%}
 
 x-canvas:
-  view: {open: [consul], at: 4.5, speed: 0.3}
+  view: {open: [consul], at: 4.5, speed: 0.25}
   traffic.users: [0, 0]
   services.api: [0, 160]
   registry: [220, 80]

@@ -28,4 +28,4 @@ variants:
 expect:
   - {variant: fencing, that: errors < 20%}
 
-x-canvas: {view: {open: [worker, locks], at: 4.9, speed: 0.3}}
+x-canvas: {view: {open: [worker, locks], at: 4.9, speed: 0.25}}

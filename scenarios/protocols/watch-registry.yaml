@@ -25,4 +25,4 @@ expect:
   - {variant: no_retry, that: errors > 5%}
   - {variant: retry, that: errors < 2%}
 
-x-canvas: {view: {open: [api, etcd], at: 4.5, speed: 0.3}}
+x-canvas: {view: {open: [api, etcd], at: 4.5, speed: 0.25}}

@@ -10,7 +10,7 @@ from typing import Any
 from sim.core.errors import DsimError, PluginError
 from sim.engine._control.control_messages import MessageRecord
 from sim.engine._inspection.inspector import Inspector
-from sim.engine._inspection.labels import message_text
+from sim.engine._inspection.labels import lock_text, message_text
 from sim.engine._inspection.processes import itemized_state, without_addresses
 from sim.engine._inspection.requests import request_events, tracing_of
 from sim.engine._log_entries import Event as Event
@@ -72,7 +72,7 @@ def record_events(
                 runtime._kill()
     finally:
         simulation.tables.release_memory()
-    events = [event for event in _control_events(simulation) if event.time_s <= until_s and from_s <= _last_s(event)]
+    events = [event for event in _control_events(simulation, detailed) if event.time_s <= until_s and from_s <= _last_s(event)]
     events += (_completed(event, message_text if detailed else str) for event in recorder.events)
     return sorted(events, key=lambda event: event.time_s)
 
@@ -93,7 +93,7 @@ def _last_s(event: Event) -> float:
     return event.time_s if event.end_s is None else event.end_s
 
 
-def _control_events(simulation: Simulation) -> Iterator[Event]:
+def _control_events(simulation: Simulation, detailed: bool) -> Iterator[Event]:
     faults = {fault.name: fault for fault in simulation.model.faults}
     for name, start_s, end_s in simulation.fault_episodes:
         fault = faults.get(name)
@@ -101,6 +101,7 @@ def _control_events(simulation: Simulation) -> Iterator[Event]:
         yield Event(start_s, "fault", place, text, end_s=end_s)
     for line in simulation.cluster.journal:
         text = line.event if line.component == TRUTH else f"{line.event.replace('_', ' ')} {line.detail}".strip()
+        text = (detailed and lock_text(line)) or text
         yield Event(line.time_s, "state", line.subject, text, topic=line.component)
 
 

@@ -6,9 +6,23 @@ import re
 from typing import Any
 
 from sim.engine.daemons import RpcResult
+from sim.engine.observed.journal import JournalEntry
 
 SUBJECTS = "target", "node", "instance", "service", "lease", "session", "key", "prefix", "why"
 """The fields that say what a message is about; the first that it has is shown."""
+LOCK_TEXTS = {event: f"{event} lock {{}}" for event in ("acquired", "released", "lost")} | {
+    "expired": "lease on {} expired",
+    "accepted": "write accepted",
+    "stale": "stale write accepted",
+    "fenced": "write rejected",
+}
+
+
+def lock_text(entry: JournalEntry) -> str:
+    """Return a lock's event in words, or "" for any other entry."""
+    if not entry.is_lock_event or entry.event not in LOCK_TEXTS:
+        return ""
+    return f"{LOCK_TEXTS[entry.event].format(entry.key)}, token {entry.detail.split()[1]}"
 
 
 def message_text(message: Any) -> str:

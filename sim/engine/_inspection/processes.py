@@ -10,6 +10,8 @@ from typing import Any
 from sim.engine._log_entries import State, Value
 
 MOST_ITEMS, MOST_CHARACTERS = 12, 60
+MOST_DISK_FIELDS = 3
+"""A disk with more entries is shown as one collection."""
 
 
 def itemized_state(process: Any) -> Iterator[tuple[str, str]]:
@@ -27,8 +29,8 @@ def itemized_state(process: Any) -> Iterator[tuple[str, str]]:
 def abridged_state(process: Any) -> State:
     """Return the attributes and the entries of the disk, with only the last items of long collections."""
     fields = dict(_attributes(process))
-    if isinstance(fields.get("disk"), Mapping):
-        fields |= {f"disk: {key}": value for key, value in list(fields.pop("disk").items())[-MOST_ITEMS:]}
+    if isinstance(fields.get("disk"), Mapping) and len(fields["disk"]) <= MOST_DISK_FIELDS:
+        fields |= {f"disk: {key}": value for key, value in fields.pop("disk").items()}
     return {name: _abridged(value) for name, value in fields.items()}
 
 

@@ -57,6 +57,7 @@ def event_log_json(
             raise JobCancelled
 
     length_s, end_s = window.length_s, model.run.duration_s
+    sources = {source.name for source in model.sources}
     for _ in range(ATTEMPTS):
         from_s = max(min(window.at_s - BEFORE * length_s, end_s - length_s), 0.0)
         first_s, until_s = max(from_s - min(LEAD_S, BEFORE * length_s), 0.0), min(from_s + length_s, end_s)
@@ -74,7 +75,7 @@ def event_log_json(
         except TooManyEvents as error:
             length_s = max(min(error.time_s - first_s, length_s) / 2, length_s / 50)
         else:
-            rows = [_row(event) for event in _informative(events, model)]
+            rows = [_row(event, sources) for event in _informative(events, model)]
             return {"from_s": from_s, "until_s": until_s, "events": rows, "tones": ROLE_TONES}
     raise DsimError("This system has too many messages at a time to show them one by one.")
 
@@ -99,15 +100,20 @@ def _informative(events: Sequence[Event], model: Model) -> Iterator[Event]:
             yield event
 
 
-def _row(event: Event) -> list[Any]:
+def _row(event: Event, sources: set[str]) -> list[Any]:
+    def place_of(name: str) -> str:
+        """Return the source for a workload's session, such as `clients.c1`."""
+        source, _, session = name.partition(".")
+        return f"source:{source}" if session and source in sources else name
+
     state = event.state and {label: _value_json(value) for label, value in event.state.items()}
     text = "" if state else event.text
     return [
         _time_json(event.time_s),
         event.kind,
-        event.place,
+        place_of(event.place),
         text,
-        event.to,
+        event.to and place_of(event.to),
         _time_json(event.end_s),
         event.topic,
         state,

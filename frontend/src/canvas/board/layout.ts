@@ -7,6 +7,7 @@ import { CARD, type Frame, framesOf, type Point, storedPosition } from "../model
 import type { Size } from "./geometry";
 
 const GAP = { x: 70, y: 20 };
+const FEW_PARTS = 5; // up to this many get longer arrows
 
 /** `shown` has the automatic positions so far, and is extended: an edit never moves the other parts. */
 export function positionsOf(design: Design, graph: Graph, shown: Map<string, Point>) {
@@ -40,7 +41,9 @@ export function freePosition({ x, y, width, height }: Frame, design: Design, pos
 
 /** Lay out cards from left to right; or, given their sizes, from top to bottom for a narrow screen. */
 export function layOut({ parts, connections }: Graph, upright?: Map<string, Size>) {
-  const direction = upright ? { rankdir: "TB" as const, ranksep: 50 } : { rankdir: "LR" as const, ranksep: GAP.x };
+  const direction = upright
+    ? { rankdir: "TB" as const, ranksep: 50 }
+    : { rankdir: "LR" as const, ranksep: parts.length > FEW_PARTS ? GAP.x : GAP.x + 40 };
   const graph = new dagre.graphlib.Graph().setGraph({ ...direction, nodesep: GAP.y, edgesep: 20 });
   const sizeOf = (id: string) => upright?.get(id) ?? CARD;
   for (const { id } of parts) graph.setNode(id, { width: sizeOf(id).width, height: sizeOf(id).height });

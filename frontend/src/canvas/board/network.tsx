@@ -14,10 +14,11 @@ import type { Scene } from "./scene";
 
 const MAX_LINKS = 12;
 
+export const isActiveAt = ({ periods }: NetworkFault, time_s: number) =>
+  periods.some(([from_s, to_s]) => from_s <= time_s && time_s < to_s);
+
 export function NetworkFaultMarks({ page, scene, fault }: { page: Page; scene: Scene; fault: NetworkFault }) {
-  const isActive = usePage(page, () =>
-    fault.periods.some(([from_s, to_s]) => from_s <= page.clock.time_s && page.clock.time_s < to_s),
-  );
+  const isActive = usePage(page, () => isActiveAt(fault, page.clock.time_s));
   const marks = useMemo(() => isActive && marksOf(fault, scene), [isActive, fault, scene]);
   if (!marks) return null;
   const Icon = fault.condition === "cut" ? Scissors : WifiOff;

@@ -8,7 +8,7 @@ import type { Page } from "../../state/page";
 import type { Outcome } from "../hooks";
 import { FaultMenu } from "../inside/fault-menu";
 import type { Tile } from "../inside/instances";
-import { Messages } from "../inside/messages";
+import { Messages, Waits } from "../inside/messages";
 import { type PressTile, Tiles } from "../inside/tiles";
 import { NetworkFaultMarks } from "./network";
 import { Requests } from "./requests";
@@ -40,24 +40,28 @@ export function Overlay({ page, scene, outcome, log, press }: Props) {
   return (
     <>
       <ViewportPortal>
+        {!log && (
+          <div className={`overlay ${scene.tiles.size ? "" : "beneath"}`}>
+            <svg className="motion" aria-hidden="true">
+              <Requests page={page} scene={scene} outcome={outcome} />
+            </svg>
+          </div>
+        )}
         <div className="overlay">
           {scene.zones.map(({ name, x, y, width, height }) => (
             <div key={`${x} ${y}`} className="inner-zone" data-zone={name} style={{ left: x, top: y, width, height }}>
-              {`Zone ${name}`}
+              {name ? `Zone ${name}` : "No zone"}
             </div>
           ))}
           {scene.tiles.size > 0 && (
             <Tiles page={page} scene={scene} log={log} press={press ?? (page.can.act ? openMenu : undefined)} />
           )}
           <svg className="motion" aria-hidden="true">
+            {log && <Waits page={page} scene={scene} log={log} />}
             {[...outcome.result.network_faults.entries()].map(([index, fault]) => (
               <NetworkFaultMarks key={index} page={page} scene={scene} fault={fault} />
             ))}
-            {log ? (
-              <Messages page={page} scene={scene} log={log} />
-            ) : (
-              <Requests page={page} scene={scene} outcome={outcome} />
-            )}
+            {log && <Messages page={page} scene={scene} log={log} />}
           </svg>
         </div>
       </ViewportPortal>

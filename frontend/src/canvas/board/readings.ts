@@ -9,6 +9,8 @@ import type { Part } from "../model/graph";
 export type Readings = ReturnType<typeof readingsAt>;
 export const ReadingsContext = createContext<Readings | undefined>(undefined);
 
+const total = (values: number[]) => values.reduce((sum, value) => sum + value, 0);
+
 export function readingsAt({ result, structure }: Outcome, time_s: number) {
   const { starts_s, window_s, each } = result.course;
   const index = Math.max(
@@ -45,7 +47,7 @@ export function readingsAt({ result, structure }: Outcome, time_s: number) {
     if (!flows.length) return undefined;
     const calls = to ? sum("calls") : (each[from.name]?.[index] ?? 0);
     return {
-      tries: Math.max(...flows.map(({ tries }) => tries)),
+      tries: total(flows.map(({ tries }) => tries)) / Math.max(total(flows.map(({ calls }) => total(calls))), 1),
       rate: calls / window_s,
       failing: Math.min(sum("failed") / Math.max(sum("calls"), 1), 1),
     };

@@ -24,7 +24,7 @@ import {
   Zap,
 } from "lucide-react";
 import { createContext, useContext } from "react";
-import { briefRate } from "../../common/drawing";
+import { briefRate, number } from "../../common/drawing";
 import type { Connection, Part } from "../model/graph";
 import { CARD, type Frame } from "../model/zones";
 import type { Fold } from "./folding";
@@ -174,7 +174,7 @@ export function CallArrow({ data }: EdgeProps<CallEdge>) {
   const readings = useContext(ReadingsContext);
   const flow = readings?.flow(from, to);
   if (isOpen && from === to) return null;
-  const policy = flow && flow.tries > 1 ? `×${flow.tries} tries` : note;
+  const policy = flow && flow.tries >= 1.15 ? `×${number(flow.tries, 2)}` : note;
   const classes = [
     readings?.cause?.chain.some((name, index, chain) => name === from.name && chain[index + 1] === to.name) && "chain",
     isOpen && "opened",

@@ -9,6 +9,7 @@ import type { Scene } from "./scene";
 export const MIN_ZOOM = 0.05;
 /** At this zoom, names still have 13 pixels. A larger drawing is shown in part, around `focus`. */
 const LEGIBLE_ZOOM = 0.545;
+const TILE_ZOOM = 0.85; // for an open part in a drawing that does not fit anyway
 const MARGIN = 18;
 
 export function useFit(scene: Scene, focus: Frame | undefined, maxZoom: number) {
@@ -22,7 +23,9 @@ export function useFit(scene: Scene, focus: Frame | undefined, maxZoom: number) 
   function fit(minZoom = MIN_ZOOM, around = focus ?? cards[0] ?? bounds) {
     state.isPanned = minZoom === MIN_ZOOM;
     if (!cards.length && !scene.frames.length) return;
-    const zoom = Math.max(Math.min(width / bounds.width, height / bounds.height, maxZoom), minZoom);
+    const fitting = (frame: Frame) => Math.min(width / frame.width, height / frame.height, maxZoom);
+    const isCloseUp = opened && minZoom > MIN_ZOOM && fitting(bounds) < minZoom;
+    const zoom = Math.max(isCloseUp ? Math.min(fitting(padded(around, MARGIN)), TILE_ZOOM) : fitting(bounds), minZoom);
     const offset = (axis: "x" | "y", extent: number, room: number) => {
       const [middle, slack] = [centreOf(bounds)[axis], Math.max(extent - room / zoom, 0) / 2];
       return room / 2 - zoom * Math.max(middle - slack, Math.min(centreOf(around)[axis], middle + slack));

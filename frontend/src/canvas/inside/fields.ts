@@ -5,7 +5,8 @@ import { type EventLog, type Field, isCountdown } from "../../data/event-log";
 
 export const TILE = { padding: 9, header: 28, line: 20, font: 14, title: 15, footer: 24 };
 const [NARROW, WIDE] = [180, 214];
-const MAX_ITEMS = 13;
+const MAX_FIELDS = 10;
+const MAX_LINES = 3; // of one field
 const COUNTDOWN_WIDTH = 84;
 export const CHIP_PADDING = 4;
 
@@ -22,13 +23,42 @@ export const isInHeader = ({ label }: Field) => label === "role" || label === "s
 
 const layouts = new WeakMap<Field, { width: number; tokens: Token[] }>();
 
-/** Return a field's label and value, wrapped to a tile's width. */
+/** Return a field's label and value, wrapped to a tile's width. A long value is summarized; its tooltip has all of it. */
 export function tokensOf(field: Field, tileWidth: number) {
-  if (layouts.get(field)?.width === tileWidth) return layouts.get(field)!.tokens;
+  if (layouts.get(field)?.width !== tileWidth) {
+    const whole = layOut(field, tileWidth);
+    const tokens =
+      whole.at(-1)!.line < MAX_LINES ? whole : layOut({ ...field, value: summarized(field.value) }, tileWidth);
+    layouts.set(field, { width: tileWidth, tokens });
+  }
+  return layouts.get(field)!.tokens;
+}
+
+function summarized(value: Field["value"]) {
+  if (!Array.isArray(value)) return typeof value === "string" && value.length > 18 ? `${value.slice(0, 16)} …` : value;
+  const count = value.reduce(
+    (sum, item) => sum + Number(item.match(/^([\d,]+) more$/)?.[1].replaceAll(",", "") ?? 1),
+    0,
+  );
+  return `${count} item${count === 1 ? "" : "s"}`;
+}
+
+/** Return the fields below the header. If there are too many, the last row holds the rest. */
+export function rowsOf(fields: Field[]): Field[] {
+  const rows = fields.filter((field) => !isInHeader(field));
+  if (rows.length <= MAX_FIELDS) return rows;
+  const rest = rows
+    .splice(MAX_FIELDS - 1)
+    .map(({ label, value }) => (isCountdown(value) ? label : `${label}: ${value}`));
+  return [...rows, { label: "and", value: rest, since_s: -Infinity }];
+}
+
+function layOut({ label, value }: Field, tileWidth: number) {
   const [tokens, room]: [Token[], number] = [[], tileWidth - 2 * TILE.padding];
   let [x, line] = [0, 0];
 
   function add(kind: Token["kind"], whole: string) {
+    if (line > 2 * MAX_LINES) return;
     const margin = kind === "chip" ? 2 * CHIP_PADDING : 0;
     for (const text of wrap(whole, room - margin, TILE.font, kind === "value")) {
       const width = kind === "countdown" ? COUNTDOWN_WIDTH : textWidth(text, TILE.font, kind === "value") + margin;
@@ -38,7 +68,6 @@ export function tokensOf(field: Field, tileWidth: number) {
     }
   }
 
-  const { label, value } = field;
   add("label", label);
   if (isCountdown(value)) {
     if (value.text) add("value", value.text);
@@ -46,11 +75,9 @@ export function tokensOf(field: Field, tileWidth: number) {
   } else if (Array.isArray(value)) {
     const length = value.reduce((sum, item) => sum + textWidth(item, TILE.font) + 2 * CHIP_PADDING + 3, -3);
     if (x + length > room && length <= room) x = room; // the list stays together, on the next line
-    for (const item of value.slice(0, MAX_ITEMS)) add("chip", item);
-    if (value.length > MAX_ITEMS) add("label", `${value.length - MAX_ITEMS} more`);
+    for (const item of value) add("chip", item);
     if (!value.length) add("value", "none");
   } else add("value", String(value));
-  layouts.set(field, { width: tileWidth, tokens });
   return tokens;
 }
 
@@ -75,8 +102,7 @@ export function tileSize(places: string[], log: EventLog | null) {
       ...[...callees].map((callee) => textWidth(`waits for ${callee} +88`, TILE.font) + 34),
     ),
   );
-  const linesOf = (fields: Field[]) =>
-    fields.reduce((sum, field) => sum + (isInHeader(field) ? 0 : lineCount(field, width)), 0);
+  const linesOf = (fields: Field[]) => rowsOf(fields).reduce((sum, field) => sum + lineCount(field, width), 0);
   const lines = states.reduce((most, fields) => Math.max(most, linesOf(fields)), 0) + Math.sign(callees.size);
   return {
     width,

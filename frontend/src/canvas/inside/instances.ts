@@ -59,15 +59,16 @@ export function visibleInstances(instances: Instance[], struck: string[]) {
 
 /** `arePeers` leaves room for the messages that the instances send to each other. */
 export function arrangeTiles(instances: Instance[], size: Size, arePeers: boolean, isUpright: boolean): Block {
-  const gap = arePeers && instances.length <= MAX_PEERS ? { x: isUpright ? 30 : 110, y: 56 } : TIGHT;
+  const gap =
+    arePeers && instances.length <= MAX_PEERS ? { x: isUpright ? 30 : 110, y: Math.max(60, 200 - size.height) } : TIGHT;
   const tile = (instance: Instance) => ({ ...size, tiles: [{ ...instance, ...size, x: 0, y: 0 }], zones: [] });
   const zones = [...groupBy(instances, ({ zone }) => zone)];
   if (zones.length < 2) return grid(instances.map(tile), gap, isUpright);
   const blocks = zones.map(([name, members]) => {
-    const inner = inColumns(members.map(tile), { x: gap.x, y: Math.min(gap.y, 30) }, Math.ceil(members.length / 4));
+    const inner = inColumns(members.map(tile), { x: gap.x, y: Math.min(gap.y, 40) }, Math.ceil(members.length / 4));
     const outer = { width: inner.width + 2 * ZONE.padding, height: inner.height + ZONE.header + ZONE.padding };
     const tiles = inner.tiles.map((one) => moved(one, { x: ZONE.padding, y: ZONE.header }));
-    return { ...outer, tiles, zones: [{ name: name || "default", x: 0, y: 0, ...outer }] };
+    return { ...outer, tiles, zones: [{ name, x: 0, y: 0, ...outer }] };
   });
   return grid(blocks, gap, isUpright);
 }

@@ -5,6 +5,7 @@ import { textWidth, wrap } from "../../common/text";
 import type { EventLog, LogEvent } from "../../data/event-log";
 import type { Page } from "../../state/page";
 import { arrowhead, cross, moved, overlap, pathOf, pointAlong } from "../board/geometry";
+import { isActiveAt } from "../board/network";
 import type { Scene } from "../board/scene";
 import { usePage } from "../hooks";
 import type { Frame, Point } from "../model/zones";
@@ -16,6 +17,7 @@ const MAX_LABELS = 10;
 const LABEL = { font: 13.5, line: 17, width: 170, lines: 3 };
 const SHARES = [0.5, 0.35, 0.65, 0.2, 0.8];
 const SIDES = [1, -1, 0]; // beside the arrow if possible, so that its dots stay visible
+const LONG_WAIT = { transits: 10, least_s: 0.1 };
 const COLOURS = 4;
 
 /** Return for how many simulated seconds an event stays highlighted. A step shows only the present. */
@@ -39,6 +41,30 @@ function visibleEvents(page: Page, log: EventLog) {
   return [...arrived, ...recent.filter((event) => log.endOf(event) > time_s).slice(-MAX_IN_FLIGHT)];
 }
 
+/** Bands from callers to the servers that keep them waiting for longer than a few round trips. */
+export function Waits({ page, scene, log }: { page: Page; scene: Scene; log: EventLog }) {
+  const time_s = usePage(page, () => page.clock.time_s);
+  const since_s = time_s - Math.max(LONG_WAIT.transits * log.transit_s.median, LONG_WAIT.least_s);
+  return [...scene.tiles.values()].flatMap((tile) => {
+    const calls =
+      log
+        .waitsAt(tile.name, time_s)
+        .get("call")
+        ?.filter((call) => call.time_s < since_s) ?? [];
+    return [...groupBy(calls, ({ to }) => scene.boxOf(to ?? ""))].map(
+      ([server, { length }]) =>
+        server && (
+          <path
+            key={`${tile.name} ${server.x} ${server.y}`}
+            className="long-wait"
+            d={pathOf(scene.curve(tile, server))}
+            strokeWidth={Math.min(4 + 2 * length, 14)}
+          />
+        ),
+    );
+  });
+}
+
 export function Messages({ page, scene, log }: { page: Page; scene: Scene; log: EventLog }) {
   const time_s = usePage(page, () => page.clock.time_s);
   const stepped = usePage(page, () => page.inside.stepped);
@@ -53,6 +79,12 @@ export function Messages({ page, scene, log }: { page: Page; scene: Scene; log: 
       event.kind === "message" && event.end_s === null ? "lost" : "",
       event === stepped ? "current" : log.endOf(event) <= time_s && event.to ? "arrived" : "",
     ].join(" ");
+  // A message that is retransmitted until a partition heals stays on its own side.
+  const cuts = (page.last?.network_faults ?? []).flatMap((fault) =>
+    fault.condition === "cut" && isActiveAt(fault, time_s) ? fault.directions : [],
+  );
+  const reach = ({ place, to }: LogEvent) =>
+    cuts.some(([senders, receivers]) => senders.includes(place) && receivers.includes(to!)) ? 0.36 : 1;
   const events = visibleEvents(page, log);
   const arrows = [...groupBy(events, curveOf)].flatMap(([points, all]) =>
     points ? { points, all, event: all.find((one) => one === stepped) ?? all.at(-1)! } : [],
@@ -63,7 +95,12 @@ export function Messages({ page, scene, log }: { page: Page; scene: Scene; log: 
       ({ place }) => scene.boxOf(place),
     ),
   ].flatMap(([box, all]) =>
-    box ? { event: all.at(-1)!, points: [0, box.width].map((x) => moved<Point>(box, { x, y: box.height + 12 })) } : [],
+    box
+      ? {
+          event: all.at(-1)!,
+          points: [0.5 * box.width, box.width].map((x) => moved<Point>(box, { x, y: box.height + 12 })),
+        }
+      : [],
   );
   const rank = ({ event }: { event: LogEvent }) => (event === stepped ? Infinity : event.index);
   const taken: Frame[] = [];
@@ -82,7 +119,10 @@ export function Messages({ page, scene, log }: { page: Page; scene: Scene; log: 
             <path d={arrowhead(points, 12)} />
           )}
           {all.map((one) => {
-            const { x, y } = pointAlong(points, (time_s - one.time_s) / (log.endOf(one) - one.time_s) || 0);
+            const { x, y } = pointAlong(
+              points,
+              Math.min((time_s - one.time_s) / (log.endOf(one) - one.time_s) || 0, reach(one)),
+            );
             return (
               log.endOf(one) > time_s && (
                 <circle key={one.index} className={classOf(one)} data-event={one.index} cx={x} cy={y} r={6.5} />
@@ -105,16 +145,16 @@ export function Messages({ page, scene, log }: { page: Page; scene: Scene; log: 
   );
 }
 
-/** Wrap a message's text. A long one is reduced to its name; a step shows all of it below the picture. */
+/** Wrap a message's text. A long one is reduced to its beginning; a step shows all of it below the picture. */
 export function labelLines(text: string, width: number, font: number, most: number) {
   const lines = wrap(text.slice(0, 400), width, font);
-  const name = text.match(/^[\w .-]{1,24}/)?.[0] ?? text.slice(0, 16);
-  return lines.length <= most ? lines : wrap(`${name} …`, width, font);
+  return lines.length <= most ? lines : [`${wrap(text.slice(0, 80), width - 1.4 * font, font)[0]} …`];
 }
 
 // Labels never cover each other, and cover as little of the tiles as they can.
 function placeLabel(event: LogEvent, points: Point[], obstacles: Frame[], taken: Frame[]) {
-  const frames = [LABEL.width, 0.55 * LABEL.width].flatMap((room) => {
+  const words = event.text.split(" ", 20).map((word) => textWidth(word, LABEL.font));
+  const frames = [LABEL.width, Math.min(Math.max(0.55 * LABEL.width, ...words), LABEL.width)].flatMap((room) => {
     const lines = labelLines(event.text, room, LABEL.font, LABEL.lines);
     const [width, height] = [
       Math.max(...lines.map((line) => textWidth(line, LABEL.font))) + 12,

@@ -71,9 +71,11 @@ function chooseLanes(page: Page, all: string[], nearest: LogEvent[], most: numbe
   ];
 }
 
+const piecesOf = (lane: string) => placeName(lane).split(/(?<=[-_])/);
+
 function heading(lane: string, width: number) {
   const lines: string[] = [];
-  for (const piece of placeName(lane).split(/(?<=[-_])/)) {
+  for (const piece of piecesOf(lane)) {
     if (lines.length && textWidth(lines.at(-1) + piece, 12) <= width) lines[lines.length - 1] += piece;
     else lines.push(...wrap(piece, width, 12));
   }
@@ -85,7 +87,9 @@ function Diagram({ page, log, size: { width, height } }: { page: Page; log: Even
   const next = usePage(page, () => firstAbove(steps, ({ index }) => index, page.inside.cursor));
   const all = useMemo(() => [...new Set(steps.flatMap((event) => lanesOf(page, event)))], [page, steps]);
   const nearest = [...steps.slice(Math.max(next - 12, 0), next).reverse(), ...steps.slice(next, next + 6)];
-  const lanes = chooseLanes(page, all, nearest, Math.max(Math.floor((width - TIMES) / MIN_LANE), 3));
+  const least = Math.max(MIN_LANE, ...all.flatMap(piecesOf).map((piece) => textWidth(piece, 12) + 3));
+  const decimals = log.until_s >= 1000 ? 1 : log.until_s < 100 && log.transit_s.median < 0.002 ? 4 : 3;
+  const lanes = chooseLanes(page, all, nearest, Math.max(Math.floor((width - TIMES) / least), 3));
   const spacing = (width - TIMES) / lanes.length;
   const headings = lanes.map((lane) => heading(lane, spacing - 2));
   const top = 10 + 14 * Math.max(1, ...headings.map((lines) => lines.length));
@@ -147,7 +151,7 @@ function Diagram({ page, log, size: { width, height } }: { page: Page; log: Even
             <title>{describeEvent(event)}</title>
             <rect y={from.y - 0.72 * ROW} width={width} height={ROW} />
             <text className="time" x={TIMES - 6} y={from.y - 2}>
-              {event.time_s.toFixed(event.time_s < 1000 ? 3 : 1)}
+              {event.time_s.toFixed(decimals)}
             </text>
             <text x={centre} y={from.y - 7}>
               {text}

@@ -8,11 +8,12 @@ import type { Page } from "../../state/page";
 import { type Readings, ReadingsContext } from "../board/readings";
 import type { Scene } from "../board/scene";
 import { usePage } from "../hooks";
-import { CHIP_PADDING, hasFooter, isInHeader, lineCount, TILE, type Token, tokensOf } from "./fields";
+import { CHIP_PADDING, hasFooter, lineCount, rowsOf, TILE, type Token, tokensOf } from "./fields";
 import type { Tile } from "./instances";
 import { lingerOf } from "./messages";
 
 const SLOT = 9;
+const STATUSES = ["down", "off", "paused", "slow"]; // a process may have a `status` of its own
 
 export type PressTile = (tile: Tile, element: HTMLElement) => void;
 
@@ -77,7 +78,7 @@ function InstanceTile({ tile, kind, moment, press, traffic }: TileProps) {
   const mean = readings.instance(tile.cell);
   const oldest = waits?.get("user")?.[0];
   const callees = [...new Set(waits?.get("call")?.flatMap(({ to }) => to || []))];
-  const rows = isStopped ? [] : fields.filter((field) => !isInHeader(field));
+  const rows = isStopped ? [] : rowsOf(fields);
   if (callees.length && !isStopped) rows.push(waitingField(callees, width));
   const [queued, served] = waits ? [count("queued"), count("served")] : [mean.queued, mean.served];
   const failing = traffic?.failing ? `${Math.round(100 * traffic.failing)} % fail` : "";
@@ -85,7 +86,7 @@ function InstanceTile({ tile, kind, moment, press, traffic }: TileProps) {
   let line = 0;
   return (
     <Element
-      className={`tile nopan kind-${kind} ${status || log?.tones.get(role.toLowerCase()) || ""}`}
+      className={`tile ${press ? "nopan" : ""} kind-${kind} ${STATUSES.includes(status) ? status : (log?.tones.get((status || role).toLowerCase()) ?? "")}`}
       data-place={name}
       title={press && `${tile.machine && `On ${tile.machine}. `}Click to inject a fault`}
       style={{ left: x, top: y, width, height }}
@@ -133,7 +134,7 @@ const loadText = (queued: number, served: number) =>
   queued >= 0.5
     ? `${briefRate(Math.round(queued))} queued`
     : served >= 0.05
-      ? `${briefRate(Number(served.toFixed(1)))} active`
+      ? `${briefRate(Number(served.toFixed(1)))} pending`
       : "idle";
 
 // It has one line, and names the longest waits first.
@@ -161,6 +162,7 @@ function FieldRow({ field, top, width, moment }: { field: Field; top: number; wi
     text.split(/[\s,]+/).some((word) => ["down", "paused"].includes(moment.statusOf(word)));
   return (
     <g data-field={field.label} transform={`translate(${TILE.padding} ${top})`}>
+      {!isCountdown(field.value) && <title>{[field.value].flat().join("\n")}</title>}
       {isNew && <rect className="news" x={-5} width={width - 8} height={TILE.line * lineCount(field, width)} rx={4} />}
       {tokensOf(field, width).map((token) => (
         <g

@@ -9,7 +9,7 @@ import { FATES } from "../board/requests";
 import { usePage } from "../hooks";
 import { IconButton } from "../panels/buttons";
 
-const SPEEDS = [0.001, 0.003, 0.01, 0.03, 0.1, 0.3, 1];
+const SPEEDS = [0.001, 0.01, 0.025, 0.1, 0.25, 1];
 const NO_MOMENTS: Moment[] = [];
 
 const speedText = (speed: number) =>
