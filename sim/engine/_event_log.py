@@ -72,7 +72,9 @@ def record_events(
                 runtime._kill()
     finally:
         simulation.tables.release_memory()
-    events = [event for event in _control_events(simulation, detailed) if event.time_s <= until_s and from_s <= _last_s(event)]
+    events = [
+        event for event in _control_events(simulation, detailed) if event.time_s <= until_s and from_s <= _last_s(event)
+    ]
     events += (_completed(event, message_text if detailed else str) for event in recorder.events)
     return sorted(events, key=lambda event: event.time_s)
 

@@ -51,6 +51,7 @@ export class Draft {
   #changedKeys: string[] = [];
   #queue: Promise<unknown> = Promise.resolve();
   #saving: Promise<unknown> = Promise.resolve();
+  #kept: State | null = null; // the state that is being written into the text
   #queued = 0;
   #isOpen = false; // until then, the stored draft is still to be restored
   #designs = new Map<string, Design>();
@@ -213,10 +214,12 @@ export class Draft {
     const { state, inside } = this.page;
     if (!this.isValid) return "";
     if (Object.keys(state.set).length || state.acts.length) {
+      this.#kept = state;
       const error = await this.#write(state);
-      if (error) return error;
       await this.#queue;
-      await this.page.adopt({ set: {}, acts: [] });
+      this.#kept = null;
+      if (error) return error;
+      if (this.page.state === state) await this.page.adopt({ set: {}, acts: [] }); // the new text is not simulated
     }
     const [path, open] = [[LAYOUT, "view", "open"], [...inside.open]];
     if (equal(strings(at(this.design(), ...path)), open)) return "";
@@ -364,6 +367,7 @@ export class Draft {
       changed.some((other) => `${key}.`.startsWith(`${other}.`) || other.startsWith(`${key}.`));
     const set = Object.entries(this.page.state.set).filter(([key]) => !isHiding(key));
     const state = { ...this.page.state, variant: this.variant, set: Object.fromEntries(set) };
+    if (this.#kept && changed.length) return { ...state, set: {}, acts: [] };
     const needsCheck = set.length || state.acts.length || Object.keys(state.sliders ?? {}).length;
     const isStale = isOtherScenario || (needsCheck && (await this.page.request(this.#source.structure(state)))?.error);
     return isStale ? { ...state, set: {}, acts: [], sliders: {} } : state;

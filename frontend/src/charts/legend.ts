@@ -7,7 +7,7 @@ type Entry = [kind: keyof typeof NARROW, distance: number, name: string, reading
 
 const NARROW_REM = 29; // below this width, as on a phone, names move closer and numbers give way to the title
 const LONG_TITLE_REM = 33; // below this width the title is abbreviated
-const NARROW = { good: 13, late: 8.5, failed: 5, median: 12, slow: 7.8 };
+const NARROW = { good: 14.2, late: 8.7, failed: 5, median: 12, slow: 7.8 };
 const TOO_FEW = ": too few"; // explains a missing p99 line, so narrow charts show it too
 
 export function legend(group: SVGElement, frame: ChartLayout, { now: series, objectives }: ChartData, window: number) {

@@ -145,7 +145,8 @@ export class Inside {
         instances.map((name) => [name, partsOfColumn(columns[column].name).at(-1)!] as const),
       ),
     );
-    this.#steps = null;
+    const names = [...this.#parts.values(), ...this.#page.structure.sources.map(({ name }) => name)];
+    this.show([...this.open].filter((name) => names.includes(name)));
   }
 
   #changed() {

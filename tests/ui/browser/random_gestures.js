@@ -15,7 +15,10 @@ async ([seed, count]) => {
     move: () => change("movePart", part(), point()),
     frame: () => change("addZone", point()),
     place: () => change("setZones", part(), pick([[], ["a"], ["b"], ["a", "b"]])),
-    fault: () => change("addFault", pick(Object.keys(gestures.FAULTS)), part("service", "database", "cache"), 2, 1),
+    fault: (kind = pick(Object.keys(gestures.FAULTS)), target = part("service", "database", "cache")) =>
+      ["cut", "loss"].includes(kind)
+        ? draft.inject({ do: kind, target: `instance ${target.name}-1`, at_s: 2, for_s: 1 })
+        : change("addFault", kind, target, 2, 1),
     field: () => draft.perform({ edits: [{ path: [...part("service").path, "instances"], yaml: `${random(6)}` }] }),
     rename: () => draft.perform({ rename: [...part("service", "users", "database", "cache", "queue").path, `n${seed}`] }),
     duplicate: () => draft.variants.length < 3 && draft.duplicate(),

@@ -62,9 +62,7 @@ def canvas(shared: tuple[Canvas, list[str]]) -> Iterator[Canvas]:
 
 
 def test_random_gestures_keep_the_scenario_valid_and_undo_restores_the_bytes(canvas: Canvas) -> None:
-    canvas.click("Replay")  # nothing needs to be drawn
     found = canvas.tab.evaluate(RANDOM_GESTURES, [7, 30])
-    canvas.click("Draw")
     assert len(found["made"]) >= 18, found["refused"]
     for text in found["made"]:
         load_text(text, "drawn.yaml")
@@ -127,8 +125,8 @@ def test_typing_updates_the_canvas_with_errors_and_completion(canvas: Canvas) ->
         replace_text(typed, "Control+Space")
         tab.click(f".cm-completionLabel:has-text('{offered}')")
         assert offered in editor.inner_text()
-    editor.press("v")  # the page's shortcuts do not apply in the editor
-    assert tab.get_attribute("#system", "data-view") == "services"
+    editor.press(".")  # the page's shortcuts do not apply in the editor
+    assert "round_robin." in editor.inner_text() and tab.evaluate("page.inside.stepped") is None
     replace_text(text, "Control+Enter")
     wait_until(tab, "page.structure.columns[0].name === 'typed'")
     canvas.click("Revert all edits")

@@ -176,8 +176,10 @@ def test_a_system_is_built_run_stepped_and_edited_in_jupyterlab(tab: Page) -> No
     frame = live_page(tab)
     assert "instances: 4" in Canvas(frame).text()
     wait_for_runs(frame, 2)
-    Canvas(frame).click("Replay")
-    screenshot(tab, "play", "-replay")
+    Canvas(frame).click("Look inside web")
+    Canvas(frame).click("Next event")
+    wait_until(frame, "page.inside.stepped && document.querySelector('[data-place=web-4]')")
+    screenshot(tab, "play", "-inside")
     assert text_with(run(tab, "edits"), "{") == "services.web.instances: 2 → 4 {'run.load': '50%'}"
     assert text_with(run(tab, "workers"), "workers") == "2 workers"
     cell(tab, "play").locator(".jp-InputPrompt").click()

@@ -61,10 +61,10 @@ def test_a_user_changes_settings_injects_faults_undoes_traces_and_saves(
         assert share(tab) == pytest.approx(at_first, abs=0.001)
 
         tab.evaluate("page.seek(18)")
-        tab.get_by_role("button", name="Machines").click()
-        tab.locator("#system [role=button][aria-label^='app-1']").first.focus()
-        tab.keyboard.press("Enter")
-        tab.get_by_role("button", name="dies").first.click()
+        tab.get_by_label("Look inside shop").click()
+        tab.locator(".tile[title^='On app-1.']").press("Enter")
+        tab.get_by_role("button", name="Crash its machine").click()
+        tab.evaluate(PAUSE)
         wait_for_runs(tab, 2)
         assert share(tab) < at_first
         assert "app-1 dies" in tab.inner_text("#change")
@@ -83,7 +83,7 @@ def test_a_user_changes_settings_injects_faults_undoes_traces_and_saves(
 
         tab.get_by_role("button", name="File").click()
         tab.fill("#variant-name", "one_more_dies")
-        tab.get_by_role("button", name="Save", exact=True).click()
+        tab.locator("dialog[open]").get_by_role("button", name="Save", exact=True).click()
         wait_until(tab, "page.info.variants.includes('one_more_dies')")
         assert wrong == []
     assert len(sim.run(server.file, variants=["one_more_dies"], replications=1).runs[0].faults) == 2
@@ -112,7 +112,9 @@ def test_the_page_is_accessible(browser: Browser, address: str) -> None:
         tab.keyboard.insert_text("scenario: [")
         tab.wait_for_selector("#problems button")
         check_both_schemes(tab, "#editor, .banners")
-        tab.click("button:text-is('Replay')")
+        tab.click("button:text-is('Charts')")
+        tab.keyboard.press("Escape")
+        assert tab.is_hidden("#evidence")
         tab.evaluate("page.openTrace(9, true)")
         tab.wait_for_selector("#trace:not([hidden]) tbody tr")
         check_both_schemes(tab, "#picture")

@@ -51,6 +51,7 @@ def tab(browser_tab: tuple[Page, list[str]], address: str) -> Iterator[Page]:
     new = first.context.new_page()
     new.goto(f"{address}#answer")
     wait_for_runs(new, 3)
+    new.wait_for_selector(".opener")
     yield new
     new.close()
     assert wrong == []
@@ -99,7 +100,7 @@ def test_the_cause_is_shown_announced_and_exported(tab: Page, is_phone: bool) ->
         state="attached"
     )
     assert CAUSE in tab.inner_text("#cause") and tab.locator("#cause").evaluate(IS_WHOLE)
-    assert "recommend" in (tab.locator("#system .culprit").text_content() or "")
+    assert "recommend" in (tab.locator("#selected .culprit").text_content() or "")
     assert tab.evaluate("document.documentElement.scrollWidth <= innerWidth")
     assert "#link=" in link_of(tab)
     check_access(tab)
@@ -119,7 +120,8 @@ def test_the_cause_is_shown_announced_and_exported(tab: Page, is_phone: bool) ->
 
 
 def test_an_added_slider_fixes_the_problem_and_the_link_shows_it(tab: Page, address: str) -> None:
-    before = height(tab, "#answer")
+    press(tab, "Charts")
+    before = tab.locator(".drawing").bounding_box()["y"]
     press(tab, "Add a slider")
     tab.get_by_label("Find a numeric setting:").wait_for()
     check_access(tab, "dialog[open]")
@@ -128,7 +130,7 @@ def test_an_added_slider_fixes_the_problem_and_the_link_shows_it(tab: Page, addr
     tab.keyboard.press("End")
     wait_for_runs(tab, 3)
     assert "Threads of recommend: 2 → 8" in tab.inner_text("#change") and CAUSE not in tab.inner_text("#cause")
-    assert height(tab, "#answer") == before
+    assert tab.locator(".drawing").bounding_box()["y"] == before
 
     tab.evaluate(
         "page.change('', (state) => state.acts.push({ do: 'crash', target: 'web-host-1', at_s: 5, for_s: 2 }))"
@@ -216,6 +218,7 @@ def test_tabs_keep_their_own_changes_and_the_evidence_leaves_the_curves_their_ro
     assert tab.evaluate("page.state.set") == {"run.load": "50%"}
 
     wait_for_runs(tab, 3)
+    press(tab, "Charts")
     press(tab, "Evidence")
     for size in ({"width": 1280, "height": 720}, {"width": 853, "height": 480}):  # the second is the first at 150 %
         tab.set_viewport_size(size)
@@ -255,7 +258,7 @@ def test_run_until_conclusive_finishes_and_a_fault_is_saved_to_the_file(tab: Pag
 
 def test_the_tab_key_passes_every_control(tab: Page) -> None:
     tab.evaluate("() => { window.reached = []; addEventListener('focusin', ({ target }) => reached.push(target)) }")
-    for _ in range(30):
+    for _ in range(90):
         tab.keyboard.press("Tab")
     names = tab.evaluate("reached.map((control) => control.ariaLabel ?? control.textContent)")
-    assert {"Draw", "File", "Share", "Evidence", "Play", "Add a slider"} <= set(names)
+    assert {"Look inside web", "Next event", "File", "Share", "Evidence", "Play", "Add a slider"} <= set(names)

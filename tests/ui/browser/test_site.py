@@ -111,6 +111,14 @@ def test_a_drawn_solution_gets_the_same_grade_from_its_link_and_its_file(tab: Pa
         assert [test.measured for test in grade.tests] == tab.locator("#grade td:last-child").all_inner_texts()
 
 
+def test_the_browser_records_the_event_log(tab: Page) -> None:
+    Canvas(tab).click(tab.locator(".opener").first)
+    Canvas(tab).click("Next event")
+    wait_until(tab, "page.inside.stepped")
+    assert tab.evaluate("page.inside.stepped.text") == tab.text_content(".message-label.current")
+    tab.evaluate("page.inside.show([]); page.seek(0)")
+
+
 @pytest.mark.parametrize("store", ["etcd", "kafka", "postgres"])
 def test_a_store_gives_the_native_results(tab: Page, store: str) -> None:
     tree = yaml.safe_load((FOLDER / "stores.yaml").read_text())

@@ -104,7 +104,8 @@ def test_the_report_is_one_file_that_needs_no_network(tiny: tuple[PrecomputedRep
     assert "<b>one</b>" not in html
     assert "@license @dagrejs/dagre" in html
     for library in ("@codemirror", "@xyflow", "react-dom"):
-        assert library in bundle.bundle_script("canvas") and library not in html + bundle.bundle_script("play")
+        assert library in bundle.bundle_script("canvas") and library not in bundle.bundle_script("play")
+    assert "@codemirror" not in html and "@xyflow/react" in html  # the picture, without the editor
 
 
 def test_the_same_scenario_gives_the_same_report(tiny: tuple[PrecomputedReport, str]) -> None:

@@ -7,6 +7,7 @@ import { CARD, type Frame, framesOf, type Point, storedPosition } from "../model
 import type { Size } from "./geometry";
 
 const GAP = { x: 70, y: 20 };
+const ROOT = "root";
 const FEW_PARTS = 5; // up to this many get longer arrows
 
 /** `shown` has the automatic positions so far, and is extended: an edit never moves the other parts. */
@@ -48,8 +49,13 @@ export function layOut({ parts, connections }: Graph, upright?: Map<string, Size
   const sizeOf = (id: string) => upright?.get(id) ?? CARD;
   for (const { id } of parts) graph.setNode(id, { width: sizeOf(id).width, height: sizeOf(id).height });
   for (const { from, to } of connections.toReversed()) if (from !== to) graph.setEdge(from.id, to.id, {});
+  // A hidden root, and edges that outweigh all calls, put all users first.
+  graph.setNode(ROOT, { width: 0, height: 0 });
+  for (const { id, kind } of parts)
+    if (kind === "users") graph.setEdge(ROOT, id, { weight: connections.length + 1 });
+    else if (!connections.some(({ from, to }) => to.id === id && from !== to)) graph.setEdge(ROOT, id, { minlen: 2 });
   const service = parts.find(({ kind }) => kind === "service");
-  if (service && graph.hasNode("registry")) graph.setEdge(service.id, "registry", {});
+  if (service && graph.hasNode("registry")) graph.removeEdge(ROOT, "registry").setEdge(service.id, "registry", {});
   dagre.layout(graph);
   const snap = (value: number) => 10 * Math.round(value / 10);
   return (id: string) => ({
