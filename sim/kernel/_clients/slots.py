@@ -8,8 +8,9 @@ from sim.core.compiled.addresses import address_of, call_by_address
 from sim.core.compiled.jit import b1, i8, kernel, void
 from sim.kernel._clients.routes import ARENA_WORDS
 from sim.kernel.rpc.channels import reset_channel
-from sim.kernel.state.codes import NONE, OK, TOO_MANY
+from sim.kernel.state.codes import OK, TOO_MANY
 from sim.kernel.state.requests import choose_client_group
+from sim.kernel.state.rows import _opens_connection
 from sim.kernel.state.tables import STATE, annex
 
 _ZERO = np.uint64(0)
@@ -22,24 +23,12 @@ def used_slots(S, instance):
 
 
 @kernel(b1, STATE, i8)
-def opens_connection(S, row):
-    task = S.task[row]
-    if task.edge == NONE or task.source == NONE or not annex(S).is_carrier[task.edge]:
-        return False
-    return annex(S).client_class[task.source].is_long_lived != 0
-
-
-@kernel(b1, STATE, i8)
 def refuse_if_full(S, row):
     """Return whether an arriving request would open a connection too many. Those being opened have a slot already."""
-    host = S.task[row].instance
-    free = annex(S).slots[host].limit - used_slots(S, host)
-    if free > S.instance[host].in_system or not opens_connection(S, row):
+    if not _opens_connection(S, row):
         return False
-    other = S.instance[host].first_resident
-    while other != NONE and free > 0:
-        free -= opens_connection(S, other)
-        other = S.task[other].resident_next
+    host = S.task[row].instance
+    free = annex(S).slots[host].limit - used_slots(S, host) - annex(S).slots[host].opening
     S.edge[S.task[row].edge].cause[TOO_MANY] += free <= 0
     return free <= 0
 

@@ -42,7 +42,7 @@ from sim.kernel.state._effect_tables import TASK_KILLED
 from sim.kernel.state.codes import NONE, OK
 from sim.kernel.state.hooks import call_compiled_unit
 from sim.kernel.state.rows import detach_from_instance, free_task, signal_control_plane
-from sim.kernel.state.tables import STATE
+from sim.kernel.state.tables import STATE, annex
 
 
 @kernel(void, STATE, i8, i8, i8)
@@ -244,6 +244,7 @@ def crash_instance(S, host, silent):
     instance.closed = 0
     instance.first_resident = NONE
     instance.last_resident = NONE
+    annex(S).slots[host].opening = 0
     instance.top = NONE
     instance.queue_head = NONE
     instance.queue_tail = NONE

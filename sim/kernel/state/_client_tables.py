@@ -57,6 +57,7 @@ SESSION = row(
 SLOTS = row(
     ("limit", "i4"),  # 0: none
     ("held", "i4"),  # by long-lived connections
+    ("opening", "i4"),  # requests present that open one
     ("carriers", "i4"),  # accepted TCP connections that only carry the requests of those, and so do not count again
 )
 """The connection slots of an instance."""

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from sim.core.compiled.draws import derive
-from sim.core.compiled.jit import i8, kernel, void
+from sim.core.compiled.jit import b1, i8, kernel, void
 from sim.core.compiled.keys import BRANCH
 from sim.kernel.state.codes import DATA, FREE, GONE, NONE, SEVERED, SIGNAL_ENDED, UNTIMED
 from sim.kernel.state.events import schedule
@@ -125,15 +125,28 @@ def free_call(S, row):
     free_row(S.calls, S.call, row)
 
 
+@kernel(b1, STATE, i8)
+def _opens_connection(S, row):
+    """Return whether a task is the request that opens a long-lived connection."""
+    task = S.task[row]
+    if task.edge == NONE or task.source == NONE or not annex(S).is_carrier[task.edge]:
+        return False
+    return annex(S).client_class[task.source].is_long_lived != 0
+
+
 @kernel(void, STATE, i8, inline=True)
 def attach_to_instance(S, row):
     """Add a task or branch to its instance's list of resident tasks."""
     add_resident(S.instance[S.task[row].instance], S.task, row)
+    if S.clients_unit and _opens_connection(S, row):
+        annex(S).slots[S.task[row].instance].opening += 1
 
 
 @kernel(void, STATE, i8, inline=True)
 def detach_from_instance(S, row):
     remove_resident(S.instance[S.task[row].instance], S.task, row)
+    if S.clients_unit and _opens_connection(S, row):
+        annex(S).slots[S.task[row].instance].opening -= 1
 
 
 @kernel(i8, STATE, i8)
