@@ -9,7 +9,6 @@ from sim.model import Model
 from sim.model.steps.behaviour import Behaviour
 from sim.model.steps.mutex import Mutex
 from sim.model.steps.step import Step, walk_steps
-from sim.scenario.analysis.operational import analyse_loads
 
 CONTROL_EVENT = 80
 """The work of one event of the control plane, which runs in Python."""
@@ -43,6 +42,8 @@ def has_python_steps(model: Model) -> bool:
 
 def python_events_per_run(model: Model) -> float:
     """Return the charge for the steps that one run is expected to execute in Python, as a number of events."""
+    from sim.scenario.analysis.operational import analyse_loads
+
     loads = analyse_loads(model)
     return model.run.duration_s * sum(
         endpoint.rate_per_s * reached * _python_step_events(step)

@@ -34,7 +34,7 @@ def test_verdicts_answer_page_and_stored_results_use_the_chosen_measure(tmp_path
     plain, slow = (StateResults(results.only([name])) for name in results.variants)
     assert headline(slow)["text"].startswith("Time of a job 2.0")
     told = change_verdict(plain, slow, "slower")
-    assert told["verdict"] == "worse" and told["text"].startswith("time of a job 2.0")
+    assert told["verdict"] == "worse" and told["text"].startswith("time of a job rises from 1,000 ms to 2.0")
     save_results(results, tmp_path)
     assert verdicts(sim.load_results(tmp_path).compare()) == (verdict,)
 

@@ -81,7 +81,9 @@ def test_the_risk_of_a_collapse_is_the_clopper_pearson_bound(runs: int, collapse
 
 def test_expensive_runs_are_repeated_less_often() -> None:
     (run,) = sim.run(sim.load_text(TWO_SERVICES, "two.yaml"), replications=1, workers=1).runs
-    counts = [runs_to_confirm([replace(run, events=events)], None) for events in (1, EVENTS // 20, EVENTS)]
+    counts = [
+        runs_to_confirm([replace(run, events=events, control_events=0)], None) for events in (1, EVENTS // 20, EVENTS)
+    ]
     assert counts == [MOST_RUNS, 20, FEWEST_RUNS] and runs_to_confirm([run], 200) == 200
 
 

@@ -161,6 +161,7 @@ traffic: {users: {to: web, arrivals: poisson(20/s), balance: random}}
 }
 PATIENT = "{timeout: 10s, failures: 6}"
 CURED = {
+    "reconnect_storm": ("long_lived: {}", "long_lived: {backoff: {initial: 1min}}"),
     "duplicate_effects": ("transaction", "idempotent"),
     "duplicate_effects of a redelivery": ("transaction", "idempotent"),
     "single_replica": ("{cpu: 5ms}", "{cpu: 5ms, instances: 3}"),

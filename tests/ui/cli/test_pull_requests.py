@@ -167,7 +167,8 @@ def test_the_action_reports_changed_new_and_deleted_scenarios(folder, monkeypatc
 
     status, summary, outputs = run_action(folder / "runner", scenarios="my plans/*.yaml\n", base=base, replications="3")
     assert status == 1, summary
-    for text in ("`my plans/$HOME @new.yaml`", "is new", "was deleted", "**Worse: p9", "instances: 2 → 1", "**Failed"):
+    verdict = "**Trade-off: monthly cost falls from 20.0 to 10.0 (50 % less), but p9"
+    for text in ("`my plans/$HOME @new.yaml`", "is new", "was deleted", verdict, "instances: 2 → 1", "**Failed"):
         assert text in summary, summary
     assert Path(outputs["steps.compare.outputs.comment-file"]).read_text() == summary
     assert outputs["steps.compare.outputs.key"].startswith(outputs["steps.kernel.outputs.key"])
