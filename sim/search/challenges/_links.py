@@ -12,7 +12,7 @@ from sim.scenario._editing.editing import parse_value, set_value_in_text
 from sim.scenario._links import DAMAGED, MARK, pack_link, unpack_link
 from sim.scenario._yaml.files import SUFFIXES, read_scenario
 from sim.scenario._yaml.reader import read_tree
-from sim.search.challenges.definition import catalog_files
+from sim.search.challenges.definition import _bundled_files
 
 LINK_SUFFIXES = (".txt", ".url", ".webloc", ".html", ".htm")
 """The kinds of file in a folder of solutions that are searched for a link."""
@@ -24,7 +24,7 @@ def challenge_link(given: str, name: str, site: str) -> str:
     """Return a link that carries a challenge of the catalog or of a file. Raises: DsimError."""
     if not re.fullmatch(r"https?://[^\s/?#]+\S*", site):
         raise DsimError("share: add the address of a site that dsim site wrote, such as https://example.org/dsim/")
-    file = {"name": f"{name}.yaml", "text": read_scenario(catalog_files().get(given, given)), "changes": []}
+    file = {"name": f"{name}.yaml", "text": read_scenario(_bundled_files().get(given, given)), "changes": []}
     folder = re.sub(r"(/(index|play)\.html|/)?([?#].*)?$", "", site, count=1)
     return f"{folder}/play.html{FILE_MARK}{pack_link({'file': file})}"
 
@@ -38,7 +38,7 @@ def read_solution(given: str | Path) -> str:
     if is_link(given):
         return _solution_in_link(str(given))
     text = read_scenario(given)
-    return _solution_in_link(text) if MARK in text and Path(given).suffix.lower() not in SUFFIXES else text
+    return _solution_in_link(text) if MARK in text and Path(given).suffix.lower() not in (*SUFFIXES, ".py") else text
 
 
 def _solution_in_link(text: str) -> str:
@@ -62,6 +62,8 @@ def solution_with_state(text: str, overrides: Iterable[str], state: Mapping[str,
     changes = {key: value for key, _, value in (override.partition("=") for override in overrides)} | state["set"]
     if len(changes) > MAX_CHANGES:
         raise DsimError(f"The solution moves {len(changes)} sliders; at most {MAX_CHANGES} are allowed.")
+    if not changes and state["variant"] == "":  # the text is the whole solution, and may be the code of a lab
+        return text
     tree, variant = read_tree(text, "solution")[0], state["variant"]
     variants = tree.get("variants") or {}
     if variant in variants and variant != tree.get("baseline", next(iter(variants))):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import textwrap
 from collections.abc import Callable
 from concurrent.futures import Executor
@@ -17,6 +18,7 @@ from sim.scenario._builder.system import scenario_file
 from sim.scenario._editing.editing import parse_value, set_value_in_text
 from sim.scenario._variants.patch import override_texts
 from sim.scenario.loader import Overrides, ScenarioLike, load_untrusted_text
+from sim.search.challenges._lab_grading import grade_in_subprocess
 from sim.search.challenges._links import is_link, read_solution
 from sim.search.challenges.class_results import ClassResults, grade_submissions
 from sim.search.challenges.definition import ChallengeDefinition, catalog_files, read_challenge
@@ -40,6 +42,10 @@ class Challenge(NotebookDisplay):
         return self.definition.name
 
     @property
+    def _solution_file(self) -> str:
+        return re.sub(r"\W", "_", f"my_{self.name}") + ".py" if self.definition.code else f"my-{self.name}.yaml"
+
+    @property
     def sentences(self) -> list[str]:
         """Return the task, the goal, the budget, the keys that may change, and the question to predict."""
         definition = self.definition
@@ -48,14 +54,19 @@ class Challenge(NotebookDisplay):
             f"{definition.title}. {definition.task}",
             f"Goal: {' and '.join(claim.text for claim in definition.goal)}{faults}",
             definition.budget and f"Budget: {' and '.join(claim.text for claim in definition.budget)}",
-            f"You may change: {'; '.join(change.text for change in definition.may_change)}",
+            definition.may_change and f"You may change: {'; '.join(change.text for change in definition.may_change)}",
             definition.prediction and f"Predict first: {definition.prediction.question}",
         ]
         return [line for line in lines if isinstance(line, str)]
 
     @property
     def starting_text(self) -> str:
-        """Return the scenario to start from, with the task as a comment, and with what a fix may change."""
+        """Return the scenario to start from, with the task as a comment, and with what a fix may change.
+
+        For a lab, return the code to start from.
+        """
+        if self.definition.code:
+            return self.definition.code
         notes = [*self.sentences, "The grading ignores failures: and expect:, so use them for your own experiments"]
         lines = [line for note in notes for line in textwrap.wrap(note, COMMENT_WIDTH, subsequent_indent="  ")]
         text = "".join(f"# {line}\n" for line in lines) + self.definition.scenario_text
@@ -66,7 +77,7 @@ class Challenge(NotebookDisplay):
 
     def solution_text(self, changes: Overrides = ()) -> str:
         """Return the starting text with changes, which are written as for `sim.load`. Raises: DsimError."""
-        text = self.starting_text
+        text = self.definition.scenario_text if self.definition.code else self.starting_text
         for change in override_texts(changes):
             key, equals, value = change.partition("=")
             if not equals or not all(key.split(".")):
@@ -104,6 +115,7 @@ class Challenge(NotebookDisplay):
         workers: int | None = None,
         executor: Executor | None = None,
         progress: Callable[[str], None] = lambda text: None,
+        run_code: bool = False,
     ) -> Grade:
         """Grade a solution on fresh seeds, without faults and under each fault of the challenge.
 
@@ -113,8 +125,14 @@ class Challenge(NotebookDisplay):
             seed: the seed of the grading; by default one that the scenario does not use.
             workers, executor: as for `sim.run`.
             progress: called repeatedly with a line about the state of the grading.
+            run_code: allows running the solution of a lab, which is a Python file or a link, with your rights.
         Raises: DsimError if the file cannot be read. An invalid solution is `rejected` instead.
         """
+        self._check_consent(run_code)
+        if self.definition.code:
+            if changes or not isinstance(solution, str | Path | None):
+                raise DsimError(f"{self.name}: is a lab; give the path of a Python file, or a link")
+            return self._grade_lab(solution, seed, progress)
         if not isinstance(solution, str | Path | None):
             with scenario_file(solution) as file:
                 return self.grade(
@@ -124,9 +142,25 @@ class Challenge(NotebookDisplay):
         if solution is not None and (changes or not isinstance(solution, str | Path)):
             raise DsimError("grade: give either the path of a solution, or changes={KEY: VALUE}")
         text = self.solution_text(changes) if solution is None else read_solution(solution)
-        name = f"my-{self.name}.yaml" if is_link(solution) else str(solution or f"{self.name}.yaml")
+        name = self._solution_file if is_link(solution) else str(solution or f"{self.name}.yaml")
         seed = grading_seed(self.definition, seed)
         return grade_text(self.definition, text, name, seed, check_workers(workers, executor), progress)
+
+    def _grade_lab(self, solution: str | Path | None, seed: int | None, progress: Callable[[str], None]) -> Grade:
+        code = self.definition.code if solution is None else read_solution(solution)
+        name = self._solution_file if solution is None or is_link(solution) else str(solution)
+        seed = grading_seed(self.definition, check_plan(None, seed)[1])
+        progress(f"grading {name}")
+        return grade_in_subprocess(self.definition, code, name, seed)
+
+    def _check_consent(self, run_code: bool) -> None:
+        if self.definition.code and not run_code:
+            raise DsimError(
+                f"{self.name}: is a lab, so grading runs the solution's Python code with your rights. Read that code or "
+                "use a disposable machine, and add --run-code (in Python, run_code=True)"
+            )
+        if run_code and not self.definition.code:
+            raise DsimError(f"--run-code: has no effect, because {self.name} is not a lab; leave it out")
 
     def grade_folder(
         self,
@@ -136,8 +170,10 @@ class Challenge(NotebookDisplay):
         workers: int | None = None,
         executor: Executor | None = None,
         progress: Callable[[str], None] = lambda text: None,
+        run_code: bool = False,
     ) -> ClassResults:
         """Grade every file in a folder and its subfolders with the same seed. Raises: DsimError if there is none."""
+        self._check_consent(run_code)
         _, seed = check_plan(None, seed)
         seed = grading_seed(self.definition, seed)
         return grade_submissions(self.definition, Path(folder), seed, check_workers(workers, executor), progress)

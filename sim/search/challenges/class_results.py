@@ -19,6 +19,7 @@ from sim.experiment._storage.tables import make_data_frame
 from sim.experiment.display import NotebookDisplay
 from sim.scenario._links import MARK
 from sim.scenario._yaml.files import SUFFIXES, read_scenario
+from sim.search.challenges._lab_grading import grade_in_subprocess
 from sim.search.challenges._links import LINK_SUFFIXES, read_solution
 from sim.search.challenges.definition import ChallengeDefinition
 from sim.search.challenges.grading import Grade, grade_text
@@ -84,7 +85,10 @@ def escape_cell(text: str) -> str:
 def grade_submissions(
     challenge: ChallengeDefinition, folder: Path, seed: int, workers: Workers, progress: Callable[[str], None]
 ) -> ClassResults:
-    """Grade every file in a folder and its subfolders. Raises: DsimError if there is none."""
+    """Grade every file in a folder and its subfolders. For a lab, this runs their code.
+
+    Raises: DsimError if there is no file.
+    """
     if not (paths := sorted(_submitted_files(folder))):
         raise DsimError(f"{folder}: has no files; give the folder with the solutions")
     grades = []
@@ -95,7 +99,12 @@ def grade_submissions(
             progress(f"{number} of {len(paths)}: {text}")
 
         try:
-            grades.append(grade_text(challenge, _read_submitted_file(path), name, seed, workers, report))
+            text = _read_submitted_file(path, is_code=bool(challenge.code))
+            if challenge.code:
+                report(f"grading {name}")
+                grades.append(grade_in_subprocess(challenge, text, name, seed))
+            else:
+                grades.append(grade_text(challenge, text, name, seed, workers, report))
         except DsimError as error:
             grades.append(Grade(challenge.name, name, seed, problems=(str(error),)))
         except Exception as error:  # one solution must not cost the whole class its grades
@@ -118,11 +127,12 @@ def _submitted_files(folder: Path) -> Iterator[Path]:
         )
 
 
-def _read_submitted_file(path: Path) -> str:
+def _read_submitted_file(path: Path, *, is_code: bool) -> str:
     if path.is_symlink():
         raise ScenarioErrors([f"{path.name}: is a symbolic link, which could lead to any file; submit the file itself"])
     if path.suffix.lower() in LINK_SUFFIXES and MARK in read_scenario(path):
         return read_solution(path)
-    if path.suffix.lower() not in SUFFIXES:
-        raise ScenarioErrors([f"{path.name}: is not a scenario; its name must end in {' or '.join(SUFFIXES)}"])
+    kind, suffixes = ("Python code", (".py",)) if is_code else ("a scenario", SUFFIXES)
+    if path.suffix.lower() not in suffixes:
+        raise ScenarioErrors([f"{path.name}: is not {kind}; its name must end in {' or '.join(suffixes)}"])
     return read_scenario(path)

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from contextlib import nullcontext
+from dataclasses import dataclass, replace
 from functools import cache, partial
 from pathlib import Path
 from typing import Any, TypeVar
@@ -18,11 +19,14 @@ from sim.scenario._yaml.files import read_scenario
 from sim.scenario._yaml.reader import read_tree
 from sim.scenario._yaml.tree import YamlMapping, locate_mark
 from sim.scenario.loader import load_untrusted_text
+from sim.search.challenges._lab_code import PROCESS, placeholder_process
 from sim.search.disturbances import KINDS, Disturbance
 from sim.search.objectives import read_metric, read_upper_bounds
 from sim.search.system import LintedSystem
 
 KEYS = ("title", "topic", "task", "goal", "budget", "may_change", "faults", "hints", "prediction", "scenario")
+_ALL_KEYS = (*KEYS, "difficulty", "code")
+_DIFFICULTIES = ("easy", "medium", "hard")
 FAULT_KEYS = ("kind", "target", "level", "for")
 PREDICTION_KEYS = ("question", "metric", "explanation")
 LEVEL_IS_OPTIONAL = frozenset({"stall", "crash", "hang", "node_crash", "zone_outage", "partition", "drain"})
@@ -58,21 +62,35 @@ class ChallengeDefinition:
     scenario_text: str
     start: LintedSystem
     """The unchanged scenario."""
+    difficulty: str = ""
+    code: str = ""
+    """The Python code to start from, if the challenge is a lab."""
+    _file_text: str = ""
 
 
 @cache
 def catalog_files() -> dict[str, Path]:
     """Return the file of each challenge that comes with dsim by its name, in the order of the course."""
-    files = sorted((Path(__file__).parent / "catalog").glob("*.yaml"))
+    return _files_in("catalog")
+
+
+@cache
+def _bundled_files() -> dict[str, Path]:
+    """Return the files of the catalog, followed by those of the labs."""
+    return catalog_files() | _files_in("labs")
+
+
+def _files_in(folder: str) -> dict[str, Path]:
+    files = sorted((Path(__file__).parent / folder).glob("*.yaml"))
     return {file.stem.lstrip("0123456789-"): file for file in files}
 
 
 def read_challenge(given: str | Path) -> ChallengeDefinition:
     """Read a challenge of the catalog by its name, or a challenge file. Raises: DsimError."""
-    name, path = (given, catalog_files()[given]) if given in catalog_files() else (Path(given).stem, Path(given))
+    name, path = (given, _bundled_files()[given]) if given in _bundled_files() else (Path(given).stem, Path(given))
     if not path.exists():
         advice = "give a name that dsim challenge lists, or the path of a challenge file"
-        raise DsimError(f"{unknown('challenge', str(given), catalog_files())}; {advice}")
+        raise DsimError(f"{unknown('challenge', str(given), _bundled_files())}; {advice}")
     return _parse_challenge(read_scenario(path), str(path), str(name))
 
 
@@ -80,7 +98,8 @@ def _parse_challenge(text: str, file: str, name: str) -> ChallengeDefinition:
     tree, problems = read_tree(text, file)
     if problems:
         raise ScenarioErrors([mark.message_prefix(file) + text for mark, text in problems])
-    return _ChallengeReader(tree, file).read_definition(name)
+    with placeholder_process() if "code" in tree else nullcontext():
+        return replace(_ChallengeReader(tree, file).read_definition(name), _file_text=text)
 
 
 @dataclass(frozen=True)
@@ -92,13 +111,14 @@ class _ChallengeReader:
         if "goal" not in self.tree and ("services" in self.tree or "traffic" in self.tree):
             raise DsimError(f"{self.file}: is a scenario, not a challenge; name the challenge first, then the solution")
         for key in self.tree:
-            self._parse_entry(key, partial(_check_key, KEYS, key))
+            self._parse_entry(key, partial(_check_key, _ALL_KEYS, key))
         text = self._parse_entry("scenario", _parse_text)
         above = "\n" * locate_mark(self.tree, ["scenario"]).line  # errors then have their line in the challenge file
         scenario = load_untrusted_text(above + text, self.file)
         start = LintedSystem(scenario, scenario.baseline, self.file)
         if start.model.run.warmup_auto:
             raise DsimError(f"{self.file}: run.warmup: got auto; must be a time, because the grading injects faults")
+        code = self._parse_entry("code", partial(self._parse_code, start)) if "code" in self.tree else ""
 
         def parse_claims(value: Any) -> tuple[Claim, ...]:
             return tuple(read_upper_bounds(_parse_text(value), start.model))
@@ -111,7 +131,9 @@ class _ChallengeReader:
             self._parse_entry("goal", parse_claims),
             self._parse_entry("budget", parse_claims) if "budget" in self.tree else (),
             tuple(
-                self._parse_list("may_change", lambda value: parse_allowed_change(_parse_text(value)), required=True)
+                self._parse_list(
+                    "may_change", lambda value: parse_allowed_change(_parse_text(value)), required=not code
+                )
             ),
             tuple(self._parse_list("faults", lambda value: _parse_fault(value, start))),
             tuple(self._parse_list("hints", _parse_text)),
@@ -120,7 +142,17 @@ class _ChallengeReader:
             else None,
             text,
             start,
+            self._parse_entry("difficulty", _parse_difficulty) if "difficulty" in self.tree else "",
+            code,
         )
+
+    def _parse_code(self, start: LintedSystem, value: Any) -> str:
+        for key in ("may_change", "prediction"):
+            if key in self.tree:
+                raise MistakeError(f"makes this a lab, which cannot have {key}; remove one of the two")
+        if not any(start.value_in_file(f"services.{name}.process") == PROCESS for name in start.form.services):
+            raise MistakeError(f"no service runs it; write process: {PROCESS} in a service of the scenario")
+        return _parse_text(value)
 
     def _parse_entry(self, key: str, parse: Callable[[Any], T], index: int | None = None) -> T:
         """Parse a top-level entry or one of its items, and add its line to any error. Raises: DsimError."""
@@ -154,6 +186,12 @@ def _parse_text(value: Any, key: str = "") -> str:
         problem = "is missing" if value is None else f"got {show(value)}"
         raise MistakeError(f"{f'{key}: ' if key else ''}{problem}; must be a text")
     return value
+
+
+def _parse_difficulty(value: Any) -> str:
+    if value not in _DIFFICULTIES:
+        raise MistakeError(f"got {show(value)}; must be one of {', '.join(_DIFFICULTIES)}")
+    return str(value)
 
 
 def _parse_mapping(value: Any, keys: Sequence[str]) -> Mapping[str, Any]:

@@ -57,6 +57,9 @@ class GradedTest:
     """Why requests failed or were slow, if the test failed."""
     command: str = ""
     """The command that repeats the runs of the test."""
+    _overrides: tuple[str, ...] = ()
+    """The changes of the solution that repeat the test, if it failed."""
+    _worst_run: int = 0
 
 
 @dataclass(frozen=True, repr=False)
@@ -201,5 +204,9 @@ def _graded_test(trial: FaultTrial, trials: FaultTrials, claims: Sequence[Claim]
     cause = summary.why or (summary.cause.sentence if summary.cause else "")
     variant = ["--variant", system.variant] if len(system.scenario.variants) > 1 else []
     start = shlex.join(["dsim", "run", system.file, *variant, "--seed", str(trials.seed), "--replications", str(runs)])
-    options = format_set_options({"failures": "null"} | trial.changes)
-    return GradedTest(name, False, _measured_text(judged) + collapse, runs, cause, f"{start} {options}")
+    changes = {"failures": "null"} | trial.changes
+    command = f"{start} {format_set_options(changes)}"
+    changes |= {"run.seed": str(trials.seed), "run.replications": str(runs)}
+    overrides = tuple(f"{key}={value}" for key, value in changes.items())
+    worst = max(range(runs), key=lambda run: (trial.outcomes[run].is_collapsed, trial.outcomes[run].excess))
+    return GradedTest(name, False, _measured_text(judged) + collapse, runs, cause, command, overrides, worst)

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import shlex
+from collections.abc import Mapping
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated
+from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
 
@@ -23,7 +24,7 @@ ACTIONS = {
     "predict": ("VALUE",),
     "hint": ("VALUE",),
     "share": ("VALUE",),
-    "grade": ("VALUE", "--out", "--seed", "--workers"),
+    "grade": ("VALUE", "--out", "--seed", "--workers", "--run-code"),
 }
 """The arguments and options that each action accepts after the name of a challenge."""
 
@@ -48,6 +49,9 @@ def challenge(
     workers: Annotated[
         int | None, typer.Option(help="The number of parallel runs; by default automatic.", metavar="N")
     ] = None,
+    run_code: Annotated[
+        bool, typer.Option("--run-code", help="Let grade run the Python code of a lab's solutions, with your rights.")
+    ] = False,
 ) -> None:
     """Practice with design exercises that grade themselves.
 
@@ -59,13 +63,15 @@ def challenge(
         from sim.search.challenges._links import challenge_link, is_link
         from sim.search.challenges.challenge import load_challenge
 
-        _check_arguments(action, name, {"VALUE": value, "--out": out, "--seed": seed, "--workers": workers})
+        given = {"VALUE": value, "--out": out, "--seed": seed, "--workers": workers, "--run-code": run_code or None}
+        _check_arguments(action, name, given)
         if name is None:
             _print_catalog()
             return
         exercise = load_challenge(name)
         enable_garbage_collector()
-        default_file = Path(f"my-{exercise.name}.yaml")
+        default_file = Path(exercise._solution_file)
+        settings = {"seed": seed, "workers": workers, "run_code": run_code}
         if action == "start":
             _write_starting_file(exercise, name, out or default_file)
         elif action == "hint":
@@ -75,16 +81,16 @@ def challenge(
         elif action == "share":
             print(challenge_link(name, exercise.name, value or ""))
         elif not is_link(value) and Path(value or default_file).is_dir():
-            _grade_folder(exercise, Path(value or default_file), out, seed, workers, stage)
+            _grade_folder(exercise, Path(value or default_file), out, settings, stage)
         elif out is not None:
             raise DsimError("--out: writes the grades of a folder; give a folder of solutions, or leave it out")
         else:
             _grade_file(
-                exercise, name, value if value and is_link(value) else Path(value or default_file), seed, workers, stage
+                exercise, name, value if value and is_link(value) else Path(value or default_file), settings, stage
             )
 
 
-def _check_arguments(action: str, name: str | None, given: dict[str, object]) -> None:
+def _check_arguments(action: str, name: str | None, given: Mapping[str, object]) -> None:
     from sim.model.forms import unknown
 
     if action not in ACTIONS:
@@ -98,21 +104,31 @@ def _check_arguments(action: str, name: str | None, given: dict[str, object]) ->
 
 
 def _print_catalog() -> None:
-    from sim.search.challenges.challenge import list_challenges
+    from sim.search.challenges.challenge import load_challenge
+    from sim.search.challenges.definition import _bundled_files
     from sim.ui.report.challenges import catalog_grid
 
-    print_answer(["dsim challenge start NAME begins one of these exercises"], [catalog_grid(list_challenges())])
+    challenges = [load_challenge(name) for name in _bundled_files()]
+    print_answer(["dsim challenge start NAME begins one of these exercises"], [catalog_grid(challenges)])
 
 
 def _write_starting_file(exercise: Challenge, name: str, path: Path) -> None:
     from sim.experiment._storage.folder import write_atomically
 
-    if path.exists():
-        raise DsimError(f"{path}: exists, and may hold your solution; choose another file with --out")
-    write_atomically(path, exercise.starting_text.encode())
+    texts = {path: exercise.starting_text}
+    run, grade = ["run", str(path)], ["challenge", "grade", name, str(path)]
+    if exercise.definition.code:
+        if path.suffix != ".py" or not path.stem.isidentifier():
+            raise DsimError(f"--out: got {path}; a lab needs the name of a Python module, such as my_lab.py")
+        texts[scenario := path.with_suffix(".yaml")] = exercise.definition.scenario_text
+        run, grade = ["run", str(scenario), "--plugin", str(path)], [*grade, "--run-code"]
+    if existing := next(filter(Path.exists, texts), None):
+        raise DsimError(f"{existing}: exists, and may hold your solution; choose another file with --out")
+    for file, text in texts.items():
+        write_atomically(file, text.encode())
     print_answer(exercise.sentences)
     steps = [["challenge", "predict", name, "VALUE"]] if exercise.definition.prediction else []
-    steps += [["run", str(path)], ["challenge", "grade", name, str(path)]]
+    steps += [run, grade]
     commands = [f"  {shlex.join(['dsim', *step])}" for step in steps]
     print(*map(escape_control_characters, ["", f"Wrote {path}. Edit it, and use:", *commands]), sep="\n")
 
@@ -134,7 +150,7 @@ def _check_prediction(exercise: Challenge, predicted: str | None) -> None:
 
 
 def _grade_file(
-    exercise: Challenge, name: str, path: str | Path, seed: int | None, workers: int | None, stage: CommandStage
+    exercise: Challenge, name: str, path: str | Path, settings: Mapping[str, Any], stage: CommandStage
 ) -> None:
     from sim.core.errors import ScenarioErrors
     from sim.search.challenges._links import LINK_SUFFIXES
@@ -142,7 +158,7 @@ def _grade_file(
     from sim.ui.report.challenges import grade_grids
 
     with status_line(False, stage.mark_simulation_started) as show_status:
-        grade = exercise.grade(path, seed=seed, workers=workers, progress=show_status)
+        grade = exercise.grade(path, progress=show_status, **settings)
     if grade.problems:
         raise ScenarioErrors(list(grade.problems))
     print_answer(grade.sentences, grade_grids(grade))
@@ -156,7 +172,7 @@ def _grade_file(
 
 
 def _grade_folder(
-    exercise: Challenge, folder: Path, out: Path | None, seed: int | None, workers: int | None, stage: CommandStage
+    exercise: Challenge, folder: Path, out: Path | None, settings: Mapping[str, Any], stage: CommandStage
 ) -> None:
     from sim.experiment._storage.folder import check_file_writable
     from sim.ui.cli.progress import status_line
@@ -167,7 +183,7 @@ def _grade_folder(
             raise DsimError(f"--out: got {out}; must end in .csv")
         check_file_writable(out)
     with status_line(False, stage.mark_simulation_started) as show_status:
-        results = exercise.grade_folder(folder, seed=seed, workers=workers, progress=show_status)
+        results = exercise.grade_folder(folder, progress=show_status, **settings)
     if out is not None:
         results.save_csv(out)
     reasons = (

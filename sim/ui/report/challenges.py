@@ -15,8 +15,16 @@ MAX_SUBMISSION_ROWS = 100
 
 def catalog_grid(challenges: Sequence[Challenge]) -> TextTable:
     """Return a table with one row per challenge."""
-    rows = [[one.name, one.definition.topic, one.definition.title] for one in challenges]
-    return TextTable("", ["challenge", "topic", "title"], rows, names=3)
+    rows = [
+        [
+            one.name,
+            one.definition.difficulty,
+            "coding lab" if one.definition.code else one.definition.topic,
+            one.definition.title,
+        ]
+        for one in challenges
+    ]
+    return TextTable("", ["challenge", "level", "topic", "title"], rows, names=4)
 
 
 def grade_grids(grade: Grade) -> list[TextTable]:

@@ -1,5 +1,6 @@
 title: One slow server among six
 topic: balancing
+difficulty: easy
 task: Six servers share the load equally. When one of them becomes slow, a queue builds up there while the others idle
 goal: p99 < 400ms
 budget: cost < 200
@@ -15,7 +16,7 @@ prediction:
     many seconds. About 7 % of all requests are affected, which is far more than the 1 % that p99 ignores
 hints:
   - Round robin sends the slow server its full share. What could a client observe that reveals a slow server?
-  - A slow server has more requests in flight than the others. dsim list shows balancing policies that count them
+  - A slow server has more requests in flight than the others. Some balancing policies count them
   - "Try balance: least_outstanding, and keep six instances"
 scenario: |
   run: {duration: 60s, warmup: 5s}

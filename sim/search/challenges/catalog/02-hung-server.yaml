@@ -1,5 +1,6 @@
 title: A server that never responds
 topic: timeouts and retries
+difficulty: easy
 task: A gateway calls four stock servers without a timeout. One hung server is enough to block every gateway thread
 goal: errors < 0.5% and p99 < 400ms
 budget: cost < 200

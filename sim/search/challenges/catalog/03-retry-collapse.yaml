@@ -1,5 +1,6 @@
 title: Retries that keep an outage alive
 topic: timeouts and retries
+difficulty: medium
 task: >-
   One query in ten fails with a transient error, so the shop retries. But after a short stall of the database, those
   retries overload it permanently. The shop may not wait longer than 500 ms for a query

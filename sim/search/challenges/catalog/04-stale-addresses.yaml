@@ -1,5 +1,6 @@
 title: Clients that keep calling a dead server
 topic: discovery
+difficulty: hard
 task: >-
   Clients find three servers through DNS, and you cannot make them retry. When a server dies, they keep calling it until
   the provider notices and their cached addresses expire

@@ -1,8 +1,9 @@
 title: How far to split a monolith
 topic: monolith or services
+difficulty: medium
 task: >-
-  Every ten seconds, a batch of reports takes the CPU away from the shoppers. Choose one of three architectures with
-  baseline:, and size it so that it also survives the crash of any one instance
+  Every ten seconds, a batch of reports takes the CPU away from the shoppers. Choose one of three architectures,
+  and size it so that it also survives the crash of any one instance
 goal: shoppers.p99 < 70ms and reports.p99 < 8s
 budget: cost < 130
 may_change:
@@ -17,7 +18,7 @@ prediction:
     The mean utilization hides the batches. While one runs, each checkout shares a core with ten reports, so it
     takes more than ten times as long
 hints:
-  - Run dsim compare on your file. Which two kinds of work must not share a core?
+  - Compare the three architectures. Which two kinds of work must not share a core?
   - Every service needs two instances to survive a crash, so each further service has a minimum price
   - "Try baseline: two_services with two instances of each"
 scenario: |

@@ -1,5 +1,6 @@
 title: A cache that starts empty
 topic: caching
+difficulty: medium
 task: >-
   The database can serve 200 requests a second, and the shop gets 360. A cache closes the gap, but every restart of the
   shop empties it
@@ -19,7 +20,7 @@ prediction:
     The misses are less than twice the database's capacity, but its queue grows until every query waits longer than
     the timeout. From then on the database works only for callers that have given up, and no response fills the cache
 hints:
-  - Use dsim run --full to see the hit ratio. The database needs a hit ratio well above 45 %
+  - How many requests reach the database? The database needs a hit ratio well above 45 %
   - After a restart the database is overloaded. A response that arrives after the timeout never reaches the cache
   - The database serves 100 requests in 500 ms, so bound its queue well below that. Use the largest cache
 scenario: |

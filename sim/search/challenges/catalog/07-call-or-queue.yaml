@@ -1,8 +1,9 @@
 title: Send the mail later
 topic: queues
+difficulty: easy
 task: >-
   Each order sends a mail, and the mail service sometimes stalls. Orders must stay fast, and their mail must still leave
-  soon. Choose a call or a queue with baseline:, and size the mail service
+  soon. Choose a call or a queue, and size the mail service
 goal: p99 < 300ms and done_p99 < 15s
 budget: cost < 160
 may_change:

@@ -1,5 +1,6 @@
 title: More consumers, and the same lag
 topic: queues
+difficulty: easy
 task: Billing reads orders from a Kafka topic, and falls behind in every sale. Keep the lag short
 goal: done_p99 < 5s
 budget: cost < 200
@@ -16,7 +17,7 @@ prediction:
     The topic has one partition, and a partition has one consumer. So three consumers idle, and the lag grows by 5
     orders a second for as long as the load lasts
 hints:
-  - Use dsim run --full to see how busy the consumers are. How many of them can read one partition?
+  - Look at how busy each consumer is. How many of them can read one partition?
   - The peak may be three times the normal load. The busiest consumer decides the lag, so spread the partitions evenly
   - Try six consumers with six partitions
 scenario: |

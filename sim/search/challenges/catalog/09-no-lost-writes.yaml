@@ -1,5 +1,6 @@
 title: Fail over without losing a write
 topic: replication
+difficulty: medium
 task: >-
   A database must survive the loss or the isolation of its zone without losing an acknowledged write, and writes must
   stay fast. A second zone is 1 ms away, and a third 40 ms

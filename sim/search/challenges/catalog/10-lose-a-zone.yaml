@@ -1,5 +1,6 @@
 title: Survive the loss of a zone
 topic: cost
+difficulty: hard
 task: >-
   A shop runs in three zones. It must survive the loss of any one of them, and a busy half minute, for less than 950 a
   month

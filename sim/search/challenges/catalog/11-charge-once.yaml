@@ -1,5 +1,6 @@
 title: Charge each customer once
 topic: correctness
+difficulty: medium
 task: >-
   The checkout retries slow payments, and customers complain that they were charged twice, although the payment service
   has an idempotency key. Stop the double charges, and keep the orders flowing

@@ -1,8 +1,9 @@
 title: Ship every order
 topic: correctness
+difficulty: medium
 task: >-
   The shop commits an order and then publishes an event, and some orders are never shipped. Each order must be shipped
-  once, and soon. Choose a design with baseline:, and tune it
+  once, and soon. Choose a design, and tune it
 goal: violations <= 0 and consistent_mean < 500ms
 budget: cost < 200
 may_change:

@@ -1,5 +1,6 @@
 title: Finish the saga
 topic: correctness
+difficulty: hard
 task: >-
   A booking reserves a seat and then charges a card. If the card is declined, a saga releases the seat. Yet seats stay
   reserved without a payment. Make every booking complete, or leave nothing behind

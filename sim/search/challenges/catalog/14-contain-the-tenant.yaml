@@ -1,5 +1,6 @@
 title: Contain a poisonous tenant
 topic: isolation
+difficulty: hard
 task: One tenant's requests crash every worker that they reach. You cannot block it. Keep nearly all the others unharmed
 goal: tenants_affected < 6%
 budget: cost < 290

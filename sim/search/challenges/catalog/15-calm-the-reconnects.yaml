@@ -1,5 +1,6 @@
 title: Calm the reconnects
 topic: connections
+difficulty: medium
 task: >-
   A gateway holds 3,000 WebSockets, and opening one checks a token. After a restart of the gateway, most clients never
   get back in. Bring them back soon

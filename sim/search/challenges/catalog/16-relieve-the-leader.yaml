@@ -1,5 +1,6 @@
 title: Relieve the registry's leader
 topic: service discovery
+difficulty: easy
 task: A monitoring system lists services in Consul, and times out. Its lists may be a moment old. Make them fast again
 goal: p99 < 100ms
 budget: cost < 250
