@@ -58,6 +58,7 @@ nav:
           - guide/workloads.md
           - guide/counterexamples.md
       - guide/challenges.md
+      - guide/lessons.md
       - guide/site.md
       - guide/extending.md
       - guide/mcp.md

@@ -25,15 +25,25 @@ const ENTRIES = [
   "picture",
   "site/site",
   "site/worker",
+  "site/lab-worker",
   "site/home",
+  "site/lesson",
+  "site/challenge",
   "notebook/notebook",
   "notebook/widget",
 ];
+
+// The pages of a site share one copy of the picture.
+const sharedPicture = {
+  name: "shared picture",
+  setup: ({ onResolve }) => onResolve({ filter: /\.\.\/picture$/ }, () => ({ path: "./picture.js", external: true })),
+};
 
 for (const entry of ENTRIES) {
   const { outputFiles, metafile } = await build({
     entryPoints: [`src/${entry}.ts`],
     outdir: "../sim/ui/page/web",
+    plugins: [sharedPicture],
     bundle: true,
     minify: true,
     format: "esm",

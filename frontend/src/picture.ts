@@ -4,8 +4,9 @@ import "./canvas/styles";
 import { createElement } from "react";
 import { createRoot } from "react-dom/client";
 import { Viewer } from "./canvas/viewer";
-import type { StoredRun } from "./data/protocol";
+import type { Drawing, StoredRun } from "./data/protocol";
 import { reportSource } from "./data/report-source";
+import type { DataSource } from "./data/source";
 import { Page } from "./state/page";
 import { parseView, showView, type View } from "./state/view";
 
@@ -18,6 +19,16 @@ interface Options {
   hasControls?: boolean;
   /** Called when the user clicks an instance of an open part. */
   onPress?: (instance: string) => void;
+}
+
+/** Fill `root` with a drawing that has no results until its page is opened. `draw` replaces the drawing. */
+export function mountLivePicture(root: HTMLElement, source: DataSource, variant: string, first: Drawing) {
+  const [page, mounted] = [new Page(source), createRoot(root)];
+  const draw = (drawing: Drawing) => mounted.render(createElement(Viewer, { page, drawing }));
+  page.state = { variant, set: {}, acts: [] };
+  root.classList.add("picture-alone");
+  draw(first);
+  return { page, draw };
 }
 
 /** Fill `root`, which must have a height. `run` is the `replies` of a site's `stored/NAME.json`. */

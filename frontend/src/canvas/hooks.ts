@@ -25,7 +25,7 @@ export function usePage<T>(page: Page, read: () => T) {
 
 /** Return the last complete result, with the structure that it belongs to. */
 export function useOutcome(page: Page, isBlank = false) {
-  const result = usePage(page, () => (isBlank ? null : page.last));
+  const result = usePage(page, () => (isBlank || page.isPredicting ? null : page.last));
   return useMemo(() => (result && page.structure ? { result, structure: page.structure } : undefined), [result, page]);
 }
 

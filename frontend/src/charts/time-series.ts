@@ -95,7 +95,7 @@ function layout(root: HTMLElement, data: ChartData, scale: AxisLimits) {
     slowest = middle + gap;
   const rate = (value: number) => middle - (middle - top) * Math.min(value / scale.rate, 1);
   const height_s = (value: number) =>
-    bottom - ((bottom - slowest) * Math.log(value / scale.fast)) / Math.log(scale.slow / scale.fast);
+    bottom - ((bottom - slowest) * Math.log((value || scale.fast) / scale.fast)) / Math.log(scale.slow / scale.fast);
   const delay = (value: number | null, lane = 0) =>
     value === null ? null : value < 0 ? none + lane * 0.4 * rem : height_s(value);
   return {

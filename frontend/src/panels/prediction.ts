@@ -12,13 +12,25 @@ export async function askPrediction(page: Page) {
   const key = `prediction of ${path}`;
   let expected = loadStored("sessionStorage", key);
   if (expected === null) {
+    page.withholdResults(true);
     expected = await ask(title, texts);
-    store("sessionStorage", key, expected);
+    page.withholdResults(false);
+    store("sessionStorage", key, expected ?? "");
+    if (expected !== null) showBothDesigns(page);
   }
   if (expected) document.getElementById("picture")!.before(reminder(expected, texts.look_at));
 }
 
-function ask(title: string, texts: ScenarioInfo["texts"]): Promise<string> {
+// A question about two variants compares them.
+function showBothDesigns(page: Page) {
+  const { variants, baseline } = page.info;
+  if (!page.can.act || variants.length !== 2) return;
+  page.reference = baseline;
+  page.change("the comparison", (state) => (state.variant = variants.find((name) => name !== baseline)!));
+}
+
+// Resolve to null if the user skips the question. The drawing stays visible beside it.
+function ask(title: string, texts: ScenarioInfo["texts"]): Promise<string | null> {
   const expected = make("textarea", { id: "expected", rows: 2, spellcheck: false });
   const look = make("button", { className: "main" }, "Show what happens");
   const dialog = make(
@@ -43,7 +55,7 @@ function ask(title: string, texts: ScenarioInfo["texts"]): Promise<string> {
   return new Promise((open) => {
     dialog.onclose = () => {
       dialog.remove();
-      open(dialog.returnValue === "skip" ? "" : expected.value.trim());
+      open(dialog.returnValue === "skip" ? null : expected.value.trim());
     };
   });
 }

@@ -29,7 +29,7 @@ export const fragmentOf = (address: string) => MARK + address.split(MARK)[1].rep
 
 // A scenario that is too large is omitted; the link then works only where that scenario is already open.
 export async function writeLink(page: Page) {
-  const { state, info, clock, last, structure, challenge } = page;
+  const { state, info, clock, last, structure } = page;
   const label = ({ key, positions }: Control) => [key, positions.find(({ value }) => value === state.set[key])?.label];
   const labels = Object.fromEntries(structure?.knobs.map(label) ?? []);
   const { open, hiddenTopics } = page.inside;
@@ -37,7 +37,6 @@ export async function writeLink(page: Page) {
   const link = {
     version: VERSION,
     file: info.file,
-    challenge,
     state,
     labels,
     shown,
@@ -55,6 +54,15 @@ export async function fileFragment(file: ScenarioFile) {
   return new Blob([JSON.stringify(link)]).size <= LARGEST ? FILE_MARK + (await pack(link)) : null;
 }
 
+/** The state of a solution whose text says everything. */
+export const UNCHANGED = { variant: "", set: {}, acts: [] };
+
+// Return the fragment that opens a challenge with a solution, or null if they are too large.
+export async function solutionFragment(challenge: ScenarioFile, solution: ScenarioFile) {
+  const link = { version: VERSION, file: { ...solution, id: "" }, challenge, state: UNCHANGED, at_s: 0 };
+  return new Blob([JSON.stringify(link)]).size <= LARGEST ? MARK + (await pack(link)) : null;
+}
+
 async function pack(link: object) {
   const json = JSON.stringify(link);
   const packed = await new Response(new Blob([json]).stream().pipeThrough(new CompressionStream("gzip"))).arrayBuffer();
@@ -69,7 +77,7 @@ export async function readLink(address: string): Promise<Link | { error: string 
 
 export async function readFileLink(fragment: string) {
   return fragment.startsWith(FILE_MARK)
-    ? decode(fragment.slice(FILE_MARK.length), ({ file }) => checkedFile(file))
+    ? decode(fragment.slice(FILE_MARK.length).split("&")[0], ({ file }) => checkedFile(file))
     : null;
 }
 

@@ -1,33 +1,91 @@
-// The messages between a site's page and its worker. sim/ui/_site/worker.py answers them.
+// The stored files of a site, and the messages between its pages and their worker. sim/ui/_site writes both.
 
-import type { ScenarioFile, ScenarioInfo, StoredRun } from "../data/protocol";
+import type { Drawing, ScenarioFile, ScenarioInfo, StoredRun } from "../data/protocol";
 
 /** The number of the message that says why the worker has stopped. */
 export const FAILED = -1;
 
+/** A key that a solution may change. An "open" one also takes typed values. "" means that it is not set. */
+export interface Choice {
+  key: string;
+  label: string;
+  kind: "slider" | "menu" | "open";
+  value: string;
+  initial: string;
+  options: [value: string, label: string][];
+}
+
+/** A scenario, or the code of a lab. */
+export interface Solution {
+  text: string;
+  choices: Choice[];
+}
+
 export interface Challenge {
+  name: string;
   title: string;
   task: string;
-  rules: string[];
-  question: string;
+  difficulty: string;
+  is_lab: boolean;
+  goals: { label: string; limit: string }[];
+  prediction: { question: string; units: string[] } | null;
   hints: string[];
+  file_name: string;
+  start: Solution;
+}
+
+/** The measured value of a goal. */
+export interface Score {
+  value: string;
+  detail: string;
+  is_met: boolean | null;
+}
+
+export interface GradedTest {
+  test: string;
+  passed: boolean;
+  measured: string;
+  /** What repeats a failed test, and its worst run. */
+  overrides: string[];
+  run: number;
 }
 
 export interface Grade {
   status: "passed" | "failed" | "rejected";
-  sentences: string[];
-  tests: { test: string; passed: boolean; measured: string }[];
-  text: string;
+  problems: string[];
+  tests: GradedTest[];
 }
 
-export interface Started {
+export interface Shown {
   opening: ScenarioInfo;
-  challenge: Challenge | null;
+  drawing: Drawing;
+  /** What the code of a lab printed. */
+  output?: string;
 }
+
+export type Started = { opening: ScenarioInfo; challenge: null } | (Shown & { challenge: Challenge });
 
 /** A scenario or challenge. Those that the site lists come with the replies to the page's first requests. */
 export interface Content {
   file: ScenarioFile;
-  solution?: ScenarioFile | null;
-  replies?: StoredRun & { start: Started };
+  replies?: Partial<StoredRun> & { start: Started };
+}
+
+export type Prose = (string | { tag: keyof HTMLElementTagNameMap; href?: string; children: Prose })[];
+
+export interface Step {
+  title: string;
+  view: { variant: string; at: number; until: number; speed: number; open: string[]; messages: boolean };
+  text: Prose;
+  answers: { text: string; is_right: boolean }[];
+  explanation: Prose;
+}
+
+export interface Lesson {
+  title: string;
+  steps: Step[];
+  /** One for each step. */
+  runs: StoredRun[];
+  /** The name of the next lesson. */
+  next?: string;
 }

@@ -5,29 +5,14 @@ import { make } from "../common/dom";
 import { liveSource } from "../data/live-source";
 import type { Reply } from "../data/protocol";
 import { liveTools } from "../live-tools";
-import { FILE_MARK, readFileLink, readLink } from "../sharing/link";
-import { challengePanel } from "./challenge-panel";
-import type { Content, Started } from "./protocol";
+import { FILE_MARK } from "../sharing/link";
+import { forwardTo, LOADING, readContent } from "./content";
+import type { Started } from "./protocol";
 import { Simulator } from "./simulator";
 import { workerTransport } from "./worker-transport";
 
-const LOADING = "Loading the simulator. The first visit downloads about 18 MB.";
 const STORED = "This is a stored result. The simulator is loading.";
 const INSTALLED = "Plugins and data files need the installed dsim.";
-const MINIMAL = "services:\n  api: {cpu: 5ms}\ntraffic:\n  users: {to: api, arrivals: poisson(10/s)}\n";
-
-async function readContent(): Promise<Content | { error: string }> {
-  const link = await readLink(location.hash);
-  if (link && "error" in link) return link;
-  if (link?.challenge) return { file: link.challenge, solution: link.file };
-  const file = link?.file ?? (await readFileLink(location.hash));
-  if (file) return "error" in file ? file : { file };
-  const name = new URLSearchParams(location.search).get("open");
-  if (!name) return { file: { name: "system.yaml", text: MINIMAL, changes: [] } };
-  return fetch(new URL(`stored/${encodeURIComponent(name)}.json`, import.meta.url))
-    .then((response) => response.json())
-    .catch(() => ({ error: `This site has no scenario or challenge called ${name}.` }));
-}
 
 async function openSite() {
   const simulator = new Simulator();
@@ -39,19 +24,17 @@ async function openSite() {
 
   const content = await readContent();
   if ("error" in content) return status.replaceChildren(content.error);
-  const { file, solution, replies } = content;
-  const starting = simulator.request<Started>("start", { file, solution });
+  const { file, replies } = content;
+  if (/^goal:/m.test(file.text)) return forwardTo("challenge"); // without waiting for the worker to say so
+  const starting = simulator.request<Started>("start", { file });
   const { opening, challenge, error }: Reply<Started> = replies?.start ?? (await starting);
   if (error) return status.replaceChildren(error, make("small", {}, INSTALLED));
+  if (challenge) return forwardTo("challenge");
   status.remove();
 
   const source = liveSource(workerTransport(simulator, opening, replies, () => window.page.notice("", "stored")));
   await start(source, (page) => {
     if (replies) queueMicrotask(() => page.notice(STORED, "stored"));
-    if (challenge) {
-      page.challenge = file;
-      document.querySelector("main")?.prepend(challengePanel(page, simulator, challenge, file));
-    }
     return liveTools(page, source);
   });
 }

@@ -5,7 +5,6 @@ import type {
   Query,
   Reply,
   Result,
-  ScenarioFile,
   ScenarioInfo,
   State,
   Structure,
@@ -54,7 +53,7 @@ export class Page {
   view: number | null = null; // the run that the user selected
   reference: string | null = null; // the variant to compare with, instead of the state before the last change
   trace: Trace | null = null;
-  challenge?: ScenarioFile; // on a site, the challenge that this scenario solves; links carry it
+  isPredicting = false; // whether the picture withholds the results
   isAddingRuns = false; // whether runs are added until the comparison is conclusive
   notices = new Map<string, string>(); // topic → sentence
   reducedMotion = matchMedia("(prefers-reduced-motion: reduce)").matches;
@@ -238,6 +237,11 @@ export class Page {
     this.notice("");
     this.emit("state");
     this.#scheduler.ask();
+  }
+
+  withholdResults(isPredicting: boolean) {
+    this.isPredicting = isPredicting;
+    this.emit("clock");
   }
 
   selectRun(replication: number) {

@@ -156,8 +156,8 @@ class Challenge(NotebookDisplay):
     def _check_consent(self, run_code: bool) -> None:
         if self.definition.code and not run_code:
             raise DsimError(
-                f"{self.name}: is a lab, so grading runs the solution's Python code with your rights. Read that code or "
-                "use a disposable machine, and add --run-code (in Python, run_code=True)"
+                f"{self.name}: is a lab, so grading runs the solution's Python code with your rights. Read that code "
+                "or use a disposable machine, and add --run-code (in Python, run_code=True)"
             )
         if run_code and not self.definition.code:
             raise DsimError(f"--run-code: has no effect, because {self.name} is not a lab; leave it out")

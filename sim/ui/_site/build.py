@@ -1,4 +1,4 @@
-"""Write a site: two HTML files, and a folder of assets that is named by their hash, so that no cache mixes versions."""
+"""Write a site: its HTML files, and a folder of assets that is named by their hash, so that no cache mixes versions."""
 
 from __future__ import annotations
 
@@ -6,35 +6,43 @@ import re
 import shutil
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
+from itertools import pairwise
 from pathlib import Path
 
 from sim.core.errors import DsimError
 from sim.scenario.loader import ScenarioLike
 from sim.ui._site import content, pages, runtime
+from sim.ui.page._dispatch import to_json
 from sim.ui.page.bundle import WEB
 
 ASSETS = re.compile(r"dsim-[0-9a-f]{12}")
-PAGES = ("index.html", "play.html")
+PAGES = ("index.html", "play.html", "lesson.html", "challenge.html")
 UNUSED_ASSETS = ("index.html", "play.js", "notebook.js", "widget.js", "report.js", "report.css")
 
 
 def write_site(folder: str | Path, *files: ScenarioLike, progress: Callable[[str], None] = lambda text: None) -> Path:
     """Write a static site that simulates in the browser, and return the path of its home page.
 
-    `files` are the scenarios and challenges to list; by default all that come with dsim. An earlier site in the folder
-    is replaced. Raises: DsimError.
+    `files` are the lessons, challenges and scenarios to list; by default all that come with dsim. An earlier site in
+    the folder is replaced. Raises: DsimError.
     """
     folder, entries = Path(folder), content.read_entries(files)
     outdated = _prepare_folder(folder)
     assets = runtime.runtime_files(progress)
     assets |= {file.name: file.read_bytes() for file in WEB.iterdir() if file.name not in UNUSED_ASSETS}
     with ThreadPoolExecutor(1) as thread:  # a notebook's own thread already runs an event loop
+        stored, pictures = {"home.json": {"runs": thread.submit(content.home_recording).result()}}, {}
         for number, entry in enumerate(entries, 1):
             if entry.file:
                 progress(f"{number} of {len(entries)}: simulating {entry.name}")
-                assets[f"stored/{entry.name}.json"] = thread.submit(content.stored_result, entry.file).result()
+                stored[entry.asset], pictures[entry.asset] = thread.submit(content.stored_content, entry).result()
+    for lesson, following in pairwise(entry for entry in entries if entry.lesson):
+        stored[lesson.asset]["next"] = following.name
+    assets |= {file: to_json(data).encode() for file, data in stored.items()}
+    assets["sandbox.html"] = pages.sandbox_page().encode()
     name = f"dsim-{runtime.digest(assets)}"
-    html = pages.home_page(name, entries), pages.play_page(name)
+    guided = (pages.guided_page(name, script) for script in ("lesson", "challenge"))
+    html = pages.home_page(name, entries, pictures), pages.play_page(name), *guided
     try:
         runtime.write_files(folder / name, assets)
         runtime.write_files(folder, dict(zip(PAGES, map(str.encode, html), strict=True)))

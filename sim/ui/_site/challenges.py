@@ -1,19 +1,29 @@
-"""The page's requests about a challenge. The grading is that of `dsim challenge grade`."""
+"""What the page shows of a challenge. The grading is that of `dsim challenge grade`."""
 
 from __future__ import annotations
 
+import math
+from collections.abc import Sequence
 from pathlib import PurePath
 
+from sim.answer.claims import _SIGNS, _measured_text, space_before_unit
+from sim.engine.measures import CLAIMED
+from sim.experiment import Results
 from sim.experiment._running.pool import JobCancelled
+from sim.experiment._verdicts.judging import judge_claim
+from sim.model.claims import Claim
 from sim.scenario._yaml.reader import read_tree
-from sim.search.challenges._links import solution_with_state
+from sim.search.challenges._lab_grading import grade_code
 from sim.search.challenges.challenge import Challenge
 from sim.search.challenges.definition import _parse_challenge
 from sim.search.challenges.grading import grade_text, grading_seed
+from sim.search.objectives import claim_holds, read_metric
+from sim.ui._site.choices import choices, solution_draft
 from sim.ui._site.pool import IsWanted
 from sim.ui.page.link import LinkContent
 from sim.ui.page.session import Line
-from sim.ui.page.state_cache import State
+
+UNITS = {"time": ["ms", "s"], "share": ["%"], "rate": ["/s"]}
 
 
 def challenge_in(file: LinkContent) -> Challenge | None:
@@ -23,30 +33,68 @@ def challenge_in(file: LinkContent) -> Challenge | None:
     return Challenge(_parse_challenge(file.text, file.name, PurePath(file.name).stem))
 
 
-def starting_file(challenge: Challenge) -> LinkContent:
-    return LinkContent(f"my-{challenge.name}.yaml", challenge.starting_text, ())
+def scenario_file(challenge: Challenge, solution: str, overrides: Sequence[str] = ()) -> LinkContent:
+    """Return the scenario that simulates a solution, with the `overrides` of a test to replay."""
+    text = challenge.definition.scenario_text if challenge.definition.code else solution
+    if overrides:
+        draft, variant = solution_draft(text)
+        text = draft.edited(variant, [], ["failures={}", *overrides], shared=len(draft.patches) == 1).text
+    return LinkContent(f"my-{challenge.name}.yaml", text, ())
 
 
 def describe(challenge: Challenge) -> Line:
-    definition = challenge.definition
-    question = definition.prediction.question if definition.prediction else ""
-    rules = challenge.sentences[1 : -1 if question else None]
+    """Return `Challenge` of `protocol.ts`."""
+    definition, prediction = challenge.definition, None
+    if asked := definition.prediction:
+        measure, _ = read_metric(asked.metric, [source.name for source in definition.start.model.sources])
+        prediction = {"question": asked.question, "units": UNITS.get(measure.unit, [])}
     return {
+        "name": challenge.name,
         "title": definition.title,
         "task": definition.task,
-        "rules": rules,
-        "question": question,
+        "difficulty": definition.difficulty,
+        "is_lab": bool(definition.code),
+        "goals": [_goal(claim) for claim in (*definition.goal, *definition.budget)],
+        "prediction": prediction,
         "hints": definition.hints,
+        "file_name": challenge._solution_file,
+        "start": solution(challenge, challenge.starting_text),
     }
 
 
-def grade(challenge: Challenge, file: LinkContent, state: State, is_wanted: IsWanted) -> Line:
-    """Grade the design that the page shows, and return the grade with the text that was graded."""
-    text, seed = solution_with_state(file.text, file.changes, state), grading_seed(challenge.definition, None)
+def solution(challenge: Challenge, text: str) -> Line:
+    return {"text": text, "choices": [] if challenge.definition.code else choices(challenge.definition, text)}
+
+
+def _goal(claim: Claim) -> Line:
+    measure = CLAIMED[claim.metric]
+    label = f"{measure.label} latency" if measure.label[1:2].isdigit() and " " not in measure.label else measure.label
+    limit = f"{_SIGNS[claim.op]} {space_before_unit(measure.exact(claim.limit, None))}"
+    return {"label": f"{label} of {claim.source}" if claim.source else label, "limit": limit if claim.limit else "0"}
+
+
+def scores(challenge: Challenge, results: Results) -> list[Line]:
+    """Return the value of each claim of the goal and the budget, and whether it holds, which may be unknown."""
+    claims = *challenge.definition.goal, *challenge.definition.budget
+    found = []
+    for judged in (judge_claim(results, claim, results.variants[0]) for claim in claims):
+        value, text = judged.value.value, _measured_text(judged)
+        is_met = None if math.isnan(value) and judged.status == "undecided" else claim_holds(judged)
+        found.append({"value": "∞" if math.isinf(value) else text, "detail": judged.reason or text, "is_met": is_met})
+    return found
+
+
+def grade(challenge: Challenge, text: str, is_wanted: IsWanted) -> Line:
+    """Return `Grade` of `protocol.ts`. For a lab, this runs the solution's code."""
 
     def pause(progress: str) -> None:
         if not is_wanted():
             raise JobCancelled
 
-    result = grade_text(challenge.definition, text, file.name, seed, 1, pause)
-    return {"status": result.status, "sentences": result.sentences, "tests": result.test_rows(), "text": text}
+    given = challenge.definition, text, challenge._solution_file, grading_seed(challenge.definition, None)
+    result = grade_code(*given, pause) if challenge.definition.code else grade_text(*given, 1, pause)
+    tests = [
+        row | {"overrides": test._overrides, "run": test._worst_run}
+        for row, test in zip(result.test_rows(), result.tests, strict=True)
+    ]
+    return {"status": result.status, "problems": result.problems, "tests": tests}

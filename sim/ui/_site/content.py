@@ -1,4 +1,4 @@
-"""The scenarios and challenges of a site, and the results that it shows while the simulator loads."""
+"""The lessons, challenges and scenarios of a site, and the results that it stores for them."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ import asyncio
 import warnings
 from collections.abc import Sequence
 from dataclasses import asdict, dataclass
+from functools import cache
 from pathlib import Path
 
 from sim.core.errors import DsimError
@@ -15,33 +16,50 @@ from sim.scenario._yaml.files import read_scenario
 from sim.scenario._yaml.reader import read_tree
 from sim.scenario.gallery import gallery_scenarios, locate_scenario_file, plugins_of
 from sim.scenario.loader import ScenarioLike
-from sim.search.challenges.definition import catalog_files
+from sim.search.challenges.definition import _bundled_files
 from sim.ui._gallery_folders import GALLERY_FOLDERS
 from sim.ui._site.challenges import challenge_in
+from sim.ui._site.lesson import BUNDLED, LESSON_SUFFIXES, Lesson, View, read_lesson
+from sim.ui._site.lesson_text import checked_steps
+from sim.ui._site.recording import record
+from sim.ui._site.thumbnail import thumbnail
 from sim.ui._site.worker import first_replies
-from sim.ui.page._dispatch import to_json
 from sim.ui.page.link import MAX_BYTES, LinkContent
+from sim.ui.page.session import Line
+from sim.ui.page.structure import build_structure
 
-CHALLENGES, SCENARIOS = "Challenges", "Scenarios"
+LESSONS, CHALLENGES, LABS, SCENARIOS = "Lessons", "Challenges", "Coding labs", "Scenarios"
+HOME_SCENARIO = Path(__file__).with_name("home.yaml")
 
 
 @dataclass(frozen=True, slots=True)
 class SiteEntry:
-    """A scenario or challenge on the home page. It has no `file` if it needs the installed dsim."""
+    """A card on the home page. It has no `file` if it needs the installed dsim."""
 
     name: str
     heading: str
     title: str
     summary: str
     file: LinkContent | None
+    tags: tuple[str, ...] = ()
+    lesson: Lesson | None = None
+
+    @property
+    def page(self) -> str:
+        return "lesson" if self.lesson else "challenge" if self.heading in (CHALLENGES, LABS) else "play"
+
+    @property
+    def asset(self) -> str:
+        return f"{'lessons' if self.lesson else 'stored'}/{self.name}.json"
 
 
 def read_entries(given: Sequence[ScenarioLike]) -> list[SiteEntry]:
-    """Read scenarios and challenges by name or path; by default all that come with dsim. Raises: DsimError."""
-    entries = [_read_entry(one) for one in given or (*catalog_files(), *gallery_scenarios().values())]
-    names = [entry.name.casefold() for entry in entries]
+    """Read lessons, challenges and scenarios by name or path; by default all of dsim's. Raises: DsimError."""
+    bundled = *BUNDLED.values(), *_bundled_files(), *gallery_scenarios().values()
+    entries = [_read_entry(one) for one in given or bundled]
+    assets = [entry.asset.casefold() for entry in entries]
     for entry in entries:
-        if names.count(entry.name.casefold()) > 1:
+        if assets.count(entry.asset.casefold()) > 1:
             raise DsimError(f"{entry.name}: two files have this name, which is their address on the site; rename one")
         if given and entry.file is None:
             raise DsimError(f"{entry.name}: needs a plugin or a data file, which a site cannot load; use dsim report")
@@ -54,11 +72,14 @@ def _read_entry(given: ScenarioLike) -> SiteEntry:
     if not isinstance(given, str | Path):
         with scenario_file(given) as written:
             return _read_entry(written)
-    path = catalog_files().get(str(given)) or locate_scenario_file(given)
-    name = str(given) if str(given) in catalog_files() else path.stem
+    if Path(given).suffix.lower() in LESSON_SUFFIXES:
+        return _lesson_entry(Path(given))
+    path = _bundled_files().get(str(given)) or locate_scenario_file(given)
+    name = str(given) if str(given) in _bundled_files() else path.stem
     file = LinkContent(f"{name}.yaml", read_scenario(path), ())
     if challenge := challenge_in(file):
-        return SiteEntry(name, CHALLENGES, challenge.definition.title, challenge.definition.topic, file)
+        task = challenge.definition
+        return SiteEntry(name, LABS if task.code else CHALLENGES, task.title, "", file, (task.difficulty, task.topic))
     heading = GALLERY_FOLDERS.get(path.parent.name, SCENARIOS) if path in gallery_scenarios().values() else SCENARIOS
     if plugins_of(path):
         return SiteEntry(name, heading, str(read_tree(file.text, name)[0].get("title", name)), "", None)
@@ -67,11 +88,38 @@ def _read_entry(given: ScenarioLike) -> SiteEntry:
     return SiteEntry(name, heading, scenario.title or name, scenario.texts.get("question", ""), content)
 
 
-def stored_result(file: LinkContent) -> bytes:
-    """Return the file with the replies to a page's first requests as JSON. Raises: PageCrash."""
-    stored = {"file": asdict(file)}
+def _lesson_entry(path: Path) -> SiteEntry:
+    lesson = read_lesson(path if path.exists() else BUNDLED.get(str(path.with_suffix("")), path))
+    steps = f"{len(lesson.steps)} step{'s' if len(lesson.steps) > 1 else ''}"
+    file = LinkContent.from_scenario(lesson.scenario)
+    return SiteEntry(
+        path.stem, LESSONS, lesson.title, lesson.summary, file, (path.stem.replace("-", " "), steps), lesson
+    )
+
+
+def stored_content(entry: SiteEntry) -> tuple[Line, str]:
+    """Return what an entry's page loads, and the picture of its card. Raises: DsimError or PageCrash."""
+    assert entry.file
+    if lesson := entry.lesson:
+        steps = checked_steps(lesson)
+        runs = asyncio.run(record(lesson.scenario, [step.view for step in lesson.steps]))
+        shown = runs[2 * len(runs) // 3]
+        return {"title": lesson.title, "steps": steps, "runs": runs}, thumbnail(shown["structure"], shown["ask"])
     try:
-        stored["replies"] = asyncio.run(first_replies(file))
+        replies = asyncio.run(first_replies(entry.file))
     except DsimError as error:  # its other variants, and the rest of the site, may still work
         warnings.warn(f"no result is stored for {error}", stacklevel=1)
-    return to_json(stored).encode()
+        return {"file": asdict(entry.file)}, ""
+    if challenge := challenge_in(entry.file):
+        replies = {"start": replies["start"]}  # its results follow the prediction
+        picture = thumbnail(build_structure(challenge.definition.start.model).to_dict())
+    else:
+        picture = thumbnail(replies["structure"], replies["ask"])
+    return {"file": asdict(entry.file), "replies": replies}, picture
+
+
+@cache
+def home_recording() -> list[Line]:
+    """Return the runs of the system on the home page."""
+    scenario = load(HOME_SCENARIO)
+    return asyncio.run(record(scenario, [View(name, 0.0, 0.0, 1.0, []) for name in scenario.variants]))

@@ -1,19 +1,35 @@
-"""The two HTML files of a site. Their addresses are relative, and their security policy needs no header."""
+"""The HTML files of a site. Their addresses are relative, and their security policies need no header."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from base64 import b64encode
+from collections.abc import Mapping, Sequence
+from hashlib import sha256
 from html import escape
 from urllib.parse import quote
 
 from sim.core.version import __version__
-from sim.ui._site.content import SiteEntry
+from sim.search.challenges.definition import _DIFFICULTIES
+from sim.ui._gallery_folders import GALLERY_FOLDERS
+from sim.ui._site.content import CHALLENGES, LABS, LESSONS, SiteEntry
 from sim.ui.page.bundle import WEB
 
 POLICY = (
     "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; worker-src 'self' blob:; style-src 'self'; "
-    "img-src 'self' data:; connect-src 'self'; base-uri 'none'; form-action 'none'"
+    "img-src 'self' data:; connect-src 'self'; frame-src 'self'; base-uri 'none'; form-action 'none'"
 )
+SANDBOX_SCRIPT = """
+onmessage = ({ data: { script, files }, source, ports }) => {
+  if (source !== parent || origin !== "null") return;
+  new Worker("data:text/javascript," + encodeURIComponent(script), { type: "module" }).postMessage(files, [...ports]);
+};
+"""
+FIRST_SECTIONS = {
+    LESSONS: "One idea a step: predict, then watch.",
+    GALLERY_FOLDERS["protocols"]: "Step through the messages, and see who waits for them.",
+    CHALLENGES: "Fix a flawed design within a budget.",
+    LABS: "Write a protocol in Python, and test it against crashes and partitions.",
+}
 
 
 def play_page(assets: str) -> str:
@@ -24,12 +40,19 @@ def play_page(assets: str) -> str:
     return html.replace("web/play.js", "web/site.js").replace('"web/', f'"{assets}/')
 
 
-def home_page(assets: str, entries: Sequence[SiteEntry]) -> str:
-    sections = (
-        f"<h2>{heading}</h2>\n<ul>\n{''.join(_card(entry) for entry in entries if entry.heading == heading)}</ul>\n"
-        for heading in dict.fromkeys(entry.heading for entry in entries)
+def sandbox_page() -> str:
+    """Return the frame that starts the worker of a lab. Its policy names no host, not even the site's own."""
+    allowed = b64encode(sha256(SANDBOX_SCRIPT.encode()).digest()).decode()
+    policy = f"default-src 'none'; script-src 'sha256-{allowed}' blob: 'wasm-unsafe-eval'; worker-src data:"
+    return (
+        f'<!doctype html>\n<meta http-equiv="Content-Security-Policy" content="{policy}">\n'
+        f"<title>Sandbox</title>\n<script>{SANDBOX_SCRIPT}</script>\n"
     )
-    quickstart = '<a href="play.html?open=quickstart">See an example</a>'
+
+
+def _page(assets: str, script: str, layout: str, body: str) -> str:
+    sheets = "style", "charts", "picture", "site", layout
+    links = "".join(f'<link rel="stylesheet" href="{assets}/{name}.css">\n' for name in sheets)
     return f"""<!doctype html>
 <html lang="en">
 <head>
@@ -38,30 +61,84 @@ def home_page(assets: str, entries: Sequence[SiteEntry]) -> str:
 <meta http-equiv="Content-Security-Policy" content="{POLICY}">
 <title>dsim</title>
 <link rel="icon" href="data:,">
-<link rel="stylesheet" href="{assets}/style.css">
-<link rel="stylesheet" href="{assets}/site.css">
-<script type="module" src="{assets}/home.js"></script>
+{links}<link rel="modulepreload" href="{assets}/picture.js">
+<script type="module" src="{assets}/{script}.js"></script>
 </head>
-<body class="home">
-<main>
-<h1>See how a distributed system behaves under load and failure</h1>
-<p>dsim simulates in this browser. Nothing is installed, and nothing is uploaded.</p>
-<nav>
-<a class="main" href="play.html#new">Draw a system</a>
-{quickstart if any(entry.name == "quickstart" for entry in entries) else ""}
-<label>Open a scenario or challenge file<input type="file" class="unseen" accept=".yaml,.yml"></label>
-</nav>
-<p role="alert"></p>
-{"".join(sections)}</main>
-<footer>Plugins and data files need the installed dsim. Version {__version__} ·
-<a href="{assets}/licences.txt">Licences</a></footer>
+<body class="{layout}">
+{body}
 </body>
 </html>
 """
 
 
-def _card(entry: SiteEntry) -> str:
-    title = escape(entry.title)
+def guided_page(assets: str, script: str) -> str:
+    """Return the page of a lesson or a challenge: a guide beside the picture."""
+    body = """<header id="header"><a id="home" href="index.html">dsim</a><h1></h1></header>
+<main>
+<p id="loading" role="status">Loading…</p>
+<section id="guide" aria-label="Guide"></section>
+<section id="stage" aria-label="System"></section>
+<section id="charts" aria-label="Time series"></section>
+</main>"""
+    return _page(assets, script, "guided", body)
+
+
+def home_page(assets: str, entries: Sequence[SiteEntry], pictures: Mapping[str, str]) -> str:
+    """Return the home page. `pictures` has the SVG of the entries, by their `asset`."""
+    headings = dict.fromkeys([*FIRST_SECTIONS, *(entry.heading for entry in entries)])
+    groups = {heading: found for heading in headings if (found := [e for e in entries if e.heading == heading])}
+    links = "".join(f'<a href="#{_anchor(heading)}">{heading}</a>' for heading in list(groups)[:5])
+    start = (
+        f'<a class="button main" href="{_address(groups[LESSONS][0])}">Start a lesson</a>' if LESSONS in groups else ""
+    )
+    body = f"""<main>
+<section id="welcome">
+<div>
+<p id="home">dsim</p>
+<h1>See how distributed systems work, and how they fail</h1>
+<p>A simulator that runs in your browser. Nothing is installed, and nothing is uploaded.</p>
+<p class="actions">{start}<a class="button" href="play.html#new">Draw a system</a>
+<label class="button">Open a file<input type="file" class="visually-hidden" accept=".yaml,.yml"></label></p>
+<p role="alert"></p>
+</div>
+<div id="demo">
+<div id="breakers" role="group" aria-label="Break the system"></div>
+<div id="stage"></div>
+<p id="outcome"></p>
+</div>
+</section>
+<nav aria-label="Gallery">{links}
+<input type="search" aria-label="Search the gallery" placeholder="Search: raft, cache, retry …"></nav>
+<p id="matches" role="status"></p>
+{"".join(_section(heading, found, pictures) for heading, found in groups.items())}</main>
+<footer>Plugins and data files need the installed dsim. Progress is kept in this browser only. Version {__version__} ·
+<a href="{assets}/licences.txt">Licences</a></footer>"""
+    return _page(assets, "home", "home", body)
+
+
+def _anchor(heading: str) -> str:
+    return heading.lower().replace(" ", "-")
+
+
+def _address(entry: SiteEntry) -> str:
+    return f"{entry.page}.html?open={quote(entry.name)}"
+
+
+def _section(heading: str, entries: Sequence[SiteEntry], pictures: Mapping[str, str]) -> str:
+    ordered = sorted(entries, key=lambda one: (not one.file, [level not in one.tags for level in _DIFFICULTIES]))
+    cards = "".join(_card(entry, pictures.get(entry.asset, "")) for entry in ordered)
+    header = f"<header><h2>{heading}</h2><p>{FIRST_SECTIONS.get(heading, '')}</p></header>"
+    return f'<section class="gallery" id="{_anchor(heading)}">{header}\n<ul>\n{cards}</ul></section>\n'
+
+
+def _card(entry: SiteEntry, picture: str) -> str:
+    title, name = escape(entry.title), escape(entry.name)
     if entry.file is None:
-        return f"<li><b>{title}</b><p>Needs the installed version: dsim play {escape(entry.name)}</p></li>\n"
-    return f'<li><a href="play.html?open={quote(entry.name)}">{title}</a><p>{escape(entry.summary)}</p></li>\n'
+        return f'<li class="installed"><b>{title}</b><p>Needs the installed version: dsim play {name}</p></li>\n'
+    tags = "".join(
+        f'<span class="label {tag if tag in _DIFFICULTIES else ""}">{escape(tag)}</span> ' for tag in entry.tags if tag
+    )
+    return (
+        f'<li data-page="{entry.page}" data-name="{name}">{picture} <a href="{_address(entry)}">{title}</a> '
+        f'<p>{escape(entry.summary)}</p> <p class="labels">{tags}</p></li>\n'
+    )

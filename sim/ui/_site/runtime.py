@@ -30,7 +30,18 @@ WHEELS = ("numpy==2.6.0rc1", "pydantic==2.14.4")
 PURE_PACKAGES = ("networkx", "pyyaml", "rich", "simpy")
 """These are copied from this installation. PyYAML works without its extension module."""
 UNUSED_FOLDERS = frozenset({"tests", "__pycache__", "f2py", "_examples", "v1", ".."})
-UNUSED_PARTS_OF_DSIM = ("importers/", "gallery/", "manual/", "ui/cli/", "prebuilt/", "ui/page/web/")
+UNUSED_PARTS_OF_DSIM = (
+    "importers/",
+    "gallery/",
+    "manual/",
+    "ui/cli/",
+    "prebuilt/",
+    "ui/page/web/",
+    "ui/_site/lesson",
+    "ui/_site/home",
+    "ui/_site/pages",
+    "ui/_site/thumbnail",
+)
 NOTICE = f"""This site contains dsim (Apache-2.0) and Pyodide {PYODIDE} (MPL-2.0), which includes CPython (PSF-2.0).
 Pyodide's source and licence: https://github.com/pyodide/pyodide
 Each script ends with the licences of its libraries. Those of the Python packages follow.
@@ -76,7 +87,7 @@ def write_files(folder: Path, files: Mapping[str, bytes]) -> None:
 
 
 def _pack(files: Mapping[str, bytes]) -> bytes:
-    """Return a line of JSON with the names and sizes of files, followed by their contents. `worker.ts` reads this."""
+    """Return a line of JSON with the names and sizes of files, followed by their contents. `runtime.ts` reads this."""
     ordered = sorted(files.items())
     index = json.dumps([(name, len(data)) for name, data in ordered])
     return b"".join([index.encode(), b"\n", *(data for _, data in ordered)])

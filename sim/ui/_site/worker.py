@@ -1,15 +1,14 @@
-"""Answer the messages of a site's page. `frontend/src/site/worker.ts` passes them on, as JSON text."""
+"""Answer the messages of a site's page. `frontend/src/site/runtime.ts` passes them on, as JSON text."""
 
 from __future__ import annotations
 
 import json
 from collections.abc import Callable
 from contextlib import suppress
-from functools import partial
 
 from sim.core.errors import DsimError
-from sim.search.challenges.challenge import Challenge
-from sim.ui._site import challenges
+from sim.ui._site.challenges import challenge_in
+from sim.ui._site.exercise import Exercise
 from sim.ui._site.pool import InProcessPool
 from sim.ui.page._channel import PageChannel
 from sim.ui.page._dispatch import Reply, dispatch
@@ -25,37 +24,37 @@ class SiteWorker(PageChannel):
 
     bug_message = BUG_IN_BROWSER
 
-    def __init__(self, send: Callable[[int, str], object] = lambda number, reply: None) -> None:
+    def __init__(
+        self, send: Callable[[int, str], object] = lambda number, reply: None, *, runs_code: bool = False
+    ) -> None:
         super().__init__(send)
-        self._pool = InProcessPool()
-        self._challenge: Challenge | None = None
+        self._pool, self._runs_code = InProcessPool(), runs_code
+        self._exercise: Exercise | None = None
 
-    def _start(self, given: Line) -> Line:
-        """Open `file`, which is a scenario or a challenge. A link to a challenge may also carry a `solution`."""
-        file, source = LinkContent.from_json(given["file"]), None
+    def _start(self, file: LinkContent) -> Line:
+        """Open a scenario or a challenge."""
         try:
-            self._challenge = challenge = challenges.challenge_in(file)
+            challenge = challenge_in(file)
         except UnicodeError:
             raise DsimError(f"{file.name}: contains a character that is not valid Unicode") from None
-        if given.get("solution"):
-            with suppress(DsimError):  # the page reports this when it follows the link
-                source = LinkedSource(LinkContent.from_json(given["solution"]))
-        source = source or LinkedSource(challenges.starting_file(challenge) if challenge else file)
-        self._session = PageSession(source, self._pool)
+        if challenge:
+            self._exercise = Exercise(challenge, self._pool, runs_code=self._runs_code)
+            return self._exercise.start()
+        self._session = PageSession(LinkedSource(file), self._pool)
         self._session.start()
-        return {"opening": self._session.open(), "challenge": challenge and challenges.describe(challenge)}
+        return {"opening": self._session.open(), "challenge": None}
 
     async def _answer(self, route: str, body: str) -> Reply:
         if route == "start":
-            return self._start(json.loads(body))
-        assert self._session is not None
-        question = self._parse(body)
-        if (challenge := self._challenge) and route == "grade" and question.file:
-            return await self._pool.run_exclusively(partial(challenges.grade, challenge, question.file, question.state))
-        if challenge and route == "predict":
-            check = await self._pool.run_exclusively(lambda _: challenge.check_prediction(question.name))
-            return {"sentences": check.sentences}
-        return await dispatch(self._session, route, question)
+            return self._start(LinkContent.from_json(json.loads(body)["file"]))
+        if (exercise := self._exercise) and route in exercise.ROUTES:
+            return await exercise.answer(route, json.loads(body))
+        question, session = self._parse(body), exercise.session if exercise else self._session
+        if session is None:
+            raise DsimError("Nothing has been run yet.")
+        if exercise and route == "ask":
+            return exercise.ask(question.tab, question.wish)
+        return await dispatch(session, route, question)
 
 
 class PageCrash(RuntimeError):
@@ -84,6 +83,8 @@ async def first_replies(file: LinkContent) -> Line:
         return {route: await reply(route, state=state) for route in ("structure", "ask")}
 
     start = await reply("start", file=file.to_dict())
+    if start["challenge"] and start["challenge"]["is_lab"]:
+        return {"start": start}
     baseline = start["opening"]["baseline"]
     for variant in start["opening"]["variants"]:
         if variant != baseline:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from pathlib import Path
+
 BUDGET = "budget: cost"
 STOCK, DB, CACHE = (
     "services.gateway.calls.stock",
@@ -25,6 +27,10 @@ AVOID_DEAD = {
 }
 
 
+def lab_solution(name: str) -> str:
+    return (Path(__file__).with_name("labs") / f"{name.replace('-', '_')}.py").read_text()
+
+
 def instances(variant: str = "", **counts: int) -> dict[str, object]:
     prefix = f"variants.{variant}." if variant else ""
     chosen = {"baseline": variant} if variant else {}
@@ -45,7 +51,7 @@ REFERENCE = {
     "charge-once": {f"{KEY}.store": "ledger", f"{KEY}.concurrent": "wait"},
     "ship-every-order": {"baseline": "outbox", POLLING: "200ms"},
     "finish-the-saga": {f"{SAGA}.log": "db", f"{SAGA}.attempts": 100},
-    "contain-the-tenant": {f"{WORKERS}.subset": "shuffle", f"{WORKERS}.retry": ANOTHER},
+    "contain-the-tenant": {f"{WORKERS}.subset": "{shuffle: {size: 2}}", f"{WORKERS}.retry": ANOTHER},
     "calm-the-reconnects": {TOKENS: 100},
     "relieve-the-leader": {READ: "kv.get_stale", SERVERS: 5},
 }

@@ -10,8 +10,8 @@ import pytest
 
 from sim.core.plugins import load_plugin
 from sim.scenario.gallery import gallery_scenarios, plugins_of
-from sim.search.challenges.definition import catalog_files
-from sim.ui._site.content import read_entries, stored_result
+from sim.search.challenges.definition import _bundled_files
+from sim.ui._site.content import read_entries, stored_content
 from sim.ui._site.pool import InProcessPool
 from sim.ui.page._dispatch import to_json
 from sim.ui.page.session import Line, PageSession, TabQuery
@@ -44,10 +44,12 @@ def test_a_gallery_scenario_opens(name: str) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("name", catalog_files())
+@pytest.mark.parametrize("name", _bundled_files())
 def test_a_challenge_opens(name: str, without_plugins: None) -> None:
     (entry,) = read_entries([name])
-    assert json.loads(stored_result(entry.file))["replies"]["ask"]["answer"]
+    assert json.loads(to_json(stored_content(entry)[0]))["replies"]["start"]["challenge"][
+        "goals"
+    ]  # stored only if it answers
 
 
 def test_the_page_names_an_open_breaker() -> None:

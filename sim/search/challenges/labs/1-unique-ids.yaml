@@ -30,7 +30,7 @@ scenario: |
   nodes: {host: {count: 3, zones: [a, b, c], disk: {fsync: 30ms}}}
   network: {across_zones: {latency: 20ms}}
   services:
-    ids: {nodes: host, instances: 3, process: node}
+    ids: {nodes: host, instances: 3, cpu: 1ms, process: node}
   traffic:
     clients:
       to: ids

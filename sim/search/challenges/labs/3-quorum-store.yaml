@@ -3,8 +3,9 @@ topic: replication
 difficulty: hard
 task: >-
   Three servers in three zones store values by key, and clients call any of them. Every read must return the latest
-  write. While one server is down or cut off, the other two must keep serving. A message between zones takes about 20 ms
-goal: linearizable and p50 < 120ms and errors < 22% and messages_per_operation < 9
+  write. While one server is down or cut off, the other two must keep serving. A message between zones takes 20 ms on
+  average, but often far less or far more
+goal: linearizable and p50 < 80ms and errors < 22% and messages_per_operation < 9
 faults:
   - {kind: crash, for: 2s}
   - {kind: partition, for: 4s}
@@ -35,12 +36,12 @@ code: |
 scenario: |
   run: {duration: 10s, warmup: 1s, window: 0.5s, replications: 2}
   nodes: {host: {count: 3, zones: [a, b, c]}}
-  network: {across_zones: {latency: exponential(20ms)}}
+  network: {transport: udp, across_zones: {latency: {lognormal: {mean: 20ms, cv: 3}}}}
   services:
     store: {nodes: host, instances: 3, process: node}
   traffic:
     clients:
       to: store
-      arrivals: poisson(20/s)
+      arrivals: poisson(30/s)
       timeout: 500ms
       workload: {key_value: {keys: 1, reads: 70%, settle: 1s}}

@@ -1,0 +1,134 @@
+// A CodeMirror editor with inline errors.
+
+import { defaultKeymap, history, historyKeymap } from "@codemirror/commands";
+import { HighlightStyle, syntaxHighlighting } from "@codemirror/language";
+import { type Diagnostic, lintGutter, setDiagnostics } from "@codemirror/lint";
+import type { Extension } from "@codemirror/state";
+import { EditorView, keymap, lineNumbers } from "@codemirror/view";
+import { tags } from "@lezer/highlight";
+import type { Problem } from "../data/protocol";
+
+const THEME = EditorView.theme({
+  "&": { flex: "1", minWidth: "0" },
+  "&.cm-focused": { outline: "2px solid var(--accent)" },
+  ".cm-scroller": { font: "inherit", overflow: "auto" },
+  ".cm-content": { caretColor: "var(--ink)" },
+  ".cm-gutters": { background: "var(--card)", color: "var(--soft)", border: "none" },
+  ".cm-tooltip": { background: "var(--card)", color: "var(--ink)", maxWidth: "32rem" },
+});
+const COLOURS = HighlightStyle.define([
+  { tag: tags.propertyName, color: "var(--accent)" },
+  { tag: tags.keyword, color: "var(--slow)" },
+  { tag: tags.comment, color: "var(--soft)" },
+  { tag: tags.string, color: "var(--good-text)" },
+]);
+
+// Typing over highlighted text makes Chromium add an inline style, which violates the Content Security Policy.
+const REPLACE_SELECTION = EditorView.domEventHandlers({
+  beforeinput({ inputType, data }, view) {
+    if (inputType !== "insertText" || data === null) return false;
+    // The editor's selection can lag behind the browser's, which only Chromium exposes on a shadow root.
+    const native = (view.root as Partial<Document>).getSelection?.();
+    if (view.state.selection.main.empty && native?.anchorNode && native.focusNode && native.toString()) {
+      const anchor = view.posAtDOM(native.anchorNode, native.anchorOffset);
+      view.dispatch({ selection: { anchor, head: view.posAtDOM(native.focusNode, native.focusOffset) } });
+    }
+    if (view.state.selection.main.empty) return false;
+    view.dispatch(view.state.replaceSelection(data), { userEvent: "input.type", scrollIntoView: true });
+    return true;
+  },
+});
+
+export type EditorActions = Record<"change" | "run" | "close", () => void>;
+
+export class TextEditor {
+  #view: EditorView;
+
+  constructor(host: HTMLElement, text: string, on: EditorActions, label: string, language: Extension) {
+    const bind = (key: string, action: () => void) => ({
+      key,
+      run() {
+        action();
+        return true;
+      },
+    });
+    this.#view = new EditorView({
+      doc: text,
+      // The page's Content Security Policy forbids <style>. In a shadow root, CodeMirror adopts a style sheet instead.
+      parent: host.attachShadow({ mode: "open" }),
+      extensions: [
+        THEME,
+        REPLACE_SELECTION,
+        EditorView.lineWrapping,
+        lineNumbers(),
+        lintGutter(),
+        history(),
+        language,
+        syntaxHighlighting(COLOURS),
+        keymap.of([
+          bind("Ctrl-Enter", on.run),
+          bind("Meta-Enter", on.run),
+          bind("Escape", on.close),
+          ...defaultKeymap,
+          ...historyKeymap,
+        ]),
+        EditorView.contentAttributes.of({ "aria-label": label, tabindex: "0" }),
+        EditorView.updateListener.of(
+          (update) => update.docChanged && !update.transactions[0].isUserEvent("canvas") && on.change(),
+        ),
+      ],
+    });
+  }
+
+  get value() {
+    return this.#view.state.doc.toString();
+  }
+
+  // Only the part that differs is replaced and scrolled to. This does not count as typing.
+  set value(text: string) {
+    const old = this.value;
+    if (text === old) return;
+    const shorter = Math.min(old.length, text.length);
+    let [from, tail] = [0, 0];
+    while (from < shorter && old[from] === text[from]) from++;
+    while (from + tail < shorter && old.at(-1 - tail) === text.at(-1 - tail)) tail++;
+    this.#view.dispatch({
+      changes: { from, to: old.length - tail, insert: text.slice(from, text.length - tail) },
+      effects: EditorView.scrollIntoView(from, { yMargin: 60 }),
+      userEvent: "canvas",
+    });
+  }
+
+  destroy() {
+    this.#view.destroy();
+  }
+
+  focus() {
+    this.#view.focus();
+  }
+
+  showProblems(problems: Problem[]) {
+    const diagnostics = problems.flatMap(({ line, text }): Diagnostic[] =>
+      line ? [{ ...this.#range(line), severity: "error", message: text }] : [],
+    );
+    this.#view.dispatch(setDiagnostics(this.#view.state, diagnostics));
+    this.#view.contentDOM.ariaInvalid = String(problems.length > 0);
+  }
+
+  selectLine(line: number | null) {
+    this.focus();
+    if (!line) return;
+    const { from, to } = this.#range(line);
+    this.#view.dispatch({
+      selection: { anchor: from, head: to },
+      effects: EditorView.scrollIntoView(from, { y: "center" }),
+    });
+  }
+
+  // Return the extent of a line without its indentation.
+  #range(line: number) {
+    const { doc } = this.#view.state;
+    const { to, text } = doc.line(Math.min(line, doc.lines));
+    return { from: to - text.trimStart().length, to };
+  }
+}

@@ -1,0 +1,44 @@
+// The cards of the home page: their search, and the visitor's progress.
+
+import { make, setText } from "../common/dom";
+import { loadProgress } from "./progress";
+
+const sections = () => [...document.querySelectorAll<HTMLElement>(".gallery")];
+const cardsOf = (section: Element) => [...section.querySelectorAll("li")];
+
+export function searchGallery(query: string) {
+  // "retry" also finds "retries", and "caching" finds "cache".
+  const stems = (query.toLowerCase().match(/[\p{L}\d]+/gu) ?? []).map((word) =>
+    word.replace(/(?<=.{4})(ies|ing|es|[esy])$/, ""),
+  );
+  let count = 0;
+  for (const section of sections()) {
+    for (const card of cardsOf(section)) {
+      const text = `${section.id} ${card.dataset.name ?? ""} ${card.textContent}`.toLowerCase();
+      card.hidden = !stems.every((stem) => text.includes(stem));
+      if (!card.hidden) count++;
+    }
+    section.hidden = cardsOf(section).every((card) => card.hidden);
+  }
+  setText(document.getElementById("matches")!, stems.length ? `${count || "Nothing"} found for “${query}”` : "");
+}
+
+export function showProgress() {
+  for (const old of document.querySelectorAll(".progress")) old.remove();
+  for (const section of sections()) {
+    const cards = cardsOf(section).filter(({ dataset }) => ["lesson", "challenge"].includes(dataset.page ?? ""));
+    for (const card of cards) {
+      const { isDone, label } = loadProgress(card.dataset.page!, card.dataset.name!);
+      const mark = make("span", { className: `label progress ${isDone ? "done" : ""}` }, isDone ? "✓ done" : label);
+      if (isDone || label) card.querySelector(".labels")!.append(mark);
+    }
+    const [value, max] = [section.querySelectorAll(".done").length, cards.length];
+    const total = make(
+      "label",
+      { className: "progress" },
+      `${value} of ${max} done `,
+      make("progress", { max, value }),
+    );
+    if (max) section.querySelector("header")!.append(total);
+  }
+}

@@ -1,0 +1,120 @@
+// Entry point of a lesson: steps that ask for a prediction, and then play a stored run.
+
+import { make, setText } from "../common/dom";
+import { mountPicture, showView } from "../picture";
+import { fileFragment } from "../sharing/link";
+import { fetchAsset } from "./assets";
+import { conceal, place, showCharts, showTitle } from "./guided";
+import { saveProgress } from "./progress";
+import type { Lesson, Prose, Step } from "./protocol";
+
+const parameters = new URLSearchParams(location.search);
+const name = parameters.get("open") ?? "";
+
+const render = (prose: Prose): (HTMLElement | string)[] =>
+  prose.map((node) =>
+    typeof node === "string" ? node : make(node.tag, node.href ? { href: node.href } : {}, ...render(node.children)),
+  );
+
+function answerButtons({ answers }: Step, chosen: number | undefined, choose: (answer: number) => void) {
+  const buttons = answers.map(({ text, is_right }, index) => {
+    if (chosen === undefined) return make("button", { onclick: () => choose(index) }, text);
+    const [className, mark] = is_right ? ["passed", "✓ "] : index === chosen ? ["failed", "✗ "] : ["", ""];
+    return make("button", { className, disabled: true }, mark, text);
+  });
+  return make("div", { className: "answers", role: "group", "aria-label": "Your prediction" }, ...buttons);
+}
+
+class Player {
+  #lesson;
+  #index = 0;
+  #chosen = new Map<Step, number>();
+  #picture?: Awaited<ReturnType<typeof mountPicture>>;
+  #explore = make("a", { className: "button", title: "Change this system in the simulator" }, "Explore");
+
+  constructor(lesson: Lesson) {
+    this.#lesson = lesson;
+    showTitle(lesson.title, this.#explore);
+  }
+
+  get #step() {
+    return this.#lesson.steps[this.#index];
+  }
+
+  #isWaiting = (step: Step) => step.answers.length > 0 && !this.#chosen.has(step);
+
+  async open(index: number) {
+    this.#index = index;
+    const [run, { variant, at, speed, open }] = [this.#lesson.runs[index], this.#step.view];
+    history.replaceState(null, "", `?${new URLSearchParams({ open: name, step: String(index + 1) })}`);
+    this.#picture?.unmount();
+    this.#picture = await mountPicture(place("stage"), run, { view: { at, open }, hasControls: true });
+    this.#picture.page.clock.speed = speed;
+    showCharts(this.#picture.page);
+    this.#show();
+    scrollTo(0, 0);
+    const view = new URLSearchParams({ variant, at: String(at), speed: String(speed), open: String(open) });
+    this.#explore.href = `play.html${await fileFragment(run.start.opening.file)}&${view}`;
+  }
+
+  #show() {
+    const [step, { steps }] = [this.#step, this.#lesson];
+    const [isWaiting, chosen] = [this.#isWaiting(step), this.#chosen.get(step)];
+    const choose = (answer: number) => {
+      this.#chosen.set(step, answer);
+      this.#show();
+    };
+    const position = `step ${this.#index + 1} of ${steps.length}`;
+    const heading = make("h2", { tabIndex: -1 }, step.title);
+    const text = make("article", { tabIndex: 0 }, heading, ...render(step.text));
+    if (step.answers.length) text.append(answerButtons(step, chosen, choose));
+    let focused: HTMLElement = heading;
+    if (chosen !== undefined) {
+      const verdict = make("h3", {}, step.answers[chosen].is_right ? "Right." : "Not quite.");
+      text.append((focused = make("div", { className: "note", tabIndex: -1 }, verdict, ...render(step.explanation))));
+    }
+    place("guide").replaceChildren(this.#stepButtons(), text, this.#navigation(isWaiting));
+    focused.focus({ preventScroll: true });
+    focused.scrollIntoView({ block: "nearest" });
+    this.#picture!.page.withholdResults(isWaiting && !step.view.messages);
+    place("stage").classList.toggle("averages", !step.view.messages);
+    conceal(isWaiting ? "Predict first, then watch." : "");
+    if (!isWaiting) this.#play();
+    const isDone = this.#index === steps.length - 1 && !isWaiting;
+    saveProgress("lesson", name, isDone ? { isDone } : { label: position });
+  }
+
+  #play = () => showView(this.#picture!.page, this.#step.view);
+
+  #stepButtons() {
+    const buttons = this.#lesson.steps.map(({ title }, index) =>
+      make("button", { title, "aria-current": index === this.#index, onclick: () => this.open(index) }, `${index + 1}`),
+    );
+    return make("nav", { "aria-label": "Steps" }, ...buttons);
+  }
+
+  #navigation(isWaiting: boolean) {
+    const { steps, next } = this.#lesson;
+    const className = isWaiting ? "button" : "button main";
+    const href = next ? `?${new URLSearchParams({ open: next })}` : "index.html";
+    return make(
+      "footer",
+      { className: "actions" },
+      make("button", { disabled: !this.#index, onclick: () => this.open(this.#index - 1) }, "Back"),
+      make("button", { disabled: isWaiting, onclick: this.#play }, "Watch again"),
+      this.#index < steps.length - 1
+        ? make("button", { className, onclick: () => this.open(this.#index + 1) }, "Next")
+        : make("a", { className, href }, next ? "Next lesson" : "Finish"),
+    );
+  }
+}
+
+fetchAsset(`lessons/${encodeURIComponent(name)}.json`)
+  .then((response) => response.json())
+  .then(
+    (lesson: Lesson) => {
+      const index = Number(parameters.get("step")) - 1;
+      new Player(lesson).open(index in lesson.steps ? index : 0);
+    },
+    () => setText(place("loading"), `This site has no lesson called ${name}.`),
+  );

@@ -1,0 +1,120 @@
+"""Answer the requests of a challenge's page, which shows one version of a solution at a time."""
+
+from __future__ import annotations
+
+import io
+from collections.abc import AsyncIterator, Sequence
+from contextlib import nullcontext, redirect_stdout
+from functools import partial
+
+from sim.core.errors import DsimError
+from sim.scenario.loader import load_untrusted_text
+from sim.search.challenges._lab_code import execute_solution, placeholder_process
+from sim.search.challenges._links import solution_with_state
+from sim.search.challenges.challenge import Challenge
+from sim.search.challenges.submissions import load_submission
+from sim.ui._site import challenges
+from sim.ui._site.choices import with_choice
+from sim.ui._site.pool import InProcessPool, IsWanted
+from sim.ui.page._canvas import drawing_of
+from sim.ui.page.link import LinkContent, LinkedSource
+from sim.ui.page.session import Line, PageSession, TabQuery
+from sim.ui.page.worker import simulate_for_page
+
+MAX_OUTPUT_CHARACTERS = 10_000
+MAX_PREVIEW_RUNS = 4
+
+
+class _SolutionSource(LinkedSource):
+    """Unlike that of a link, this scenario may name the process of a lab."""
+
+    def __init__(self, file: LinkContent) -> None:
+        self.scenario, self.name = load_untrusted_text(file.text, file.name), file.name
+
+
+class _Output(io.StringIO):
+    def write(self, text: str) -> int:
+        super().write(text[: max(MAX_OUTPUT_CHARACTERS - self.tell(), 0)])
+        return len(text)
+
+
+class Exercise:
+    """`runs_code` is True only in the sandboxed worker."""
+
+    ROUTES = ("restore", "choose", "show", "grade", "predict")
+
+    def __init__(self, challenge: Challenge, pool: InProcessPool, *, runs_code: bool) -> None:
+        self._challenge, self._pool, self._runs_code = challenge, pool, runs_code
+        self._is_lab = bool(challenge.definition.code)
+        self.session: PageSession | None = None
+
+    def start(self) -> Line:
+        """Describe the challenge and its starting scenario. This runs no code."""
+        challenge = self._challenge
+        with placeholder_process() if self._is_lab else nullcontext():
+            shown = self._open(challenges.scenario_file(challenge, challenge.starting_text), simulates=not self._is_lab)
+        return shown | {"challenge": challenges.describe(challenge)}
+
+    def _open(self, file: LinkContent, *, simulates: bool = True) -> Line:
+        session = PageSession(_SolutionSource(file), self._pool)
+        if simulates:
+            self._close()
+            self.session = session
+            session.start()
+        return {"opening": session.open() | {"can": {}}, "drawing": drawing_of(session.opened.scenario)}
+
+    def _close(self) -> None:
+        if self.session:
+            self.session.close()
+        self.session = None
+
+    async def answer(self, route: str, given: Line) -> Line:
+        """Answer one of `ROUTES`. `text` is the solution. Raises: DsimError."""
+        challenge, definition, text = self._challenge, self._challenge.definition, str(given.get("text", ""))
+        if route == "predict":
+            check = await self._pool.run_exclusively(lambda _: challenge.check_prediction(str(given.get("value"))))
+            return {"sentences": check.sentences}
+        if route == "choose":
+            return challenges.solution(challenge, with_choice(definition, text, given["key"], given["value"]))
+        if route == "restore":
+            text = solution_with_state(text, given["changes"], given["state"])
+            load_submission(text, challenge._solution_file, definition.start, definition.may_change)
+            return challenges.solution(challenge, text)
+        if self._is_lab and not self._runs_code:
+            raise DsimError("The code of a lab runs only in its sandbox.")
+        if route == "grade":
+            return await self._pool.run_exclusively(partial(challenges.grade, challenge, text))
+        return await self._show(text, given.get("overrides", ()))
+
+    async def _show(self, text: str, overrides: Sequence[str]) -> Line:
+        file = challenges.scenario_file(self._challenge, text, overrides)
+        if not self._is_lab:
+            return self._open(file)
+        self._close()
+        tried = await self._pool.run_exclusively(partial(self._try_code, text, file))
+        return tried if "error" in tried else tried | self._open(file)
+
+    def _try_code(self, code: str, file: LinkContent, is_wanted: IsWanted) -> Line:
+        """Simulate one run of a lab's solution, and return what it printed, and its error if any."""
+        with redirect_stdout(_Output()) as output:
+            try:
+                execute_solution(code, self._challenge._solution_file)
+                scenario = _SolutionSource(file).scenario
+                simulate_for_page(scenario.resolve(scenario.baseline), 0, None, lambda windows: None, is_wanted)
+            except DsimError as error:
+                return {"output": output.getvalue(), "error": str(error)}
+        return {"output": output.getvalue()}
+
+    async def ask(self, tab: str, query: TabQuery) -> AsyncIterator[Line]:
+        """Yield results with their scores. They end before the search for a cause, whose fix would be the solution."""
+        session = self.session
+        assert session is not None
+        async for line in session.ask(tab, query):
+            if "runs" not in line:
+                yield line
+                continue
+            results = (await session._state_cache.find(query.state)).first_runs(line["runs"]).results
+            planned = min(line["of"], max(MAX_PREVIEW_RUNS, (query.view or 0) + 1))
+            yield line | {"cause": None, "of": planned, "scores": challenges.scores(self._challenge, results)}
+            if line["runs"] >= planned:
+                return

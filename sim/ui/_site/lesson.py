@@ -1,0 +1,184 @@
+"""Read a lesson: a Markdown file whose sections are steps, each with a view of a scenario and perhaps a question."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from markdown_it.tree import SyntaxTreeNode
+
+from sim.core.errors import DsimError
+from sim.core.names import _ShardName
+from sim.core.units import UnitError, parse_duration
+from sim.model import Model
+from sim.model.claims import Claim
+from sim.model.forms import MistakeError, show, unknown
+from sim.scenario import Scenario, load
+from sim.scenario._sections.expectations import parse_claims
+from sim.scenario._yaml.files import SUFFIXES, read_scenario
+from sim.scenario._yaml.reader import read_tree
+from sim.scenario.gallery import gallery_scenarios
+from sim.search.objectives import read_metric
+from sim.ui._site.markdown import MarkdownError, parse_blocks, plain_text
+
+LESSON_SUFFIXES = (".md", ".markdown")
+BUNDLED = {
+    name: Path(__file__).with_name("lessons") / f"{name}.md"
+    for name in ("queueing", "balancing", "retries", "monolith-or-services", "discovery", "raft", "quorums", "sharding")
+}
+STEP_KEYS = ("variant", "at", "until", "speed", "open", "messages", "expect")
+WATCH_S = 12.0
+"""How long a step plays, unless it sets a speed."""
+CHECKBOX = re.compile(r"\[([\sxX]?)\]\s+")
+Blocks = Sequence[SyntaxTreeNode]
+
+
+@dataclass(frozen=True)
+class View:
+    """The part of a run that a step plays. `speed` is in simulated seconds per second."""
+
+    variant: str
+    at: float
+    until: float
+    speed: float
+    open: list[str]
+    messages: bool = False
+
+
+@dataclass(frozen=True)
+class Step:
+    heading: SyntaxTreeNode
+    view: View
+    claims: Sequence[Claim]
+    text: Blocks
+    answers: Sequence[tuple[SyntaxTreeNode, bool]]
+    """The possible predictions, and whether each is right."""
+    explanation: Blocks
+
+
+@dataclass(frozen=True)
+class Lesson:
+    path: Path
+    title: str
+    summary: str
+    scenario: Scenario
+    steps: Sequence[Step]
+
+
+def read_lesson(path: Path) -> Lesson:
+    """Read a lesson and its scenario. Raises: DsimError."""
+    sections: list[list[SyntaxTreeNode]] = [[]]
+    text = re.sub(r"(?m)^(#+|[-*+])\xa0", r"\1 ", read_scenario(path))  # as word processors write them
+    for block in parse_blocks(text):
+        if block.tag == "h2":
+            sections.append([])
+        sections[-1].append(block)
+    if len(sections) < 2 or not sections[0] or sections[0][0].tag != "h1":
+        raise DsimError(f"{path}: a lesson starts with “# Title”, and has a heading “## …” for each step")
+    try:
+        settings, (title, *summary) = _split_settings(sections[0], ("scenario",))
+        if other := next((block for block in summary if block.tag != "p"), None):
+            raise MarkdownError(other, "only a summary in plain paragraphs may precede the first step")
+        scenario = load(_scenario_file(path, str(settings.get("scenario", path.stem)), title))
+        steps = [_read_step(blocks, scenario) for blocks in sections[1:]]
+    except MarkdownError as error:
+        raise DsimError(f"{path}:{error}") from None
+    if scenario.named_files:
+        raise DsimError(f"{path}: its scenario needs a data file, which a site cannot load")
+    return Lesson(path, plain_text(title), " ".join(map(plain_text, summary)), scenario, steps)
+
+
+def _scenario_file(lesson: Path, name: str, title: SyntaxTreeNode) -> Path:
+    beside = (lesson.parent / f"{name}{suffix}" for suffix in (*SUFFIXES, ""))
+    if file := next(filter(Path.is_file, beside), None) or gallery_scenarios().get(name):
+        return file
+    advice = "add that file, or name another with scenario: in a dsim block"
+    raise MarkdownError(title, f"there is no scenario {name} beside the lesson or in the gallery; {advice}")
+
+
+def _is_settings(block: SyntaxTreeNode) -> bool:
+    return block.type == "fence" and block.info.strip().lower() == "dsim"
+
+
+def _split_settings(blocks: Blocks, keys: Sequence[str]) -> tuple[Mapping[str, Any], Blocks]:
+    """Return the contents of a section's `dsim` block, and its other blocks."""
+    fences = [node for block in blocks for node in block.walk() if _is_settings(node)]
+    if not fences:
+        return {}, blocks
+    if len(fences) > 1 or fences[0] not in blocks:
+        raise MarkdownError(fences[-1], "a section has at most one dsim block, outside of lists and quotes")
+    try:
+        settings, problems = read_tree(fences[0].content, "in this dsim block")
+    except DsimError as error:
+        raise MarkdownError(fences[0], str(error)) from None
+    if texts := [text for _, text in problems] + [unknown("key", key, keys) for key in settings if key not in keys]:
+        raise MarkdownError(fences[0], texts[0])
+    return settings, [block for block in blocks if block is not fences[0]]
+
+
+def _read_step(section: Blocks, scenario: Scenario) -> Step:
+    settings, (heading, *blocks) = _split_settings(section, STEP_KEYS)
+    try:
+        model = variant_model(scenario, str(settings.get("variant", scenario.baseline)))
+        view = _read_view(settings, model)
+        claims = [claim for text in _texts(settings.get("expect", [])) for claim in parse_claims(text)]
+        for claim in claims:
+            for one in (model, variant_model(scenario, claim.of or model.variant)):
+                read_metric(f"{claim.source or ''}.{claim.metric}", [s.name for s in one.sources], one._consumers)
+    except (DsimError, MistakeError, UnitError) as error:
+        text = error.text if isinstance(error, MistakeError) else str(error)
+        raise MarkdownError(next(filter(_is_settings, section), heading), text) from None
+    questions = [block for block in blocks if block.tag in ("ul", "ol") and any(map(_checkbox, block.children))]
+    if not questions:
+        return Step(heading, view, claims, blocks, (), ())
+    if len(questions) > 1:
+        raise MarkdownError(questions[1], "a step has at most one list of answers; start another step with “## …”")
+    index = blocks.index(questions[0])
+    return Step(heading, view, claims, blocks[:index], _read_answers(questions[0]), blocks[index + 1 :])
+
+
+def variant_model(scenario: Scenario, variant: str) -> Model:
+    if variant not in scenario.variants:
+        raise DsimError(unknown("variant", variant, scenario.variants))
+    return scenario.resolve(variant)
+
+
+def _texts(value: Any) -> list[str]:
+    return [str(item) for item in (value if isinstance(value, list) else [value])]
+
+
+def _read_view(settings: Mapping[str, Any], model: Model) -> View:
+    end_s = model.run.duration_s
+    at_s = parse_duration(str(settings.get("at", "0s")))
+    until_s = parse_duration(str(settings["until"])) if "until" in settings else end_s
+    if not 0.0 <= at_s < until_s <= end_s:
+        raise DsimError(f"at, until: got {at_s:g}s and {until_s:g}s; must be in this order, within 0s to {end_s:g}s")
+    speed = settings.get("speed", (until_s - at_s) / WATCH_S)
+    if isinstance(speed, bool) or not isinstance(speed, int | float) or not 0.0 < speed < 1e9:
+        raise DsimError(f"speed: got {show(speed)}; must be the simulated seconds per second, such as 0.1")
+    parts, opened = _part_names(model), _texts(settings.get("open", []))
+    if wrong := [name for name in opened if name not in parts]:
+        raise DsimError(f"open: {unknown('part', wrong[0], parts)}")
+    if not isinstance(messages := settings.get("messages", False), bool) or (messages and not opened):
+        raise DsimError(f"messages: got {show(messages)}; must be false, or true together with open")
+    return View(model.variant, at_s, until_s, speed, opened, messages)
+
+
+def _part_names(model: Model) -> list[str]:
+    names = [service.name for service in model.services]
+    groups = [shard.group for shard in map(_ShardName.parse, names) if shard]
+    return [*names, *groups, *(source.name for source in model.sources)]
+
+
+def _checkbox(item: SyntaxTreeNode) -> re.Match[str] | None:
+    return CHECKBOX.match(plain_text(item))
+
+
+def _read_answers(question: SyntaxTreeNode) -> list[tuple[SyntaxTreeNode, bool]]:
+    answers = [(item, bool(box[1].strip())) for item in question.children if (box := _checkbox(item))]
+    if len(answers) < max(len(question.children), 2) or not any(is_right for _, is_right in answers):
+        raise MarkdownError(question, "write two or more answers, the right one as “- [x] …”, the others as “- [ ] …”")
+    return answers

@@ -1,0 +1,68 @@
+"""Check a lesson's claims against its simulation, and fill in the figures that its text asks for."""
+
+from __future__ import annotations
+
+import math
+import re
+from dataclasses import asdict
+from functools import partial
+
+from markdown_it.tree import SyntaxTreeNode
+
+from sim.answer.claims import claim_sentence, space_before_unit
+from sim.core.errors import DsimError
+from sim.experiment import Results, run_scenario
+from sim.experiment._verdicts.judging import judge_claim
+from sim.model.claims import Claim
+from sim.search.objectives import claim_holds, read_metric
+from sim.ui._site.lesson import CHECKBOX, Lesson, Step, variant_model
+from sim.ui._site.markdown import MarkdownError, plain_text, to_prose
+from sim.ui.page.session import Line
+
+FIGURE = re.compile(r"\{\{\s*(.*?)(?:\s+of\s+(.*?))?\s*\}\}")
+DIGITS = 2
+
+
+def checked_steps(lesson: Lesson) -> list[Line]:
+    """Simulate a lesson, and return each `Step` of `protocol.ts`. Raises: DsimError if a claim fails."""
+    results = run_scenario(lesson.scenario, workers=1)
+    try:
+        return [_checked_step(lesson, step, results) for step in lesson.steps]
+    except MarkdownError as error:
+        raise DsimError(f"{lesson.path}:{error}") from None
+
+
+def _checked_step(lesson: Lesson, step: Step, results: Results) -> Line:
+    for claim in step.claims:
+        judged = judge_claim(results, claim, step.view.variant)
+        if not (judged.status == "holds" if claim.of else claim_holds(judged)):
+            raise MarkdownError(step.heading, f"the simulation does not confirm this step: {claim_sentence(judged)}")
+
+    def figure(node: SyntaxTreeNode, match: re.Match[str]) -> str:
+        try:
+            return _figure(lesson, results, match[1], match[2] or step.view.variant)
+        except DsimError as error:
+            raise MarkdownError(node, f"{match[0]}: {error}") from None
+
+    def fill(*nodes: SyntaxTreeNode) -> str:
+        text = FIGURE.sub(partial(figure, nodes[0]), "".join(map(plain_text, nodes)))
+        return re.sub(r"(?<=\d) (?=%|(?:m?s|min)\b)", "\N{NO-BREAK SPACE}", text)
+
+    return {
+        "title": fill(step.heading),
+        "view": asdict(step.view),
+        "text": to_prose(step.text, fill),
+        "answers": [{"text": CHECKBOX.sub("", fill(item), 1), "is_right": is_right} for item, is_right in step.answers],
+        "explanation": to_prose(step.explanation, fill),
+    }
+
+
+def _figure(lesson: Lesson, results: Results, metric: str, variant: str) -> str:
+    model = variant_model(lesson.scenario, variant)
+    measure, source = read_metric(metric, [source.name for source in model.sources], model._consumers)
+    claim = Claim(f"{metric} < 1", measure.claim, "<", 1.0, source=source)
+    value = judge_claim(results, claim, variant).value.value
+    if not math.isfinite(value):
+        raise DsimError(f"is {'not measured' if math.isnan(value) else measure.infinite} in {variant}")
+    is_nearly_all = measure.unit == "share" and 0.99 < value < 1.0  # which must not be rounded to 100 %
+    return space_before_unit(measure.exact(value, math.ceil(-math.log10(1.0 - value)) + 1 if is_nearly_all else DIGITS))

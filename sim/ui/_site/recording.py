@@ -1,0 +1,49 @@
+"""Stored runs, which the home page and the lessons play without loading the simulator."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from sim.core.errors import DsimError
+from sim.engine.observed.blame import default_tracing
+from sim.model import Model
+from sim.scenario import Scenario
+from sim.ui._site.lesson import View
+from sim.ui._site.pool import InProcessPool
+from sim.ui.page._canvas import drawing_of
+from sim.ui.page._in_memory import MemorySource
+from sim.ui.page._inside import BEFORE, LIVE_EVENTS, LogWindow, event_log_json
+from sim.ui.page.session import Line, PageSession
+from sim.ui.page.view_data import state_json
+
+
+async def record(scenario: Scenario, views: Sequence[View]) -> list[Line]:
+    """Return a `StoredRun` of `protocol.ts` for each view: its variant's first run, with the events that it shows."""
+    session, runs = PageSession(MemorySource(scenario), pool := InProcessPool()), []
+    for view in views:
+        state = await session._state_cache.find({"variant": view.variant, "set": {}, "acts": []})
+        if not state.runs:
+            state.runs.append(await pool.more(state.model, 0, default_tracing(state.model)))
+        if view.messages and state.runs[0].sampled:
+            raise DsimError(f"{scenario.name}: is sampled, so it has no single messages; set run.sampling: none")
+        runs.append(
+            {
+                "start": {"opening": session.open() | {"baseline": view.variant, "view": {}, "notes": []}},
+                "draw": {"content": drawing_of(scenario)},
+                "structure": state.system_layout.to_dict() | {"knobs": []},
+                "ask": state_json(state, None, None, 0, 1) | {"cause": None},
+                "events": _events(scenario.name, state.model, view) if view.messages else None,
+            }
+        )
+    return runs
+
+
+def _events(name: str, model: Model, view: View) -> Line:
+    length_s = (view.until - view.at) / (1.0 - 1.5 * BEFORE)
+    log = event_log_json(model, 0, LogWindow(view.at, length_s, LIVE_EVENTS))
+    if log["until_s"] < view.until - 1e-9:
+        raise DsimError(
+            f"{name}: has more than {LIVE_EVENTS:,} events around {view.at:g}s to {view.until:g}s of {view.variant}; "
+            "shorten that step of the lesson, lower the load, or leave out messages"
+        )
+    return log

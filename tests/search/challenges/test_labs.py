@@ -1,0 +1,117 @@
+"""Coding labs: each passes its reference solution and fails tempting wrong ones, and code runs only on request."""
+
+from __future__ import annotations
+
+import shlex
+from pathlib import Path
+
+import pytest
+from typer.testing import CliRunner
+
+import sim
+from sim.model.steps._process import PROCESSES
+from sim.scenario._links import pack_link
+from sim.search.challenges import _lab_grading
+from sim.search.challenges.definition import _bundled_files, catalog_files
+from sim.search.challenges.grading import Grade, grading_seed
+from sim.ui.cli import app
+from tests.search.challenges.solutions import lab_solution
+
+LABS = [name for name in _bundled_files() if name not in catalog_files()]
+MISTAKES = [
+    ("unique-ids", 'self.disk["starts"], ', "", "down for 1 s: unique fails"),
+    ("unique-ids", "await self.saved", "self.disk[0] = self.count; await self.disk.sync()", "no fault: p95"),
+    ("reliable-broadcast", "every(0.2", "every(0.08", "no fault: messages_per_operation"),
+    ("reliable-broadcast", "every(0.2", "every(0.7", "stable_p50"),
+    ("reliable-broadcast", "await self.disk.sync()", "pass", "down for 1 s: no_lost_writes fails"),
+    ("quorum-store", 'await self._majority("put", key, newest)', "pass", "linearizable fails"),
+    ("quorum-store", "in self.peers]", "in self.peers[:1]]", "for 4 s: p50"),
+]
+
+
+@pytest.fixture(autouse=True)
+def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, without_plugins: None) -> None:
+    monkeypatch.chdir(tmp_path)
+
+
+def grade(name: str, code: str) -> Grade:
+    lab = sim.challenge(name).definition
+    return _lab_grading.grade_code(lab, code, "mine.py", grading_seed(lab, None), lambda progress: None)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", LABS)
+def test_the_reference_passes_and_the_starter_fails(name: str) -> None:
+    assert grade(name, sim.challenge(name).starting_text).status == "failed"
+    assert grade(name, lab_solution(name)).is_passed
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name, right, wrong, reason", MISTAKES, ids=range(len(MISTAKES)))
+def test_a_wrong_solution_fails_for_its_reason(name: str, right: str, wrong: str, reason: str) -> None:
+    found = grade(name, lab_solution(name).replace(right, wrong))
+    assert any(reason in f"{test.name}: {test.measured}" for test in found.failed_tests), found.sentences
+
+
+@pytest.mark.parametrize(
+    "right, wrong, problem",
+    [
+        ("import sim", "import sim(", "mine.py:5: not valid Python"),
+        ("import sim", "raise SystemExit", "mine.py:5: SystemExit"),
+        ("Node", "Server", "must define class Node(sim.Process)"),
+        ("generate", "make", "generate"),
+        ("+= 1", "/= 0", "ZeroDivisionError"),
+        ("self.count += 1", "raise SystemExit", "SystemExit"),
+        ("self.count += 1", "Node.all = self.count = getattr(Node, 'all', 0) + 1", "does not repeat"),
+    ],
+)
+def test_broken_code_is_rejected_with_its_cause(right: str, wrong: str, problem: str) -> None:
+    assert problem in grade("unique-ids", lab_solution("unique-ids").replace(right, wrong)).problems[0]
+
+
+def test_no_code_runs_without_the_flag(tmp_path: Path) -> None:
+    code = f"open({str(tmp_path / 'ran')!r}, 'w')"
+    Path("lab.yaml").write_text(_bundled_files()["unique-ids"].read_text().replace("import sim", code))
+    assert CliRunner().invoke(app, ["challenge", "start", "lab.yaml"]).exit_code == 0
+    for solution in ("my_lab.py", "."):
+        result = CliRunner().invoke(app, ["challenge", "grade", "lab.yaml", solution])
+        assert result.exit_code == 2 and "--run-code" in result.output
+    with pytest.raises(sim.DsimError, match="the code of my_lab"), sim.confined(tmp_path):
+        sim.challenge("lab.yaml").grade("my_lab.py", run_code=True)
+    assert not Path("ran").exists() and "node" not in PROCESSES
+
+
+@pytest.mark.parametrize(
+    "right, wrong, problem",
+    [
+        ("difficulty: easy", "difficulty: 3", "3: difficulty: got 3; must be one of easy"),
+        ("hints:", "may_change: [services]\nhints:", "cannot have may_change"),
+    ],
+)
+def test_a_bad_lab_file(right: str, wrong: str, problem: str) -> None:
+    Path("lab.yaml").write_text(_bundled_files()["unique-ids"].read_text().replace(right, wrong))
+    with pytest.raises(sim.DsimError, match=problem):
+        sim.challenge("lab.yaml")
+
+
+@pytest.mark.slow
+def test_the_printed_commands_grade_and_repeat_a_failure() -> None:
+    output = CliRunner().invoke(app, ["challenge", "start", "unique-ids"]).output
+    graded = CliRunner().invoke(app, shlex.split(output.splitlines()[-1])[1:])
+    assert graded.exit_code == 1
+    command = graded.output.partition("first failed test: dsim")[2].splitlines()[0]
+    assert "repeats" in CliRunner().invoke(app, [*shlex.split(command), "--workers", "1"]).output
+
+
+@pytest.mark.slow
+def test_one_solution_cannot_end_or_hang_the_grading_of_a_class(monkeypatch: pytest.MonkeyPatch) -> None:
+    link = {"file": {"text": lab_solution("unique-ids"), "changes": []}, "state": {"variant": "", "set": {}}}
+    Path("a.py").write_text("import os\nos._exit(3)")
+    Path("b.txt").write_text(f"https://example.org/challenge.html#link={pack_link(link)}")
+    Path("c.pdf").touch()
+    lab = sim.challenge("unique-ids")
+    ended, passed, other = lab.grade_folder(".", run_code=True).grades
+    assert "exit status 3" in ended.problems[0] and passed.is_passed and "must end in .py" in other.problems[0]
+    monkeypatch.setattr(_lab_grading, "MAX_PROCESS_S", 0.2)
+    Path("a.py").write_text("while True: pass")
+    assert "was stopped" in lab.grade("a.py", run_code=True).problems[0]

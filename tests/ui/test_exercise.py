@@ -1,0 +1,82 @@
+"""The requests of a challenge's page."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+from pathlib import Path
+
+import pytest
+
+import sim
+from sim.search.challenges.definition import _bundled_files
+from sim.search.challenges.submissions import load_submission
+from sim.ui._site import challenges
+from sim.ui._site.choices import choices, with_choice
+from sim.ui._site.worker import SiteWorker
+from sim.ui.page.session import Line
+from tests.search.challenges.solutions import REFERENCE
+
+pytestmark = pytest.mark.usefixtures("without_plugins")
+
+
+def last_reply(challenge: str, route: str, **body: object) -> Line:
+    async def converse() -> Line:
+        worker, file = SiteWorker(), {"name": "a.yaml", "text": challenge, "changes": []}
+        start = await anext(worker.replies("start", json.dumps({"file": file})))
+        state = {"variant": start["opening"]["baseline"], "set": {}, "acts": []}
+        return [line async for line in worker.replies(route, json.dumps({"state": state} | body))][-1]
+
+    return asyncio.run(converse())
+
+
+@pytest.mark.one_in(4)
+@pytest.mark.parametrize("name", REFERENCE)
+def test_the_form_offers_the_reference_solution_and_only_valid_values(name: str) -> None:
+    challenge = sim.challenge(name)
+    task, text = challenge.definition, challenge.starting_text
+    for field in choices(task, text):
+        values = [value for value, _ in field["options"]]
+        for value in values[:: len(values) - 1] if field["kind"] == "slider" else values:
+            changed = choices(task, with_choice(task, text, field["key"], value))
+            assert {one["key"]: one["value"] for one in changed}[field["key"]] == value
+    for key, value in REFERENCE[name].items():
+        (field,) = (field for field in choices(task, text) if key.endswith(field["key"]))
+        assert str(value) in dict(field["options"])
+        text = with_choice(task, text, field["key"], str(value))
+    texts = text, challenge.solution_text(REFERENCE[name])
+    chosen, reference = (load_submission(one, name, task.start, task.may_change) for one in texts)
+    assert chosen.form.given == reference.form.given
+
+
+@pytest.mark.parametrize("key, value, problem", [("cpu", "1ms", "may not be changed"), ("instances", "61", "1..60")])
+def test_a_forbidden_change_is_refused_at_once(key: str, value: str, problem: str) -> None:
+    challenge = sim.challenge("slow-server")
+    with pytest.raises(sim.DsimError, match=problem):
+        with_choice(challenge.definition, challenge.starting_text, f"services.api.{key}", value)
+
+
+@pytest.mark.slow
+def test_the_preview_has_the_goal_and_the_cost_but_no_fix() -> None:
+    result = last_reply(_bundled_files()["slow-server"].read_text(), "ask")
+    assert [score["is_met"] for score in result["scores"]] == [False, True] and result["scores"][1]["value"] == "180"
+    assert result["cause"] is None and "least_outstanding" not in json.dumps(result)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", ["slow-server", "call-or-queue"])
+def test_a_replay_has_the_runs_of_the_failed_test(name: str) -> None:
+    challenge = sim.challenge(name)
+    text = challenge.solution_text({"baseline": "queue"} if name == "call-or-queue" else {})
+    failed = [test for test in challenges.grade(challenge, text, lambda: True)["tests"] if not test["passed"]]
+    scenario = sim.load_text(challenges.scenario_file(challenge, text, failed[-1]["overrides"]).text, name)
+    scores = challenges.scores(challenge, sim.run(scenario, variants=[scenario.baseline], workers=1))
+    assert next(score["value"] for score in scores if not score["is_met"]) in failed[-1]["measured"]
+
+
+@pytest.mark.parametrize("route", ["show", "grade", "ask"])
+def test_the_plain_worker_runs_no_code(route: str, tmp_path: Path) -> None:
+    code = f"open({str(tmp_path / 'ran')!r}, 'w')"
+    with pytest.raises(sim.DsimError, match=r"only in its sandbox|Nothing has been run"):
+        last_reply(_bundled_files()["unique-ids"].read_text().replace("import sim", code), route, text=code)
+    assert not (tmp_path / "ran").exists()

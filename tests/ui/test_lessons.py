@@ -1,0 +1,115 @@
+"""Lessons: their Markdown, and whether the simulation confirms what the bundled ones say."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+
+import pytest
+
+import sim
+from sim.ui._site.content import read_entries, stored_content
+from sim.ui._site.lesson import BUNDLED, read_lesson
+from sim.ui._site.lesson_text import checked_steps
+from sim.ui.page.session import Line
+
+SCENARIO = """run: {duration: 5s, warmup: 1s, replications: 2}
+services: {api: {cpu: 30ms}}
+traffic: {users: {to: api, arrivals: constant(5/s)}}
+variants: {slow: {}, fast: {services.api.cpu: 10ms}}
+"""
+LESSON = """# Speed
+
+## A faster server
+
+```dsim
+variant: fast
+until: 4s
+open: api
+expect: mean < 50% of slow
+```
+
+It took {{mean of
+slow}}. And now?
+
+- [ ] Longer
+- [x] {{ users.mean }}
+
+Because.
+"""
+
+
+def steps_of(text: str, folder: Path, encoding: str = "utf-8") -> list[Line]:
+    (folder / "speed.yaml").write_text(SCENARIO)
+    (folder / "speed.md").write_bytes(text.encode(encoding))
+    return checked_steps(read_lesson(folder / "speed.md"))
+
+
+@pytest.mark.parametrize("newline, encoding", [("\n", "utf-8"), ("\r\n", "utf-8-sig"), ("\r\n", "utf-16")])
+def test_figures_come_from_the_simulation(newline: str, encoding: str, tmp_path: Path) -> None:
+    (step,) = steps_of(LESSON.replace("\n", newline), tmp_path, encoding)
+    assert step["text"] == [{"tag": "p", "children": ["It took 30\xa0ms. And now?"]}]
+    assert step["answers"] == [{"text": "Longer", "is_right": False}, {"text": "10\xa0ms", "is_right": True}]
+    assert step["view"] == {"variant": "fast", "at": 0, "until": 4, "speed": 4 / 12, "open": ["api"], "messages": False}
+
+
+@pytest.mark.parametrize("text", ["<script>alert(1)</script>", "<img src=x onerror=a>", "[a](javascript:alert(1))"])
+def test_html_and_scripts_stay_text(text: str, tmp_path: Path) -> None:
+    assert steps_of(LESSON.replace("Because.", text), tmp_path)[0]["explanation"] == [{"tag": "p", "children": [text]}]
+
+
+@pytest.mark.parametrize(
+    "right, wrong, problem",
+    [
+        ("50%", "20%", ":3: the simulation does not confirm this step: mean 10 ms"),
+        ("# Speed", "Speed", "starts with “# Title”"),
+        ("# Speed", "# Speed\n```dsim\nscenario: other\n```", "no scenario other"),
+        ("variant: fast", "variant: fsat", ":5: .*fast"),
+        ("until: 4s", "untill: 4s", ":5: .*until"),
+        ("until: 4s", "until: 9s", "within 0s to 5s"),
+        ("until: 4s", "until: soon", ":5: .*soon"),
+        ("until: 4s", "speed: 0", "speed: got 0"),
+        ("until: 4s", "until: [", ":5: "),
+        ("open: api", "open: db", "open: .*db"),
+        ("% of slow", "% of other", "other"),
+        ("users.mean", "meen", ":16: .*meen"),
+        ("[x]", "[ ]", "the right one"),
+        ("Because.", "![a](a.png)", "cannot show an image"),
+        ("Because.", "[a](notes.html)", "must start with https://"),
+    ],
+)
+def test_a_mistake_is_named_with_its_line(right: str, wrong: str, problem: str, tmp_path: Path) -> None:
+    with pytest.raises(sim.DsimError, match=problem):
+        steps_of(LESSON.replace(right, wrong), tmp_path)
+
+
+def stored(name: str) -> Line:
+    return stored_content(read_entries([f"{name}.md"])[0])[0]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", BUNDLED)
+def test_a_bundled_lesson_is_confirmed_and_has_the_events_of_each_step(name: str) -> None:
+    lesson = stored(name)
+    assert "{{" not in json.dumps(lesson["steps"]) and all(step["answers"] for step in lesson["steps"][1:])
+    for step, run in zip(lesson["steps"], lesson["runs"], strict=True):
+        view, log = step["view"], run["events"]
+        assert log["from_s"] <= view["at"] < view["until"] <= log["until_s"] if view["messages"] else log is None
+
+
+@pytest.mark.slow
+def test_the_roles_are_those_that_the_raft_lesson_names() -> None:
+    lesson, leaders = stored("raft"), []
+    for step, run in zip(lesson["steps"], lesson["runs"], strict=True):
+        view, log = step["view"], run["events"]
+        roles = {e[2]: e[-1]["role"] for e in log["events"] if e[0] <= view["until"] and "role" in (e[-1] or ())}
+        down = {name for name, from_s, to_s, *_ in run["ask"]["out"] if from_s <= view["until"] < to_s}
+        leaders.append([name for name, role in roles.items() if role == "leader" and name not in down])
+    assert leaders == [["etcd-1"], [], ["etcd-2"], ["etcd-2"], []]
+
+
+@pytest.mark.parametrize("name, event, delay_s", [("raft", "elected", 1), ("discovery", "expired", 7)])
+def test_the_stated_delay_is_that_of_the_run_shown(name: str, event: str, delay_s: int) -> None:
+    run = sim.run(read_lesson(BUNDLED[name]).scenario, replications=1, workers=1).runs[0]
+    crash_s, reaction_s = (next(e.time_s for e in run.logged(kind) if e.time_s > 0) for kind in ("down", event))
+    assert round(reaction_s - crash_s) == delay_s and f"about {delay_s} s" in BUNDLED[name].read_text("utf-8")
