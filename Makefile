@@ -66,7 +66,7 @@ outputs: kernel $(VENV)/.installed-dev
 	$(BIN)/python -m tools.notebooks
 
 browser: kernel $(VENV)/.installed-dev | $(VENV)/axe
-	$(BIN)/python -m pytest -rs tests/ui/browser
+	$(BIN)/python -m pytest -rs $(filter --slice=%,$(SELECTION)) tests/ui/browser
 
 $(VENV)/axe: | $(BIN)/pip
 	-npm install --silent --no-save --prefix $@ axe-core@4

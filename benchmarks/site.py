@@ -2,12 +2,14 @@
 
 python -m benchmarks.site            # five scenarios; the fastest of several alternating runs
 python -m benchmarks.site --gallery  # one run of every variant in the gallery
+python -m benchmarks.site --check DIR  # open every card of a built site, and simulate its first answer
 """
 
 from __future__ import annotations
 
 import argparse
 import gzip
+import json
 import time
 from collections import Counter
 from pathlib import Path
@@ -21,7 +23,7 @@ import sim
 from sim.core.startup import enable_garbage_collector
 from sim.scenario.gallery import gallery_scenarios
 from sim.ui._site.content import SiteEntry, read_entries
-from tests.ui.browser.site import IS_LIVE, in_worker, measure_run, served
+from tests.ui.browser.site import IS_LIVE, first_answer, in_worker, measure_run, open_cards, served
 from tests.ui.browser.tab import opened, wait_for_runs, wait_until
 
 if TYPE_CHECKING:
@@ -37,6 +39,24 @@ def print_download(folder: Path) -> None:
     files = [path.read_bytes() for path in folder.rglob("*") if path.is_file()]
     plain, compressed = (sum(map(len, parts)) / 1e6 for parts in (files, map(gzip.compress, files)))
     print(f"download: {compressed:.1f} MB with gzip, {plain:.1f} MB from a host that does not compress")
+
+
+def print_first_motion(address: str) -> None:
+    for _ in range(VISITS):
+        with opened(address) as (tab, _):
+            wait_until(tab, "document.querySelector('.dots') && page.clock.time_s > 8")
+            print(f"first visit: the home page moves after {tab.evaluate('performance.now()') / 1000:.2f} s")
+
+
+def check_site(folder: Path) -> None:
+    with served(folder) as address, opened(address, motion=False) as (home, _):
+        print(f"{len(list(open_cards(home)))} cards open", flush=True)
+        tab = home.context.new_page()
+        tab.goto(f"{address}play.html")
+        wait_for_runs(tab, 1)
+        files = [json.loads(path.read_bytes())["file"] for path in sorted(folder.glob("*/stored/*.json"))]
+        for file in sorted(files, key=lambda file: "\ncode:" in file["text"]):  # no scenario opens after a lab's code
+            print(f"{file['name']}: {in_worker(tab, first_answer, file['name'], file['text'])}", flush=True)
 
 
 def print_first_answer(address: str) -> None:
@@ -76,17 +96,27 @@ def print_runs(tab: Page, entries: list[SiteEntry], *, all_variants: bool) -> No
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--gallery", action="store_true")
-    is_gallery = parser.parse_args().gallery
+    parser.add_argument("--check", type=Path, metavar="DIR")
+    arguments = parser.parse_args()
+    if arguments.check:
+        check_site(arguments.check.resolve())
+        return
+    is_gallery = arguments.gallery
     entries = read_entries(() if is_gallery else SCENARIOS)
     with TemporaryDirectory() as scratch, served(folder := Path(scratch, "site")) as address:
         sim.site(folder, "quickstart")
         enable_garbage_collector()
         print_download(folder)
+        print_first_motion(address)
         print_first_answer(address)
         with opened(f"{address}play.html", motion=False) as (tab, _):
             wait_for_runs(tab, 2)
             time.sleep(SETTLE_S)
-            print_runs(tab, [e for e in entries if e.file and e.name in gallery_scenarios()], all_variants=is_gallery)
+            print_runs(
+                tab,
+                [e for e in entries if e.file and not e.lesson and e.name in gallery_scenarios()],
+                all_variants=is_gallery,
+            )
 
 
 if __name__ == "__main__":

@@ -14,6 +14,7 @@ from sim.search.challenges.submissions import load_submission
 from sim.ui._site import challenges
 from sim.ui._site.choices import choices, with_choice
 from sim.ui._site.worker import SiteWorker
+from sim.ui.page.labels import value_label
 from sim.ui.page.session import Line
 from tests.search.challenges.solutions import REFERENCE
 
@@ -42,7 +43,7 @@ def test_the_form_offers_the_reference_solution_and_only_valid_values(name: str)
             assert {one["key"]: one["value"] for one in changed}[field["key"]] == value
     for key, value in REFERENCE[name].items():
         (field,) = (field for field in choices(task, text) if key.endswith(field["key"]))
-        assert str(value) in dict(field["options"])
+        assert str(value) in dict(field["options"]) or value_label(key, str(value)) in dict(field["options"]).values()
         text = with_choice(task, text, field["key"], str(value))
     texts = text, challenge.solution_text(REFERENCE[name])
     chosen, reference = (load_submission(one, name, task.start, task.may_change) for one in texts)

@@ -12,16 +12,26 @@ from pathlib import Path
 from threading import Thread
 from typing import TYPE_CHECKING, Any
 
+from tests.ui.browser.tab import wait_until
+
 if TYPE_CHECKING:
     from playwright.sync_api import Page
 
 IS_LIVE = "page.last && !page.notices.has('stored')"
 """True once the page shows a result that the browser has simulated."""
+NO_WORKER = "window.Worker = class { postMessage(request) { window.sent ??= request[2] } }"
+CLIPPED = """[...document.querySelectorAll("html, #header *, #guide *, #score *, #welcome h1, #outcome, .gallery li")]
+  .filter((one) => one.clientWidth && one.scrollWidth > one.clientWidth + 1 && !one.matches("input"))
+  .map((one) => one.outerHTML.slice(0, 100))"""
 
 
 class _PlainHandler(SimpleHTTPRequestHandler):
+    def __init__(self, requests: list[str], *arguments: Any, directory: Path) -> None:
+        self._requests = requests
+        super().__init__(*arguments, directory=directory)
+
     def log_message(self, *arguments: Any) -> None:
-        pass
+        self._requests.append(self.requestline)
 
     def guess_type(self, path: Any) -> str:
         known = {".html": "text/html", ".js": "text/javascript", ".css": "text/css"}
@@ -29,9 +39,10 @@ class _PlainHandler(SimpleHTTPRequestHandler):
 
 
 @contextmanager
-def served(folder: Path) -> Iterator[str]:
-    """Serve a folder below a sub-path on loopback, and yield its address."""
-    with ThreadingHTTPServer(("127.0.0.1", 0), partial(_PlainHandler, directory=folder.parent)) as server:
+def served(folder: Path, requests: list[str] | None = None) -> Iterator[str]:
+    """Serve a folder below a sub-path on loopback, and yield its address. `requests` collects what is asked."""
+    handler = partial(_PlainHandler, [] if requests is None else requests, directory=folder.parent)
+    with ThreadingHTTPServer(("127.0.0.1", 0), handler) as server:
         Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
         try:
             yield f"http://127.0.0.1:{server.server_port}/{folder.name}/"
@@ -39,10 +50,51 @@ def served(folder: Path) -> Iterator[str]:
             server.shutdown()
 
 
+def press(tab: Page, name: str) -> None:
+    tab.locator(f"button:text-is('{name}')").first.click()
+
+
+def check_layout(tab: Page) -> None:
+    """Check that nothing beside the picture is wider than its place, on a phone and on two laptops."""
+    for width, height in (390, 844), (1280, 720), (1440, 900):
+        tab.set_viewport_size({"width": width, "height": height})
+        tab.evaluate("new Promise((go) => requestAnimationFrame(() => requestAnimationFrame(go)))")
+        assert not tab.evaluate(CLIPPED), (width, tab.evaluate(CLIPPED))
+
+
+def open_cards(tab: Page, selector: str = ".gallery a") -> Iterator[str]:
+    """Follow links of the home page without starting the simulator. Yield each name once its picture is drawn."""
+    tab.add_init_script(NO_WORKER)
+    for address in tab.locator(selector).evaluate_all("(links) => links.map(({ href }) => href)"):
+        tab.goto(address)
+        wait_until(tab, "document.querySelector('.card') && (page.last || document.querySelector('#goals li'))")
+        yield address.partition("open=")[2]
+
+
+async def first_answer(name: str, text: str) -> str:
+    """Return the first headline of a scenario, a challenge, or the starting code of a lab."""
+    import json
+
+    from sim.ui._site.worker import SiteWorker
+
+    worker = SiteWorker(runs_code=True)
+    start = await anext(worker.replies("start", json.dumps({"file": {"name": name, "text": text, "changes": []}})))
+    if start["challenge"]:
+        await anext(worker.replies("show", json.dumps(start["challenge"]["start"])))
+    state = {"variant": start["opening"]["baseline"], "set": {}, "acts": []}
+    async for line in worker.replies("ask", json.dumps({"state": state})):
+        if "error" in line or "answer" in line:
+            break
+    (worker._session or worker._exercise.session).close()
+    assert "error" not in line, line
+    return line["answer"]["text"]
+
+
 def in_worker(tab: Page, function: Callable[..., Any], *arguments: Any) -> Any:
     """Call a function that imports what it needs on the tab's Pyodide, and return its result through JSON."""
-    code = f"{inspect.getsource(function)}\nimport json\njson.dumps({function.__name__}(*{arguments!r}))"
-    return json.loads(tab.workers[-1].evaluate("(code) => pyodide.runPython(code)", code))
+    call = f"{'await ' if inspect.iscoroutinefunction(function) else ''}{function.__name__}(*{arguments!r})"
+    code = f"{inspect.getsource(function)}\nimport json\njson.dumps({call})"
+    return json.loads(tab.workers[-1].evaluate("(code) => pyodide.runPythonAsync(code)", code))
 
 
 def measure_run(text: str, variant: str | None = None, replication: int = 0) -> dict[str, Any]:

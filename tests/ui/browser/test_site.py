@@ -1,6 +1,6 @@
 """A site on a plain file server. `opened` fails a test whose page requests anything else.
 
-Starting Pyodide takes seconds, so the tests share one visit.
+Starting Pyodide takes seconds, so the tests share their visits.
 """
 
 from __future__ import annotations
@@ -24,15 +24,18 @@ from playwright.sync_api import Browser, Page
 from typer.testing import CliRunner
 
 import sim
+from sim.scenario.gallery import gallery_scenarios
 from sim.search.challenges.definition import catalog_files
+from sim.ui._site.content import _read_entry
 from sim.ui.cli import app
 from tests.kernel.digests import FOLDER
-from tests.ui.browser.canvas import Canvas
-from tests.ui.browser.site import IS_LIVE, in_worker, measure_run, served
+from tests.ui.browser.site import IS_LIVE, NO_WORKER, check_layout, first_answer, in_worker, measure_run, press, served
 from tests.ui.browser.tab import check_access, chromium, opened, wait_until
 
 pytestmark = pytest.mark.skipif(not (chromium() and shutil.which("npm")), reason="needs Chromium and npm")
 MARKUP = "<img src=x onerror=alert(1)>"
+SHARES = 32
+IDLE = "run: {replications: 1}\nservices: {api: {cpu: 1ms}}\ntraffic: {users: {to: api, arrivals: poisson(1/s)}}"
 SHOWN = itemgetter("answer", "lines", "course", "cells")
 
 
@@ -61,16 +64,16 @@ def tab(address: str, browser: Browser) -> Iterator[Page]:
     with opened(address, motion=False, browser=browser) as (page, _):
         page.context.route(lambda url: not url.startswith((address, "blob:")), lambda route: route.abort())
         check_access(page)
-        page.click(f"a:has-text('{MARKUP}')")
-        page.wait_for_selector("#challenge")
+        page.click("[data-name=quickstart] a")
         yield page
 
 
 def opened_by(link: str, tab: Page) -> Any:
     """Return what a new tab asks its worker to open, without starting that worker."""
     with closing(tab.context.new_page()) as other:
-        other.add_init_script("window.Worker = class { postMessage(request) { window.sent ??= request[2] } }")
+        other.add_init_script(NO_WORKER)
         other.goto(link)
+        other.wait_for_url("**/challenge.html*")
         wait_until(other, "window.sent")
         return json.loads(other.evaluate("sent"))
 
@@ -86,7 +89,7 @@ def next_simulated(tab: Page, condition: str) -> Any:
 
 def test_the_native_result_is_shown_until_the_browser_has_simulated_the_same(tab: Page) -> None:
     wait_until(tab, "page.last")
-    assert "stored result" in tab.inner_text("#notices")
+    assert "stored result" in tab.text_content("#notices")
     assert SHOWN(tab.evaluate("page.last")) == SHOWN(next_simulated(tab, IS_LIVE))
 
 
@@ -95,20 +98,53 @@ def test_the_lecturers_link_opens_the_challenge(tab: Page, address: str, challen
     assert opened_by(link, tab)["file"]["text"] == challenge.read_text()
 
 
-def test_a_drawn_solution_gets_the_same_grade_from_its_link_and_its_file(tab: Page, challenge: Path) -> None:
-    canvas, file = Canvas(tab), challenge.with_name("solution.yaml")
-    canvas.click(canvas.item("traffic.users"))
-    canvas.enter("balance", "least_outstanding")
-    canvas.click("Grade")
+def test_the_question_stands_beside_the_drawing_and_leads_to_both_designs(tab: Page) -> None:
+    assert (
+        tab.locator(".card").first.is_visible()
+        and tab.is_hidden("#answer")
+        and not tab.locator(".card .reading").count()
+    )
+    press(tab, "Show what happens")
+    wait_until(tab, "document.querySelectorAll('.board').length === 2")
+    tab.evaluate("(text) => draft.startNew(text)", IDLE)
+
+
+@pytest.fixture
+def student(address: str, browser: Browser) -> Iterator[Page]:
+    with opened(f"{address}play.html?open=own", motion=False, browser=browser) as (page, _):
+        yield page
+
+
+def test_a_challenge_is_predicted_replayed_solved_and_regraded(student: Page, challenge: Path) -> None:
+    tab, file = student, challenge.with_name("solution.yaml")
+    tab.fill("#predicted", "2")
+    assert tab.locator("#goals b").all_inner_texts() == ["?", "?"] and not tab.evaluate("page.last")
+    assert tab.inner_text("body").count(MARKUP) == 3
+    press(tab, "Show the result")
+    assert "Too low" in tab.inner_text("#prediction summary") and "180" in tab.inner_text("#goals")
+    assert tab.locator("#choices label").all_inner_texts() == ["Balancing of users", "Instances of api"]
+    press(tab, "Hint 1 of 3")
+    assert MARKUP in tab.inner_text("#hints") and not tab.locator("img").count()
+    press(tab, "Grade")
+    press(tab, "Replay")
+    wait_until(tab, "page.last.runs === 4")
+    assert tab.inner_text("#goals .failed b").removeprefix("✗ ") in tab.inner_text("#grade li.failed")
+    check_access(tab)
+    check_layout(tab)
+    tab.select_option("#choices select", "least_outstanding")
+    press(tab, "Grade")
+    tab.wait_for_selector("#grade h2.passed")
     link = tab.input_value("#grade input")
     with tab.expect_download() as download:
         tab.click("#grade a")
     download.value.save_as(file)
-    assert [part["text"] for part in opened_by(link, tab).values()] == [challenge.read_text(), file.read_text()]
+    assert opened_by(link, tab)["file"]["text"] == challenge.read_text()
     for solution in (link, file):
         grade = sim.challenge(challenge).grade(solution, workers=1)
-        assert grade.is_passed and grade.sentences[0] in tab.inner_text("#grade")
-        assert [test.measured for test in grade.tests] == tab.locator("#grade td:last-child").all_inner_texts()
+        assert grade.is_passed
+        assert [test.measured for test in grade.tests] == tab.locator("#grade small").all_inner_texts()
+    tab.click("#home")
+    assert "done" in tab.inner_text("[data-name=own] .progress")
 
 
 def test_the_browser_records_the_event_log(tab: Page) -> None:
@@ -129,8 +165,6 @@ def test_a_store_gives_the_native_results(tab: Page, store: str) -> None:
 
 
 def test_a_link_stays_text_and_runs_no_code(tab: Page, challenge: Path) -> None:
-    assert (tab.text_content("body") or "").count(MARKUP) >= 4 and not tab.locator("img").count()
-
     def visit(text: str) -> Any:
         return tab.evaluate("(text) => page.source.visit({name: 'a.yaml', text, changes: []})", text)
 
@@ -140,8 +174,8 @@ def test_a_link_stays_text_and_runs_no_code(tab: Page, challenge: Path) -> None:
     assert tab.workers[-1].evaluate(later) == "EvalError"
 
 
-def test_the_quickstart_gives_the_native_result(tab: Page, challenge: Path) -> None:
-    native = json.loads(next(challenge.parent.rglob("quickstart.json")).read_bytes())
-    wait_until(tab, "window.draft")
-    tab.evaluate("(text) => void draft.startNew(text)", native["file"]["text"])
-    assert SHOWN(next_simulated(tab, "page.last?.of === 10")) == SHOWN(native["replies"]["ask"])
+def test_a_rotating_share_of_the_site_answers(tab: Page, pytestconfig: pytest.Config) -> None:
+    """`python -m benchmarks.site --check` tries everything."""
+    given = [*catalog_files(), *gallery_scenarios().values()]
+    entries = map(_read_entry, given[(pytestconfig.option.slice or 0) % SHARES :: SHARES])
+    assert all(in_worker(tab, first_answer, one.file.name, one.file.text) for one in entries if one.file)
