@@ -7,26 +7,22 @@ import { loadStored, store } from "../state/storage";
 
 // Resolve when results may be shown: immediately if there is no question, or if it was answered or skipped before.
 export async function askPrediction(page: Page) {
-  const { texts, path, title } = page.info;
+  const { texts, path, title, variants } = page.info;
   if (!texts.question || ["#answer", "#new"].includes(location.hash)) return;
   const key = `prediction of ${path}`;
   let expected = loadStored("sessionStorage", key);
   if (expected === null) {
+    // A question about two variants compares them, so both are drawn.
+    const other = page.can.act && variants.length === 2 && variants.find((name) => name !== page.state.variant);
+    page.reference = other || null;
     page.withholdResults(true);
     expected = await ask(title, texts);
+    if (other && expected !== null) page.change("the comparison", (state) => (state.variant = other));
+    else page.reference = null;
     page.withholdResults(false);
     store("sessionStorage", key, expected ?? "");
-    if (expected !== null) showBothDesigns(page);
   }
   if (expected) document.getElementById("picture")!.before(reminder(expected, texts.look_at));
-}
-
-// A question about two variants compares them.
-function showBothDesigns(page: Page) {
-  const { variants, baseline } = page.info;
-  if (!page.can.act || variants.length !== 2) return;
-  page.reference = baseline;
-  page.change("the comparison", (state) => (state.variant = variants.find((name) => name !== baseline)!));
 }
 
 // Resolve to null if the user skips the question. The drawing stays visible beside it.

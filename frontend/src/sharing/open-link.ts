@@ -35,6 +35,7 @@ async function lacking(link: Link, page: Page) {
 
 // Apply the link's state after the page has opened, as a single undo step.
 export async function follow(link: Link, page: Page) {
+  link.state.variant ||= page.info.baseline; // the solution of a challenge names none
   const { state, lacks } = page.source.nearest?.(link) ?? { state: link.state, lacks: [] };
   if (lacks.length)
     page.notice(

@@ -68,7 +68,10 @@ async function openFile(input: HTMLInputElement) {
 
 const [upload, search] = document.querySelectorAll("input");
 upload.onchange = () => openFile(upload);
-search.oninput = () => searchGallery(search.value);
+search.oninput = () => {
+  searchGallery(search.value);
+  document.getElementById("matches")!.scrollIntoView({ block: "nearest" });
+};
 addEventListener("pageshow", () => {
   showProgress();
   searchGallery(search.value);

@@ -20,6 +20,8 @@ from sim.ui.page.view_data import state_json
 async def record(scenario: Scenario, views: Sequence[View]) -> list[Line]:
     """Return a `StoredRun` of `protocol.ts` for each view: its variant's first run, with the events that it shows."""
     session, runs = PageSession(MemorySource(scenario), pool := InProcessPool()), []
+    opening = session.open() | {"notes": []}
+    opening["view"] = {"hide": opening["view"].get("hide", "")}
     for view in views:
         state = await session._state_cache.find({"variant": view.variant, "set": {}, "acts": []})
         if not state.runs:
@@ -28,7 +30,7 @@ async def record(scenario: Scenario, views: Sequence[View]) -> list[Line]:
             raise DsimError(f"{scenario.name}: is sampled, so it has no single messages; set run.sampling: none")
         runs.append(
             {
-                "start": {"opening": session.open() | {"baseline": view.variant, "view": {}, "notes": []}},
+                "start": {"opening": opening | {"baseline": view.variant}},
                 "draw": {"content": drawing_of(scenario)},
                 "structure": state.system_layout.to_dict() | {"knobs": []},
                 "ask": state_json(state, None, None, 0, 1) | {"cause": None},

@@ -45,6 +45,7 @@ export class Exercise {
   #report = make("div", { id: "grade", "aria-live": "polite" });
   #problem = make("pre", { id: "problem", role: "alert" });
   #output = make("pre", { id: "output", tabIndex: 0 });
+  #source = make("pre");
   #status = make("p", { id: "status", role: "status" });
   #actions = make("footer", { className: "actions" });
   #gradeButton = make("button", { className: "main", onclick: () => this.#grade() }, "Grade");
@@ -100,9 +101,10 @@ export class Exercise {
   }
 
   #openForm(text: string, link?: Link) {
+    const source = make("details", {}, make("summary", { className: "soft" }, "The scenario as YAML"), this.#source);
     conceal("Simulating…");
     this.#actions.hidden = false;
-    this.#work.append(make("h2", {}, "What you may change"), this.#form.root);
+    this.#work.append(make("h2", {}, "What you may change"), this.#form.root, source);
     this.#form.update(this.#challenge.start.choices);
     return this.#enqueue("Simulating…", async () => {
       const given = { text, changes: link?.file?.changes ?? [], state: link?.state ?? UNCHANGED };
@@ -118,7 +120,9 @@ export class Exercise {
     const stop = () => this.#worker.simulator.stop("Stopped. Run and Grade start the simulator again.");
     this.#gradeButton.before(make("button", { onclick: stop }, "Stop"), run);
     if (this.#isLinked)
-      this.#work.append(make("p", { className: "note" }, "This code came with a link. Read it before you run it."));
+      this.#work.append(
+        make("p", { className: "note" }, "This code came with a link. Read it before you run it. Edits are not saved."),
+      );
     this.#work.append(host, labReference());
     const change = () => this.#setText(this.#editor!.value);
     this.#editor = new PythonEditor(host, text, { change, run: () => run.click(), close: () => run.focus() });
@@ -143,6 +147,7 @@ export class Exercise {
   #adopt({ text, choices }: Solution) {
     this.#setText(text);
     this.#form.update(choices);
+    setText(this.#source, text.replace(/^(#.*\n)+/, ""));
     return this.#show(text);
   }
 
@@ -193,6 +198,7 @@ export class Exercise {
     );
     this.#editor?.showProblems([...lines].slice(-1).map(([, line]) => ({ line: Number(line), text })));
     if (!text) return;
+    this.#preview.page.play(false);
     this.#goals.replaceChildren(...goalCards(this.#challenge));
     this.#problem.scrollIntoView({ block: "nearest" });
   }
