@@ -1,6 +1,7 @@
 """`python -m benchmarks.page`: how fast the page is, in Chromium, beside what is asked of it.
 
-Needs two free cores. Names of cases as arguments measure only these: moves, runs, frames, large, report, positions.
+Needs two free cores. Names of cases as arguments measure only these: moves, runs, steps, frames, large, report,
+positions.
 """
 
 from __future__ import annotations
@@ -18,7 +19,7 @@ from typing import TYPE_CHECKING
 from rich.console import Console
 from rich.table import Table
 
-from tests.ui.browser.tab import opened, played, wait_for_runs
+from tests.ui.browser.tab import opened, played, wait_for_runs, wait_until
 from tests.ui.page.systems import tree
 
 if TYPE_CHECKING:
@@ -64,6 +65,12 @@ COUNT_FRAMES = """(for_s) => new Promise((resolve) => {
   };
   requestAnimationFrame(count);
 })"""
+STEP = """async () => {
+  const begun_ms = performance.now();
+  await page.inside.step(1);
+  await new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve)));  // when it has been painted
+  return performance.now() - begun_ms;
+}"""
 
 Row = tuple[str, str, str]
 
@@ -87,13 +94,26 @@ def runs() -> Iterator[Row]:
         yield f"{REPLICATIONS} replications", f"{median(taken_ms) / 1000:.2f} s", "≤ 3 s"
 
 
+def steps() -> Iterator[Row]:
+    """Measure the time from a step to its picture, within a recorded window of the event log."""
+    views = {"watch-raft": "at=5.9", "quickstart": "variant=microservices&at=61&open=gateway,cart"}
+    for name, view in views.items():
+        with played(name, "--set", "run.replications=1") as address, opened(f"{address}#{view}") as (tab, _):
+            wait_until(tab, "page.inside.shownLog && !page.clock.playing")
+            tab.click("button:text-is('Messages')")
+            taken_ms = [tab.evaluate(STEP) for _ in range(MOVES)]
+            yield f"a step in {name}", f"{median(taken_ms):.0f} ms, at most {max(taken_ms):.0f} ms", "≤ 100 ms"
+            tab.evaluate("() => { page.clock.speed = 0.1; page.play(true); }")
+            yield f"inside {name}, playing", f"{tab.evaluate(COUNT_FRAMES, FRAMES_S):.0f} frames a second", "≥ 30"
+
+
 def frames() -> Iterator[Row]:
     with TemporaryDirectory() as folder:
         file = Path(folder, "large.yaml")
         file.write_text(LARGE)
         with played(file) as address, opened(address) as (tab, _):
             wait_for_runs(tab, 1)
-            tab.evaluate("() => { page.clock.pace = 4; page.play(true); }")  # many requests under way
+            tab.evaluate("() => { page.clock.speed = 8; page.play(true); }")  # many requests under way
             yield "100 instances, playing", f"{tab.evaluate(COUNT_FRAMES, FRAMES_S):.0f} frames a second", "≥ 30"
 
 
@@ -161,7 +181,7 @@ def change(tab: Page, changes: dict[str, str], runs: int) -> float:
     return float(tab.evaluate(MOVE, [changes, runs]))
 
 
-CASES = {case.__name__: case for case in (moves, runs, frames, large, report, positions)}
+CASES = {case.__name__: case for case in (moves, runs, steps, frames, large, report, positions)}
 
 
 def main(*chosen: str) -> None:

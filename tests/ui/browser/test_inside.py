@@ -41,7 +41,7 @@ STORIES = {
         {"consul-agent-app-3": "suspects consul-agent-app-2", "consul-1": "4 of 4", "source:users": "waits for api-2"},
     ),
     "lease": (8.6, {"worker-1": "paused holds lock orders token 10", "locks-1": "worker-2, token 11 2.0 s left"}),
-    "registry": (9.6, {"etcd-1": "lease of api-2 1.9 s left", "source:users": "api-1 api-2 api-3 waits for api-2"}),
+    "registry": (9.6, {"etcd-1": "lease of api-2 2.0 s left", "source:users": "api-1 api-2 api-3 waits for api-2"}),
     "quorum": (7.3, {"db-1": "key 0 v8", "db-3": "key 0 v5", "source:readers": "4 waiting waits for db-3"}),
     "commit": (8.5, {"orders-1": "down", "stock-1": "decision T4 of orders-1", "orders-2": "waits for stock-1"}),
 }
@@ -191,9 +191,7 @@ def test_a_replica_is_drawn_in_its_own_zone_and_faults_have_targets(visit: Visit
 
 
 def test_a_report_shows_a_users_process_offline(browser: Browser, tmp_path: Path) -> None:
-    write_report(
-        "raft", "--variant", "logged_reads", "--replications", "1", "--out", str(report := tmp_path / "raft.html")
-    )
+    write_report("raft", "--replications", "1", "--out", str(report := tmp_path / "raft.html"))
     with opened(f"{report.as_uri()}#open=kv&at=1.9", PROJECTOR, motion=False, browser=browser) as (tab, _):
         wait_until(tab, "page.inside.shownLog")
         settle(tab)

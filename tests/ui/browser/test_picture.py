@@ -48,8 +48,9 @@ EACH = f"""async ([systems, opens]) => {{
     const shown = await mountPicture(root, {{ start: {{ opening }}, structure, ask, draw: {{ content }} }});
     for (const open of opens ? [[], structure.columns.slice(0, 4).map(({{ name }}) => name)] : [[]]) {{
       shown.page.inside.show(open);
+      let waits = 0;
       do await {TWO_FRAMES};
-      while (!root.querySelector(".card"));
+      while (!root.querySelector(".card") && waits++ < 20);
       const frames = (selector) => [...root.querySelectorAll(selector)].map((card) => card.getBoundingClientRect());
       const [users, others] = [".card.kind-users", ".card:not(.kind-users)"].map(frames);
       const lead = (end, start) => users.every((one) => others.every((other) => one[end] < other[start]));
