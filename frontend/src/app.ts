@@ -39,7 +39,8 @@ export async function start(source: DataSource, createTools: (page: Page) => HTM
   const read = (parameters: Parameters<typeof parseView>[0]) =>
     parseView(parameters, (problem) => page.notice(problem, "view"));
   const view = link?.shown ?? { ...read(address === "#new" ? "" : page.info.view), ...read(address.slice(1)) };
-  const isDirect = isLink(address) || (page.can.act && Object.keys(view).length > 0);
+  const isDirect =
+    isLink(address) || Object.keys(parseView(address.slice(1))).length > 0 || (page.can.act && "at" in view);
   addEventListener("hashchange", () => showView(page, read(location.hash.slice(1))));
   if (!isDirect) await askPrediction(page);
   await page.answered();

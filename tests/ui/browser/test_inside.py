@@ -191,8 +191,10 @@ def test_a_replica_is_drawn_in_its_own_zone_and_faults_have_targets(visit: Visit
 
 
 def test_a_report_shows_a_users_process_offline(browser: Browser, tmp_path: Path) -> None:
-    write_report("raft", "--replications", "1", "--out", str(report := tmp_path / "raft.html"))
-    with opened(f"{report.as_uri()}#open=kv&at=1.9", PROJECTOR, motion=False, browser=browser) as (tab, _):
+    write_report(
+        "raft", "--set", "failures=null", "--replications", "1", "--out", str(report := tmp_path / "raft.html")
+    )
+    with opened(f"{report.as_uri()}#open=kv&at=0.9", PROJECTOR, motion=False, browser=browser) as (tab, _):
         wait_until(tab, "page.inside.shownLog")
         settle(tab)
         assert all("leader kv-" in tile_text(tab, f"kv-{number}") for number in (1, 2, 3))

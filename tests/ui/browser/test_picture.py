@@ -177,7 +177,7 @@ def test_no_text_covers_another_or_leaves_its_card(tab: Page, bundled: dict[Path
     systems = {}
     for scenario in (*bundled.values(), *generated_systems()):
         for variant, design in drawing_of(scenario)["variants"]:
-            drawn = structure(scenario.resolve(variant))
+            drawn = structure(scenario.resolve(variant)) | {"knobs": []}
             looks = json.dumps([drawn["columns"], drawn["calls"], sorted({row["zone"] for row in drawn["rows"]})])
             systems[looks] = f"{scenario.name} {variant}", drawn, {"common": {}, "variants": [[variant, design]]}
     for size in (PROJECTOR, PHONE):

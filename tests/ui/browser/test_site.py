@@ -148,6 +148,7 @@ def test_a_challenge_is_predicted_replayed_solved_and_regraded(student: Page, ch
 
 
 def test_the_browser_records_the_event_log(tab: Page) -> None:
+    tab.keyboard.press("Escape")  # the grade may still be open
     Canvas(tab).click(tab.locator(".opener").first)
     Canvas(tab).click("Next event")
     wait_until(tab, "page.inside.stepped")

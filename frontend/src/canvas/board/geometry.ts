@@ -18,6 +18,12 @@ export const moved = <T extends Point>(item: T, by: Point): T => ({ ...item, x: 
 export const contains = (frame: Frame, { x, y }: Point) =>
   x > frame.x && x < frame.x + frame.width && y > frame.y && y < frame.y + frame.height;
 
+export const keptWithin = (frame: Frame, bounds: Frame) => ({
+  ...frame,
+  x: Math.max(bounds.x, Math.min(frame.x, bounds.x + bounds.width - frame.width)),
+  y: Math.max(bounds.y, Math.min(frame.y, bounds.y + bounds.height - frame.height)),
+});
+
 /** Return the area that two frames share. */
 export const overlap = (a: Frame, b: Frame) =>
   Math.max(Math.min(a.x + a.width, b.x + b.width) - Math.max(a.x, b.x), 0) *

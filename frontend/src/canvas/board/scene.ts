@@ -16,7 +16,8 @@ import { boundsOf, centreOf, contains, curveBetween, moved, overlap, padded, typ
 import { layOut } from "./layout";
 import { type Route, route } from "./routing";
 
-export const OPEN = { header: 38, padding: 10 };
+export const MARGIN = 18;
+const OPEN = { header: 38, padding: 10 };
 const MESSAGE_ROOM = 30; // beside an open part
 const GUEST = { margin: 14, header: 34 };
 
@@ -93,6 +94,7 @@ export class Scene {
   readonly places = new Map<string, Instance & { part: Part }>();
   /** What lines and labels should not cover. */
   readonly obstacles: Frame[];
+  readonly bounds: Frame;
   #growths: Growth[];
   #keepsRows: boolean;
   #curves = new Map<Frame, Map<Frame, Point[]>>();
@@ -131,6 +133,7 @@ export class Scene {
     const cards = [...this.cards.values()];
     for (const { id, from, to } of graph.connections)
       this.routes.set(id, route(this.cards.get(from.id)!, this.cards.get(to.id)!, cards, isUpright));
+    this.bounds = padded(boundsOf([...cards, ...this.frames]), MARGIN);
     const title = (card: Contents & Frame) => ({ ...card, width: Math.min(card.width, 220), height: OPEN.header - 6 });
     this.obstacles = [...cards.map((card) => (card.block ? title(card) : card)), ...this.tiles.values()];
   }

@@ -3,21 +3,20 @@
 import { useReactFlow, useViewportStore } from "@xyflow/react";
 import { useEffectEvent, useLayoutEffect, useRef } from "react";
 import type { Frame } from "../model/zones";
-import { boundsOf, centreOf, padded } from "./geometry";
-import type { Scene } from "./scene";
+import { centreOf, padded } from "./geometry";
+import { MARGIN, type Scene } from "./scene";
 
 export const MIN_ZOOM = 0.05;
 /** At this zoom, names still have 13 pixels. A larger drawing is shown in part, around `focus`. */
 const LEGIBLE_ZOOM = 0.545;
 const TILE_ZOOM = 0.85; // for an open part in a drawing that does not fit anyway
-const MARGIN = 18;
 
 export function useFit(scene: Scene, focus: Frame | undefined, maxZoom: number) {
   const flow = useReactFlow();
   const [width, height] = [useViewportStore((state) => state.width), useViewportStore((state) => state.height)];
   const state = useRef({ size: "", opened: "", isPanned: false }).current;
   const cards = [...scene.cards.values()];
-  const bounds = padded(boundsOf([...cards, ...scene.frames]), MARGIN);
+  const { bounds } = scene;
   const opened = String(cards.flatMap(({ part, block }) => (block ? part.id : [])));
 
   function fit(minZoom = MIN_ZOOM, around = focus ?? cards[0] ?? bounds) {

@@ -4,7 +4,7 @@ import { firstAbove, groupBy } from "../../common/lists";
 import { textWidth, wrap } from "../../common/text";
 import type { EventLog, LogEvent } from "../../data/event-log";
 import type { Page } from "../../state/page";
-import { arrowhead, cross, moved, overlap, pathOf, pointAlong } from "../board/geometry";
+import { arrowhead, cross, keptWithin, moved, overlap, pathOf, pointAlong } from "../board/geometry";
 import { isActiveAt } from "../board/network";
 import type { Scene } from "../board/scene";
 import { usePage } from "../hooks";
@@ -107,7 +107,7 @@ export function Messages({ page, scene, log }: { page: Page; scene: Scene; log: 
   const labels = [...arrows, ...remarks]
     .sort((a, b) => rank(b) - rank(a))
     .slice(0, MAX_LABELS)
-    .flatMap(({ event, points }) => placeLabel(event, points, scene.obstacles, taken) ?? []);
+    .flatMap(({ event, points }) => placeLabel(event, points, scene, taken) ?? []);
   return (
     <>
       {arrows.map(({ points, all, event }) => (
@@ -152,7 +152,7 @@ export function labelLines(text: string, width: number, font: number, most: numb
 }
 
 // Labels never cover each other, and cover as little of the tiles as they can.
-function placeLabel(event: LogEvent, points: Point[], obstacles: Frame[], taken: Frame[]) {
+function placeLabel(event: LogEvent, points: Point[], { obstacles, bounds }: Scene, taken: Frame[]) {
   const words = event.text.split(" ", 20).map((word) => textWidth(word, LABEL.font));
   const frames = [LABEL.width, Math.min(Math.max(0.55 * LABEL.width, ...words), LABEL.width)].flatMap((room) => {
     const lines = labelLines(event.text, room, LABEL.font, LABEL.lines);
@@ -170,7 +170,7 @@ function placeLabel(event: LogEvent, points: Point[], obstacles: Frame[], taken:
         width,
         height,
       };
-      return SHARES.map((share) => ({ lines, frame: moved(frame, pointAlong(points, share)) }));
+      return SHARES.map((share) => ({ lines, frame: keptWithin(moved(frame, pointAlong(points, share)), bounds) }));
     });
   });
   for (const tolerance of [0, 0.12, ...(taken.length ? [] : [2])]) {

@@ -48,6 +48,7 @@ export function SpaceTime({ page }: { page: Page }) {
             {topic}
           </label>
         ))}
+        {log && <span className="wait-key">long waits</span>}
       </div>
     </section>
   );
