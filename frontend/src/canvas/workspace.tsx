@@ -65,12 +65,12 @@ function Editor({ draft, automatic }: { draft: Draft; automatic: (variant: strin
   const referenceOutcome = useReference(page, reference);
   const duration_s = outcome?.structure.duration_s || parseSeconds(at(design.run, "duration")) || 60;
   const servers = graph.parts.filter(({ kind }) => kind !== "users");
-  const target = servers.find(({ id }) => id === selection) ?? servers[0];
+  const selectedCall = graph.connections.find(({ id }) => id === selection);
+  const target = servers.find(({ id }) => id === selection) ?? selectedCall?.to ?? servers[0];
   // A copy of a variant starts with the same picture.
   if (reference && !automatic(variant).size && equal(draft.design(reference).services, design.services))
     for (const entry of automatic(reference)) automatic(variant).set(...entry);
   const positions = isFoldable(graph) ? new Map<string, Point>() : positionsOf(design, graph, automatic(variant));
-  const selectedCall = graph.connections.find(({ id }) => id === selection);
   const selectedZone = selection.match(/^zones\.(.*)/)?.[1];
 
   function select(id: string) {
@@ -215,7 +215,7 @@ function Editor({ draft, automatic }: { draft: Draft; automatic: (variant: strin
         draft={draft}
         outcome={outcome}
         duration_s={duration_s}
-        target={selectedZone ? `zone ${selectedZone}` : selectedCall ? "the selected call" : target?.name}
+        target={selectedZone ? `zone ${selectedZone}` : target?.name}
         selection={selection}
         select={select}
         add={inject}

@@ -25,6 +25,8 @@ from tests.ui.browser.tab import Server, chromium, opened, wait_for_runs, wait_u
 pytestmark = pytest.mark.skipif(chromium() is None, reason="needs Chromium: apt-get install chromium")
 AWKWARD = (Path(__file__).parents[1] / "page" / "awkward.yaml").read_text("utf-8").replace("\n", "\r\n")
 RANDOM_GESTURES = Path(__file__).with_name("random_gestures.js").read_text()
+SHARD = re.compile(r"-s\d+\b")
+"""The shards of a part share its card."""
 OPEN_EACH = """async (replies) => {
   const { draw } = page.source;
   const labels = (selector) => [...document.querySelectorAll(selector)].map((item) => item.ariaLabel);
@@ -80,8 +82,9 @@ def test_every_bundled_scenario_is_drawn_and_keeps_its_bytes(canvas: Canvas, bun
         system = structure(scenario.resolve(variant))
         assert text.encode() == file.read_bytes()
         form = scenario.forms[variant]
-        assert {*form.services, *form.stores, *form.traffic} <= {card.split()[1] for card in cards}, file
-        assert {f"{call['from']} → {call['to']}" for call in system["calls"]} <= set(arrows), file
+        parts = {SHARD.sub("", name) for name in (*form.services, *form.stores, *form.traffic)}
+        assert parts <= {card.split()[1] for card in cards}, file
+        assert {SHARD.sub("", f"{call['from']} → {call['to']}") for call in system["calls"]} <= set(arrows), file
 
 
 def test_the_keyboard_adds_connects_moves_saves_and_undoes(canvas: Canvas, server: Server) -> None:

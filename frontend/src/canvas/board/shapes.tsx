@@ -25,6 +25,7 @@ import {
 } from "lucide-react";
 import { createContext, useContext } from "react";
 import { briefRate, number } from "../../common/drawing";
+import { partsOfColumn } from "../../state/view";
 import type { Connection, Part } from "../model/graph";
 import { CARD, type Frame } from "../model/zones";
 import type { Fold } from "./folding";
@@ -56,7 +57,7 @@ const percent = (share: number) => `${Math.round(100 * share)} %`;
 export function PartCard({ data: { part, summary, isChanged, isOpen, fold } }: NodeProps<PartNode>) {
   const readings = useContext(ReadingsContext);
   const cause = readings?.cause;
-  const isCulprit = part.kind !== "users" && cause?.culprits.includes(part.name);
+  const isCulprit = part.kind !== "users" && cause?.culprits.flatMap(partsOfColumn).includes(part.name);
   const Icon = ICONS[part.kind];
   const zones = part.zones.join(", ");
   return (
