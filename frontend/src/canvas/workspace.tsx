@@ -1,15 +1,7 @@
 // Arranges the canvas: palette, drawings, timeline and side panel. It holds the selection.
 
 import { ReactFlowProvider } from "@xyflow/react";
-import {
-  useCallback,
-  useEffect,
-  useEffectEvent,
-  useLayoutEffect,
-  useMemo,
-  useState,
-  useSyncExternalStore,
-} from "react";
+import { useCallback, useLayoutEffect, useMemo, useState, useSyncExternalStore } from "react";
 import { Board, type DropTarget } from "./board/board";
 import { isFoldable } from "./board/folding";
 import { freePosition, positionsOf } from "./board/layout";
@@ -17,21 +9,23 @@ import { ICONS } from "./board/shapes";
 import type { Draft } from "./draft";
 import { useOutcome, usePage, usePointedControl, useReference } from "./hooks";
 import { instancesOf } from "./inside/instances";
+import { type Clipping, copyParts, pasteParts } from "./model/clipboard";
 import { disconnect } from "./model/connections";
 import { addFault, FAULTS, type FaultKind, parseSeconds } from "./model/faults";
 import { graphOf } from "./model/graph";
-import { addPart, deletePart } from "./model/parts";
-import { at, equal, remove } from "./model/tree";
-import { addZone, CARD, COLUMN, deleteZone, NEW_FRAME, type Point } from "./model/zones";
+import { deletePart } from "./model/parts";
+import { at, equal, LAYOUT, put, remove } from "./model/tree";
+import { CARD, COLUMN, deleteZone, framesOf, NEW_FRAME, type Point } from "./model/zones";
 import { Banners } from "./panels/banners";
-import { draggable } from "./panels/buttons";
 import { Inspector } from "./panels/inspector";
+import { addItem, type Item, isFrame, isProxy, Palette } from "./panels/palette";
 import { SideTabs, useSideTab } from "./panels/side-tabs";
 import { TextPane } from "./panels/text-pane";
 import { snapTime, Timeline } from "./panels/timeline";
-import { download, Toolbar } from "./panels/toolbar";
+import { Toolbar } from "./panels/toolbar";
+import { useShortcuts } from "./shortcuts";
 
-type Item = keyof typeof ICONS;
+let clipboard: Clipping = []; // it outlives a drawing, so that parts can be copied to another
 const TABS = ["Settings", "Charts", "Messages", "YAML"];
 const MANY_PARTS = 8; // from this size on, the side panel starts closed
 
@@ -53,7 +47,8 @@ function Editor({ draft, automatic }: { draft: Draft; automatic: (variant: strin
   const { page, variant } = draft;
   const design = draft.design();
   const graph = useMemo(() => graphOf(design), [design]);
-  const [selection, setSelection] = useState("");
+  const [group, setGroup] = useState<string[]>([]);
+  const selection = group.at(-1) ?? "";
   const [tab, setTab] = useSideTab(page, !draft.isValid ? "Settings" : graph.parts.length < MANY_PARTS ? "Charts" : "");
   const showSettings = useCallback(() => setTab("Settings"), []);
   const control = usePointedControl();
@@ -74,15 +69,17 @@ function Editor({ draft, automatic }: { draft: Draft; automatic: (variant: strin
   const selectedZone = selection.match(/^zones\.(.*)/)?.[1];
 
   function select(id: string) {
-    setSelection(id);
+    setGroup(id ? [id] : []);
     if (id && tab !== "YAML") showSettings();
   }
 
   // Without a position, an item goes into the column where its kind usually is.
   function add(item: Item, centre?: Point) {
-    const size = item === "zone" ? NEW_FRAME : CARD;
+    const size = isFrame(item) ? NEW_FRAME : CARD;
     const isFirst = item === "users" || item === "registry";
-    const anchors = graph.parts.filter(({ kind }) => kind === "users" || (!isFirst && kind === "service"));
+    const anchors = graph.parts.filter(
+      ({ kind }) => kind === "users" || (!isFirst && !isProxy(item) && kind === "service"),
+    );
     const anchor = positions.get((anchors.find(({ id }) => id === selection) ?? anchors.at(-1))?.id ?? "") ?? {
       x: 60,
       y: 120,
@@ -90,7 +87,12 @@ function Editor({ draft, automatic }: { draft: Draft; automatic: (variant: strin
     const position = centre
       ? { x: 10 * Math.round((centre.x - size.width / 2) / 10), y: centre.y - size.height / 2 }
       : freePosition({ x: anchor.x + (isFirst ? 0 : COLUMN), y: anchor.y, ...size }, design, positions);
-    draft.change((next) => select(item === "zone" ? addZone(next, position) : addPart(next, item, position)));
+    const makesRoom = isProxy(item) && !centre && !framesOf(design).length;
+    draft.change((next) => {
+      for (const [id, { x, y }] of makesRoom ? positions : [])
+        if (x > anchor.x) put(next, [LAYOUT, id], [x + COLUMN, y]);
+      select(addItem(next, item, makesRoom ? { x: anchor.x + COLUMN, y: anchor.y } : position));
+    });
   }
 
   function inject(kind: FaultKind, at_s = duration_s / 3, dropped?: DropTarget) {
@@ -119,16 +121,38 @@ function Editor({ draft, automatic }: { draft: Draft; automatic: (variant: strin
     else draft.say("Drop a fault on a service, a store, a zone or the timeline.");
   }
 
-  function deleteItem(id: string) {
-    const [part, call] = [graph.parts.find((one) => one.id === id), graph.connections.find((one) => one.id === id)];
+  const withGroup = (id: string) => (group.includes(id) ? group : [id]);
+
+  function deleteItem(chosen: string) {
+    const ids = withGroup(chosen);
+    const isAll = ids.length > 1 && graph.parts.every(({ id }) => ids.includes(id));
+    if (ids.length > 1) select("");
+    if (isAll) return draft.startNew();
     draft.change((next) => {
-      if (part) deletePart(next, part);
-      else if (call) disconnect(next, call);
-      else if (id.startsWith("zones.")) deleteZone(next, id);
-      else if (id.startsWith("failures.")) remove(next, ["failures", id.slice("failures.".length)]);
+      for (const id of ids) {
+        const { parts, connections } = graphOf(next);
+        const [part, call] = [parts.find((one) => one.id === id), connections.find((one) => one.id === id)];
+        if (part) deletePart(next, part);
+        else if (call) disconnect(next, call);
+        else if (id.startsWith("zones.")) deleteZone(next, id);
+        else if (id.startsWith("failures.")) remove(next, ["failures", id.slice("failures.".length)]);
+      }
     });
   }
-  useShortcuts(draft, selection, select, deleteItem);
+
+  const copy = (id: string) => copyParts(design, withGroup(id), positions);
+  function paste(copied: Clipping) {
+    const bottom = Math.max(0, ...[...positions.values()].map(({ y }) => y + CARD.height));
+    draft.change((next) => setGroup(pasteParts(next, copied, bottom)));
+    (document.activeElement as HTMLElement | null)?.blur(); // the next key is for the copies
+  }
+  const commands = {
+    a: () => setGroup(graph.parts.map(({ id }) => id)),
+    c: (id: string) => (clipboard = copy(id)),
+    d: (id: string) => paste(copy(id)),
+    v: () => paste(clipboard),
+  };
+  useShortcuts(draft, selection, { select, deleteItem, commands });
 
   const extent = (axis: "x" | "y") =>
     Math.max(...[...positions.values()].map((one) => one[axis])) -
@@ -137,24 +161,7 @@ function Editor({ draft, automatic }: { draft: Draft; automatic: (variant: strin
   return (
     <>
       <Toolbar draft={draft} reference={reference} />
-      <section className="palette" aria-label="Palette">
-        {Object.entries(ICONS).map(([item, Icon]) => (
-          <button
-            type="button"
-            key={item}
-            className={`kind-${item}`}
-            aria-label={`Add ${item}`}
-            title="Drag onto the canvas, or click"
-            {...draggable(item)}
-            onClick={() => add(item as Item)}
-          >
-            <span className="icon">
-              <Icon />
-            </span>
-            {item}
-          </button>
-        ))}
-      </section>
+      <Palette add={add} />
       <section className={`drawing ${isStale ? "stale" : ""}`} aria-label="Canvas">
         <div className={`boards ${isFlat ? "stacked" : ""}`}>
           {draft.variants
@@ -186,6 +193,8 @@ function Editor({ draft, automatic }: { draft: Draft; automatic: (variant: strin
                       control={control}
                       selection={isSelected ? selection : ""}
                       select={activate}
+                      group={isSelected ? group : []}
+                      setGroup={isSelected ? setGroup : undefined}
                       drop={drop}
                     />
                   </ReactFlowProvider>
@@ -198,12 +207,26 @@ function Editor({ draft, automatic }: { draft: Draft; automatic: (variant: strin
       <SideTabs page={page} names={TABS} tab={tab} setTab={setTab} />
       {tab === "Settings" && (
         <section className="side inspector" aria-label="Settings">
-          <Inspector
-            draft={draft}
-            selection={selection}
-            select={select}
-            deleteSelection={() => deleteItem(selection)}
-          />
+          {group.length > 1 ? (
+            <>
+              <h2 className="heading">{group.length} parts</h2>
+              <div className="chips">
+                <button type="button" onClick={() => commands.d(selection)}>
+                  Duplicate
+                </button>
+                <button type="button" onClick={() => deleteItem(selection)}>
+                  Delete
+                </button>
+              </div>
+            </>
+          ) : (
+            <Inspector
+              draft={draft}
+              selection={selection}
+              select={select}
+              deleteSelection={() => deleteItem(selection)}
+            />
+          )}
         </section>
       )}
       {tab === "YAML" && (
@@ -222,32 +245,4 @@ function Editor({ draft, automatic }: { draft: Draft; automatic: (variant: strin
       />
     </>
   );
-}
-
-function useShortcuts(draft: Draft, selection: string, select: (id: string) => void, deleteItem: (id: string) => void) {
-  const onKeyDown = useEffectEvent((event: KeyboardEvent) => {
-    const target = event.target as HTMLElement;
-    if (target.closest("dialog, .menu fieldset")) return;
-    const focused = target.matches(".opener")
-      ? undefined
-      : target.closest<HTMLElement>("#selected [data-id], .fault-bar")?.dataset.id;
-    const focus = (selector: string) => document.querySelector<HTMLElement>(selector)?.focus();
-    if (event.key === "s" && (event.ctrlKey || event.metaKey)) {
-      target.blur(); // commits what was typed
-      draft.canSave ? draft.save() : download(draft);
-    } else if (event.key === "Escape" && target.closest(".inspector")) {
-      setTimeout(() => focus("#selected .selected, .fault-bar[aria-current=true]"));
-    } else if (!focused && !target.matches("body, .palette button")) return;
-    else if (event.key === "Delete" || event.key === "Backspace") deleteItem(focused ?? selection);
-    else if (event.key === "Enter" && focused === selection) focus(".inspector :is(input, select)");
-    else if (event.key === "Enter" && focused) select(focused);
-    else return event.key === "Escape" && select("");
-    event.preventDefault();
-    if (event.key === "Enter") event.stopPropagation();
-  });
-  useEffect(() => {
-    const listener = (event: KeyboardEvent) => onKeyDown(event);
-    addEventListener("keydown", listener, true);
-    return () => removeEventListener("keydown", listener, true);
-  }, []);
 }

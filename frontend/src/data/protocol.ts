@@ -268,6 +268,8 @@ export interface Result {
   moments: Moment[];
   network_faults: NetworkFault[];
   cells: Record<"present" | "waiting" | "busy", number[][]>;
+  /** The owner of each cache, with its hits and lookups in the measured part of the run. */
+  caches?: [string, number, number][];
   flows: (Omit<Call, "name"> & { calls: number[]; failed: number[]; tries: number })[];
   messages: Messages;
   one_in: number;

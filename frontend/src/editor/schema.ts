@@ -44,5 +44,5 @@ export const descriptionOf = (schema: Schema) =>
 export function defaultOf(schema: Schema, product: string) {
   const { defaults = {} } = schema.find((node) => node.defaults) ?? {};
   const known = [product, product.split("@")[1], ""].find((name) => Object.hasOwn(defaults, name));
-  return known === undefined ? "none" : defaults[known];
+  return known === undefined ? (Object.keys(defaults).length ? "by product" : "none") : defaults[known];
 }

@@ -14,6 +14,8 @@ const HELP = [
     "On the canvas: reach and select a part, a call or a fault. Enter again goes to its settings, Esc back.",
   ],
   ["Arrow keys, Delete", "On the canvas: move or delete the selection"],
+  ["Shift+click, Shift+drag, Ctrl+A", "On the canvas: select several parts"],
+  ["Ctrl+C, Ctrl+V, Ctrl+D", "On the canvas: copy, paste or duplicate parts"],
   ["Ctrl+S", "On the canvas: save or download the scenario"],
   ["Space", "Play or pause"],
   ["← →", "Move the clock, or the slider that has the focus"],

@@ -24,7 +24,9 @@ from sim.core.numbers import (
 from sim.core.statistics import Estimate
 from sim.engine.measures import MEASURES
 from sim.engine.measures.availability import pooled_availability
+from sim.engine.observed._effects import effect_totals
 from sim.engine.observed.outline import SourceOutline
+from sim.engine.observed.run import Run
 from sim.experiment import Results
 from sim.experiment._metrics.estimates import Estimates
 
@@ -162,9 +164,21 @@ def _bad_runs_headline(look: StateResults, found: BadRuns) -> dict[str, Any]:
     return _headline_json(f"Stopped {stop.when}", aside=stop.short_reason, tone="bad")
 
 
+def _effect_alerts(runs: Sequence[Run]) -> Iterator[str]:
+    """Name each business effect that was repeated or lost."""
+    for name, total in effect_totals(runs).items():
+        if total.duplicates:
+            yield f"“{name}” happens twice in a request, {format_quantity(total.duplicates / len(runs))} times a run"
+        if total.lost:
+            yield f"“{name}” is missing for {format_quantity(total.lost / len(runs))} successful requests a run"
+
+
 def extra_alerts(look: StateResults, shown: Mapping[str, Any]) -> Iterator[str]:
     """Yield the alerts that the given headline does not already state."""
-    yield from filter(None, (MEASURES[name].alert(extra.estimate) for name, extra in look.answer.extras.items()))
+    named = list(_effect_alerts(look.results.runs))
+    extras = {name: extra for name, extra in look.answer.extras.items() if not (named and name == "effect_violations")}
+    yield from named
+    yield from filter(None, (MEASURES[name].alert(extra.estimate) for name, extra in extras.items()))
     stuck = look.answer.stuck
     for alert in look.answer.alerts:
         rest = (

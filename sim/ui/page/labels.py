@@ -20,6 +20,7 @@ NOUNS = {
     "boot": "Time to boot",
     "breaker": "Circuit breaker",
     "budget": "Retry budget",
+    "by": "Method",
     "count": "Machines",
     "cpu": "CPU time",
     "eject": "Ejection",
@@ -82,7 +83,10 @@ def key_display_label(key: str) -> str:
     if section == "network":
         return f"{_key_label(parts)} {BETWEEN.get(parts[0], '')}".strip()
     if "calls" in parts[1:-1]:
-        return _call_label(_key_label(parts), parts[parts.index("calls", 1) + 1])
+        callee = parts[parts.index("calls", 1) + 1]
+        return f"{_key_label(parts)} of {parts[0]}" if callee == "default" else _call_label(_key_label(parts), callee)
+    if parts[-2:] == ["shards", "count"]:
+        return f"Shards of {parts[0]}"
     if section == "traffic" and parts[-1] in TRIES:
         return "Tries per request"
     if parts[-1] == "reserve":

@@ -107,6 +107,10 @@ def describe_edits(before: Any, now: Any, path: tuple[str, ...] = ()) -> Iterato
             old, new = ({key: value for key, value in one.items() if key not in _HANDLER_KEYS} for one in (old, new))
             if not (old and new):
                 return
+    if path[-2:-1] == ("choose",) and old.get("steps") == new.get("steps") and (called := _callees(new)):
+        shares = (value_label("", str(option.get("weight"))) for option in (old, new))
+        yield f"Share of {', '.join(called)}: {' → '.join(shares)}"
+        return
     is_section = len(path) == 1 and None in (before, now) and bool(old or new)
     if is_section or (old and new and type(before) is type(now) and (isinstance(now, dict) or len(old) == len(new))):
         for part in {**old, **new}:

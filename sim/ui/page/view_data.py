@@ -179,6 +179,7 @@ def run_timeline(simulated: SimulatedState, run: Run) -> Figures:
     return {
         "course": traffic_series(run.windows, simulated.model.run.window_s),
         "cells": cell_series(run, simulated.system_layout, outages.spans),
+        "caches": _cache_lookups(run),
         "flows": call_flow_series(run),
         "out": outages.instance_spans(),
         "down": outages.row_outage_spans(simulated.system_layout),
@@ -192,6 +193,19 @@ def run_timeline(simulated: SimulatedState, run: Run) -> Figures:
         "stopped": run.stopped or "",
         **animated_messages(run.sample, simulated.system_layout),
     }
+
+
+def _cache_lookups(run: Run) -> list[tuple[str, int, int]]:
+    """Return the hits and lookups of each cached call, under the store that it asks, or else under its caller."""
+    return [
+        (
+            scope.call.to.service if scope.call.about else scope.call.caller.client,
+            scope.cached["hits"],
+            scope.cohort.offered,
+        )
+        for scope in run.scopes
+        if scope.kind == "call" and scope.cached
+    ]
 
 
 def _comparison_json(

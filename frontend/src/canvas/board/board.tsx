@@ -7,6 +7,7 @@ import {
   type OnConnectEnd,
   Panel,
   ReactFlow,
+  useKeyPress,
   useReactFlow,
   useViewportStore,
 } from "@xyflow/react";
@@ -48,6 +49,9 @@ interface Props extends SceneProps {
   comparedWith?: Design;
   control?: string;
   select?: (id: string) => void;
+  /** All selected items. Shift adds parts to them. */
+  group?: string[];
+  setGroup?: (ids: string[]) => void;
   /** Without it, the drawing cannot be edited. */
   change?: (mutate: (next: Design) => void) => void;
   drop?: (item: string, centre: Point, target: DropTarget) => void;
@@ -58,6 +62,8 @@ interface Props extends SceneProps {
 
 export function Board(props: Props) {
   const { page, design, variant, outcome, comparedWith, control = "", selection = "", select, change, drop } = props;
+  const { group = [], setGroup } = props;
+  const isExtending = useKeyPress(setGroup ? "Shift" : null);
   const flow = useReactFlow();
   const nameSize = useViewportStore(({ transform }) =>
     Math.max(NAME_PX.least, Math.min(Math.ceil(NAME_PX.onScreen / transform[2]), NAME_PX.most)),
@@ -97,7 +103,8 @@ export function Board(props: Props) {
       data,
     };
   });
-  const marked = <T extends { id: string }>(item: T) => (item.id === selection ? { ...item, selected: true } : item);
+  const marked = <T extends { id: string }>(item: T) =>
+    item.id === selection || group.includes(item.id) ? { ...item, selected: true } : item;
   const partWith = (id?: string) => graph.parts.find((part) => part.id === id);
   const partUnder = ({ clientX, clientY }: { clientX: number; clientY: number }) =>
     [...scene.cards.values()].findLast((card) => contains(card, flow.screenToFlowPosition({ x: clientX, y: clientY })))
@@ -137,15 +144,24 @@ export function Board(props: Props) {
   }
 
   function onChanges(changes: Iterable<NodeChange | EdgeChange>) {
+    const drops: [string, Point][] = [];
+    const chosen = new Set(group.filter(partWith));
+    let isRegrouped = false;
     for (const change of changes) {
-      if (change.type === "select" && change.selected) select?.(change.id);
+      if (change.type === "select" && !isExtending && change.selected) select?.(change.id);
+      if (change.type === "select" && isExtending && partWith(change.id)) {
+        chosen[change.selected ? "add" : "delete"](change.id);
+        isRegrouped = true;
+      }
       if (change.type === "dimensions" && change.resizing)
-        setDragged((old) => ({ ...old, id: change.id, ...change.dimensions }));
+        setDragged((old) => ({ ...old, [change.id]: { ...old?.[change.id], ...change.dimensions } }));
       if (change.type !== "position" || !change.position) continue;
       const { id, position, dragging } = change;
-      if (dragging === false) finish((next) => move(next, id, position));
-      else setDragged((old) => ({ ...old, id, ...position }));
+      if (dragging === false) drops.push([id, position]);
+      else setDragged((old) => ({ ...old, [id]: { ...old?.[id], ...position } }));
     }
+    if (isRegrouped) setGroup?.([...chosen]);
+    if (drops.length) finish((next) => drops.map(([id, position]) => move(next, id, position)));
   }
 
   // The whole card is a target, not only its handle.
@@ -187,6 +203,7 @@ export function Board(props: Props) {
           onEdgesChange={onChanges}
           onConnectEnd={onConnectEnd}
           onPaneClick={() => select?.("")}
+          onNodeClick={({ shiftKey }, { id }) => !shiftKey && group.length > 1 && select?.(id)}
           onNodeDoubleClick={(_, { id }) => partWith(id) && toggle(partWith(id)!)}
           zoomOnDoubleClick={false}
           zoomOnScroll={Boolean(select)}
@@ -202,8 +219,8 @@ export function Board(props: Props) {
           connectOnClick={false}
           elevateNodesOnSelect={false}
           deleteKeyCode={null}
-          selectionKeyCode={null}
-          multiSelectionKeyCode={null}
+          selectionKeyCode={setGroup ? "Shift" : null}
+          multiSelectionKeyCode={setGroup ? "Shift" : null}
           panActivationKeyCode={null}
           minZoom={MIN_ZOOM}
           snapToGrid

@@ -1,6 +1,7 @@
 // Turns a design into the nodes and edges of React Flow.
 
 import { controlTarget } from "../../panels/control-target";
+import { shownText } from "../forms/wording";
 import type { Instance } from "../inside/instances";
 import { type Connection, type Graph, type Part, partName } from "../model/graph";
 import { at, type Design, differences, entries, inline, names } from "../model/tree";
@@ -63,11 +64,13 @@ export function callEdges(design: Design, graph: Graph, scene: Scene, control: s
 /** The simulated `instances` are counted if there are any, since a slider may have changed their number. */
 export function summary(design: Design, part: Part, instances: Instance[]) {
   const value = at(design, ...part.path);
-  if (part.kind === "registry") return "registry";
+  if (part.kind === "registry") return "lists all services";
+  const shards = at(design, ...part.settings, "shards", "count") ?? at(design, ...part.settings, "shards");
+  if (Number(shards) > 1) return `${shards} shards`;
   if (part.product === part.name) return "store";
   if (part.product) return inline(at(PRODUCTS, part.product) ?? part.product);
   if (at(value, "long_lived")) return "WebSockets";
-  if (part.kind === "users") return names(at(value, "arrivals"))[0] ?? inline(at(value, "arrivals"));
+  if (part.kind === "users") return names(at(value, "arrivals"))[0] ?? shownText(["arrivals"], at(value, "arrivals"));
   const count = inline(instances.filter(({ isSpare }) => !isSpare).length || (at(value, "instances") ?? 1));
   return at(value, "autoscale") ? "autoscaled" : `${count} instance${count === "1" ? "" : "s"}`;
 }

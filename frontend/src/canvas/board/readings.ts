@@ -61,7 +61,23 @@ export function readingsAt({ result, structure }: Outcome, time_s: number) {
     return { utilization, queued: queued / count, served: Math.max(all - queued, 0) / count };
   }
 
+  function backlog(part: Part) {
+    const own = result.cells.present.filter(
+      (_, cell) => structure.columns[structure.cells[cell]?.column]?.name === part.name,
+    );
+    return starts_s.map((_, window) => own.reduce((sum, series) => sum + (series[window] ?? 0), 0));
+  }
+
+  function hitRatio(part: Part) {
+    const own = (result.caches ?? []).filter(([name]) => partsOf(name).includes(part.name));
+    const sum = (column: 1 | 2) => own.reduce((total, counts) => total + counts[column], 0);
+    return (part.kind === "cache" || part.role === "cdn") && sum(2) ? sum(1) / sum(2) : undefined;
+  }
+
   return {
+    window: index,
+    backlog,
+    hitRatio,
     instance,
     servers,
     states,

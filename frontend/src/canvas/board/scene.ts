@@ -99,7 +99,7 @@ export class Scene {
   #keepsRows: boolean;
   #curves = new Map<Frame, Map<Frame, Point[]>>();
 
-  constructor(input: SceneInput, contents: Contents[], dragged: (Partial<Frame> & { id: string }) | null) {
+  constructor(input: SceneInput, contents: Contents[], dragged: Record<string, Partial<Frame>> | null) {
     const { design, whole, graph, positions, structure, isUpright } = input;
     const closed = (part: Part) => ({ ...positions.get(part.id)!, ...CARD });
     const stored = framesOf(design);
@@ -119,12 +119,12 @@ export class Scene {
       const corner = upright
         ? upright(one.part.id)
         : { x: Math.round(centre.x - one.width / 2), y: Math.round(centre.y - one.height / 2) };
-      this.#addCard({ ...one, ...corner, ...(dragged?.id === one.part.id && dragged) });
+      this.#addCard({ ...one, ...corner, ...dragged?.[one.part.id] });
     }
     this.frames = stored.map((frame) => ({
       ...frame,
       ...this.#stretched(frame),
-      ...(dragged?.id === frame.id && dragged),
+      ...dragged?.[frame.id],
     }));
     for (const frame of this.frames) this.#addGuests(frame, guests.get(frame.name) ?? []);
     for (const part of whole.parts)

@@ -12,13 +12,17 @@ import {
 } from "@xyflow/react";
 import {
   BookMarked,
+  Cloud,
+  Columns3,
   Database,
+  Globe,
   Layers,
   Maximize2,
   Minimize2,
   Minus,
   Plus,
   Server,
+  Split,
   SquareDashed,
   Users,
   Zap,
@@ -27,6 +31,7 @@ import { createContext, useContext } from "react";
 import { briefRate, number } from "../../common/drawing";
 import { partsOfColumn } from "../../state/view";
 import type { Connection, Part } from "../model/graph";
+import { regionOfZone } from "../model/regions";
 import { CARD, type Frame } from "../model/zones";
 import type { Fold } from "./folding";
 import { arrowhead, pathOf } from "./geometry";
@@ -35,12 +40,16 @@ import type { Route } from "./routing";
 
 export const ICONS = {
   users: Users,
+  cdn: Cloud,
+  balancer: Split,
   service: Server,
   database: Database,
+  shards: Columns3,
   cache: Zap,
   queue: Layers,
   registry: BookMarked,
   zone: SquareDashed,
+  region: Globe,
 };
 
 export type PartNode = Node<{ part: Part; summary: string; isChanged: boolean; isOpen: boolean; fold?: Fold }, "part">;
@@ -58,7 +67,7 @@ export function PartCard({ data: { part, summary, isChanged, isOpen, fold } }: N
   const readings = useContext(ReadingsContext);
   const cause = readings?.cause;
   const isCulprit = part.kind !== "users" && cause?.culprits.flatMap(partsOfColumn).includes(part.name);
-  const Icon = ICONS[part.kind];
+  const Icon = ICONS[part.role ?? part.kind];
   const zones = part.zones.join(", ");
   return (
     <div
@@ -78,7 +87,7 @@ export function PartCard({ data: { part, summary, isChanged, isOpen, fold } }: N
         {isChanged && <span className="changed">changed</span>}
         {zones && zones !== "default" && (
           <span title={`Zones: ${zones}`}>
-            {part.zones.length > 1 ? `${part.zones.length} zones` : `zone ${zones}`}
+            {part.zones.length > 1 ? `${part.zones.length} zones` : (regionOfZone(zones)?.city ?? `zone ${zones}`)}
           </span>
         )}
       </span>
@@ -126,6 +135,7 @@ function Load({ part }: { part: Part }) {
   if (!readings || !load) return null;
   const { utilization, queued, instances } = load;
   const up = `${instances.filter((name) => readings.states.get(name) !== "down").length}/${instances.length} up`;
+  const hits = readings.hitRatio(part);
   const level = utilization > 0.9 ? "saturated" : utilization > 0.7 ? "high" : "";
   return (
     <span className="reading">
@@ -134,20 +144,53 @@ function Load({ part }: { part: Part }) {
           ? up
           : instances.map((name) => <i key={name} className={readings.states.get(name)} />)}
       </span>
-      {queued >= 0.5 && (
-        <span className="queued">
-          <i style={{ width: 5 * Math.min(Math.ceil(Math.log2(queued + 1)), 9) }} />
-          {briefRate(Math.round(queued))} queued
-        </span>
+      {part.kind === "queue" ? (
+        <Backlog series={readings.backlog(part)} window={readings.window} />
+      ) : (
+        <>
+          {queued >= 0.5 && (
+            <span className="queued">
+              <i style={{ width: 5 * Math.min(Math.ceil(Math.log2(queued + 1)), 9) }} />
+              {briefRate(Math.round(queued))} queued
+            </span>
+          )}
+          <span className={`meter ${hits === undefined ? level : ""}`}>
+            <i style={{ width: `${100 * (hits ?? utilization)}%` }} />
+          </span>
+          <span
+            className="utilization"
+            title={hits === undefined ? "Utilization on its busiest machine" : "Hit ratio of the whole run"}
+          >
+            <small>{hits === undefined ? (part.kind === "service" ? "CPU" : "busy") : "hits"} </small>
+            {percent(hits ?? utilization)}
+          </span>
+        </>
       )}
-      <span className={`meter ${level}`}>
-        <i style={{ width: `${100 * utilization}%` }} />
-      </span>
-      <span className="utilization" title="Utilization on its busiest machine">
-        {part.kind === "service" && <small>CPU </small>}
-        {percent(utilization)}
-      </span>
     </span>
+  );
+}
+
+/** The messages that are not handled yet, beside their number over the whole run. */
+function Backlog({ series, window }: { series: number[]; window: number }) {
+  const queued = series[window] ?? 0;
+  const most = Math.max(...series, 10);
+  const points = series.map((value, index) => `${index},${0.95 - (0.95 * value) / most}`);
+  return (
+    <>
+      <svg
+        className="backlog"
+        viewBox={`0 0 ${Math.max(series.length - 1, 1)} 1`}
+        preserveAspectRatio="none"
+        role="img"
+      >
+        <title>{`Backlog over the run: at most ${Math.round(Math.max(...series, 0))}`}</title>
+        <polygon points={`0,1 ${points.join(" ")} ${series.length},1`} />
+      </svg>
+      <span className="utilization">
+        <small>backlog </small>
+        {briefRate(Math.round(queued))}
+      </span>
+    </>
   );
 }
 
@@ -160,7 +203,7 @@ export function ZoneFrame({ data, selected }: NodeProps<ZoneNode>) {
         minHeight={CARD.height}
         onResizeEnd={(_, frame) => data.resize(frame)}
       />
-      <span className="zone-name">Zone {data.name}</span>
+      <span className="zone-name">{regionOfZone(data.name)?.city ?? `Zone ${data.name}`}</span>
     </>
   );
 }
@@ -175,7 +218,8 @@ export function CallArrow({ data }: EdgeProps<CallEdge>) {
   const readings = useContext(ReadingsContext);
   const flow = readings?.flow(from, to);
   if (isOpen && from === to) return null;
-  const policy = flow && flow.tries >= 1.15 ? `×${number(flow.tries, 2)}` : note;
+  const hits = from.role && readings?.hitRatio(from);
+  const policy = flow && flow.tries >= 1.15 ? `×${number(flow.tries, 2)}` : hits ? `${percent(hits)} cached` : note;
   const classes = [
     readings?.cause?.chain.some((name, index, chain) => name === from.name && chain[index + 1] === to.name) && "chain",
     isOpen && "opened",

@@ -31,7 +31,7 @@ function useStable<T>(value: T): T {
 }
 
 export function useScene({ page, design, outcome, automatic, selection, isReference }: SceneProps) {
-  const [dragged, setDragged] = useState<(Partial<Frame> & { id: string }) | null>(null);
+  const [dragged, setDragged] = useState<Record<string, Partial<Frame>> | null>(null);
   const [chosen, setChosen] = useState(new Map<number, boolean>());
   const isNarrow = useViewportStore(({ width }) => width > 0 && innerWidth < UPRIGHT_BELOW_PX);
   const isUpright = isNarrow && !framesOf(design).length;

@@ -20,6 +20,7 @@ import { namesFor } from "./suggestions";
 import { choiceText, labelOf, shownText, typedYaml } from "./wording";
 
 const MAX_BLANK = 6; // a new mapping shows at most this many of its keys; a menu has the rest
+const MAX_PLACEHOLDER = 20; // characters that fit into a field; the help gives a longer default
 const MAX_OPEN = 130; // characters of YAML up to which a nested value starts expanded
 
 const asOptions = (schema: Schema, keys: string[]) =>
@@ -123,6 +124,7 @@ export function Field({ path, label = plainLabel(path), inherited, product, isNe
       ? "1"
       : defaultOf(schema, product ?? String(path.at(-2)));
   const placeholder = choiceText(inherited === undefined ? usual : shownText(path, inherited));
+  const brief = placeholder.length > MAX_PLACEHOLDER ? "automatic" : placeholder;
   return (
     <div className="field">
       <div className="field-row">
@@ -152,7 +154,7 @@ export function Field({ path, label = plainLabel(path), inherited, product, isNe
             value={inline(value)}
             onChange={({ target }) => commit(target.value)}
           >
-            <option value="">{placeholder}</option>
+            <option value="">{brief}</option>
             {[...new Set([...values, example ?? "", inline(value)])].filter(Boolean).map((text) => (
               <option key={text} value={text}>
                 {choiceText(text)}
@@ -165,7 +167,7 @@ export function Field({ path, label = plainLabel(path), inherited, product, isNe
             label={label}
             value={shownText(path, value)}
             commit={commit}
-            placeholder={placeholder}
+            placeholder={brief}
             suggestions={[...namesFor(design, path), ...values]}
             isInvalid={equal(refused, path)}
             takesFocus={isNew && value === undefined}
@@ -175,6 +177,7 @@ export function Field({ path, label = plainLabel(path), inherited, product, isNe
         {(description || example) && (
           <small className="help">
             {description}
+            {placeholder.length > MAX_PLACEHOLDER && `. Default: ${placeholder}.`}
             {example && (
               <>
                 {" "}

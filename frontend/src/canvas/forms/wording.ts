@@ -75,6 +75,7 @@ export const choiceText = (value: string) =>
 
 /** Return the text that a field shows for a value. `typedYaml` is the inverse. */
 export function shownText(path: Path, value: unknown) {
+  if (path.at(-1) === "retry" && value === "none") return "1";
   const attempts = at(value, "attempts");
   if (path.at(-1) === "retry" && attempts && equal(value, { attempts })) return inline(attempts);
   return inline(value)

@@ -49,7 +49,7 @@ export function Inspector(props: Props) {
     <Form key={`${draft.variant} ${selection}`} draft={draft}>
       {part ? (
         <>
-          <Heading icon={ICONS[part.kind]} kind={part.kind} onDelete={deleteSelection}>
+          <Heading icon={ICONS[part.role ?? part.kind]} kind={part.kind} onDelete={deleteSelection}>
             {part.kind === "registry" ? <h2>Registry</h2> : nameInput(String(part.path[0]), part.name)}
           </Heading>
           <PartSettings draft={draft} id={part.id} />
@@ -87,7 +87,7 @@ export function Inspector(props: Props) {
         </>
       ) : region ? (
         <>
-          <Heading icon={ICONS.zone} kind="region" onDelete={deleteSelection}>
+          <Heading icon={ICONS.region} kind="zone" onDelete={deleteSelection}>
             <h2>Region {region.city}</h2>
           </Heading>
           <p className="soft">

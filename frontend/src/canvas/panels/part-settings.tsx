@@ -52,7 +52,8 @@ function ServiceSettings({ draft, part }: { draft: Draft; part: Part }) {
       <Fields
         path={part.path}
         featured={["instances", "cores", ...(handler.length ? handler : ["cpu", "io"]), "concurrency"]}
-        hidden={handler.length ? [] : ["steps"]}
+        hidden={["consume", ...(handler.length ? [] : ["steps"])]}
+        inherited={at(design, ...part.path, "nodes") ? { cores: "the machine's" } : { cores: 1 }}
       />
       {!handler.length && (
         <button type="button" className="pattern" onClick={() => draft.change((next) => void stepsOf(next, part))}>
