@@ -90,7 +90,7 @@ def reconnect_storms(account: Account) -> Iterator[Resource]:
         gradual = dict.fromkeys((f"{key}.close_over", *drains), ascii_duration(close_s))
         relaxations = [
             Relaxation(
-                f"connections closed over {duration(close_s)} (the rollout takes longer)",
+                f"connections closed over {duration(close_s)} (old instances run longer)",
                 gradual if account.form.rollouts else {},
             ),
             spread_reconnects(source, needed_s * (2.0 if account.form.failures else 1.0)),  # a fault takes cores too

@@ -124,7 +124,7 @@ def _with_own_nodes_doubled(account: Account, name: str, scaled: Relaxation) -> 
     if not any(account.during_harm("node", nodes) >= CLEARLY_BUSY for nodes in own.values()):
         return scaled
     counts = {f"nodes.{group}.count": 2 * len(nodes) for group, nodes in own.items()}
-    return Relaxation(f"{scaled.text} on twice as many nodes", {**scaled.changes, **counts})
+    return Relaxation(f"{scaled.text} on {sum(counts.values())} nodes", {**scaled.changes, **counts})
 
 
 def _larger_nodes(account: Account, group: str, member: str) -> Relaxation:

@@ -77,5 +77,6 @@ def test_two_causes_that_hide_each_other_are_both_named() -> None:
 @pytest.mark.slow
 def test_accuracy_on_generated_systems() -> None:
     counts = tally(300, 1000)
-    assert counts["pairs"] >= 50 and counts["fixes"] >= 270 and counts["harmless"] <= 30
+    assert counts["fixes"] + counts["no fix"] >= 295  # some plants are facts, which no fix may change
+    assert counts["pairs"] >= 50 and counts["fixes"] >= 240 and counts["harmless"] <= 30
     assert counts["missed"] <= 15 and counts["false"] <= 3 and counts["weak fix"] <= 0.05 * counts["fixes"]
