@@ -36,4 +36,9 @@ expect:
   - {variant: before_the_decision, that: availability < 80%}
   - {variant: after_the_decision, that: availability > 90%}
 
-x-canvas: {view: {open: [orders, stock, ledger], at: 3.9, speed: 0.2}}
+x-canvas:
+  view: {open: [orders, stock, ledger], at: 3.9, speed: 0.2}
+  traffic.buyers: [0, 0]
+  services.orders: [0, 140]
+  stores.stock: [320, 30]
+  stores.ledger: [320, 170]

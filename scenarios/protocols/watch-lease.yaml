@@ -28,4 +28,9 @@ variants:
 expect:
   - {variant: fencing, that: errors < 20%}
 
-x-canvas: {view: {open: [worker, locks], at: 4.9, speed: 0.25}}
+x-canvas:
+  view: {open: [worker, locks], at: 4.9, speed: 0.25}
+  traffic.jobs: [0, 0]
+  services.worker: [0, 140]
+  stores.locks: [320, 0]
+  services.ledger: [320, 140]

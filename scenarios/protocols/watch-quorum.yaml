@@ -25,4 +25,8 @@ expect:
   - {variant: quorum, that: stale < 5%}
   - {variant: one, that: stale > 10%}
 
-x-canvas: {view: {open: [db], at: 3.9, speed: 0.1, hide: [db/driver, replica]}}
+x-canvas:
+  view: {open: [db], at: 3.9, speed: 0.1, hide: [db/driver, replica]}
+  traffic.writers: [0, 0]
+  traffic.readers: [0, 140]
+  stores.db: [220, 70]

@@ -25,4 +25,8 @@ expect:
   - {variant: no_retry, that: errors > 5%}
   - {variant: retry, that: errors < 2%}
 
-x-canvas: {view: {open: [api, etcd], at: 4.5, speed: 0.25}}
+x-canvas:
+  view: {open: [api, etcd], at: 4.5, speed: 0.25}
+  traffic.users: [0, 0]
+  services.api: [320, 80]
+  registry: [0, 160]

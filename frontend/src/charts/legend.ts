@@ -1,11 +1,11 @@
 // Titles and legends of both charts, with the values of one time window. Fixed positions keep entries from jumping.
 
-import { number, seconds, svg } from "../common/drawing";
+import { briefRate, seconds, svg } from "../common/drawing";
 import type { ChartData, ChartLayout } from "./time-series";
 
 type Entry = [kind: keyof typeof NARROW, distance: number, name: string, reading: string];
 
-const NARROW_REM = 29; // below this width, as on a phone, names move closer and numbers give way to the title
+const NARROW_REM = 25; // below this width, as on a phone, names move closer and numbers give way to the title
 const LONG_TITLE_REM = 33; // below this width the title is abbreviated
 const NARROW = { good: 14.2, late: 8.7, failed: 5, median: 12, slow: 7.8 };
 const TOO_FEW = ": too few"; // explains a missing p99 line, so narrow charts show it too
@@ -15,22 +15,22 @@ export function legend(group: SVGElement, frame: ChartLayout, { now: series, obj
   group.replaceChildren();
   const rate = (name: "good" | "late" | "failed") => {
     const value = !series || window < 0 ? null : series[name][window];
-    return value === null ? "" : value > 0 && value < 0.1 ? " < 0.1" : ` ${number(value)}`;
+    return value === null ? "" : value > 0 && value < 0.1 ? " < 0.1" : ` ${briefRate(value)}`;
   };
   const timely: Entry[] = [
-    ["good", 20.7, "on time", rate("good")],
-    ["late", 13, "late", rate("late")],
+    ["good", 18.6, "on time", rate("good")],
+    ["late", 11.5, "late", rate("late")],
   ];
   const answers: Entry[] = objectives.length ? timely : [["good", 18, "succeeded", rate("good")]];
-  row(group, frame, strip - 0.45 * rem, "Requests per second", [...answers, ["failed", 7.1, "failed", rate("failed")]]);
+  row(group, frame, strip - 0.45 * rem, "Requests per second", [...answers, ["failed", 6, "failed", rate("failed")]]);
   const delay = (name: "p50_s" | "p99_s") => {
     const value_s = !series || window < 0 ? null : series[name][window];
     if (value_s === null) return window >= 0 && series?.ended[window] ? TOO_FEW : "";
     return value_s < 0 ? ": no reply" : ` ${seconds(value_s, 2)}`;
   };
   row(group, frame, middle + 1.6 * rem, "Latency", [
-    ["median", 22.2, "p50", delay("p50_s")],
-    ["slow", 12.4, "p99", delay("p99_s")],
+    ["median", 18.6, "p50", delay("p50_s")],
+    ["slow", 9.3, "p99", delay("p99_s")],
   ]);
 }
 

@@ -148,9 +148,10 @@ def test_a_challenge_is_predicted_replayed_solved_and_regraded(student: Page, ch
 
 
 def test_the_browser_records_the_event_log(tab: Page) -> None:
-    tab.keyboard.press("Escape")  # the grade may still be open
-    Canvas(tab).click(tab.locator(".opener").first)
-    Canvas(tab).click("Next event")
+    wait_until(tab, "!draft.isBusy && page.isAnswered && page.last")
+    tab.evaluate("page.seek(0)")
+    tab.locator("#selected .opener").first.click()
+    tab.get_by_label("Next event").click()
     wait_until(tab, "page.inside.stepped")
     assert tab.evaluate("page.inside.stepped.text") == tab.text_content(".message-label.current")
     tab.evaluate("page.inside.show([]); page.seek(0)")
