@@ -14,6 +14,7 @@ from sim.scenario.loader import ScenarioLike
 from sim.ui._site import content, pages, runtime
 from sim.ui.page._dispatch import to_json
 from sim.ui.page.bundle import WEB
+from sim.ui.page.session import Line
 
 ASSETS = re.compile(r"dsim-[0-9a-f]{12}")
 PAGES = ("index.html", "play.html", "lesson.html", "challenge.html")
@@ -31,7 +32,8 @@ def write_site(folder: str | Path, *files: ScenarioLike, progress: Callable[[str
     assets = runtime.runtime_files(progress)
     assets |= {file.name: file.read_bytes() for file in WEB.iterdir() if file.name not in UNUSED_ASSETS}
     with ThreadPoolExecutor(1) as thread:  # a notebook's own thread already runs an event loop
-        stored, pictures = {"home.json": {"runs": thread.submit(content.home_recording).result()}}, {}
+        stored: dict[str, Line] = {"home.json": {"runs": thread.submit(content.home_recording).result()}}
+        pictures: dict[str, str] = {}
         for number, entry in enumerate(entries, 1):
             if entry.file:
                 progress(f"{number} of {len(entries)}: simulating {entry.name}")

@@ -55,7 +55,7 @@ class SiteEntry:
 
 def read_entries(given: Sequence[ScenarioLike]) -> list[SiteEntry]:
     """Read lessons, challenges and scenarios by name or path; by default all of dsim's. Raises: DsimError."""
-    bundled = *BUNDLED.values(), *_bundled_files(), *gallery_scenarios().values()
+    bundled: list[ScenarioLike] = [*BUNDLED.values(), *_bundled_files(), *gallery_scenarios().values()]
     entries = [_read_entry(one) for one in given or bundled]
     assets = [entry.asset.casefold() for entry in entries]
     for entry in entries:

@@ -19,8 +19,9 @@ from sim.ui.page.view_data import state_json
 
 async def record(scenario: Scenario, views: Sequence[View]) -> list[Line]:
     """Return a `StoredRun` of `protocol.ts` for each view: its variant's first run, with the events that it shows."""
-    session, runs = PageSession(MemorySource(scenario), pool := InProcessPool()), []
-    opening = session.open() | {"notes": []}
+    session = PageSession(MemorySource(scenario), pool := InProcessPool())
+    runs: list[Line] = []
+    opening: Line = session.open() | {"notes": []}
     opening["view"] = {"hide": opening["view"].get("hide", "")}
     for view in views:
         state = await session._state_cache.find({"variant": view.variant, "set": {}, "acts": []})
