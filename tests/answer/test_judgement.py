@@ -113,3 +113,11 @@ def test_answers_without_an_optional_reply_are_counted() -> None:
     assert results.measured("baseline")["incomplete_share"].value == pytest.approx(60 / 108, abs=0.02)
     assert "incomplete" in outcome_sentence(results, "baseline")
     assert "s3 has only one instance" in sim.why(results)["baseline"].summary
+
+
+@pytest.mark.slow
+def test_a_cause_has_the_figures_of_the_actual_system() -> None:
+    results = run("figures-of-a-dropped-rerun")
+    (cause,), attempts = sim.why(results).values(), results.runs[0].scope("call", "web.main → api.main").attempts
+    shares = [int(text) / 100 for text in re.findall(r"(\d+) % of the attempts exceed", cause.summary)]
+    assert shares and shares == pytest.approx([attempts["timeout"] / attempts["started"]] * len(shares), abs=0.02)

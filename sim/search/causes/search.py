@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Generator, Iterator, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from heapq import heappop, heappush
 from itertools import count, islice
 
@@ -301,7 +301,15 @@ class CauseSearch:
             if any(step.candidate.identity == identity for step in kept):
                 continue
             reruns.limit = max(reruns.limit, reruns.spent + 1)  # an untested step must not be reported
-            rest = reruns.build([step for step in system.steps if step.candidate.identity != identity])
+            rest = reruns.build([self._as_measured(step) for step in system.steps if step.candidate.identity != identity])
             if rest and reruns.remaining(rest, typical) < reruns.remaining(system, typical) + MIN_SHARE / 2:
                 system = rest
         return system
+
+    def _as_measured(self, step: Step) -> Step:
+        """Describe a step by the actual system, since its figures may come from a rerun with a step that is dropped."""
+        for actual in self.reruns.candidates(self.reruns.actual):
+            if actual.identity == step.candidate.identity:
+                resource = replace(step.candidate.resource, text=actual.resource.text)
+                return Step(step.candidate._replace(resource=resource), step.relaxation)
+        return step
