@@ -62,8 +62,11 @@ def every_policy() -> Model:
 
 
 def model_of(name: str) -> Model:
-    """`everything:variant`, `random:seed` or `every:policy`."""
+    """`everything:variant`, `random:seed`, `every:policy`, or `digested:file` for its first variant."""
     kind, _, which = name.partition(":")
+    if kind == "digested":
+        scenario = load(Path(__file__).parent / kind / f"{which}.yaml", {"run.duration": "3s"})
+        return scenario.resolve(scenario.variants[0])
     if kind == "every":
         return every_policy()
     return everything().resolve(which) if kind == "everything" else random_model(int(which))

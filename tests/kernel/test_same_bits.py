@@ -35,6 +35,7 @@ from tests.kernel.fingerprint import (
     everything,
     fingerprint,
     in_new_process,
+    model_of,
     run_of,
 )
 
@@ -52,6 +53,7 @@ NEED_A_STORE = (
     TrackVersion,
 )
 RANDOM = ("random:36", "random:37", "random:57", "random:116", "random:136")
+AT_SCALE = ("digested:shards", "digested:geography")
 NAMES = ("everything:as_it_is", "everything:batched", *RANDOM)
 
 
@@ -83,7 +85,7 @@ def test_the_everything_scenario_uses_every_feature() -> None:
     """The scenario uses each step, arrival process and distribution that is registered, but for those that need a
     store: its daemons cut runs into slices of their own. `tests/engine` compares replicated writes. A mutex and a
     process run in Python, like the scenario's behaviour."""
-    found = list(all_in([everything().resolve(variant) for variant in ("as_it_is", "batched")]))
+    found = list(all_in([model_of(name) for name in (*NAMES[:2], *AT_SCALE)]))
     classes = {type(thing) for thing in found}
     written = [kind for kind in KINDS if kind not in (*NEED_A_STORE, Mutex, RunProcess, Crash, *EFFECT_STEPS)]
     unused = [cls.__name__ for cls in (*written, *ARRIVALS.values(), *DISTRIBUTIONS.values()) if cls not in classes]
@@ -94,8 +96,8 @@ def test_the_everything_scenario_uses_every_feature() -> None:
 @pytest.mark.skipif(INTERPRETED, reason="compares with compiled runs")
 @pytest.mark.parametrize(
     "names",
-    [*(pytest.param((name,), marks=pytest.mark.slow) for name in (*NAMES[:2], "every:policy")), RANDOM],
-    ids=["everything", "batched", "every policy", "random"],
+    [*(pytest.param((name,), marks=pytest.mark.slow) for name in (*NAMES[:2], "every:policy")), RANDOM, AT_SCALE],
+    ids=["everything", "batched", "every policy", "random", "shards and regions"],
 )
 def test_same_bits_compiled_or_interpreted(names: tuple[str, ...]) -> None:
     interpreted = in_new_process(names, NUMBA_DISABLE_JIT="1")

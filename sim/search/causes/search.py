@@ -301,7 +301,9 @@ class CauseSearch:
             if any(step.candidate.identity == identity for step in kept):
                 continue
             reruns.limit = max(reruns.limit, reruns.spent + 1)  # an untested step must not be reported
-            rest = reruns.build([self._as_measured(step) for step in system.steps if step.candidate.identity != identity])
+            rest = reruns.build(
+                [self._as_measured(step) for step in system.steps if step.candidate.identity != identity]
+            )
             if rest and reruns.remaining(rest, typical) < reruns.remaining(system, typical) + MIN_SHARE / 2:
                 system = rest
         return system

@@ -29,7 +29,6 @@ from sim.search.challenges.definition import catalog_files
 from sim.ui._site.content import _read_entry
 from sim.ui.cli import app
 from tests.kernel.digests import FOLDER
-from tests.ui.browser.canvas import Canvas
 from tests.ui.browser.site import IS_LIVE, NO_WORKER, check_layout, first_answer, in_worker, measure_run, press, served
 from tests.ui.browser.tab import check_access, chromium, opened, wait_until
 

@@ -52,7 +52,7 @@ def test_a_fix_that_duplicates_effects_says_so() -> None:
     crashes = {"x": {"crash": "api-1", "mtbf": "1s", "mttr": "1ms"}}
     tree = {"services": {"api": service(effect("charge"), {"io": "200ms"}, instances=3)}, "failures": crashes}
     fix = sim.why(sim.run(load(tree), replications=2, workers=1))["baseline"].fix
-    assert "retry" in fix.options and "duplicated effects per run, instead of none" in fix.sentence
+    assert "retry" in fix.options and "Price: duplicated effects rise from 0 to" in fix.sentence
 
 
 def test_an_effect_that_is_still_on_its_way_is_missing_and_pending() -> None:
