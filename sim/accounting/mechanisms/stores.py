@@ -188,6 +188,7 @@ def failovers(account: Account) -> Iterator[Resource]:
             getattr(store, "shards", 1) > 1
             and getattr(store, "full_coverage", False)
             and account.significance(errors) >= 1.0
+            and account.share([name], "fails") > account.share([name]) / 2  # else the lost shard does the harm
         ):
             text += f", and with full_coverage all shards stop meanwhile ({counted(errors, 'error')} per run)"
         if has_no_replica:
