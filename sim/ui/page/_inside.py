@@ -103,8 +103,7 @@ def _informative(events: Sequence[Event], model: Model) -> Iterator[Event]:
 def _row(event: Event, sources: set[str]) -> list[Any]:
     def place_of(name: str) -> str:
         """Return the source for a workload's session, such as `clients.c1`."""
-        source, _, session = name.partition(".")
-        return f"source:{source}" if session and source in sources else name
+        return next((f"source:{source}" for source in sources if name.startswith(f"{source}.")), name)
 
     state = event.state and {label: _value_json(value) for label, value in event.state.items()}
     text = "" if state else event.text

@@ -36,6 +36,12 @@ MAX_RESOLVED_SERVICES = 50
 about 100 lines."""
 WIDTH = 110
 """Line width of the YAML."""
+_LOADER = """
+const bytes = Uint8Array.from(atob(document.getElementById("packed-script").text), (letter) => letter.charCodeAt(0));
+const text = await new Response(new Blob([bytes]).stream().pipeThrough(new DecompressionStream("gzip"))).text();
+document.body.append(Object.assign(document.createElement("script"), { type: "module", text }));
+"""
+"""Starts the report's script, which is compressed because it would be most of the file."""
 _EMPTY_HEAD = re.compile(r"<th\b[^>]*></th>")
 _EMPTY_HEADS = re.compile(rf"<tr>(?:{_EMPTY_HEAD.pattern})+</tr>")
 """Matches a row of empty table headers, which a screen reader would announce."""
@@ -49,10 +55,12 @@ def report(precomputed: PrecomputedReport, results: Results, command: str, *, as
         "structures": precomputed.structures,
         "states": precomputed.states,
     }
-    packed = gzip.compress(json.dumps(document, separators=(",", ":"), allow_nan=False).encode(), 9, mtime=0)
     script = bundle.bundle_script("report")
-    allowed = base64.b64encode(sha256(script.encode()).digest()).decode()
-    policy = f"default-src 'none'; script-src 'sha256-{allowed}'; style-src 'unsafe-inline'; img-src data:"
+    licences = escape("".join(script.partition("/*! @license")[1:]))
+    allowed = " ".join(
+        f"'sha256-{base64.b64encode(sha256(one.encode()).digest()).decode()}'" for one in (_LOADER, script)
+    )
+    policy = f"default-src 'none'; script-src {allowed}; style-src 'unsafe-inline'; img-src data:"
     title = escape(precomputed.scenario.title or precomputed.scenario.name)
     return f"""<!doctype html>
 <html lang="en" class="report">
@@ -69,11 +77,17 @@ def report(precomputed: PrecomputedReport, results: Results, command: str, *, as
 <article role="region" aria-label="The evidence in full">
 {"".join(_detail_sections(precomputed, results, command))}
 </article>
-<script type="text/plain" id="baked">{base64.b64encode(packed).decode()}</script>
-<script type="module">{script}</script>
+<script type="text/plain" id="baked">{_packed(json.dumps(document, separators=(",", ":"), allow_nan=False))}</script>
+<script type="text/plain" id="packed-script">{_packed(script)}</script>
+<script type="module">{_LOADER}</script>
+<template>{licences}</template>
 </body>
 </html>
 """
+
+
+def _packed(text: str) -> str:
+    return base64.b64encode(gzip.compress(text.encode(), 9, mtime=0)).decode()
 
 
 def _initial_metadata(precomputed: PrecomputedReport, ask: bool) -> dict[str, Any]:

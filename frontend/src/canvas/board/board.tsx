@@ -35,7 +35,7 @@ const NODE_TYPES = { part: PartCard, zone: ZoneFrame };
 const EDGE_TYPES = { call: CallArrow };
 const GRID: [number, number] = [10, 10];
 const NAME_PX = { onScreen: 13, least: 15, detailed: 18, most: 24 }; // above `detailed`, cards show only name and load
-const CLOSE_UP = 1.35; // the largest automatic zoom
+const CLOSE_UP = 1.333; // the largest automatic zoom
 
 /** What an item is dropped on. */
 export interface DropTarget {

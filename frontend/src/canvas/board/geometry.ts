@@ -68,7 +68,8 @@ export function arrowhead(points: Point[], length = 10) {
 export const cross = ({ x, y }: Point, r: number) =>
   `M${x - r} ${y - r}l${2 * r} ${2 * r}m0 ${-2 * r}l${-2 * r} ${2 * r}`;
 
-const BENDS = [0, 70, -70, 150, -150, 260, -260, 380, -380];
+const BENDS = [0, 70, -70, 150, -150, 260, -260, 380, -380, 520, -520];
+const CLEARANCE = 8; // so that an arrow does not end in the gap between two tiles
 const LANE = 22; // separates the two directions
 
 /** Return a curve from the edge of one frame to that of another, bent to cross as few obstacles as possible. */
@@ -83,14 +84,14 @@ export function curveBetween(from: Frame, to: Frame, obstacles: Frame[]) {
     [0, 14],
   ].map(([x, y]) => ({ x: right + x, y: a.y + y }));
   const ends = [padded(from, 1), padded(to, 1)];
-  const others = obstacles.filter((one) => !contains(one, a) && !contains(one, b));
+  const others = obstacles.filter((one) => !contains(one, a) && !contains(one, b)).map((one) => padded(one, CLEARANCE));
   let best = { points: bezier(loop), cost: Infinity };
   for (const bend of length ? BENDS : []) {
     if (Math.abs(bend) / 60 >= best.cost) break;
     const scale = (bend + LANE) / length;
     const control = moved(between(a, b, 0.5), { x: (b.y - a.y) * scale, y: (a.x - b.x) * scale });
-    const points = bezier([a, control, b], 80).filter((point) => !ends.some((end) => contains(end, point)));
-    const cost = Math.abs(bend) / 60 + points.filter((point) => others.some((one) => contains(one, point))).length;
+    const points = bezier([a, control, b], 160).filter((point) => !ends.some((end) => contains(end, point)));
+    const cost = Math.abs(bend) / 60 + points.filter((point) => others.some((one) => contains(one, point))).length / 2;
     if (points.length > 1 && cost < best.cost) best = { points, cost };
   }
   return best.points;
