@@ -99,6 +99,7 @@ def test_the_lecturers_link_opens_the_challenge(tab: Page, address: str, challen
 
 
 def test_the_question_stands_beside_the_drawing_and_leads_to_both_designs(tab: Page) -> None:
+    tab.wait_for_selector(".card")
     assert (
         tab.locator(".card").first.is_visible()
         and tab.is_hidden("#answer")
