@@ -97,7 +97,10 @@ def test_the_words_say_what_the_numbers_say() -> None:
     available = comparison.of("other", "users", "availability")
     assert available.verdict == "differs"
     assert available.difference.value == pytest.approx(2000 / 2150 - 2000 / 2040)
-    assert said(comparison, "availability") == "availability falls from 98.0 % to 93.0 % (by 5.0 points)"
+    assert [one.text for one in verdicts(comparison) if "availability" in one.text] == [
+        "p50 falls from 7.3 ms to 5.5 ms, but availability falls from 98.0 % to 93.0 %",
+        "availability falls from 98.0 % to 93.0 % (by 5.0 points)",
+    ]
 
 
 def test_an_undecided_verdict_estimates_the_runs_still_needed() -> None:
