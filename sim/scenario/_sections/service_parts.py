@@ -47,8 +47,7 @@ from sim.model.machines import (
     Threads,
 )
 from sim.model.steps.lock import LEASE_S
-from sim.systems.stores import consuming_keys, consuming_kinds
-from sim.systems.stores.store import STORES, BrokerStore
+from sim.systems.stores import STORES, BrokerStore, consuming_keys, consuming_kinds
 
 _CONCURRENCY = "goroutines | event_loop | {threads: {workers: 64, queue: 128}}"
 UNBOUNDED: Mapping[Any, Concurrency] = {"goroutines": Goroutines(), "event_loop": EventLoop()}

@@ -63,7 +63,9 @@ def start(stack: ExitStack, stop_with: signal.Signals, *command: str) -> None:
 
 def request(port: int, path: str, body: dict | None = None) -> dict:
     with closing(HTTPConnection(HOST, port, timeout=10)) as connection:
-        connection.request("GET" if body is None else "POST", path, None if body is None else json.dumps(body).encode())
+        content = None if body is None else json.dumps(body).encode()
+        # The host is part of Varnish's cache key. With each edge's port in it, the shield would share nothing.
+        connection.request("GET" if body is None else "POST", path, content, {"Host": HOST})
         response = connection.getresponse()
         if response.status != 200:
             raise OSError(f"{path}: status {response.status}: {response.read()!r}")
