@@ -355,7 +355,8 @@ def _alert_sentences(
         yield blocked
     violations = [text for run in runs for text in run.violations]
     if violations:
-        times = f"{len(violations)} times, first" if len(violations) > 1 else "once"
+        among = f" in {len(runs)} runs" if len(runs) > 1 else ""
+        times = f"{len(violations)} times{among}, first" if len(violations) > 1 else "once"
         yield f"Rule broken {times}: {violations[0].rstrip('.')}"
 
 

@@ -111,7 +111,8 @@ function squares(result: Result, page: Page) {
   );
   const shown = [...done, ...open].slice(0, MOST_SQUARES);
   if (result.view >= MOST_SQUARES) shown[MOST_SQUARES - 1] = done[result.view];
-  return [make("span", {}, result.of > MOST_SQUARES ? `${result.runs} runs` : "Runs"), ...shown];
+  const title = "The figures above summarize all runs. The drawing shows the selected one.";
+  return [make("span", { title }, result.of > MOST_SQUARES ? `${result.runs} runs` : "All runs"), ...shown];
 }
 
 // A report may hold time series for only some runs; the marks of the others are not clickable.

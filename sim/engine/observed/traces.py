@@ -16,6 +16,7 @@ from sim.kernel.state.codes import CANCELLED, LOST, NONE, OK, OUTCOMES, REFUSED,
 if TYPE_CHECKING:
     import pandas as pd
 
+FAILED_OUTCOMES = tuple(name for code, name in enumerate(OUTCOMES) if code != OK)
 MOST_SHOWN = 8000
 OUTCOME = np.array([*OUTCOMES, ""], dtype=object)
 """Outcome names by code; an empty string for -1, which means no outcome yet."""

@@ -13,6 +13,7 @@ from sim.engine._log_entries import Countdown, Event, Value
 from sim.engine.observed.flows import call_flows
 from sim.engine.observed.journal import TRUTH, VIEW
 from sim.engine.observed.run import Run
+from sim.engine.observed.traces import FAILED_OUTCOMES
 from sim.experiment._running.pool import JobCancelled
 from sim.model import Model
 
@@ -29,6 +30,7 @@ ATTEMPTS = 4
 DECIMALS = 9
 ROLE_TONES = {"leader": "leading", "primary": "leading", "candidate": "changing", "pre-candidate": "changing"}
 """The values of a field `role` that the page highlights."""
+REPLY_TONES = dict.fromkeys(FAILED_OUTCOMES, "failed")
 
 
 class LogWindow(NamedTuple):
@@ -76,7 +78,7 @@ def event_log_json(
             length_s = max(min(error.time_s - first_s, length_s) / 2, length_s / 50)
         else:
             rows = [_row(event, sources) for event in _informative(events, model)]
-            return {"from_s": from_s, "until_s": until_s, "events": rows, "tones": ROLE_TONES}
+            return {"from_s": from_s, "until_s": until_s, "events": rows, "tones": ROLE_TONES | REPLY_TONES}
     raise DsimError("This system has too many messages at a time to show them one by one.")
 
 

@@ -142,7 +142,8 @@ def value_labels(key: str, values: Sequence[str]) -> list[str]:
     for label, value in zip(labels, given, strict=True):
         others = [other for other in given if isinstance(other, dict) and other != value]
         tells_more = isinstance(value, dict) and (len(value) > 1 or labels.count(label) > 1)
-        found.append(_long_label(_distinguishing_part(value, others)) if tells_more else label)
+        detail = _long_label(_distinguishing_part(value, others)) if tells_more else label
+        found.append(label if detail == f"attempts {label}" else detail)
     return found
 
 

@@ -102,6 +102,9 @@ def test_a_protocol_shows_its_state_and_exactly_the_logged_messages(visit: Visit
     for place, text in expected.items():
         assert text in tile_text(tab, place)
     assert tab.locator(".long-wait").count()
+    if protocol == "commit":
+        failures = tab.locator(".entry.is-failure title").all_text_contents()
+        assert failures and all("refused" in text for text in failures)
     for size in (PHONE, SCREEN, PROJECTOR):
         resize(tab, size)
         assert unreadable(tab) == [] and is_within(tab, ".card"), size

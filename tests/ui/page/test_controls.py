@@ -9,7 +9,7 @@ import pytest
 from sim.scenario import load, load_text
 from sim.scenario._variants.ranges import read_range
 from sim.ui.page.controls import control_for_range, variant_controls
-from sim.ui.page.labels import key_display_label, short_labels, value_label
+from sim.ui.page.labels import key_display_label, short_labels, value_label, value_labels
 
 SHOP = """\
 scenario: s
@@ -102,3 +102,8 @@ def test_positions_beyond_what_can_run_are_left_out() -> None:
 )  # fmt: skip
 def test_keys_and_values_have_readable_labels(key: str, value: str, expected: str) -> None:
     assert f"{key_display_label(key)}: {value_label(key, value)}" == expected
+
+
+def test_retry_settings_that_differ_only_in_attempts_are_labelled_by_number() -> None:
+    values = [f"{{attempts: {count}, server: another}}" for count in (2, 4)]
+    assert value_labels("traffic.users.retry", values) == ["2", "4"]

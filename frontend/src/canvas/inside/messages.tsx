@@ -28,6 +28,9 @@ export const topicClass = (log: EventLog, topic: string) =>
     ? "topic-requests"
     : `topic-${log.topics.filter((one) => one !== "requests").indexOf(topic) % COLOURS}`;
 
+export const messageClass = (log: EventLog, { topic, text }: LogEvent) =>
+  `${topicClass(log, topic)} ${log.tones.get(text) === "failed" ? "is-failure" : ""}`;
+
 function visibleEvents(page: Page, log: EventLog) {
   const [{ steps, cursor }, { time_s }, linger_s] = [page.inside, page.clock, lingerOf(page)];
   const first = firstAbove(steps, (event) => event.time_s, time_s - log.transit_s.longest - linger_s - 1e-9);
@@ -75,7 +78,7 @@ export function Messages({ page, scene, log }: { page: Page; scene: Scene; log: 
   };
   const classOf = (event: LogEvent) =>
     [
-      event.kind === "message" ? topicClass(log, event.topic) : "remark",
+      event.kind === "message" ? messageClass(log, event) : "remark",
       event.kind === "message" && event.end_s === null ? "lost" : "",
       event === stepped ? "current" : log.endOf(event) <= time_s && event.to ? "arrived" : "",
     ].join(" ");

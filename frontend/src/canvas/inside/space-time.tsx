@@ -9,7 +9,7 @@ import type { Page } from "../../state/page";
 import { arrowhead, cross, pathOf, pointAlong, type Size } from "../board/geometry";
 import { usePage, useSize } from "../hooks";
 import { naturalOrder } from "./instances";
-import { labelLines, topicClass } from "./messages";
+import { labelLines, messageClass, topicClass } from "./messages";
 
 const [ROW, FONT, TIMES] = [30, 12.5, 58];
 const MIN_LANE = 44;
@@ -105,9 +105,7 @@ function Diagram({ page, log, size: { width, height } }: { page: Page; log: Even
       { x: from, y: y(first + offset) },
       { x: to, y: y(Math.max(arrival, first + offset)) },
     ];
-    const kind = event.to
-      ? `${topicClass(log, event.topic)} ${event.end_s === null ? "lost" : ""}`
-      : `is-${event.kind}`;
+    const kind = event.to ? `${messageClass(log, event)} ${event.end_s === null ? "lost" : ""}` : `is-${event.kind}`;
     return { event, points, className: `${kind} ${first + offset >= next ? "future" : ""}` };
   });
   return (
