@@ -57,8 +57,9 @@ def film() -> None:
         tab.wait_for_selector("#cause:has-text('confirmed')")
         for time_s in np.concatenate([np.arange(*period) for period in FILMED]).tolist():
             seek(tab, time_s)
-            picture = Image.open(BytesIO(tab.screenshot())).convert("RGB")
-            frames.append(picture.point(lambda value: 15 * round(value / 15)))  # fewer colours
+            pixels = np.asarray(Image.open(BytesIO(tab.screenshot())).convert("RGB"))
+            is_pale = pixels.min(axis=2, keepdims=True) > 220  # rounding would tint the backgrounds
+            frames.append(Image.fromarray(np.where(is_pale, pixels, 15 * np.round(pixels / 15)).astype(np.uint8)))
     looks = {"duration": FRAME_MS, "loop": 0, "lossless": True, "method": 2}
     frames[0].save(PICTURES / "page.webp", save_all=True, append_images=frames[1:], **looks)
 
@@ -69,7 +70,7 @@ def canvas() -> None:
         drawing = Canvas(tab)
         drawing.draw_shop()
         tab.wait_for_selector(".fix:has-text('untried')")
-        take(tab, 5, 26, "page")
+        take(tab, 5, 35, "page")
 
 
 def storm() -> None:
