@@ -9,6 +9,7 @@ from sim.model import Model
 from sim.model.steps.behaviour import Behaviour
 from sim.model.steps.mutex import Mutex
 from sim.model.steps.step import Step, walk_steps
+from sim.systems.registries.health import HealthChecks
 
 CONTROL_EVENT = 80
 """The work of one event of the control plane, which runs in Python."""
@@ -16,11 +17,22 @@ PYTHON_STEP_EVENTS, MUTEX_EVENTS = 200, 50
 """The charge for one execution of a step that runs in Python, as a number of events. It is well below the real cost, so
 that the default budget still covers a trial with some hundred such requests a second."""
 LARGE_EXECUTIONS_PER_S = 10_000
+HEALTH_CHECK = 4 * CONTROL_EVENT
+"""The work of one health check: its timer, two messages and a timeout."""
 
 
 def run_work(run: Run) -> float:
     """Return the work of the kernel and of the control plane in one run."""
     return run.events + CONTROL_EVENT * run.control_events
+
+
+def health_check_work(model: Model) -> float:
+    """Return the expected work of the balancers' health checks in one run."""
+    hosts = {service.name: len(service.instances) for service in model.services}
+    hosts |= {f"source:{source.name}": len(source.client_groups) for source in model.sources}
+    watches = (watch for part in model.components if isinstance(part, HealthChecks) for watch in part.watches)
+    rate_per_s = sum(hosts.get(one.client, 0) * hosts.get(one.service, 0) / one.check.interval_s for one in watches)
+    return HEALTH_CHECK * rate_per_s * model.run.duration_s
 
 
 def is_large_system(executions_per_s: float) -> bool:

@@ -24,7 +24,7 @@ from sim.model import Model
 from sim.model.forms.scalar import to_inline_yaml
 from sim.scenario import Scenario
 from sim.scenario._sections.document import ScenarioForm
-from sim.search._work import run_work
+from sim.search._work import health_check_work, run_work
 from sim.search.budget import BudgetSpentError
 from sim.search.causes._judging import Pair
 from sim.search.trials import outline_of
@@ -33,6 +33,8 @@ Simulate = Callable[[Model, int], Run]
 """Simulates one replication of a model."""
 _COVERED, _WORTH_CUTTING, _CHEAP_WORK = 0.995, 0.75, 500_000
 """Trials end once this share of the harm is over, if that is within this share of a run with more than this work."""
+_AFFORDABLE_WORK = 40_000_000
+"""A change may always add this much predictable work to a rerun; more only if the whole budget covers it."""
 
 
 class Step(NamedTuple):
@@ -137,11 +139,13 @@ class Reruns:
 
     def _run(self, system: Counterfactual, replication: int) -> Run:
         if replication not in system.runs:
-            if self.spent >= self.limit:
+            unit = run_work(self.actual.runs[replication]) + _CHEAP_WORK
+            added = health_check_work(system.model) - health_check_work(self.actual.model)
+            if self.spent >= self.limit or added > max(self.limit * unit, _AFFORDABLE_WORK):
                 raise BudgetSpentError
             self.spent, self.count = self.spent + 1.0, self.count + 1
             system.runs[replication] = run = self._simulate(system.model, replication)
-            self.spent += (run_work(run) + _CHEAP_WORK) / (run_work(self.actual.runs[replication]) + _CHEAP_WORK) - 1.0
+            self.spent += (run_work(run) + _CHEAP_WORK) / unit - 1.0
         return system.runs[replication]
 
     def build(self, steps: Sequence[Step]) -> Counterfactual | None:

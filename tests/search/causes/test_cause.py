@@ -9,11 +9,15 @@ import pytest
 
 import sim
 from sim.answer import answer, answers
+from sim.answer.diagnosis import Diagnosis
 from sim.core.errors import DsimError
 from sim.engine import simulate
 from sim.engine.observed import blame
 from sim.engine.observed.traces import Tracing
 from sim.experiment.store import save_results
+from sim.search._work import health_check_work, run_work
+from sim.search.budget import BudgetSpentError
+from sim.search.causes.reruns import Counterfactual, Reruns
 from sim.search.causes.why import prove_cause
 from tests.search.causes.injected_causes import KINDS, cause_in, is_named, plant, system, tried
 
@@ -181,3 +185,25 @@ def test_a_rerun_that_the_simulator_refuses_is_skipped() -> None:
 
     cause = prove_cause(shop("io: 5ms, fail: 20%"), "baseline", refuse)
     assert cause.reruns and not cause.is_confirmed and "little effect" not in cause.sentence
+
+
+def test_a_rerun_whose_health_checks_exceed_the_budget_is_not_started() -> None:
+    text = """
+run: {duration: 24h, warmup: 0s, replications: 2}
+services: {web: {instances: 8, io: 1ms}}
+traffic: {users: {to: web, arrivals: poisson(0.05/s), timeout: 1s}}
+failures: {outage: {crash: web-1, at: 12h, for: 12h}}
+"""
+    results = sim.run(sim.load_text(text, "day.yaml"), workers=1)
+    reruns = Reruns(Diagnosis(results, "baseline", (), False), simulate)
+    reruns.limit = 10
+
+    def checked_every(interval: str) -> Counterfactual:
+        scenario = results.scenario.changed([f"traffic.users.health={{haproxy: {{interval: {interval}}}}}"])
+        return Counterfactual((), scenario, scenario.resolve("baseline"))
+
+    with pytest.raises(BudgetSpentError):
+        reruns.remaining(checked_every("500ms"))
+    assert reruns.count == 0
+    assert reruns.remaining(rarely := checked_every("10min")) < 0.2
+    assert health_check_work(rarely.model) == pytest.approx(run_work(rarely.runs[reruns.typical]), rel=0.2)
