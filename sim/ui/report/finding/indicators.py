@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import math
 import re
+from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Literal
 
 from sim.answer.releases import release_events, summarize_releases
+from sim.core.names import CallName
 from sim.core.numbers import LEAST_SHARE, Kind, format_estimate, format_number, format_quantity, format_share_estimate
 from sim.core.statistics import Estimate, mean_estimate
 from sim.core.words import listed, quoted
@@ -196,10 +198,17 @@ def _leader_changes(results: Results, variant: str) -> Estimate:
 
 
 def _cache_miss_share(results: Results, variant: str) -> Estimate:
-    """Return the share of the calls through caches that were no hit."""
-    cached = ([scope for scope in run.scopes if scope.cached] for run in results.of(variant))
-    counts = [(sum(one.cached.get("hits", 0) for one in run), sum(one.cohort.offered for one in run)) for run in cached]
-    shares = [1.0 - hits / calls for hits, calls in counts if calls]
+    """Return the share of the calls through caches that were no hit. A call that passes several tiers counts once."""
+    shares = []
+    for run in results.of(variant):
+        lookups_at, misses_to = Counter[str](), Counter[str]()
+        for scope in filter(lambda one: one.cached, run.scopes):
+            caller, callee, *_ = CallName.parse(scope.name)
+            lookups_at[str(caller)] += scope.cohort.offered
+            misses_to[str(callee)] += scope.cohort.offered - scope.cached.get("hits", 0)
+        passed_on = (lookups_at & misses_to).total()
+        if calls := lookups_at.total() - passed_on:
+            shares.append((misses_to.total() - passed_on) / calls)
     return mean_estimate(shares).clipped(0.0, 1.0) if shares else MISSING
 
 
