@@ -25,6 +25,7 @@ from tests.ui.cli.command import CachingRunner
 
 ROOT = Path(__file__).resolve().parents[3]
 DOCUMENTS = [ROOT / "README.md", *sorted((ROOT / "docs").rglob("*.md"))]
+QUOTED_MARKDOWN = re.compile(r"^~~~markdown\n.*?^~~~$", re.DOTALL | re.MULTILINE)
 BLOCK = re.compile(r"^```(\w+)\n(.*?)^```$", re.DOTALL | re.MULTILINE)
 COMMANDS = get_group(app).commands
 NOT_RUN = {"dask", "jupyter", "kubectl", "make", "pip", "pipx", "pytest", "python", "uv"}
@@ -54,7 +55,7 @@ SMALL_BUDGETS = {
 
 
 def blocks(document: Path) -> list[tuple[str, str]]:
-    return BLOCK.findall(document.read_text())
+    return BLOCK.findall(QUOTED_MARKDOWN.sub("", document.read_text()))
 
 
 with_blocks = pytest.mark.parametrize(

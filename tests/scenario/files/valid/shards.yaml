@@ -1,3 +1,5 @@
+# resolves: len(service('idx-s3').instances) == 2
+# resolves: 'db-s5' in names(variant('grow').services) and 'db-s5' not in names(variant('die').services)
 scenario: shards
 run: {duration: 8s}
 network: {same_zone: {latency: 0.2ms}}
