@@ -20,7 +20,14 @@ from tests.answer.limit_cases import CASES
 FILES = Path(__file__).parent / "limits"
 NOISE = 0.1
 """Three standard errors of the share of one traffic class among 1,200 requests or more."""
-FAST = ("rate limit called four times", "rate limit behind a hot key", "link", "mutex behind workers", "batch")
+FAST = (
+    "rate limit called four times",
+    "rate limit behind a hot key",
+    "link",
+    "mutex behind workers",
+    "batch",
+    "pool held by transactions",
+)
 
 
 def fast_or_slow(names: Any) -> list[Any]:

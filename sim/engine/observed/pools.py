@@ -56,6 +56,8 @@ class ClientLimit:
                 # Attempts are counted for the whole run, including the calls that arrive while it drains.
                 ended = max(scope.total.offered - scope.total.unfinished, 1)
                 per_s = sum(scope.cohort.outcomes.values()) / run.measured_s
+                if scope.cohort.unfinished:  # in overload, the pool also serves the backlog of the warm-up
+                    per_s = max(per_s, scope.throughput_per_s)
                 answered = scope.attempts["ok"] + scope.attempts["error"]
                 yield scope, min(answered / ended * per_s, answered / run.end_s)
 

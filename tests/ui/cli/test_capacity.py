@@ -71,7 +71,10 @@ def test_closed_traffic_is_counted_in_users() -> None:
         (["p99 < 5ms"], "no load meets p99 < 5ms: even at 1 % of the file's load, p99 is"),
         (["p99_ok < 10s"], "p99_ok < 10s holds at every load that was tried"),
         (["p98 < 5ms"], "unknown metric"),
-        (["lost < 1"], "is about lost, which does not limit the load; ask for availability, errors, done, delivered, mean, p50"),
+        (
+            ["lost < 1"],
+            "is about lost, which does not limit the load; ask for availability, errors, done, delivered, mean, p50",
+        ),
         (["instance_hours < 5"], "is about instance_hours"),
         (["large.p99 < 1s"], "large is a variant, not a class of traffic; leave it out and add --variant large"),
         (["buyers.p99 < 1s"], "unknown source"),
