@@ -13,6 +13,7 @@ from collections.abc import Callable, Iterator
 import numpy as np
 
 from sim.engine._tables.lowered import KernelTables
+from sim.kernel.rpc.hooked import compiled_hook_addresses
 from sim.kernel.state.codes import (
     ARRIVE,
     BOUND,
@@ -38,6 +39,7 @@ from sim.kernel.state.codes import (
 from sim.kernel.state.events import KIND_MASK, SEQUENCE_SHIFT
 from sim.kernel.state.tables import ANNEXED, ATTEMPTS, CAPACITY, annex
 from sim.model.balancing import POLICIES
+from sim.model.balancing.policy import _SPECIALIZED
 from tests.validation.swarm import caches, channels, guards, instances, lines, wires
 from tests.validation.swarm.snapshot import RESIDENT, Snapshot, chain, doubly_linked
 
@@ -263,6 +265,17 @@ def in_flight(t: Snapshot) -> Iterator[str]:
         yield f"cohort_open: {t.number('cohort_open')}, measured are {measured} requests that are not done"
 
 
+def policy_class(t: Snapshot, row: int) -> type:
+    """Return the class that runs a row of the policy table. A specialized one has other records."""
+    name = t.tables.policies[row]
+    faster = _SPECIALIZED.get(name)
+    return (
+        faster
+        if faster and compiled_hook_addresses(faster)["pick"] == t.state["policy"]["pick"][row]
+        else POLICIES[name]
+    )
+
+
 def outstanding(t: Snapshot) -> Iterator[str]:
     """Balancers that count their outstanding attempts have them right."""
     sent: Counter[tuple[int, int]] = Counter()
@@ -278,7 +291,7 @@ def outstanding(t: Snapshot) -> Iterator[str]:
             return
         if client == 0 or t.tables.policies[int(row["policy"])] not in COUNTING_POLICIES:
             continue
-        kind = POLICIES[t.tables.policies[int(row["policy"])]].server_type()
+        kind = policy_class(t, int(row["policy"])).server_type()
         known = t.state["arena"][int(row["servers"]) : client + words].view(kind)["outstanding"].tolist()
         for endpoint, count in enumerate(known):
             if count != sent[channel, endpoint]:
