@@ -178,7 +178,7 @@ def resolve_with_shards(shards: ShardPlan, variant: str, findings: Findings) -> 
         probes=(*added.probes, *(probe for health in checks for probe in health.probes)),
         checks=applicable_invariants(form, services),
     )
-    if "drain" not in form.run.model_fields_set:
+    if "drain" not in form.run.model_fields_set and not findings.removed:  # an incomplete model cannot be analysed
         model = with_default_drain(model)
     return with_billing(with_time_for_final_reads(model, workloads), form, findings)
 

@@ -7,6 +7,7 @@ import math
 import pytest
 
 import sim
+from sim.core.errors import DsimError
 from sim.engine import simulate
 from sim.scenario.diagnostics import scenario_notes
 
@@ -95,3 +96,13 @@ def test_slow_work_is_not_cut_off_by_the_default_drain(overrides):
 
 def test_ordinary_latencies_keep_the_usual_drain():
     assert model(PROVIDER).run.drain_s == 30.0
+
+
+def test_the_drain_is_not_estimated_for_a_file_with_unreadable_parts() -> None:
+    text = """
+nodes: four
+services: {api: {cpu: 40ms, nodes: app}}
+traffic: {users: {to: api, arrivals: {closed: {think: 4s, users: 2000}}}}
+"""
+    with pytest.raises(DsimError, match="nodes"):
+        sim.load_text(text, "bad.yaml")
