@@ -101,7 +101,7 @@ def test_ordinary_latencies_keep_the_usual_drain():
 def test_the_drain_is_not_estimated_for_a_file_with_unreadable_parts() -> None:
     text = """
 nodes: four
-services: {api: {cpu: 40ms, nodes: app}}
+services: {api: {cpu: 40ms, nodes: meta}}
 traffic: {users: {to: api, arrivals: {closed: {think: 4s, users: 2000}}}}
 """
     with pytest.raises(DsimError, match="nodes"):
