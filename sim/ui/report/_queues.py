@@ -15,7 +15,12 @@ def queues_grid(queues: Sequence[QueueSummary], *, full: bool) -> list[TextTable
     shown = [
         one
         for one in queues
-        if full or one.has_backlog or one.given_up or one.doubled or (one.longest and not one.is_read)
+        if full
+        or one.has_backlog
+        or one.given_up
+        or one.redelivered
+        or one.doubled
+        or (one.longest and not one.is_read)
     ]
     labels = list(dict.fromkeys(label for queue in shown for label in queue.counts))
     rows = [
@@ -24,7 +29,7 @@ def queues_grid(queues: Sequence[QueueSummary], *, full: bool) -> list[TextTable
             f"{math.ceil(queue.longest):,}",
             "prefetched" if queue.prefetched > queue.longest / 2.0 else format_quantity(queue.oldest_s, "time"),
             _drained_text(queue),
-            *(f"{math.ceil(queue.counts.get(label, 0)):,}" for label in labels),
+            *(f"{max(round(queue.counts[label]), 1):,}" if label in queue.counts else "0" for label in labels),
         ]
         for queue in shown
     ]

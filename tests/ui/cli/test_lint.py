@@ -19,11 +19,10 @@ ONE = "services: {web: {cpu: 5ms}}\n" + USERS + "variants: {one: {}, two: {servi
 ESTIMATES = {"availability": "availability", "p99": "latency_p99_s"}
 PRINTED = {
     "stale reads": (r"Stale reads ([\d.]+)", 0.01),
-    "messages processed twice": (r"([\d,]+) processed twice", 1.0),
-    "redeliveries": (r"([\d,]+) delivered again", 1.0),
     "duplicates of charge": (r"Duplicates ([\d,.]+)", 1.0),
 }
 """The pattern of each figure in the text of `dsim run`, and its unit. A figure that is 0 is not printed."""
+QUEUE_COLUMNS = {"messages processed twice": "processed twice", "redeliveries": "delivered again"}
 
 dsim = Command("lint")
 
@@ -44,6 +43,10 @@ def pasted(command: str, *more: str) -> str:
 def shown(command: str, figure: str) -> float:
     if figure == "amplification":
         return float(pasted(command).split("Amplification")[1].split()[0])
+    if figure in QUEUE_COLUMNS:
+        table = re.search(r"^ (queue .*)\n─+\n (.*)", pasted(command), re.MULTILINE)
+        cells = dict(zip(*(re.split(" {2,}", line.strip()) for line in table.groups()), strict=True)) if table else {}
+        return float(cells.get(QUEUE_COLUMNS[figure], "0").replace(",", ""))
     if figure in PRINTED:
         pattern, unit = PRINTED[figure]
         match = re.search(pattern, " ".join(pasted(command).split()))
@@ -71,7 +74,7 @@ def test_each_command_shows_the_figure_of_its_finding(case: str) -> None:
         "findings"
     ]
     rel = 1e-9 if found["figure"] == "availability" else 0.005  # dsim run prints three digits
-    if found["figure"] in PRINTED:
+    if found["figure"] in (*PRINTED, *QUEUE_COLUMNS):
         rel = 0.03  # it rounds counts up, and prints fewer digits of an uncertain share
     assert shown(found["trial"]["command"], found["figure"]) == pytest.approx(found["under_trial"]["value"], rel=rel)
     if found["figure"] == "amplification":  # it is told only while there are layers of retries
