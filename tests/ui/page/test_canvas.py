@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import codecs
+import re
 import shutil
 from difflib import ndiff
 from pathlib import Path
@@ -155,7 +156,8 @@ def test_a_bundled_scenario_is_saved_unchanged_after_an_edit_and_its_inverse(ori
     scenario = load(file)
     first = found = draw(scenario, None, "", Gesture())
     assert [name for name, _ in first["content"]["variants"]] == list(scenario.variants)
-    for value in ("[1, 2]", None):
+    position = re.search(r"^  registry: (\[.*])$", first["text"], re.MULTILINE)
+    for value in ("[1, 2]", position and position[1]):
         before, found = found, drawn(found["text"], scenario.baseline, file, edits=edit("x-canvas.registry", value))
         assert found["text"] != before["text"]
     save_text(scenario, found["text"], first["file"]["id"])
