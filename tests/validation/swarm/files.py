@@ -6,6 +6,7 @@ python -m tests.validation.swarm.files --seed 7 prints the file, the options and
 from __future__ import annotations
 
 import argparse
+import json
 import random
 import re
 import traceback
@@ -22,7 +23,6 @@ import yaml
 from sim.core.distributions import DISTRIBUTIONS
 from sim.core.errors import DsimError, ScenarioErrors
 from sim.core.traffic import ARRIVALS
-from sim.model.forms import Form
 from sim.scenario import load_text
 from tests.scenario.files.texts import VALID, data_of, texts
 
@@ -52,11 +52,14 @@ def originals() -> tuple[tuple[str, Path], ...]:
 
 @cache
 def keys() -> Sequence[str]:
-    """Every key of the language."""
-    forms = [Form]
-    for form in forms:
-        forms += form.__subclasses__()
-    named = {info.alias or name for form in forms for name, info in form.model_fields.items()}
+    """Every key of the language. They come from the schema, so a seed does not depend on what has been imported."""
+    named: set[str] = set()
+
+    def collect(node: dict[str, Any]) -> dict[str, Any]:
+        named.update(node.get("properties", ()))
+        return node
+
+    json.loads((ROOT / "scenarios" / "schema.json").read_bytes(), object_hook=collect)
     declared = {name for kind in (DISTRIBUTIONS | ARRIVALS).values() for name in (kind.name, *kind.parameters)}
     return sorted(named | declared)
 
