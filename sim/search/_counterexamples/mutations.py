@@ -33,6 +33,7 @@ ACTIVE_SHARE = 0.8
 """Faults begin in this first part of a run, so that operations can observe their effects."""
 TICK_S = 1e-6
 LARGEST_GROUP = 5
+PERCENTAGES = 20, 50, 80
 
 
 class Mutator:
@@ -84,10 +85,10 @@ class Mutator:
         random = self._random
         is_brief = random.random() < (0.6 if kind == "crash" else 0.15)
         for_s = self._scale(1e-4, 0.02) if is_brief else self._scale(plan.duration_s / 20, plan.duration_s / 2)
-        for entry, text in self._entries(kind, instance):
+        for entry, text in self._entries(kind, instance, for_s):
             yield PlannedFault(at_s, min(for_s, round(plan.duration_s - at_s, 6)), entry, text)
 
-    def _entries(self, kind: str, instance: str) -> Iterator[tuple[dict[str, Any], str]]:
+    def _entries(self, kind: str, instance: str, for_s: float) -> Iterator[tuple[dict[str, Any], str]]:
         random, node = self._random, self._nodes[instance]
         if kind in ("crash", "pause"):
             others = [name for name in self._nodes if name != instance]
@@ -103,11 +104,12 @@ class Mutator:
         elif kind == "latency":
             delay, side = duration_text(self._scale(0.002, 1.0)), random.choice(("from", "to"))
             yield {kind: delay, side: {"node": node}}, f"messages {side} {instance} take {delay[:-1]} s longer"
+        elif kind == "duplicate":  # a copy often does harm only if other operations come between
+            percent, delay = random.choice(PERCENTAGES), duration_text(for_s)
+            text = f"{percent} % of the messages are duplicated, up to {delay[:-1]} s later,"
+            yield {kind: f"{percent}%", "within": delay}, text
         else:
-            percent, verb = (
-                random.choice((20, 50, 80)),
-                {"loss": "lost", "duplicate": "duplicated", "reorder": "reordered"}[kind],
-            )
+            percent, verb = random.choice(PERCENTAGES), "lost" if kind == "loss" else "reordered"
             yield {kind: f"{percent}%"}, f"{percent} % of the messages are {verb}"
 
     def _partition(self, node: str) -> Iterator[tuple[dict[str, Any], str]]:
