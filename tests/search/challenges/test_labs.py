@@ -34,9 +34,9 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, without_plugins: Non
     monkeypatch.chdir(tmp_path)
 
 
-def grade(name: str, code: str) -> Grade:
+def grade(name: str, code: str, seed: int | None = None) -> Grade:
     lab = sim.challenge(name).definition
-    return _lab_grading.grade_code(lab, code, "mine.py", grading_seed(lab, None), lambda progress: None)
+    return _lab_grading.grade_code(lab, code, "mine.py", grading_seed(lab, seed), lambda progress: None)
 
 
 @pytest.mark.slow
@@ -51,6 +51,15 @@ def test_the_reference_passes_and_the_starter_fails(name: str) -> None:
 def test_a_wrong_solution_fails_for_its_reason(name: str, right: str, wrong: str, reason: str) -> None:
     found = grade(name, lab_solution(name).replace(right, wrong))
     assert any(reason in f"{test.name}: {test.measured}" for test in found.failed_tests), found.sentences
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", range(101, 105))
+@pytest.mark.parametrize("name", LABS)
+def test_a_secret_seed_changes_no_grade(name: str, seed: int) -> None:
+    assert grade(name, lab_solution(name), seed).is_passed
+    for _, right, wrong, reason in (mistake for mistake in MISTAKES if mistake[0] == name):
+        assert grade(name, lab_solution(name).replace(right, wrong), seed).status == "failed", reason
 
 
 @pytest.mark.parametrize(

@@ -4,9 +4,10 @@ difficulty: medium
 task: >-
   A client gives a value to one of five servers, and soon all five must return it. No acknowledged value may be lost when
   a server restarts or is cut off. The network does not retransmit lost messages
-goal: no_lost_writes and no_phantom_values and stable_p50 < 800ms and errors < 2% and messages_per_operation < 1.5
+goal: no_lost_writes and no_phantom_values and stable_p50 < 800ms and errors < 2% and messages_per_operation < 0.5
 faults:
   - {kind: crash, for: 1s}
+  - {kind: zone_outage, target: b, for: 0.5s}
   - {kind: partition, target: a, for: 2s}
 hints:
   - Replay the partition. Who tells a server what it has missed, once it is back?
@@ -41,7 +42,7 @@ scenario: |
   traffic:
     clients:
       to: mesh
-      arrivals: poisson(30/s)
+      arrivals: poisson(90/s)
       timeout: 500ms
       retry: {attempts: 2, server: another}
-      workload: {broadcast: {settle: 2s}}
+      workload: {broadcast: {reads: 20%, settle: 2s}}

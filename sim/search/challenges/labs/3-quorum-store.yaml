@@ -3,8 +3,8 @@ topic: replication
 difficulty: hard
 task: >-
   Three servers in three zones store values by key, and clients call any of them. Every read must return the latest
-  write. While one server is down or cut off, the other two must keep serving. A message between zones takes 20 ms on
-  average, but often far less or far more
+  write. While one server is down or cut off, the other two must keep serving. A message between zones usually takes
+  1 ms, but one in four takes 70 ms
 goal: linearizable and p50 < 80ms and errors < 22% and messages_per_operation < 9
 faults:
   - {kind: crash, for: 2s}
@@ -36,12 +36,12 @@ code: |
 scenario: |
   run: {duration: 10s, warmup: 1s, window: 0.5s, replications: 2}
   nodes: {host: {count: 3, zones: [a, b, c]}}
-  network: {transport: udp, across_zones: {latency: {lognormal: {mean: 20ms, cv: 3}}}}
+  network: {transport: udp, across_zones: {latency: {bimodal: {low: 1ms, high: 70ms, share: 25%}}}}
   services:
     store: {nodes: host, instances: 3, process: node}
   traffic:
     clients:
       to: store
-      arrivals: poisson(30/s)
+      arrivals: poisson(60/s)
       timeout: 500ms
-      workload: {key_value: {keys: 1, reads: 70%, settle: 1s}}
+      workload: {key_value: {keys: 1, reads: 80%, settle: 1s}}
