@@ -7,6 +7,7 @@ import pytest
 import sim
 from sim.engine._event_log import record_events
 from sim.engine._inspection.inspector import Inspector
+from sim.engine.observed.stale_reads import STALE_READS, ReadCounts
 from sim.engine.simulation import Simulation
 
 SYSTEM = """
@@ -136,3 +137,53 @@ def test_inspecting_changes_no_result(name, variant):
         simulation.env.run(until=23)
         results.append((simulation.tables.state["stat"][:200].tobytes(), simulation.cluster.journal))
     assert results[0] == results[1] and len(events) > 50
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "name, variant",
+    [
+        *((f"watch-{name}", None) for name in ("raft", "gossip", "lease", "registry", "commit")),
+        *(("locks", variant) for variant in ("fencing", "consul", "redlock")),
+    ],
+)
+def test_no_change_of_state_is_logged_late(name, variant, monkeypatch):
+    """The inspector reads only the hosts that have run. Reading all of them each time must give the same states."""
+
+    def states():
+        events = gallery_events(name, variant or sim.load(name).baseline, 4, 13)
+        last = {(one.time_s, one.place, field): value for one in events for field, value in (one.state or {}).items()}
+        found = defaultdict(lambda: [(0, None)])
+        for (time_s, place, field), value in last.items():
+            if value != found[place, field][-1][1]:
+                found[place, field].append((time_s, value))
+        return {(*key, *change) for key, changes in found.items() for change in changes[1:]}
+
+    def read_all(inspector, read=Inspector._read_changes):
+        inspector._changed_hosts = dict.fromkeys(inspector.cluster.hosts.of.values())
+        read(inspector)
+
+    logged = states()
+    monkeypatch.setattr(Inspector, "_read_changes", read_all)
+    assert logged == states() and len(logged) > 10
+
+
+def test_a_paused_holder_is_marked_from_the_end_of_its_lease_until_it_learns_of_it():
+    events = gallery_events("watch-lease", "no_fencing", 4, 13)
+    expired_s, lost_s = (first(events, text).time_s for text in ("lease on orders expired", "lost lock"))
+    marks = [field_at(events, at, "expired lease") for at in (expired_s - 0.01, expired_s, lost_s - 0.01, lost_s)]
+    assert marks == [{}, {"worker-1": ("orders",)}, {"worker-1": ("orders",)}, {}]
+    assert [field_at(events, at, "all locks") for at in (9, 11.4)] == [{}, {"locks-1": "free"}]
+    assert field_at(gallery_events("watch-lease", "no_fencing", 10, 11), 10, "expired lease") == marks[1]
+
+
+@pytest.mark.parametrize("variant, needed", [("quorum", "2 of 3"), ("one", "1 of 3")])
+def test_a_replica_that_lacks_a_write_is_marked_and_the_logged_stale_reads_are_the_counted_ones(variant, needed):
+    events = gallery_events("watch-quorum", variant, 0, 15)
+    assert [field_at(events, at, "out of date") for at in (4.9, 8, 14.9)] == [{}, {"db-3": ("key 0",)}, {}]
+    assert field_at(gallery_events("watch-quorum", variant, 8.3, 9), 8.3, "out of date") == {"db-3": ("key 0",)}
+    assert set(field_at(events, 8, "a read needs").values()) == {needed}
+    run = sim.run("watch-quorum", workers=1).of(variant)[0]
+    counted = sum(ReadCounts.from_json(line.detail).stale for line in run.logged(STALE_READS))
+    assert sum(event.text.startswith("stale read") for event in events) == counted
+    assert bool(counted) == (variant == "one")

@@ -8,14 +8,15 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Callable
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from sim.engine._control.hosts import Host
 from sim.engine._inspection.commits import CommitInspector
+from sim.engine._inspection.labels import EXPIRED_LEASES
 from sim.engine._inspection.processes import abridged_state
 from sim.engine._inspection.replicated_logs import LogInspector
 from sim.engine._inspection.writer import EventWriter
-from sim.engine._log_entries import Event, Value
+from sim.engine._log_entries import Event, State, Value
 from sim.engine.observed.journal import TRUTH, VIEW, JournalEntry
 from sim.kernel.state.tables import annex
 
@@ -27,10 +28,20 @@ def view_label(service: str) -> str:
     return f"servers of {service}"
 
 
+class _HeldLock(NamedTuple):
+    token: str
+    has_expired: bool = False
+
+
+def _lock_fields(held: dict[str, _HeldLock]) -> State:
+    fields: dict[str, Value] = {f"holds lock {key}": f"token {lock.token}" for key, lock in held.items()}
+    return fields | {EXPIRED_LEASES: tuple(key for key, lock in held.items() if lock.has_expired) or None}
+
+
 class Inspector(EventWriter):
     def __init__(self, simulation: Simulation, from_s: float, until_s: float, add: Callable[[Event], None]) -> None:
         super().__init__(simulation, from_s, until_s, add)
-        self._held_locks: dict[str, dict[str, Value]] = defaultdict(dict)
+        self._held_locks: dict[str, dict[str, _HeldLock]] = defaultdict(dict)
         self._journal_length = 0
         for host in self.cluster.hosts.of.values():  # timers keep this method, so it is wrapped before any is set
             vars(host)["call_when_running"] = partial(self._call_at_host, host)
@@ -87,7 +98,7 @@ class Inspector(EventWriter):
             self.set_state(host.name, TRUTH, {"status": status})
             for daemon in host.daemons:
                 self.set_state(host.name, daemon.address.partition("/")[2], daemon._visible_state() if host.up else {})
-            self.set_state(host.name, "held locks", dict(self._held_locks[host.name]))
+            self.set_state(host.name, "held locks", _lock_fields(self._held_locks[host.name]))
             services = self.tables.clients.get(host.name, ()) if host.up else ()
             views = {view_label(name): self.cluster._views.known_instances(host.name, name) for name in services}
             self.set_state(host.name, VIEW, views)
@@ -95,15 +106,16 @@ class Inspector(EventWriter):
 
     def _note_lock(self, entry: JournalEntry) -> None:
         """Follow what clients believe. A lock that has `expired` at its store is still held in its client's eyes."""
-        held, label = self._held_locks[entry.subject], f"holds lock {entry.key}"
+        held, key = self._held_locks[entry.subject], entry.key
         if entry.component == TRUTH and entry.event in ("down", "off"):
             held.clear()
         elif entry.is_lock_event:
-            token = f"token {entry.detail.split()[1]}"
-            if entry.event == "acquired":
-                held[label] = token
-            elif entry.event in ("released", "lost") and held.get(label) == token:
-                del held[label]
+            token = entry.detail.split()[1]
+            is_held = key in held and held[key].token == token
+            if entry.event == "acquired" or (entry.event == "expired" and is_held):
+                held[key] = _HeldLock(token, has_expired=entry.event == "expired")
+            elif entry.event in ("released", "lost") and is_held:
+                del held[key]
 
     def _read_process(self, name: str) -> None:
         if self._runtime and name in self._runtime.hosts and self.is_open:

@@ -16,6 +16,11 @@ LOCK_TEXTS = {event: f"{event} lock {{}}" for event in ("acquired", "released", 
     "stale": "stale write accepted",
     "fenced": "write rejected",
 }
+EXPIRED_LEASES, OUTDATED_KEYS = "expired lease", "out of date"
+"""The fields that tell what an instance itself does not know."""
+STALE_READ = "stale read"
+ALERTS = EXPIRED_LEASES, OUTDATED_KEYS, STALE_READ, LOCK_TEXTS["stale"]
+"""The labels of fields, and the texts of events up to a comma, that mean wrong data or a wrong belief."""
 
 
 def lock_text(entry: JournalEntry) -> str:

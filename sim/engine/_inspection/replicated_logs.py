@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from sim.engine._log_entries import State
@@ -27,6 +28,13 @@ class LogInspector:
         writer.handlers[observed.LOG_CHANGED].append(self._read_group)
         for group in self._services:
             self._read_group(group, 0)
+        groups = writer.cluster.groups
+        vars(groups)["handle_signal"] = partial(self._handle_signal, groups.handle_signal)
+
+    def _handle_signal(self, handle: Callable[..., None], kind: int, replica: int, *details: int) -> None:
+        """A member applies entries and learns of terms on a signal of the kernel, without a timer of its host."""
+        handle(kind, replica, *details)
+        self._writer.mark_changed(self._host(replica))
 
     def _host(self, replica: int) -> str:
         return self._writer.instances[int(self._tables.state["replica"][replica]["instance"])]

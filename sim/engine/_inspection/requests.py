@@ -54,7 +54,8 @@ def request_events(simulation: Simulation, writer: EventWriter, *, with_waits: b
             )
             events.append(Event(ended_s, "message", server, text, caller, arrival_s, topic=topic))
         if outcome not in ("", "ok", at_server):
-            events.append(Event(back_s, "state", caller, f"{request}: {outcome}", topic=topic))
+            text = f"stops waiting for {request}" if outcome == "cancelled" else f"{request}: {outcome}"
+            events.append(Event(back_s, "state", caller, text, topic=topic))
         yield from (event for event in events if writer.from_s <= event.time_s <= writer.until_s)
 
 

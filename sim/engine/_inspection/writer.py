@@ -41,6 +41,11 @@ class EventWriter:
             text = "; ".join(f"{name}: {_value_text(value)}" for name, value in changes.items())
             self._add(Event(self.env.now, "state", place, text, topic=topic, state=changes))
 
+    def note(self, place: str, topic: str, text: str) -> None:
+        """Log an event that changes no field."""
+        if self.is_open:
+            self._add(Event(self.env.now, "state", place, text, topic=topic))
+
     def send(self, key: Hashable, sender: str, receiver: str, topic: str, text: str) -> None:
         """Log a message of a compiled protocol. It counts as lost unless `deliver` gets the same key."""
         self._in_flight[key] = record = MessageRecord(self.env.now, sender, receiver, text)

@@ -11,7 +11,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass
-from functools import partial
+from functools import cached_property, partial
 from math import floor, inf
 from typing import TYPE_CHECKING, Any, NamedTuple
 
@@ -30,6 +30,7 @@ from sim.systems.registries.etcd.state import (
     Lessor,
     RevokeLease,
 )
+from sim.systems.registries.locks import lock_user_instances
 from sim.systems.registries.raft_group import RaftGroup, RaftResult
 from sim.systems.registries.raft_member import RaftMember, StateMachine
 
@@ -180,7 +181,12 @@ class EtcdServer(Daemon, StateMachine):
                 waiting[f"waiting for {lock}"] = *waiting.get(f"waiting for {lock}", ()), entry.value
             else:
                 state[lock] = self._countdown(ends_s, f"{entry.value}, token {entry.create_revision}")
-        return state | waiting
+        is_free = self.lessor.is_primary and self._serves_locks and not any(one.startswith("lock ") for one in state)
+        return state | waiting | {"all locks": "free" if is_free else None}
+
+    @cached_property
+    def _serves_locks(self) -> bool:
+        return any(lock_user_instances(self.settings.name, self.cluster))
 
     # The state machine
 
