@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../schema.json
 scenario: watch-gossip
 title: Watch gossip detect a failure
-question: Consul's agents ping each other at random. How do they learn that a machine has died, and who waits for them?
+question: Consul's agents ping each other at random. How do they learn that app-2, the machine of api-2, has died, and who waits for them?
 predict: An agent that gets no answer asks others to try, and then only suspects the machine. Why not declare it dead at once?
 look_at: >-
   Watch a ping go unanswered, and the suspicion spread from agent to agent. The machine is declared dead only when it has
@@ -16,11 +16,11 @@ services: {api: {nodes: app, instances: 3, cpu: 5ms}}
 traffic:
   users: {to: api, from: {zone: default}, arrivals: constant(4/s), timeout: 2s}
 failures:
-  app-2 dies: {at: 5s, crash: app-2}
+  app-2 dies with api-2: {at: 5s, crash: app-2}
 
 variants:
   crash: {}
-  short_pause: {failures: {app-2 dies: null, app-2 pauses: {at: 5s, pause: app-2, for: 2.5s}}}
+  short_pause: {failures: {app-2 dies with api-2: null, app-2 pauses: {at: 5s, pause: app-2, for: 2.5s}}}
 
 expect:
   - {variant: crash, that: errors > 5%}

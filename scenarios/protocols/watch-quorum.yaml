@@ -25,6 +25,10 @@ expect:
   - {variant: quorum, that: stale < 5%}
   - {variant: one, that: stale > 10%}
 
+play:
+  stores.db.cassandra.read_consistency: [one, quorum, all]
+  stores.db.cassandra.write_consistency: [one, quorum, all]
+
 x-canvas:
   view: {open: [db], at: 3.9, speed: 0.1, hide: [db/driver, replica]}
   traffic.writers: [0, 0]

@@ -71,6 +71,8 @@ class Resource:
     """The settings that its first relaxation changes together, the most suspect first."""
     narrowed: Callable[[Sequence[str]], Resource] | None = None
     """Returns the resource with only some of its `settings`, so that reruns can tell which of them matter."""
+    costs_availability: bool = False
+    """Whether its relaxations protect data by refusing requests. If not, a rerun with more failures is void."""
 
 
 def pressure(utilization: float) -> float:

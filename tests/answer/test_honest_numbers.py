@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 import pytest
 
 import sim
@@ -54,6 +56,13 @@ def test_the_mean_of_values_that_are_never_negative_has_no_negative_end() -> Non
 def test_a_difference_of_availability_leads_to_a_possible_availability() -> None:
     (verdict,) = verdicts(comparison(difference("availability", -1.35, 0.96, "undecided")))
     assert "from 98.0 %" in verdict.text and "(−98 to 2 points), which may be noise" in verdict.text
+
+
+@pytest.mark.parametrize("low, shown", [(0.93, "100 %"), (0.99, "> 99 %")])
+def test_a_share_is_given_as_a_bound_only_if_the_other_lies_beyond_it(low: float, shown: str) -> None:
+    entry = difference("availability", -0.19, 0.01, "undecided")
+    (verdict,) = verdicts(comparison(replace(entry, base=Estimate(1.0, low, 1.0), other=Estimate(0.94, 0.83, 0.99))))
+    assert f"falls from {shown} to 94 %" in verdict.text
 
 
 def bimodal(bad_runs: int, replications: int) -> Results:

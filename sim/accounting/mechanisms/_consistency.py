@@ -1,4 +1,4 @@
-"""What makes reads stale, and loses acknowledged writes."""
+"""What makes reads stale, loses acknowledged writes, and lets stale writes through."""
 
 from __future__ import annotations
 
@@ -8,6 +8,9 @@ from typing import Any
 from sim.accounting.account import Account
 from sim.accounting.registry import mechanism
 from sim.accounting.resource import SOURCE_OF_LOAD, Relaxation, Resource
+from sim.accounting.settings import WrittenStep
+from sim.core.words import listed
+from sim.model.steps.guard import ResourceForm
 
 
 def _stricter_settings(store: Any, *, is_stale: bool) -> Iterator[tuple[str, dict[str, Any]]]:
@@ -31,4 +34,19 @@ def lagging_replicas(account: Account) -> Iterator[Resource]:
         if relaxations := [Relaxation(f"{text} in {name}", account.change_store(name, keys)) for text, keys in options]:
             harm = "a read can reach one that lacks it" if is_stale else "a failover can lose it"
             text = f"{name} acknowledges a write before all replicas have it, so {harm}"
-            yield Resource((name,), text, relaxations, SOURCE_OF_LOAD)
+            yield Resource((name,), text, relaxations, SOURCE_OF_LOAD, costs_availability=True)
+
+
+@mechanism("no fencing")
+def unfenced_resources(account: Account) -> Iterator[Resource]:
+    unfenced = [(name, step) for name, step in account.steps("guard") if not _checks_tokens(step)]
+    if unfenced and account.share(None, "invariants") and any(run.logged("stale") for run in account.runs):
+        services = tuple(dict.fromkeys(name for name, _ in unfenced))
+        text = f"the fencing token is not checked in {listed(services)}, so a client that has lost its lock can write"
+        changes = {f"{step.key}.guard.fencing": True for _, step in unfenced}
+        fenced = Relaxation("fencing tokens, which make such writes fail", changes)
+        yield Resource(services, text, [fenced], SOURCE_OF_LOAD, costs_availability=True)
+
+
+def _checks_tokens(step: WrittenStep) -> bool:
+    return ResourceForm.model_validate(step.body).fencing

@@ -221,5 +221,7 @@ def distributed_locks(account: Account) -> Iterator[Resource]:
         gives_up = store in dict(account.stores("retry_limit"))
         impatient = (name for name, step in steps if gives_up or "wait" in step.body)
         failures = own_errors(account, impatient, "failed in {} at a distributed lock")
-        removal = Relaxation(f"no lock {key}", unlocked)
-        yield Resource(users, text, [removal], priority, f"{key} in {store}", busy, failures=failures)
+        relaxations = [Relaxation(f"no lock {key}", unlocked)]
+        if account.share(None, "invariants"):  # without the lock, its violations would only go uncounted
+            relaxations, priority = [], POSSIBLE
+        yield Resource(users, text, relaxations, priority, f"{key} in {store}", busy, failures=failures)

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from statistics import fmean
 from typing import Literal, NamedTuple
 
-from sim.core.numbers import LEAST_SHARE, format_estimate
+from sim.core.numbers import LEAST_SHARE, format_estimate, format_share_estimate
 from sim.core.statistics import Averages
 from sim.core.words import listed, quoted
 from sim.engine.measures import CLAIMED, MEASURES
@@ -179,7 +179,10 @@ def _change(concern: Concern, before: float, after: float, whose: str = "") -> C
 def values_text(entry: Difference, several: bool) -> str:
     """Return `p99 rises from 220 ms to 743 ms`, with the traffic class if there are `several`."""
     new, old = (
-        format_estimate(end, entry.measure.unit, spread=False, least_digits=2) for end in (entry.other, entry.base)
+        format_share_estimate(end)  # a bound such as `> 93 %` would not differ from the other value
+        if entry.measure.unit == "share" and end.low <= other.value <= end.high
+        else format_estimate(end, entry.measure.unit, spread=False, least_digits=2)
+        for end, other in ((entry.other, entry.base), (entry.base, entry.other))
     )
     label = subject(entry.label) + (f" for {quoted(entry.source)}" if several else "")
     return change_clause(label, old, new, rises=entry.other.value > entry.base.value)

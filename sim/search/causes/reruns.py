@@ -170,6 +170,8 @@ class Reruns:
                 if run.stopped
                 else amount * _requests(run) / (_requests(run) + _later_requests(actual, run.duration_s))
             )
+        if any(step.candidate.resource.costs_availability for step in system.steps):
+            return amount
         added = failures.amount(run, system.outline) - failures.amount(actual, system.outline)
         return max(amount, self.amounts[replication]) if added > NOTABLE_SHARE else amount  # failing is no relief
 

@@ -210,6 +210,21 @@ def distributed_lock(at: Site) -> None:
     at.serve(steps=[{"lock": lock}])
 
 
+@plant("no fencing", "fault", is_local=False)
+def no_fencing(at: Site) -> None:
+    ledger = at.add("services", "ledger", {"steps": [{"guard": {"resource": "ledger", "fencing": False}}]})
+    steps = [{"io": "1s"}, {"call": ledger}]
+    lock = {"store": at.add("stores", "locks", "etcd"), "key": "job", "lease": "2s", "steps": steps}
+    worker = at.add("services", "worker", {"instances": 2, "steps": [{"lock": lock}]})
+    at.add("traffic", "jobs", {"to": worker, "arrivals": "constant(0.5/s)"})
+    for number in (1, 2):
+        at.add(
+            "failures", f"pause{number}", {"at": f"{10 * number - 3.5}s", "pause": f"{worker}-{number}", "for": "6s"}
+        )
+    at.serve(io="1ms")
+    at.tree["invariants"] = ["fencing"]
+
+
 @plant("rate limit")
 def rate_limit(at: Site) -> None:
     rate = int(at.rate * at.dice.uniform(0.5, 0.8))

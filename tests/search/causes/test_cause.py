@@ -15,6 +15,7 @@ from sim.engine import simulate
 from sim.engine.observed import blame
 from sim.engine.observed.traces import Tracing
 from sim.experiment.store import save_results
+from sim.scenario._choices import changed_facts
 from sim.search._work import health_check_work, run_work
 from sim.search.budget import BudgetSpentError
 from sim.search.causes.reruns import Counterfactual, Reruns
@@ -207,3 +208,24 @@ failures: {outage: {crash: web-1, at: 12h, for: 12h}}
     assert reruns.count == 0
     assert reruns.remaining(rarely := checked_every("10min")) < 0.2
     assert health_check_work(rarely.model) == pytest.approx(run_work(rarely.runs[reruns.typical]), rel=0.2)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "name, variant, mechanism, change",
+    [
+        ("watch-lease", "no_fencing", "no fencing", "guard.fencing=true"),
+        ("watch-quorum", "one", "asynchronous replication", "read_consistency=quorum"),
+    ],
+)
+def test_a_fix_may_protect_data_by_refusing_requests(name: str, variant: str, mechanism: str, change: str) -> None:
+    cause = sim.why(sim.run(name, workers=1))[variant]
+    assert mechanism in [factor.mechanism for factor in cause.factors]
+    assert cause.fix and any(one.endswith(change) for one in cause.fix.changes)
+
+
+def test_no_fix_removes_the_writes_to_a_guarded_resource() -> None:
+    before = sim.load("watch-lease")
+    after = before.changed(["services.ledger.endpoints.write.0={io: 0s}"], [name := "no_fencing"])
+    facts = changed_facts(before.forms[name], after.forms[name], before.resolve(name))
+    assert facts == ["services.ledger.endpoints.write.0.guard.resource"]

@@ -25,7 +25,7 @@ WITHOUT_STATION = {
     "retry backoff, sequential calls, synchronous replication, TCP window, DNS lookups, "
     "blocking two-phase commit, cache lock",
     "concern correctness": "dual write, incomplete compensation, no safe idempotency key, rejected duplicates, "
-    "asynchronous replication, stale cache entries, no backoff in consumers",
+    "asynchronous replication, no fencing, stale cache entries, no backoff in consumers",
     "act on events or amounts, not at a rate": "abrupt shutdown, accept queue, autoscaling lag, bad release, "
     "circuit breaker, ejection of live instances, keep-alive race, lock order, out of memory, probe restarts, "
     "reconnect back-off, short timeout, slow start, store memory",
