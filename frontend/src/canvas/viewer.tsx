@@ -5,7 +5,7 @@ import { useMemo } from "react";
 import type { Drawing } from "../data/protocol";
 import type { Page } from "../state/page";
 import { Board } from "./board/board";
-import { useOutcome, usePage } from "./hooks";
+import { useOutcome, usePage, useSize } from "./hooks";
 import type { PressTile } from "./inside/tiles";
 import { graphOf } from "./model/graph";
 import { SideTabs, useSideTab } from "./panels/side-tabs";
@@ -24,7 +24,8 @@ export function Viewer({ page, drawing, hasControls = true, press }: Props) {
   const design = useMemo(() => ({ ...new Map(drawing.variants).get(variant), ...drawing.common }), [drawing, variant]);
   const outcome = useOutcome(page);
   const duration_s = outcome?.structure.duration_s ?? 0;
-  const bars = inLanes([], outcome?.result.shaded ?? [], duration_s);
+  const [track, size] = useSize();
+  const bars = inLanes([], outcome?.result.shaded ?? [], duration_s, size?.width);
   return (
     <>
       <section className="drawing" aria-label="Canvas">
@@ -46,7 +47,7 @@ export function Viewer({ page, drawing, hasControls = true, press }: Props) {
       {hasControls && outcome && (
         <section className="timeline" aria-label="Timeline">
           <Playback page={page} />
-          <Track page={page} outcome={outcome} duration_s={duration_s} bars={bars}>
+          <Track ref={track} page={page} outcome={outcome} duration_s={duration_s} bars={bars}>
             <FixedBars bars={bars} duration_s={duration_s} />
           </Track>
         </section>

@@ -13,7 +13,8 @@ import { marker } from "./time-marker";
 export type ChartData = ReturnType<typeof chartData>;
 export type ChartLayout = ReturnType<typeof layout>;
 
-export function timeSeriesCharts(root: HTMLElement, page: Page) {
+/** What follows `horizon_s` is covered until the clock gets there. */
+export function timeSeriesCharts(root: HTMLElement, page: Page, horizon_s = Infinity) {
   const picture = svg("svg", { class: "time-series" }, root);
   const scene = svg("g", { "aria-hidden": "true" }, picture);
   hatch(picture);
@@ -27,12 +28,17 @@ export function timeSeriesCharts(root: HTMLElement, page: Page) {
     fit.moved(!page.result?.growing);
     drawSoon();
   });
+  page.on("clock", () => {
+    if (page.clock.time_s <= horizon_s) return;
+    horizon_s = Infinity;
+    drawSoon();
+  });
   new ResizeObserver(drawSoon).observe(root);
 
   function draw() {
     due = 0;
     if (!page.structure || !root.clientWidth) return;
-    const data = chartData(page);
+    const data = chartData(page, horizon_s);
     const frame = layout(root, data, fit.to(data));
     picture.setAttribute("viewBox", `0 0 ${frame.width} ${frame.height}`);
     scene.replaceChildren();
@@ -41,8 +47,14 @@ export function timeSeriesCharts(root: HTMLElement, page: Page) {
     drawRequests(scene, frame, data);
     drawDelays(scene, frame, data);
     mark(scene, data, frame);
+    if (horizon_s < data.duration_s) coverFuture(scene, frame, horizon_s);
     time.follow(frame, data);
   }
+}
+
+function coverFuture(scene: SVGElement, { x, right, top, bottom }: ChartLayout, from_s: number) {
+  const area = { x: x(from_s), y: top - 4, width: right - x(from_s) + 3, height: bottom - top + 6 };
+  svg("rect", { class: "future", ...area }, scene);
 }
 
 // Failed requests are hatched, so that they can be distinguished without colour.
@@ -57,20 +69,20 @@ function hatch(picture: SVGElement) {
 }
 
 // Collect the data to draw: the current curves, those before the last change, other runs, and shaded intervals.
-function chartData(page: Page) {
+function chartData(page: Page, horizon_s: number) {
   const { duration_s, warmup_s, sources } = page.structure;
   const { result, last, before } = page;
   const known = (one: Result | PartialResult | null) =>
     one?.course?.starts_s.length ? curve(one.course, duration_s) : null;
   const warmup = warmup_s > 0 ? [{ name: "warm-up", kind: "warmup", from_s: 0, to_s: warmup_s }] : [];
-  const faults = result?.shaded ?? last?.shaded ?? [];
+  const faults = (result?.shaded ?? last?.shaded ?? []).filter(({ from_s }) => from_s < horizon_s);
   return {
     duration_s,
     warmup_s,
     now: known(result),
     before: known(before),
     others: (!result?.growing && result?.others) || [],
-    events: (!result?.growing && result?.events) || [],
+    events: ((!result?.growing && result?.events) || []).filter(([at_s]) => at_s <= horizon_s),
     shaded: [...warmup, ...faults.map((one) => ({ ...one, to_s: Math.min(one.to_s ?? duration_s, duration_s) }))],
     objectives: [...new Set(sources.map((source) => source.objective_s ?? 0).filter((value) => value > 0))],
   };

@@ -62,6 +62,11 @@ export class EventLog {
     return time_s >= this.from_s && time_s <= this.until_s;
   }
 
+  /** Whether a field's label, or an event's text, reports wrong data or a wrong belief. */
+  isWrong(text: string) {
+    return this.tones.get(text.split(/[,:]/, 1)[0]) === "wrong";
+  }
+
   indexAt(time_s: number) {
     return firstAbove(this.events, (event) => event.time_s, time_s) - 1;
   }
@@ -93,7 +98,7 @@ export class EventLog {
       if (!this.#ranks.has(label)) this.#ranks.set(label, this.#ranks.size);
       if (value === null) {
         fields.delete(label);
-        removals.push(label === "status" ? "status: up" : `${label}: none`);
+        removals.push(label === "status" ? "status: up" : `cleared: ${label}`);
         continue;
       }
       fields.set(label, { label, value, since_s: event.time_s });

@@ -232,7 +232,7 @@ export interface StoredLog {
     topic: string,
     state: Record<string, FieldValue | null> | null,
   ][];
-  /** The style of each highlighted role or reply. */
+  /** The style of each highlighted role, reply, field or event. */
   tones: Record<string, string>;
 }
 

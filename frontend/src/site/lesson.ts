@@ -45,12 +45,15 @@ class Player {
 
   async open(index: number) {
     this.#index = index;
-    const [run, { variant, at, speed, open }] = [this.#lesson.runs[index], this.#step.view];
+    const [run, { variant, at, until, speed, open }] = [this.#lesson.runs[index], this.#step.view];
     history.replaceState(null, "", `?${new URLSearchParams({ open: name, step: String(index + 1) })}`);
     this.#picture?.unmount();
     this.#picture = await mountPicture(place("stage"), run, { view: { at, open }, hasControls: true });
     this.#picture.page.clock.speed = speed;
-    showCharts(this.#picture.page);
+    const isAskedLater = this.#lesson.steps
+      .slice(index + 1)
+      .some((step) => this.#isWaiting(step) && step.view.variant === variant && step.view.at >= until);
+    showCharts(this.#picture.page, isAskedLater ? until : undefined);
     this.#show();
     scrollTo(0, 0);
     const view = new URLSearchParams({ variant, at: String(at), speed: String(speed), open: String(open) });

@@ -9,6 +9,7 @@ from typing import Any, NamedTuple
 from sim.core.errors import DsimError
 from sim.engine._event_log import TooManyEvents, record_events
 from sim.engine._inspection.inspector import view_label
+from sim.engine._inspection.labels import ALERTS
 from sim.engine._log_entries import Countdown, Event, Value
 from sim.engine.observed.flows import call_flows
 from sim.engine.observed.journal import TRUTH, VIEW
@@ -30,7 +31,7 @@ ATTEMPTS = 4
 DECIMALS = 9
 ROLE_TONES = {"leader": "leading", "primary": "leading", "candidate": "changing", "pre-candidate": "changing"}
 """The values of a field `role` that the page highlights."""
-REPLY_TONES = dict.fromkeys(FAILED_OUTCOMES, "failed")
+TONES = ROLE_TONES | dict.fromkeys(FAILED_OUTCOMES, "failed") | dict.fromkeys(ALERTS, "wrong")
 
 
 class LogWindow(NamedTuple):
@@ -78,7 +79,7 @@ def event_log_json(
             length_s = max(min(error.time_s - first_s, length_s) / 2, length_s / 50)
         else:
             rows = [_row(event, sources) for event in _informative(events, model)]
-            return {"from_s": from_s, "until_s": until_s, "events": rows, "tones": ROLE_TONES | REPLY_TONES}
+            return {"from_s": from_s, "until_s": until_s, "events": rows, "tones": TONES}
     raise DsimError("This system has too many messages at a time to show them one by one.")
 
 

@@ -40,9 +40,15 @@ STORIES = {
         6.1,
         {"consul-agent-app-3": "suspects consul-agent-app-2", "consul-1": "4 of 4", "source:users": "waits for api-2"},
     ),
-    "lease": (8.6, {"worker-1": "paused holds lock orders token 10", "locks-1": "worker-2, token 11 2.0 s left"}),
+    "lease": (
+        8.6,
+        {"worker-1": "paused holds lock orders token 10 expired lease", "locks-1": "worker-2, token 11 2.0 s left"},
+    ),
     "registry": (9.6, {"etcd-1": "lease of api-2 2.0 s left", "source:users": "api-1 api-2 api-3 waits for api-2"}),
-    "quorum": (7.3, {"db-1": "key 0 v8", "db-3": "key 0 v5", "source:readers": "4 waiting waits for db-3"}),
+    "quorum": (
+        7.3,
+        {"db-1": "2 of 3 key 0 v8", "db-3": "key 0 v5 out of date", "source:readers": "4 waiting waits for db-3"},
+    ),
     "commit": (8.5, {"orders-1": "down", "stock-1": "decision T4 of orders-1", "orders-2": "waits for stock-1"}),
 }
 """For each protocol: a time, and what some tiles then say."""
@@ -102,6 +108,10 @@ def test_a_protocol_shows_its_state_and_exactly_the_logged_messages(visit: Visit
     for place, text in expected.items():
         assert text in tile_text(tab, place)
     assert tab.locator(".long-wait").count()
+    assert tab.locator(".tile .wrong").count() == (protocol in ("lease", "quorum"))
+    links = tab.locator(".discovery").evaluate_all("(all) => all.map(({ dataset }) => dataset.link)")
+    assert links == (["services.api>registry", "registry>traffic.users"] if protocol in ("gossip", "registry") else [])
+    assert is_within(tab, ".fault-name", ".fault-bar")
     if protocol == "commit":
         failures = tab.locator(".entry.is-failure title").all_text_contents()
         assert failures and all("refused" in text for text in failures)
@@ -134,6 +144,19 @@ def test_steps_visit_every_message_of_an_election_in_both_directions(visit: Visi
     tab.get_by_label("Jump to").select_option(label="5.97 s: etcd-2 wins the election")
     assert tab.locator(".tile.leading").get_attribute("data-place") == "etcd-2"
     check_access(tab)
+
+
+def test_a_stale_read_is_one_jump_away_and_the_drawing_has_most_of_the_window(visit: Visit) -> None:
+    tab = visit("watch-quorum", "#variant=one&at=1")
+    tab.get_by_label("Jump to").select_option(label="5.52 s: db-3 · stale read, key 0 = v5")
+    assert "stale read" in tab.text_content(".message-label.is-failure")
+    share = "({ offsetWidth, offsetHeight }) => (offsetWidth * offsetHeight) / (innerWidth * innerHeight)"
+    resize(tab, SCREEN)
+    assert tab.locator("#selected").evaluate(share) > 0.5
+    resize(tab, PROJECTOR)
+    assert is_within(tab, ".palette button", ".palette")
+    Canvas(tab).click("Hide the tools")
+    assert tab.locator("#selected").evaluate(share) > 0.55 and tab.is_hidden(".palette") and tab.is_visible("#play")
 
 
 def test_a_cut_at_the_cursor_keeps_the_past_changes_the_future_and_is_downloaded(visit: Visit) -> None:

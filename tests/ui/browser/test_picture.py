@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from collections import defaultdict
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -43,18 +44,23 @@ EACH = f"""async ([systems, opens]) => {{
   for (const [name, structure, content] of JSON.parse(systems)) {{
     const all = (value) => structure.cells.map(() => [value]);
     const cells = {{ busy: all(1), waiting: all(888), present: all(999) }};
-    const ask = {{ ...page.last, cause: null, shaded: [], cells, messages: {{ at_s: [] }} }};
+    const calls = [888 * page.last.course.window_s];
+    const pairs = new Map(structure.calls.map((call) => [`${{call.from}} ${{call.to}}`, call]));
+    const flows = [...pairs.values()].map((call) => ({{ ...call, calls, failed: [0], tries: 0 }}));
+    const course = {{ ...page.last.course, starts_s: [0] }};
+    const ask = {{ ...page.last, cause: null, shaded: [], cells, flows, course, messages: {{ at_s: [] }} }};
     const opening = {{ ...page.info, baseline: content.variants[0][0] }};
     const shown = await mountPicture(root, {{ start: {{ opening }}, structure, ask, draw: {{ content }} }});
     for (const open of opens ? [[], structure.columns.slice(0, 4).map(({{ name }}) => name)] : [[]]) {{
       shown.page.inside.show(open);
       let waits = 0;
       do await {TWO_FRAMES};
-      while (!root.querySelector(".card") && waits++ < 20);
+      while (!root.querySelector(".react-flow__edge") && waits++ < 20);
       const frames = (selector) => [...root.querySelectorAll(selector)].map((card) => card.getBoundingClientRect());
       const [users, others] = [".card.kind-users", ".card:not(.kind-users)"].map(frames);
       const lead = (end, start) => users.every((one) => others.every((other) => one[end] < other[start]));
       const found = ({UNREADABLE})(root, {NAME_PX});
+      if (!root.querySelector(".react-flow__edge text")) found.push("no arrow has a label");
       if (!lead("right", "left") && !lead("bottom", "top")) found.push("the users are not first");
       bad.push(...found.map((text) => `${{name}} (${{open}}): ${{text}}`));
     }}
@@ -171,15 +177,21 @@ def generated_systems() -> Iterator[Scenario]:
         yield load_text(text, "large.yaml")
 
 
-def test_no_text_covers_another_or_leaves_its_card(tab: Page, bundled: dict[Path, Scenario]) -> None:
-    """Each system is mounted on its own, from stored data. Those that look the same are drawn once."""
+@pytest.mark.parametrize("which", ["first", pytest.param("others", marks=pytest.mark.slow)])
+def test_no_text_covers_another_or_leaves_its_card(tab: Page, bundled: dict[Path, Scenario], which: str) -> None:
+    """Each variant is mounted on its own, from stored data: the first of each graph, or all the others."""
     wait_for_runs(tab, 1)
-    systems = {}
+    by_graph = defaultdict(list)
     for scenario in (*bundled.values(), *generated_systems()):
         for variant, design in drawing_of(scenario)["variants"]:
             drawn = structure(scenario.resolve(variant)) | {"knobs": []}
             looks = json.dumps([drawn["columns"], drawn["calls"], sorted({row["zone"] for row in drawn["rows"]})])
-            systems[looks] = f"{scenario.name} {variant}", drawn, {"common": {}, "variants": [[variant, design]]}
+            content = {"common": {}, "variants": [[variant, design]]}
+            by_graph[looks].append((f"{scenario.name} {variant}", drawn, content))
+    systems = [system for alike in by_graph.values() for system in (alike[:1] if which == "first" else alike[1:])]
+    assert len(systems) > 50
+    found = []
     for size in (PROJECTOR, PHONE):
         resize(tab, size)
-        assert tab.evaluate(EACH, [json.dumps(list(systems.values())), size == PROJECTOR]) == []
+        found += [f"{size} {text}" for text in tab.evaluate(EACH, [json.dumps(systems), size == PROJECTOR])]
+    assert not found, "\n".join(found)

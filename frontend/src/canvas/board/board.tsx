@@ -22,6 +22,7 @@ import { movePart } from "../model/parts";
 import { type Design, LAYOUT, put } from "../model/tree";
 import { CARD, type Frame, framesOf, type Point, setFrame, zoneAt } from "../model/zones";
 import { DRAGGED, IconButton } from "../panels/buttons";
+import { DiscoveryArrows } from "./discovery";
 import { callEdges, partNodes } from "./elements";
 import { type Fold, isFoldable } from "./folding";
 import { boundsOf, centreOf, contains, moved } from "./geometry";
@@ -227,6 +228,7 @@ export function Board(props: Props) {
           snapGrid={GRID}
         >
           <Background gap={20} size={1.4} />
+          {scene.discovery.length > 0 && <DiscoveryArrows links={scene.discovery} />}
           {outcome && (
             <Overlay
               page={page}

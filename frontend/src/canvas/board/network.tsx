@@ -17,6 +17,16 @@ const MAX_LINKS = 12;
 export const isActiveAt = ({ periods }: NetworkFault, time_s: number) =>
   periods.some(([from_s, to_s]) => from_s <= time_s && time_s < to_s);
 
+const labelOf = ({ frame, text }: { frame: Frame; text: string }) => ({
+  x: frame.x + 12,
+  y: frame.y + frame.height - 7,
+  width: textWidth(text, 13, true) + 14,
+  height: 19,
+});
+
+/** Return the frames of a fault's labels. */
+export const fenceLabels = (fault: NetworkFault, scene: Scene) => marksOf(fault, scene).fences.map(labelOf);
+
 export function NetworkFaultMarks({ page, scene, fault }: { page: Page; scene: Scene; fault: NetworkFault }) {
   const isActive = usePage(page, () => isActiveAt(fault, page.clock.time_s));
   const marks = useMemo(() => isActive && marksOf(fault, scene), [isActive, fault, scene]);
@@ -36,14 +46,7 @@ export function NetworkFaultMarks({ page, scene, fault }: { page: Page; scene: S
       {marks.fences.map(({ frame, text }) => (
         <g key={`${frame.x} ${frame.y}`} className="fence">
           <rect className="broken" {...frame} rx={13} />
-          <rect
-            className="seal"
-            x={frame.x + 12}
-            y={frame.y + frame.height - 7}
-            width={textWidth(text, 13, true) + 14}
-            height={19}
-            rx={9}
-          />
+          <rect className="seal" {...labelOf({ frame, text })} rx={9} />
           <text x={frame.x + 19} y={frame.y + frame.height + 7}>
             {text}
           </text>
@@ -84,5 +87,6 @@ function marksOf({ condition, directions }: NetworkFault, scene: Scene) {
     const count = all.filter(({ name }) => smaller.has(name)).length;
     fences.push({ frame: padded(box, 5), text: count < all.length ? `${count} of ${all.length} ${text}` : text });
   }
+  if (text === "cut off" && fences.length > 1) for (const fence of fences) fence.text += " together";
   return { links: [...links.values()], fences: !isComplete && links.size && condition === "cut" ? [] : fences };
 }

@@ -9,6 +9,27 @@ const [TRACKS, TRACK_WIDTH] = [3, 6];
 export interface Route {
   points: Point[];
   label: Point;
+  /** Whether there is no room for the label, so that it appears only on request. */
+  isCrowded?: boolean;
+}
+
+const LABEL = { x: -28, y: -22, width: 56, height: 40 }; // around its point: a rate above, and a policy below
+const BADGE = 10; // how far badges stand out above and below a card
+const SHARES = [0.5, 0.6, 0.4, 0.7, 0.3, 0.8, 0.2, 0.9, 0.1];
+
+/** Move each label along its arrow until it covers no card and no other label. Return the area of cards and labels. */
+export function separateLabels(routes: Iterable<Route>, cards: Frame[]) {
+  const taken = cards.map(({ x, y, width, height }) => ({ x, y: y - BADGE, width, height: height + 2 * BADGE }));
+  const isFree = (point: Point) => {
+    const frame = moved(LABEL, point);
+    return !taken.some((other) => overlap(frame, other));
+  };
+  for (const one of routes) {
+    const free = [one.label, ...SHARES.map((share) => pointAlong(one.points, share))].find(isFree);
+    Object.assign(one, { label: free ?? one.label, isCrowded: !free });
+    if (free) taken.push(moved(LABEL, free));
+  }
+  return taken;
 }
 
 const flip = ({ x, y }: Point) => ({ x: y, y: x });

@@ -9,12 +9,13 @@ import { arrangeTiles, type Block, type Instance, instancesOf, type Tile, visibl
 import type { Graph, Part } from "../model/graph";
 import type { Design } from "../model/tree";
 import { CARD, type Frame, framesOf, type Point, zoneAt } from "../model/zones";
+import { type DiscoveryLink, discoveryLinks } from "./discovery";
 import { summary } from "./elements";
 import { displacement, type Growth } from "./expansion";
 import type { FoldedGraph } from "./folding";
-import { boundsOf, centreOf, contains, curveBetween, moved, overlap, padded, type Size } from "./geometry";
+import { boundsOf, centreOf, contains, curveBetween, moved, overlap, padded, pointAlong, type Size } from "./geometry";
 import { layOut } from "./layout";
-import { type Route, route } from "./routing";
+import { type Route, route, separateLabels } from "./routing";
 
 export const MARGIN = 18;
 const OPEN = { header: 38, padding: 10 };
@@ -90,6 +91,7 @@ export class Scene {
   readonly frames: ReturnType<typeof framesOf>;
   readonly zones: Block["zones"] = [];
   readonly routes = new Map<string, Route>();
+  readonly discovery: DiscoveryLink[];
   /** The instances of all parts, each with the part whose card stands for it. */
   readonly places = new Map<string, Instance & { part: Part }>();
   /** What lines and labels should not cover. */
@@ -133,7 +135,9 @@ export class Scene {
     const cards = [...this.cards.values()];
     for (const { id, from, to } of graph.connections)
       this.routes.set(id, route(this.cards.get(from.id)!, this.cards.get(to.id)!, cards, isUpright));
-    this.bounds = padded(boundsOf([...cards, ...this.frames]), MARGIN);
+    this.discovery = discoveryLinks(graph, this.cards, separateLabels(this.routes.values(), cards));
+    const bends = this.discovery.map(({ points }) => ({ ...pointAlong(points, 0.5), width: 0, height: 0 }));
+    this.bounds = padded(boundsOf([...cards, ...this.frames, ...bends]), MARGIN);
     const title = (card: Contents & Frame) => ({ ...card, width: Math.min(card.width, 220), height: OPEN.header - 6 });
     this.obstacles = [...cards.map((card) => (card.block ? title(card) : card)), ...this.tiles.values()];
   }

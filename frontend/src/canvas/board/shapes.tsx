@@ -212,7 +212,7 @@ export function CallArrow({ data }: EdgeProps<CallEdge>) {
   const {
     connection: { from, to },
     note,
-    route: { points, label },
+    route: { points, label, isCrowded },
     isOpen,
   } = data!;
   const readings = useContext(ReadingsContext);
@@ -223,6 +223,7 @@ export function CallArrow({ data }: EdgeProps<CallEdge>) {
   const classes = [
     readings?.cause?.chain.some((name, index, chain) => name === from.name && chain[index + 1] === to.name) && "chain",
     isOpen && "opened",
+    isCrowded && "crowded",
     flow && flow.failing >= FAILING && "failing",
     (from.kind === "queue" || to.kind === "queue") && "asynchronous",
   ];

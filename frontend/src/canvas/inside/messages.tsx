@@ -1,22 +1,18 @@
 // The messages of the event log at the clock's time. A dot is where its message is; the arrow stays a moment longer.
 
+import { useMemo } from "react";
 import { firstAbove, groupBy } from "../../common/lists";
-import { textWidth, wrap } from "../../common/text";
 import type { EventLog, LogEvent } from "../../data/event-log";
 import type { Page } from "../../state/page";
-import { arrowhead, cross, keptWithin, moved, overlap, pathOf, pointAlong } from "../board/geometry";
-import { isActiveAt } from "../board/network";
+import { arrowhead, cross, pathOf, pointAlong } from "../board/geometry";
+import { fenceLabels, isActiveAt } from "../board/network";
 import type { Scene } from "../board/scene";
 import { usePage } from "../hooks";
-import type { Frame, Point } from "../model/zones";
+import { LABEL, placeLabels } from "./labels";
 
 const LINGER_S = 0.5; // of wall-clock time
 const MAX_LINGERING = 10;
 const MAX_IN_FLIGHT = 300;
-const MAX_LABELS = 10;
-const LABEL = { font: 13.5, line: 17, width: 170, lines: 3 };
-const SHARES = [0.5, 0.35, 0.65, 0.2, 0.8];
-const SIDES = [1, -1, 0]; // beside the arrow if possible, so that its dots stay visible
 const LONG_WAIT = { transits: 10, least_s: 0.1 };
 const COLOURS = 4;
 
@@ -72,18 +68,23 @@ export function Messages({ page, scene, log }: { page: Page; scene: Scene; log: 
   const time_s = usePage(page, () => page.clock.time_s);
   const stepped = usePage(page, () => page.inside.stepped);
   usePage(page, () => page.inside.steps);
+  const faults = page.last?.network_faults;
+  const fences = useMemo(
+    () => (faults ?? []).map((fault) => ({ fault, labels: fenceLabels(fault, scene) })),
+    [faults, scene],
+  );
   const curveOf = ({ place, to }: LogEvent) => {
     const [from, target] = [scene.boxOf(place), scene.boxOf(to ?? "")];
     return from && target && scene.curve(from, target);
   };
   const classOf = (event: LogEvent) =>
     [
-      event.kind === "message" ? messageClass(log, event) : "remark",
+      event.kind === "message" ? messageClass(log, event) : `remark ${log.isWrong(event.text) ? "is-failure" : ""}`,
       event.kind === "message" && event.end_s === null ? "lost" : "",
       event === stepped ? "current" : log.endOf(event) <= time_s && event.to ? "arrived" : "",
     ].join(" ");
   // A message that is retransmitted until a partition heals stays on its own side.
-  const cuts = (page.last?.network_faults ?? []).flatMap((fault) =>
+  const cuts = (faults ?? []).flatMap((fault) =>
     fault.condition === "cut" && isActiveAt(fault, time_s) ? fault.directions : [],
   );
   const reach = ({ place, to }: LogEvent) =>
@@ -92,25 +93,23 @@ export function Messages({ page, scene, log }: { page: Page; scene: Scene; log: 
   const arrows = [...groupBy(events, curveOf)].flatMap(([points, all]) =>
     points ? { points, all, event: all.find((one) => one === stepped) ?? all.at(-1)! } : [],
   );
+  const rank = (event: LogEvent) =>
+    event === stepped ? Infinity : event.index + (log.isWrong(event.text) ? log.events.length : 0);
+  const isDown = ({ place, index }: LogEvent) =>
+    log.fieldsAt(place, index).some(({ label, value }) => label === "status" && value === "down");
   const remarks = [
     ...groupBy(
-      events.filter(({ to }) => !to),
+      events.filter((event) => !event.to && (event === stepped || !isDown(event))),
       ({ place }) => scene.boxOf(place),
     ),
   ].flatMap(([box, all]) =>
-    box
-      ? {
-          event: all.at(-1)!,
-          points: [0.5 * box.width, box.width].map((x) => moved<Point>(box, { x, y: box.height + 12 })),
-        }
-      : [],
+    box ? { box, event: all.reduce((best, one) => (rank(one) > rank(best) ? one : best)) } : [],
   );
-  const rank = ({ event }: { event: LogEvent }) => (event === stepped ? Infinity : event.index);
-  const taken: Frame[] = [];
-  const labels = [...arrows, ...remarks]
-    .sort((a, b) => rank(b) - rank(a))
-    .slice(0, MAX_LABELS)
-    .flatMap(({ event, points }) => placeLabel(event, points, scene, taken) ?? []);
+  const labels = placeLabels(
+    [...arrows, ...remarks].sort((a, b) => rank(b.event) - rank(a.event)),
+    scene,
+    fences.flatMap(({ fault, labels }) => (isActiveAt(fault, time_s) ? labels : [])),
+  );
   return (
     <>
       {arrows.map(({ points, all, event }) => (
@@ -146,45 +145,4 @@ export function Messages({ page, scene, log }: { page: Page; scene: Scene; log: 
       ))}
     </>
   );
-}
-
-/** Wrap a message's text. A long one is reduced to its beginning; a step shows all of it below the picture. */
-export function labelLines(text: string, width: number, font: number, most: number) {
-  const lines = wrap(text.slice(0, 400), width, font);
-  return lines.length <= most ? lines : [`${wrap(text.slice(0, 80), width - 1.4 * font, font)[0]} …`];
-}
-
-// Labels never cover each other, and cover as little of the tiles as they can.
-function placeLabel(event: LogEvent, points: Point[], { obstacles, bounds }: Scene, taken: Frame[]) {
-  const words = event.text.split(" ", 20).map((word) => textWidth(word, LABEL.font));
-  const frames = [LABEL.width, Math.min(Math.max(0.55 * LABEL.width, ...words), LABEL.width)].flatMap((room) => {
-    const lines = labelLines(event.text, room, LABEL.font, LABEL.lines);
-    const [width, height] = [
-      Math.max(...lines.map((line) => textWidth(line, LABEL.font))) + 12,
-      LABEL.line * lines.length + 4,
-    ];
-    const angle = Math.atan2(points.at(-1)!.y - points[0].y, points.at(-1)!.x - points[0].x);
-    const normal = { x: Math.sin(angle), y: -Math.cos(angle) };
-    const distance = event.to ? (Math.abs(normal.x) * width + Math.abs(normal.y) * height) / 2 + 4 : 0;
-    return SIDES.flatMap((side) => {
-      const frame = {
-        x: side * distance * normal.x - width / 2,
-        y: side * distance * normal.y - height / 2,
-        width,
-        height,
-      };
-      return SHARES.map((share) => ({ lines, frame: keptWithin(moved(frame, pointAlong(points, share)), bounds) }));
-    });
-  });
-  for (const tolerance of [0, 0.12, ...(taken.length ? [] : [2])]) {
-    const found = frames.find(
-      ({ frame }) =>
-        !taken.some((other) => overlap(frame, other)) &&
-        obstacles.reduce((sum, other) => sum + overlap(frame, other), 0) <= tolerance * frame.width * frame.height,
-    );
-    if (!found) continue;
-    taken.push(found.frame);
-    return { event, ...found };
-  }
-  return null;
 }

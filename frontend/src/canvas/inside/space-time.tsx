@@ -9,7 +9,8 @@ import type { Page } from "../../state/page";
 import { arrowhead, cross, pathOf, pointAlong, type Size } from "../board/geometry";
 import { usePage, useSize } from "../hooks";
 import { naturalOrder } from "./instances";
-import { labelLines, messageClass, topicClass } from "./messages";
+import { labelLines } from "./labels";
+import { messageClass, topicClass } from "./messages";
 
 const [ROW, FONT, TIMES] = [30, 12.5, 58];
 const MIN_LANE = 44;
@@ -105,7 +106,9 @@ function Diagram({ page, log, size: { width, height } }: { page: Page; log: Even
       { x: from, y: y(first + offset) },
       { x: to, y: y(Math.max(arrival, first + offset)) },
     ];
-    const kind = event.to ? `${messageClass(log, event)} ${event.end_s === null ? "lost" : ""}` : `is-${event.kind}`;
+    const kind = event.to
+      ? `${messageClass(log, event)} ${event.end_s === null ? "lost" : ""}`
+      : `is-${log.isWrong(event.text) ? "failure" : event.kind}`;
     return { event, points, className: `${kind} ${first + offset >= next ? "future" : ""}` };
   });
   return (
@@ -165,8 +168,6 @@ function Diagram({ page, log, size: { width, height } }: { page: Page; log: Even
 // A change of many fields shows as many as fit.
 function rowText({ text }: LogEvent, width: number) {
   const fields = text.split("; ");
-  const candidates = fields.map((_, omitted) =>
-    omitted ? `${fields.slice(0, -omitted).join("; ")} +${omitted}` : text,
-  );
+  const candidates = fields.map((_, omitted) => (omitted ? `${fields.slice(0, -omitted).join("; ")}; …` : text));
   return candidates.find((one) => textWidth(one, FONT) <= width) ?? labelLines(text, width, FONT, 1)[0];
 }

@@ -160,10 +160,13 @@ function FieldRow({ field, top, width, moment }: { field: Field; top: number; wi
   // A value that names a stopped instance is marked, since the viewer knows more than this instance does.
   const namesStopped = ({ text }: Token) =>
     text.split(/[\s,]+/).some((word) => ["down", "paused"].includes(moment.statusOf(word)));
+  const isWrong = moment.log?.isWrong(field.label);
   return (
-    <g data-field={field.label} transform={`translate(${TILE.padding} ${top})`}>
+    <g className={isWrong ? "wrong" : ""} data-field={field.label} transform={`translate(${TILE.padding} ${top})`}>
       {!isCountdown(field.value) && <title>{[field.value].flat().join("\n")}</title>}
-      {isNew && <rect className="news" x={-5} width={width - 8} height={TILE.line * lineCount(field, width)} rx={4} />}
+      {(isNew || isWrong) && (
+        <rect className="news" x={-5} width={width - 8} height={TILE.line * lineCount(field, width)} rx={4} />
+      )}
       {tokensOf(field, width).map((token) => (
         <g
           key={`${token.line} ${token.x}`}

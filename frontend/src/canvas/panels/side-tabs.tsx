@@ -1,6 +1,6 @@
 // The tabs of the side panel. The page's layout follows the selected one.
 
-import { PanelRightClose } from "lucide-react";
+import { PanelRightClose, Presentation } from "lucide-react";
 import { useEffect, useLayoutEffect, useState } from "react";
 import type { Page } from "../../state/page";
 import { usePage } from "../hooks";
@@ -40,9 +40,27 @@ export function SideTabs({ page, names = ["Charts", "Messages"], tab, setTab }: 
             {name}
           </button>
         ))}
+        <PresentButton />
         {tab && <IconButton icon={PanelRightClose} label="Close the side panel" onClick={() => setTab("")} />}
       </div>
       {tab === "Messages" && <SpaceTime page={page} />}
     </>
+  );
+}
+
+function PresentButton() {
+  const [isPresenting, setPresenting] = useState(false);
+  useLayoutEffect(
+    () => void document.getElementById("picture")!.toggleAttribute("data-presenting", isPresenting),
+    [isPresenting],
+  );
+  return (
+    <IconButton
+      id="present"
+      icon={Presentation}
+      label="Hide the tools"
+      aria-pressed={isPresenting}
+      onClick={() => setPresenting(!isPresenting)}
+    />
   );
 }

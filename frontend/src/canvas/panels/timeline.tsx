@@ -4,7 +4,7 @@ import { CloudOff, Flame, Pause, Scissors, Snail, WifiOff } from "lucide-react";
 import { type KeyboardEvent, type PointerEvent, useState } from "react";
 import { clock, step } from "../../common/drawing";
 import type { Draft } from "../draft";
-import type { Outcome } from "../hooks";
+import { type Outcome, useSize } from "../hooks";
 import { FAULTS, type FaultKind, parseSeconds, reschedule } from "../model/faults";
 import { at, entries } from "../model/tree";
 import { Playback } from "../playback/playback";
@@ -35,7 +35,8 @@ export function Timeline({ draft, outcome, duration_s, target, selection, select
   const others = (outcome?.result.shaded ?? []).filter(({ name }) => !periods.some((bar) => name.startsWith(bar.name)));
   const { chaos, rollouts } = draft.design();
   const fixed = chaos || rollouts || draft.page.state.acts.length ? others : [];
-  const bars = inLanes(periods, fixed, duration_s);
+  const [track, size] = useSize();
+  const bars = inLanes(periods, fixed, duration_s, size?.width);
   return (
     <section
       className="timeline"
@@ -67,7 +68,7 @@ export function Timeline({ draft, outcome, duration_s, target, selection, select
           );
         })}
       </div>
-      <Track page={draft.page} outcome={outcome} duration_s={duration_s} bars={bars}>
+      <Track ref={track} page={draft.page} outcome={outcome} duration_s={duration_s} bars={bars}>
         <FixedBars bars={bars} duration_s={duration_s} />
         {bars
           .filter(({ isFixed }) => !isFixed)

@@ -1,8 +1,9 @@
 // The playback controls, and the sentence that says what has just happened.
 
 import { Pause, Play, StepBack, StepForward } from "lucide-react";
+import { useMemo } from "react";
 import { clock as clockText, number } from "../../common/drawing";
-import { describeEvent } from "../../data/event-log";
+import { describeEvent, type EventLog } from "../../data/event-log";
 import type { Moment } from "../../data/protocol";
 import type { Page } from "../../state/page";
 import { FATES } from "../board/requests";
@@ -17,11 +18,22 @@ const speedText = (speed: number) =>
 const timeText = (time_s: number, decimals: number) =>
   time_s < 60 ? `${time_s.toFixed(decimals)} s` : clockText(time_s, 10 ** -decimals);
 
+// A run only counts its stale reads, so the first one comes from the window of events.
+function withWrongResults(moments: Moment[], log: EventLog) {
+  const event = log.events.find(({ kind, state, text }) => kind === "state" && !state && log.isWrong(text));
+  if (!event || moments.some(({ kind, at_s }) => kind === "violation" && Math.abs(at_s - event.time_s) < 0.01))
+    return moments;
+  const moment: Moment = { at_s: event.time_s, kind: "violation", text: describeEvent(event), place: event.place };
+  return [...moments, moment].sort((a, b) => a.at_s - b.at_s);
+}
+
 export function Playback({ page }: { page: Page }) {
   const { clock, inside } = page;
   const isPlaying = usePage(page, () => clock.playing);
   const speed = usePage(page, () => clock.speed);
-  const moments = usePage(page, () => page.last?.moments ?? NO_MOMENTS);
+  const ofRun = usePage(page, () => page.last?.moments ?? NO_MOMENTS);
+  const log = usePage(page, () => inside.shownLog);
+  const moments = useMemo(() => (log ? withWrongResults(ofRun, log) : ofRun), [ofRun, log]);
   const speeds = [...new Set([...SPEEDS, clock.overviewSpeed, 4 * clock.overviewSpeed, speed])].sort((a, b) => b - a);
 
   function jump({ at_s, place }: Moment) {

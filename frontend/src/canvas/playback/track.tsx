@@ -1,13 +1,14 @@
 // The time axis below the picture: faults, over the share of requests that failed or were late.
 
-import type { ReactNode } from "react";
+import type { ReactNode, Ref } from "react";
 import { clock, clockStep, ticks } from "../../common/drawing";
 import { groupBy } from "../../common/lists";
+import { textWidth } from "../../common/text";
 import type { Interval, TimeSeries } from "../../data/protocol";
 import type { Page } from "../../state/page";
 import { type Outcome, usePage } from "../hooks";
 
-const LETTER = 0.0165; // the share of the track that is kept free for each letter of a fault's name
+const NAME_REM = { font: 0.85, padding: 1 };
 const [AXIS_REM, LANE_REM] = [1.25, 1.9];
 
 interface Period {
@@ -20,7 +21,9 @@ interface Period {
 export type Bar = ReturnType<typeof inLanes>[number];
 
 /** Give each fault a lane in which its name has room. The episodes of a simulated fault share one bar. */
-export function inLanes(editable: Period[], simulated: Interval[], duration_s: number) {
+export function inLanes(editable: Period[], simulated: Interval[], duration_s: number, width_px = 500) {
+  const rem = parseFloat(getComputedStyle(document.documentElement).fontSize);
+  const shareOf = (name: string) => (rem * (textWidth(name, NAME_REM.font) + NAME_REM.padding)) / width_px;
   const fixed = [...groupBy(simulated, ({ name }) => name)].map(([name, episodes]) => ({
     name: episodes.length > 1 ? `${name} (${episodes.length} times)` : name,
     at_s: episodes[0].from_s,
@@ -28,7 +31,7 @@ export function inLanes(editable: Period[], simulated: Interval[], duration_s: n
   }));
   const ends: number[] = [];
   return [...editable, ...fixed].map((period, index) => {
-    const [start, label] = [(period.at_s || 0) / duration_s, LETTER * period.name.length];
+    const [start, label] = [(period.at_s || 0) / duration_s, shareOf(period.name)];
     const end = Math.min(start + period.for_s / duration_s, 1);
     const side =
       label <= end - start
@@ -59,14 +62,15 @@ interface Props {
   duration_s: number;
   bars: Bar[];
   children: ReactNode;
+  ref: Ref<HTMLDivElement>;
 }
 
-export function Track({ page, outcome, duration_s, bars, children }: Props) {
+export function Track({ page, outcome, duration_s, bars, children, ref }: Props) {
   const step_s = clockStep(duration_s, 6);
   const lanes = 1 + Math.max(0, ...bars.map(({ lane }) => lane));
   return (
     <div className="lanes">
-      <div className="track" style={{ height: `${AXIS_REM + LANE_REM * lanes}rem` }}>
+      <div ref={ref} className="track" style={{ height: `${AXIS_REM + LANE_REM * lanes}rem` }}>
         {outcome && <Harm series={outcome.result.course} duration_s={duration_s} />}
         {ticks(duration_s * 0.88, step_s).map((time_s) => (
           <span key={time_s} className="tick" style={{ left: `${(100 * time_s) / duration_s}%` }}>
