@@ -82,7 +82,7 @@ function chartData(page: Page, horizon_s: number) {
     now: known(result),
     before: known(before),
     others: (!result?.growing && result?.others) || [],
-    events: ((!result?.growing && result?.events) || []).filter(([at_s]) => at_s <= horizon_s),
+    events: (!result?.growing && horizon_s === Infinity && result?.events) || [], // some are dated back
     shaded: [...warmup, ...faults.map((one) => ({ ...one, to_s: Math.min(one.to_s ?? duration_s, duration_s) }))],
     objectives: [...new Set(sources.map((source) => source.objective_s ?? 0).filter((value) => value > 0))],
   };

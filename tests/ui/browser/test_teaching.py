@@ -74,7 +74,8 @@ def test_a_lesson_waits_for_each_prediction(address: str, browser: Browser) -> N
     with opened(address, motion=False, browser=browser) as (tab, _):
         tab.click("text=Start a lesson")
         assert MARKUP in tab.inner_text("article") and not tab.locator("img").count()
-        assert tab.wait_for_selector(".time-series .future") and "crashes" not in tab.text_content(".time-series")
+        assert tab.wait_for_selector(".time-series .future")
+        assert not any(word in tab.text_content(".time-series") for word in ("crashes", "cannot write"))
         press(tab, "Next")
         assert (
             tab.is_hidden(".time-series") and tab.is_hidden("#guide .note") and tab.evaluate("page.clock.time_s") == 4.9
