@@ -12,6 +12,10 @@ from sim.accounting.settings import WrittenStep
 from sim.core.words import listed
 from sim.model.steps.guard import ResourceForm
 
+WITHOUT_TOKENS = "redis", "redlock"
+TOKEN_STORE = "fenced_locks"
+"""The name of the store that a fix adds for their locks. The old store stays, because it may also be a cache."""
+
 
 def _stricter_settings(store: Any, *, is_stale: bool) -> Iterator[tuple[str, dict[str, Any]]]:
     """Yield the ways to make a store wait for its replicas, the cheapest first."""
@@ -39,12 +43,23 @@ def lagging_replicas(account: Account) -> Iterator[Resource]:
 
 @mechanism("no fencing")
 def unfenced_resources(account: Account) -> Iterator[Resource]:
-    unfenced = [(name, step) for name, step in account.steps("guard") if not _checks_tokens(step)]
-    if unfenced and account.share(None, "invariants") and any(run.logged("stale") for run in account.runs):
-        services = tuple(dict.fromkeys(name for name, _ in unfenced))
-        text = f"the fencing token is not checked in {listed(services)}, so a client that has lost its lock can write"
-        changes = {f"{step.key}.guard.fencing": True for _, step in unfenced}
-        fenced = Relaxation("fencing tokens, which make such writes fail", changes)
+    if not account.share(None, "invariants") or not any(run.logged("stale") for run in account.runs):
+        return
+    unchecked = [(name, step) for name, step in account.steps("guard") if not _checks_tokens(step)]
+    locking = {step.body["store"] for _, step in account.steps("lock")}
+    tokenless = [name for name, store in account.stores() if name in locking and store.kind in WITHOUT_TOKENS]
+    changes: dict[str, Any] = {f"{step.key}.guard.fencing": True for _, step in unchecked}
+    if tokenless:
+        places, reason = tokenless, "a lock in {} has no fencing token"
+        changes[f"stores.{TOKEN_STORE}"] = "etcd"
+        moved = (step for _, step in account.steps("lock") if step.body["store"] in tokenless)
+        changes |= {f"{step.key}.lock.store": TOKEN_STORE for step in moved}
+    else:
+        places, reason = list(dict.fromkeys(name for name, _ in unchecked)), "the fencing token is not checked in {}"
+    if changes:
+        text = f"{reason.format(listed(places))}, so a client that has lost its lock can write"
+        fenced = Relaxation(f"fencing tokens{' from etcd' if tokenless else ''}, which make such writes fail", changes)
+        services = tuple(dict.fromkeys([*places, *(name for name, _ in account.steps("guard"))]))
         yield Resource(services, text, [fenced], SOURCE_OF_LOAD, costs_availability=True)
 
 

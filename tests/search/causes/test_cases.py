@@ -222,7 +222,8 @@ def test_a_harmful_setting_is_found_without_any_mechanism(monkeypatch: pytest.Mo
         ("balancers", "round_robin", "load imbalance"),
         ("highest-load", "own_queues", "load imbalance"),
         ("stuck-breaker", "timeout", "circuit breaker"),
-        ("locks", "clocks", "distributed lock"),
+        ("locks", "clocks", "no fencing"),
+        ("locks", "redlock", "no fencing"),
     ],
 )
 def test_the_cause_agrees_with_the_gallerys_lesson(name: str, variant: str, mechanism: str) -> None:
