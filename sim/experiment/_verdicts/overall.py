@@ -26,6 +26,8 @@ SAME_LOAD = 0.01
 COST_MARGIN = 0.02
 OBSERVED_MARGIN, FEW_REQUESTS = 0.1, 5
 """Without a significance test, a change must exceed this share of the old amount, and this many requests per run."""
+SMALL_RUN = 100
+"""In a run with fewer requests, `FEW_REQUESTS` counts per this many."""
 
 
 class Change(NamedTuple):
@@ -150,7 +152,8 @@ def observed_changes(base: Side, other: Side, margin: float = 0.0) -> Iterator[C
             inputs = [side.measured(name, *names).seen for side, name in (base, other)]
             old, new = map(concern.amounts, inputs)
             requests = sum(inputs[0].runs[0].scope("source", name).cohort.offered for name in names)
-            floor = max(concern.floor, FEW_REQUESTS / max(requests, 1) if concern.metric == "availability" else 0.0)
+            few = FEW_REQUESTS / max(requests, SMALL_RUN)
+            floor = max(concern.floor, few if concern.metric == "availability" else 0.0)
             rise = fmean(new) - fmean(old)
             is_consistent = all((after - before) * rise >= 0.0 for before, after in zip(old, new, strict=True))
             if is_consistent and abs(rise) > max(
