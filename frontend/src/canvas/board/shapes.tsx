@@ -134,14 +134,16 @@ function Load({ part }: { part: Part }) {
   const load = readings?.servers.get(part.name);
   if (!readings || !load) return null;
   const { utilization, queued, instances } = load;
-  const up = `${instances.filter((name) => readings.states.get(name) !== "down").length}/${instances.length} up`;
+  const running = instances.filter((name) => readings.states.get(name) !== "down").length;
+  const up = `${running}/${instances.length} up`;
+  const count = instances.length < 100 ? up : `${running} up`; // the summary has the total
   const hits = readings.hitRatio(part);
   const level = utilization > 0.9 ? "saturated" : utilization > 0.7 ? "high" : "";
   return (
     <span className="reading">
       <span className="instances" role="img" title={up} aria-label={up}>
         {instances.length > MAX_DOTS
-          ? up
+          ? count
           : instances.map((name) => <i key={name} className={readings.states.get(name)} />)}
       </span>
       {part.kind === "queue" ? (
