@@ -107,6 +107,8 @@ class System(Settings, Component):
     `sim.systems.stores.CacheStore`."""
     of_discovery: ClassVar[tuple[str, ...]] = ()
     """Keys that apply only to service discovery, and are rejected under `stores`."""
+    _lacks_fencing_tokens: ClassVar[bool] = False
+    """Whether its locks give no token by which a resource could reject a late write."""
     has_locks: ClassVar[bool] = False
     """Whether `lock` steps can take locks in this kind of store. If so, the component that `start` puts into
     `cluster.components` has the attribute `locks` (`sim.systems.registries.locks`)."""

@@ -12,9 +12,8 @@ from sim.accounting.settings import WrittenStep
 from sim.core.words import listed
 from sim.model.steps.guard import ResourceForm
 
-WITHOUT_TOKENS = "redis", "redlock"
 TOKEN_STORE = "fenced_locks"
-"""The name of the store that a fix adds for their locks. The old store stays, because it may also be a cache."""
+"""The name of the store that a fix adds for locks without tokens. The old one stays, as it may also be a cache."""
 
 
 def _stricter_settings(store: Any, *, is_stale: bool) -> Iterator[tuple[str, dict[str, Any]]]:
@@ -47,7 +46,7 @@ def unfenced_resources(account: Account) -> Iterator[Resource]:
         return
     unchecked = [(name, step) for name, step in account.steps("guard") if not _checks_tokens(step)]
     locking = {step.body["store"] for _, step in account.steps("lock")}
-    tokenless = [name for name, store in account.stores() if name in locking and store.kind in WITHOUT_TOKENS]
+    tokenless = [name for name, store in account.stores() if name in locking and store._lacks_fencing_tokens]
     changes: dict[str, Any] = {f"{step.key}.guard.fencing": True for _, step in unchecked}
     if tokenless:
         places, reason = tokenless, "a lock in {} has no fencing token"

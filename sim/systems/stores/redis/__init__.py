@@ -66,7 +66,7 @@ class RedisCache(CacheStore):
     kind = "redis"
     versions: ClassVar = {"7.4": {}, "8.8": {"own_bytes": 0.785e6, "entry_bytes": 40.0, "expiry_bytes": 12.0}}
     traced_as = "redis"
-    has_locks = has_leader = True
+    has_locks = has_leader = _lacks_fencing_tokens = True
     checks = ("fencing",)
     is_single_threaded = True
     images = r"redis(-stack(-server)?|-server|-cluster)?|valkey|keydb|dragonfly"

@@ -36,7 +36,7 @@ class Redlock(Store):
 
     kind = "redlock"
     versions: ClassVar = {"1.3": {}}
-    has_locks = True
+    has_locks = _lacks_fencing_tokens = True
     reads_wall_clocks = True
     checks = ("fencing",)
 
