@@ -68,13 +68,13 @@ def forget_plugins() -> Iterator[None]:
         _user_code.definitions,
     )
     known = [(registry, dict(registry)) for registry in (*hooked, STEPS, STEP_FORMS, FAULT_FORMS, REGISTRIES, STORES)]
-    loaded, modules_before = dict(plugins._loaded), len(sys.modules)
+    loaded, modules_before, passed = dict(plugins._loaded), len(sys.modules), set(_user_code._passed)
     yield
     added = [module.__name__ for path, module in plugins._loaded.items() if path not in loaded]
     for name in added:
         if name not in islice(sys.modules, modules_before):
             sys.modules.pop(name, None)
-    _user_code._passed.intersection_update(known[len(hooked) - 1][1])
+    _user_code._passed.intersection_update(passed)
     plugins._loaded.clear()
     plugins._loaded.update(loaded)
     for registry, before in known:
