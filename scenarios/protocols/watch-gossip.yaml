@@ -16,11 +16,11 @@ services: {api: {nodes: app, instances: 3, cpu: 5ms}}
 traffic:
   users: {to: api, from: {zone: default}, arrivals: constant(4/s), timeout: 2s}
 failures:
-  app-2 dies with api-2: {at: 5s, crash: app-2}
+  app-2 dies: {at: 5s, crash: app-2}
 
 variants:
   crash: {}
-  short_pause: {failures: {app-2 dies with api-2: null, app-2 pauses: {at: 5s, pause: app-2, for: 2.5s}}}
+  short_pause: {failures: {app-2 dies: null, app-2 pauses: {at: 5s, pause: app-2, for: 2.5s}}}
 
 expect:
   - {variant: crash, that: errors > 5%}
