@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+import json
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from tests.ui.browser.tab import wait_until
 
@@ -32,8 +33,18 @@ def resize(tab: Page, size: tuple[int, int]) -> None:
     settle(tab)
 
 
+def as_painted(tab: Page, expression: str) -> Any:
+    """Evaluate an expression just before the next paint, after the page's own resize observers have run.
+
+    Results can resize the drawing at any time. Between two frames, it then has its new size but its old viewport.
+    """
+    return tab.evaluate(f"""new Promise((resolve) => {{
+      new ResizeObserver((_, observer) => resolve(observer.disconnect())).observe(document.documentElement);
+    }}).then(() => {expression})""")
+
+
 def unreadable(tab: Page) -> list[str]:
-    return list(tab.evaluate(f"() => ({UNREADABLE})(document.body, {NAME_PX})"))
+    return list(as_painted(tab, f"({UNREADABLE})(document.body, {NAME_PX})"))
 
 
 def tile(tab: Page, place: str) -> Locator:
@@ -46,9 +57,10 @@ def tile_text(tab: Page, place: str) -> str:
 
 def is_within(tab: Page, selector: str, frame: str = "#selected") -> bool:
     """Return whether there are such elements, and all lie within the frame."""
-    check = """(parts, frame) => {
+    check = """(selector, frame) => {
+      const parts = [...document.querySelectorAll(selector)];
       const { left, right, top, bottom } = document.querySelector(frame).getBoundingClientRect();
       return parts.length > 0 && parts.map((part) => part.getBoundingClientRect()).every((at) =>
         at.left >= left - 1 && at.right <= right + 1 && at.top >= top - 1 && at.bottom <= bottom + 1);
     }"""
-    return bool(tab.locator(selector).evaluate_all(check, frame))
+    return bool(as_painted(tab, f"({check})(...{json.dumps([selector, frame])})"))
