@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import re
 import sys
+import warnings
 from collections.abc import Container
 from contextvars import ContextVar
 from itertools import count
@@ -39,7 +40,7 @@ class Extension:
             while frame.f_back and frame.f_code.co_name in ("__init_subclass__", "__new__"):
                 frame = frame.f_back
             cls._site = frame.f_code, frame.f_lineno
-            _define(cls)
+            _warn_if_shadowed(cls, _define(cls))
 
     @classmethod
     def _register(cls, name: str, definition: Any) -> None:
@@ -103,6 +104,18 @@ def _define(definition: Any) -> str:
             break
     install(name, definition)
     return name
+
+
+def _warn_if_shadowed(cls: type[Extension], name: str) -> None:
+    """Warn if a class of another module has kept the name that a scenario file would use for this one."""
+    preferred = _preferred_name(cls)
+    if name != preferred and (owner := definitions.get(preferred, cls).__module__) != cls.__module__:
+        message = (
+            f"In scenarios, {cls.__module__}.{cls.__name__} is named {name}, because {preferred} still means the class "
+            f"from {owner}, which a system uses. Write {name}, or rename one of the classes."
+        )
+        code, line = cls._site
+        warnings.warn_explicit(message, UserWarning, code.co_filename, line)
 
 
 def _extension_class(definition: Any) -> type[Extension] | None:

@@ -11,6 +11,7 @@ from pandas.testing import assert_frame_equal
 
 import sim
 from sim.core._user_code import scenario_value
+from sim.core.plugins import load_plugin
 from tests.systems.python.cells import BALANCE, handled_by, mean_s, run, scenario, served
 
 FAULTS = {"failures.a": "{crash: web-2, at: 3s, for: 1s}", "failures.b": "{crash: api-1, at: 5s, for: 1s}"}
@@ -189,3 +190,17 @@ def test_ctrl_c_ends_a_run_wherever_it_arrives(delay_s, monkeypatch):
             run({BALANCE: First, "run.duration": "2h"}, replications=1)
     finally:
         signal.signal(signal.SIGUSR1, before)
+
+
+def test_a_plugin_class_warns_if_a_class_in_use_has_its_name(tmp_path, forget_plugins, recwarn):
+    for expected in ("contested", "contested_2"):
+
+        class Contested(sim.Process):
+            pass
+
+        assert scenario_value(Contested) == expected
+    assert not recwarn  # the definitions of a loop are meant to coexist
+    (file := tmp_path / "rival.py").write_text("import sim\nclass Contested(sim.Process): pass\n")
+    with pytest.warns(UserWarning, match=f"rival.Contested is named contested_3, .* from {__name__}") as caught:
+        assert scenario_value(load_plugin(file).Contested) == "contested_3"
+    assert [(one.filename, one.lineno) for one in caught] == [(str(file.resolve()), 2)]
