@@ -69,7 +69,8 @@ class FixSearch:
             text = "None found within the budget; --reruns tries more"
         if self.objection:
             return f"{text}. {self.objection}"
-        if self.facts and not self.reruns.actual.form.design.only:
+        drops_writes = any(key.endswith(".guard.resource") for key in self.facts)  # no design could choose that
+        if self.facts and not drops_writes and not self.reruns.actual.form.design.only:
             return f"{text}. If you can change {self.facts[0]}, list it under design.choices"
         return text
 

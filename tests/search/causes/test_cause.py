@@ -229,3 +229,9 @@ def test_no_fix_removes_the_writes_to_a_guarded_resource() -> None:
     after = before.changed(["services.ledger.endpoints.write.0={io: 0s}"], [name := "no_fencing"])
     facts = changed_facts(before.forms[name], after.forms[name], before.resolve(name))
     assert facts == ["services.ledger.endpoints.write.0.guard.resource"]
+
+
+@pytest.mark.slow
+def test_no_hint_suggests_dropping_a_guarded_write() -> None:
+    cause = sim.why(sim.run("locks", variants=["fencing"], workers=1))["fencing"]
+    assert cause.no_fix == "None found among the design choices"
