@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
 from sim.accounting.resource import Changes
-from sim.core.names import Endpoint, _ShardName
+from sim.core.names import Endpoint, _ShardName, unique_name
 from sim.core.units import ascii_duration, parse_duration
 from sim.model import CallPolicy
 from sim.model.steps import STEP_FORMS
@@ -146,3 +146,10 @@ class CallSettings:
         if len(edges) - len(own) < MANY_CALLS:
             return self.change(edges, name, value)
         return {f"defaults.calls.{name}": value, **self.change(own, name, value)}
+
+
+def unused_name(tree: Mapping[str, Any], name: str) -> str:
+    """Return a name for a part that a change adds, so that it replaces none of the variant's own parts."""
+    return unique_name(
+        name, {taken for section in ("nodes", "services", "stores") for taken in tree.get(section) or ()}
+    )

@@ -8,6 +8,7 @@ module does either.
 from __future__ import annotations
 
 import re
+from collections.abc import Container
 from functools import lru_cache
 from typing import NamedTuple
 
@@ -159,3 +160,8 @@ def fault_of_episode(episode: str) -> str:
 def chaos_fault_kind(episode: str) -> str:
     """Return the kind of a randomly drawn fault: `chaos 3, crash` gives `crash`."""
     return episode.rpartition(", ")[2]
+
+
+def unique_name(name: str, taken: Container[str]) -> str:
+    """Return the first of `name`, `name_2`, `name_3` … that is not taken."""
+    return next(found for n in range(1, 1 << 30) if (found := name if n == 1 else f"{name}_{n}") not in taken)

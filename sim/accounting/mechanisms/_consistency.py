@@ -8,7 +8,7 @@ from typing import Any
 from sim.accounting.account import Account
 from sim.accounting.registry import mechanism
 from sim.accounting.resource import SOURCE_OF_LOAD, Relaxation, Resource
-from sim.accounting.settings import WrittenStep
+from sim.accounting.settings import WrittenStep, unused_name
 from sim.core.words import listed
 from sim.model.steps.guard import ResourceForm
 
@@ -50,9 +50,10 @@ def unfenced_resources(account: Account) -> Iterator[Resource]:
     changes: dict[str, Any] = {f"{step.key}.guard.fencing": True for _, step in unchecked}
     if tokenless:
         places, reason = tokenless, "a lock in {} has no fencing token"
-        changes[f"stores.{TOKEN_STORE}"] = "etcd"
+        added = unused_name(account.tree, TOKEN_STORE)
+        changes[f"stores.{added}"] = "etcd"
         moved = (step for _, step in account.steps("lock") if step.body["store"] in tokenless)
-        changes |= {f"{step.key}.lock.store": TOKEN_STORE for step in moved}
+        changes |= {f"{step.key}.lock.store": added for step in moved}
     else:
         places, reason = list(dict.fromkeys(name for name, _ in unchecked)), "the fencing token is not checked in {}"
     if changes:

@@ -10,7 +10,7 @@ from sim.accounting.account import Account
 from sim.accounting.phrases import counted, names, percent
 from sim.accounting.registry import mechanism
 from sim.accounting.resource import CONTENDED, POSSIBLE, SOURCE_OF_LOAD, Relaxation, Resource, pressure
-from sim.accounting.settings import WrittenStep, called_services
+from sim.accounting.settings import WrittenStep, called_services, unused_name
 from sim.engine.observed._effects import RULE_VIOLATION, effect_totals, mean_count
 
 
@@ -56,12 +56,13 @@ def dual_writes(account: Account) -> Iterator[Resource]:
             text = (
                 f"{name} commits to {step.body['store']} and publishes to {queues} in two steps, so one can fail alone"
             )
-            outbox = Relaxation("a transactional outbox", _outbox_changes(name, step, messages))
+            relay = unused_name(account.tree, f"{name}-relay")
+            outbox = Relaxation("a transactional outbox", _outbox_changes(relay, step, messages))
             yield Resource((name,), text, [outbox], _priority(account, "partial", "lost"), step.key)
 
 
-def _outbox_changes(service: str, commit: WrittenStep, messages: list[Any]) -> dict[str, Any]:
-    relay, publishes = f"{service}-relay", [{"publish": one["publish"]} for one in messages]
+def _outbox_changes(relay: str, commit: WrittenStep, messages: list[Any]) -> dict[str, Any]:
+    publishes = [{"publish": one["publish"]} for one in messages]
     with_row = {commit.kind: {**commit.body, "steps": [*commit.body["steps"], {"outbox": relay}]}}
     steps = [with_row if one is commit.step else one for one in commit.siblings if one not in messages]
     handler = {"relay": {"store": commit.body["store"], "mode": "tail", "steps": publishes}}

@@ -10,6 +10,7 @@ from sim.accounting.mechanisms.detection import FAST_CHECKS
 from sim.accounting.phrases import calls, names, percent
 from sim.accounting.registry import mechanism
 from sim.accounting.resource import CONTENDED, LIKELY, SOURCE_OF_LOAD, Relaxation, Resource
+from sim.accounting.settings import unused_name
 from sim.model import Node
 
 
@@ -29,7 +30,7 @@ def _spread(account: Account, name: str, domain: str, failed: str) -> dict[str, 
             count = max(len(hosts), 3 if name in account.form.stores else 0)  # a failover needs a quorum
             more = {"count": count} if len(nodes) < count else {}
             return {f"nodes.{group}.{key}": value for key, value in (more | keys[domain]).items()}
-    group, key = f"{name}_nodes", f"services.{name}"
+    group, key = unused_name(account.tree, f"{name}_nodes"), f"services.{name}"
     added = {f"nodes.{group}": {"count": len(hosts), "cores": hosts[0].cores, **keys[domain]}}
     if name in account.form.stores:
         return {**added, **account.change_store(name, {"nodes": group})}
@@ -42,11 +43,11 @@ def _moves(account: Account, name: str, neighbour: str, zones: list[str]) -> Ite
     groups = [group for group, _, hosted in account.node_groups() if name in hosted]
     if not groups and name in account.form.services:
         yield (moved := {f"services.{name}.zone": zones[0]})
-        yield {**moved, "nodes.vacated": {"zones": [_hosts(account, name)[0].zone]}}
+        yield {**moved, f"nodes.{unused_name(account.tree, 'vacated')}": {"zones": [_hosts(account, name)[0].zone]}}
         return
     yield {f"nodes.{group}.zones": zones for group in groups}
     added, old = (
-        f"near_{neighbour}",
+        unused_name(account.tree, f"near_{neighbour}"),
         account.tree["nodes"][groups[0]] if groups else {"count": len(_hosts(account, name))},
     )
     own = (

@@ -26,7 +26,7 @@ from sim.accounting.resource import (
     Resource,
     pressure,
 )
-from sim.accounting.settings import Edge, change_parameters, scaled_time, with_parameters
+from sim.accounting.settings import Edge, change_parameters, scaled_time, unused_name, with_parameters
 from sim.core.units import ascii_duration, format_size, plain_number
 from sim.engine.observed.recovery import OUT_OF_MEMORY
 from sim.model import EventLoop, Threads
@@ -111,10 +111,11 @@ def _modest_cpu(account: Account, name: str) -> Iterator[Relaxation]:
         for count in dict.fromkeys(math.ceil(factor * len(instances)) for factor in (1.25, 1.5)):
             yield Relaxation(f"{count:,} instances of {name}", {f"services.{name}.instances": count})
     elif name in account.form.stores:
+        added = unused_name(account.tree, f"{name}_nodes")
         for size in (cores, 2 * cores):
-            own = {f"nodes.{name}_nodes": {"count": len(instances), "cores": size}}
+            own = {f"nodes.{added}": {"count": len(instances), "cores": size}}
             larger: dict[str, Any] = {f"nodes.{group}.cores": size for group in groups}
-            changes = larger or {**own, **account.change_store(name, {"nodes": f"{name}_nodes"})}
+            changes = larger or {**own, **account.change_store(name, {"nodes": added})}
             yield Relaxation(f"{size} cores for each server of {name}", changes)
 
 
@@ -285,7 +286,8 @@ def _bounded_concurrency(account: Account, name: str, most: int) -> Iterator[Rel
 
 def _isolation(account: Account, name: str, group: str) -> list[Relaxation]:
     """Return the change that moves a service to nodes of its own, like those of a group; none for a store."""
-    changes = {f"nodes.{name}_nodes": account.tree["nodes"][group], f"services.{name}.nodes": f"{name}_nodes"}
+    added = unused_name(account.tree, f"{name}_nodes")
+    changes = {f"nodes.{added}": account.tree["nodes"][group], f"services.{name}.nodes": added}
     return [Relaxation(f"{name} on nodes of its own", changes)] if name in account.form.services else []
 
 

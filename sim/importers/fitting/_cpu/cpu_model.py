@@ -11,6 +11,7 @@ from collections import defaultdict
 from collections.abc import Sequence
 from dataclasses import replace
 
+from sim.core.names import unique_name
 from sim.core.numbers import format_quantity
 from sim.importers.fitting._cpu.contention import CpuContentionEstimate
 from sim.importers.fitting._cpu.cpu_plan import CoreCount, CpuPlan, ServiceWorkload
@@ -25,7 +26,7 @@ from sim.importers.fitting._cpu.cpu_range import (
 from sim.importers.fitting._cpu.load_dependence import runs_in_parallel, saturated_cpu_scale
 from sim.importers.fitting._cpu.machine_speed import add_speed_variation, estimate_speed_variation
 from sim.importers.fitting._cpu.slowdown import SlowdownEstimator
-from sim.importers.fitting._writing.names import to_valid_identifier, unique_name
+from sim.importers.fitting._writing.names import to_valid_identifier
 from sim.importers.known import Basis, Fact, SharedHost, SystemFacts, UncertainRange
 from sim.scenario._calls.caller_scope import competing_share
 

@@ -10,6 +10,7 @@ from typing import Any
 
 import numpy as np
 
+from sim.core.names import unique_name
 from sim.core.units import plain_number
 from sim.importers.fitting._cpu.cpu_metrics import measured_cpu
 from sim.importers.fitting._cpu.cpu_plan import CpuPlan
@@ -25,7 +26,7 @@ from sim.importers.fitting._from_metrics.flows import RequestFlows
 from sim.importers.fitting._from_metrics.stalls import Stalls, split_stalls
 from sim.importers.fitting._writing.counts import percentages
 from sim.importers.fitting._writing.distributions import fit_distribution, format_duration
-from sim.importers.fitting._writing.names import endpoint_name, unique_name
+from sim.importers.fitting._writing.names import endpoint_name
 from sim.importers.fitting._writing.yaml_text import CommentedValue, without_own_comment
 from sim.importers.known import MeasuredLoad, ServiceLink, SystemPart
 from sim.importers.monitoring.latency import SIZE, FixedRandom

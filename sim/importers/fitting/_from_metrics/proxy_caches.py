@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from sim.importers.fitting._writing.names import unique_name
+from sim.core.names import unique_name
 from sim.importers.fitting._writing.yaml_text import CommentedValue
 from sim.importers.known import Basis, Fact, SystemFacts, UncertainRange
 from sim.model.forms.scalar import to_inline_yaml

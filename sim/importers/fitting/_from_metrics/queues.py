@@ -6,7 +6,7 @@ from collections import Counter, defaultdict
 from collections.abc import Container, Iterable, Sequence
 from dataclasses import dataclass, field, replace
 
-from sim.importers.fitting._writing.names import unique_name
+from sim.core.names import unique_name
 from sim.importers.known import Basis, Fact, QueueConsumer, ServiceLink, SystemFacts, SystemPart
 from sim.importers.manifests._calls.store_addresses import address_product, can_hold_jobs, is_general_database
 from sim.importers.products import name_suggests

@@ -10,12 +10,13 @@ from dataclasses import replace
 
 import numpy as np
 
+from sim.core.names import unique_name
 from sim.core.words import listed, truncate_names
 from sim.importers.fitting._from_traces.background_conflicts import MergeConflicts
 from sim.importers.fitting._limits.instances import count_instances
 from sim.importers.fitting._limits.limits import concurrency_at_starts
 from sim.importers.fitting._spans.recording import rows_by_group
-from sim.importers.fitting._writing.names import endpoint_name, unique_name
+from sim.importers.fitting._writing.names import endpoint_name
 
 NOTABLE_RATIO = 1.1
 """The possible overestimate of the capacity from which separate cores get a warning."""

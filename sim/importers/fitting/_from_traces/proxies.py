@@ -4,9 +4,8 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from sim.core.names import Endpoint
+from sim.core.names import Endpoint, unique_name
 from sim.importers.fitting._writing.distributions import fit_distribution
-from sim.importers.fitting._writing.names import unique_name
 from sim.importers.fitting._writing.yaml_text import CommentedValue
 from sim.importers.known import Basis, Fact, FittedHandler, SystemFacts, SystemPart
 from sim.importers.monitoring.latency import mix_latencies

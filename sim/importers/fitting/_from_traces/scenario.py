@@ -9,6 +9,7 @@ from typing import Any
 
 import numpy as np
 
+from sim.core.names import unique_name
 from sim.core.numbers import format_quantity
 from sim.importers.fitting._cpu.cpu_plan import CpuPlan
 from sim.importers.fitting._cpu.replicas import ReplicaPlacement
@@ -23,7 +24,6 @@ from sim.importers.fitting._limits.policies import InferredPolicy, infer_policie
 from sim.importers.fitting._spans.recording import Recording
 from sim.importers.fitting._spans.traffic import TracedTraffic, run_duration_s
 from sim.importers.fitting._writing.distributions import format_duration
-from sim.importers.fitting._writing.names import unique_name
 from sim.importers.fitting._writing.writer import ServiceSummaryRow
 from sim.importers.fitting._writing.yaml_text import count_with_noun
 from sim.importers.fitting.assumptions import (

@@ -10,8 +10,9 @@ from collections.abc import Container, Iterator
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
+from sim.core.names import unique_name
 from sim.core.words import listed, truncate_names
-from sim.importers.fitting._writing.names import to_valid_identifier, unique_name
+from sim.importers.fitting._writing.names import to_valid_identifier
 from sim.importers.fitting._writing.yaml_text import CommentedValue, without_comments, without_own_comment
 from sim.importers.fitting.assumptions import Assumption, insert_by_load
 from sim.importers.known import Basis, Fact, SystemFacts

@@ -9,12 +9,13 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
+from sim.core.names import unique_name
 from sim.core.numbers import format_quantity
 from sim.core.words import service_name_stem
 from sim.importers.fitting._inputs.pools import merge_replicas
 from sim.importers.fitting._inputs.reconciliation import main_unmatched_workload, reconcile_cpu_counters
 from sim.importers.fitting._inputs.runtimes import apply_exported_runtimes
-from sim.importers.fitting._writing.names import to_valid_identifier, unique_name
+from sim.importers.fitting._writing.names import to_valid_identifier
 from sim.importers.known import Fact, Keys, ServerRuntime, ServiceLink, SystemFacts, SystemPart
 from sim.importers.manifests._roles.containers import OWN_STORE
 from sim.importers.manifests._roles.store_settings import QUORUM_STORE, is_quorum_product

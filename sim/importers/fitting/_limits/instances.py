@@ -7,10 +7,10 @@ from typing import Any, NamedTuple
 import numpy as np
 from scipy import special
 
+from sim.core.names import unique_name
 from sim.importers.fitting._limits.capacities import ObservedLimits
 from sim.importers.fitting._limits.limits import MIN_WAITS, SIGNIFICANCE
 from sim.importers.fitting._spans.recording import Attempts, Recording, group_rows
-from sim.importers.fitting._writing.names import unique_name
 
 MIN_VISITS = 20
 """Minimum number of traced requests for inferring an instance's lifetime from the first and last request that it

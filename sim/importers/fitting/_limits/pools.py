@@ -13,6 +13,7 @@ from dataclasses import dataclass
 
 import numpy as np
 
+from sim.core.names import unique_name
 from sim.importers.fitting._limits import limits
 from sim.importers.fitting._limits.capacities import MIN_STARTS, ObservedCapacity, ObservedLimits
 from sim.importers.fitting._limits.limits import DetectedLimit
@@ -26,7 +27,6 @@ from sim.importers.fitting._spans.recording import (
     group_rows,
     rows_by_group,
 )
-from sim.importers.fitting._writing.names import unique_name
 
 MIN_IMPROVEMENT = 1.05
 """Factor by which a less likely connection pool hypothesis must explain more waiting time than a more likely one in

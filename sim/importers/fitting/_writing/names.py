@@ -5,13 +5,14 @@ from __future__ import annotations
 import re
 import unicodedata
 from collections import Counter, defaultdict
-from collections.abc import Callable, Container, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from ipaddress import ip_address
 from itertools import combinations
 
 import numpy as np
 
 from sim.core.errors import DsimError
+from sim.core.names import unique_name
 from sim.core.words import service_name_stem
 from sim.importers.telemetry.labels import ID, SpanLabel
 from sim.importers.telemetry.patterns import ANY_PATH
@@ -36,10 +37,6 @@ def to_valid_identifier(text: str, between: str = "-") -> str:
     """Return the valid scenario identifier that is closest to the text."""
     name = as_identifier(unicodedata.normalize("NFKC", text).strip("_-")[:MAX_NAME_LENGTH], between) or "unnamed"
     return f"_{name}" if name.lower() in ("default", "none") or resolve_scalar(name) != name else name
-
-
-def unique_name(name: str, taken: Container[str]) -> str:
-    return next(found for n in range(1, 1 << 30) if (found := name if n == 1 else f"{name}_{n}") not in taken)
 
 
 def service_names(labels: Sequence[SpanLabel], counts: np.ndarray, same: Mapping[str, str]) -> dict[str, str]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator
 
+from sim.accounting.settings import unused_name
 from sim.core.units import ascii_duration, plain_number
 from sim.model import Service
 from sim.search.linting.rule import LintFix, LintSuspicion, LintTrial, Urgency, rule
@@ -52,15 +53,16 @@ def _upgrade_trial(system: LintedSystem, service: Service, at_once: int) -> Lint
     length_s = FAULT_AT_S + 60.0 + min(len(service.instances) * (_boot_s(service) + 2.0 * DOWN_S), LONGEST_S)
     changes = dict(baseline_changes(system, 10.0 * math.ceil(length_s / 10.0)))
     pools = system.form.services[service.name].nodes
+    added = unused_name(system.form.given, POOL)
     if pools is None:
-        changes |= _dedicated_node_changes(system, service)
-    drain = f"drain: [{', '.join(pools or [POOL])}], at_once: {at_once}, for: {ascii_duration(DOWN_S)}"
+        changes |= _dedicated_node_changes(system, service, added)
+    drain = f"drain: [{', '.join(pools or [added])}], at_once: {at_once}, for: {ascii_duration(DOWN_S)}"
     how = "one after the other" if at_once == 1 else f"{at_once} at a time"
     changes["failures"] = f"{{trial: {{at: {ascii_duration(FAULT_AT_S)}, {drain}}}}}"
     return LintTrial(f"the nodes of {service.name} are upgraded, {how}", changes, Urgency.ROUTINE)
 
 
-def _dedicated_node_changes(system: LintedSystem, service: Service) -> dict[str, str]:
+def _dedicated_node_changes(system: LintedSystem, service: Service, pool: str) -> dict[str, str]:
     """Return overrides that give each instance its own node, with room for two more instances."""
     key, host = (
         f"services.{service.name}",
@@ -68,7 +70,7 @@ def _dedicated_node_changes(system: LintedSystem, service: Service) -> dict[str,
     )
     form = system.form.services[service.name]
     zones = f", zones: [{form.zone}]" if form.zone else ""
-    changes = {f"nodes.{POOL}": f"{{count: {service.most}, cores: {plain_number(3.0 * host.cores)}{zones}}}"}
+    changes = {f"nodes.{pool}": f"{{count: {service.most}, cores: {plain_number(3.0 * host.cores)}{zones}}}"}
     changes |= {f"{key}.zone": "null"} if form.zone else {}
     changes |= {f"{key}.cores": plain_number(service.instances[0].cores)} if form.cores is None else {}
-    return changes | {f"{key}.nodes": POOL}
+    return changes | {f"{key}.nodes": pool}
