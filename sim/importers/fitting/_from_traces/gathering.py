@@ -10,6 +10,7 @@ from functools import cache
 import numpy as np
 
 from sim.core.errors import DsimError
+from sim.core.names import unique_name
 from sim.core.words import listed, service_name_stem, truncate_names
 from sim.importers.fitting._from_traces.functions import find_functions
 from sim.importers.fitting._spans import clocks
@@ -404,17 +405,11 @@ class _RecordingBuilder:
             if part not in parts[service]:
                 more = {"job": "jobs", "untraced": "untraced"}.get(role, operation)
                 parts[service][part] = (
-                    names.unique_name(names.to_valid_identifier(f"{service}-{more}"), taken)
-                    if parts[service]
-                    else service
+                    unique_name(names.to_valid_identifier(f"{service}-{more}"), taken) if parts[service] else service
                 )
                 taken.add(parts[service][part])
             service = parts[service][part]
-            name = (
-                "main"
-                if role == "consumes"
-                else names.unique_name(names.endpoint_name(method, operation), used[service])
-            )
+            name = "main" if role == "consumes" else unique_name(names.endpoint_name(method, operation), used[service])
             used[service].add(name)
             found[key] = RecordedEndpoint(service, name, f"{method} {operation}".strip(), role)
         return [found[key] for key in self.keys]
