@@ -124,6 +124,8 @@ def check_notes(row: Row) -> None:
 def must_heal(row: Row, scenario: Scenario) -> bool:
     """Return False if the design itself keeps failing requests."""
     is_fanned_out = matches(row, ["entry=broadcast", "entry=scatter"])
+    copies_share_a_server = "hedge=tied" in row and matches(row, ["stick", "balance=pick_first"])
+    uses_nginx = any(feature.startswith("balance=nginx") for feature in row)
     return not (
         "service=leader_elected" in row  # a policy can keep a caller with the standbys, which answer with errors
         or ("eject=grpc" in row and matches(row, ["hedge"]))  # gRPC counts each cancelled copy as a failure
@@ -135,8 +137,8 @@ def must_heal(row: Row, scenario: Scenario) -> bool:
         or (row >= {"store=redlock", "entry=broadcast", "block=lock"} and matches(row, ["autoscale"]))
         # Likewise with Consul, whose client sleeps for 5 s if the winner has released the lock before it looks again.
         or ("store=consul" in row and is_fanned_out and matches(row, ["block=lock", "step=guard"]))
-        # A tied copy finds no second server, or meets its own saga there. The breaker counts that as a failure.
-        or ("hedge=tied" in row and matches(row, ["breaker"]) and matches(row, ["stick", "balance=pick_first"]))
+        # The breaker counts the failure of a tied copy: nginx tries no server twice, and a saga does not start twice.
+        or (copies_share_a_server and matches(row, ["breaker"]) and (uses_nginx or "block=saga" in row))
         # An instance that is replaced while it is down never deregisters, and self-preservation keeps it listed.
         or (row >= {"registry=eureka", "fault=crash"} and matches(row, ["rollout"]))
         or any(re.search("keys without a server|broadcasts to", str(note)) for note in scenario_notes(scenario))
