@@ -22,13 +22,16 @@ def backlog_sentence(outline: Outline, runs: Sequence[Run], queue: str, consumer
     backlog = backlog_by_window(runs[0], outline, queue)
     peak = int(np.argmax(backlog))
     start = max(np.flatnonzero(backlog[:peak] <= 0.05 * backlog[peak]).tolist(), default=0)
-    grows = [start <= window < peak for window in range(len(backlog) - 1)]
+    # The first and the last window of the growth also cover some time before and after it.
+    margin = int(peak - start > 2)
+    grows = [start + margin <= window < peak - margin for window in range(len(backlog) - 1)]
     handled = dict(runs[0].windows.columns_of_scopes("service", [consumer]))[consumer]["ok"][1:][grows].sum()
     if not (length_s := sum(grows) * outline.run.window_s):
         return f"Messages wait in {queue}"
     more = (backlog[1:] - backlog[:-1])[grows].sum()
     # Consumers may process the same messages repeatedly.
-    done = max(published - more, 0.0) if (published := _published_count(runs[0], source, grows)) else handled
+    published = _published_count(runs[0], source, grows)
+    done = max(published - more, 0.0) if published and handled else handled
     rates = (format_quantity(count / length_s, digits=2) for count in (done, done + more))
     text = "While {} grows, {} finishes {} messages a second; {} arrive".format(queue, consumer, *rates)
     unfinished = dict(runs[0].windows.columns_of_scopes("queue", [queue]))[queue]["in_system"]

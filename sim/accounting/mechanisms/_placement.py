@@ -85,7 +85,8 @@ def failure_domains(account: Account) -> Iterator[Resource]:
             edges = [edge for edge in account.edges if edge.to.service == name and not edge.policy.health]
             checks = account.calls.change(edges, "health", {"haproxy": FAST_CHECKS})
             checked = Relaxation(f"{spread.text}, with health checks", {**spread.changes, **checks})
-            relaxations = [spread, checked] if count == len(places) and name in account.form.services else [spread]
+            needs_checks = checks and count == len(places) and name in account.form.services
+            relaxations = [spread, checked] if needs_checks else [spread]
             text = f"{subject} share the {domain} {failed}"
             yield Resource((name,), text, relaxations, SOURCE_OF_LOAD * count / len(places), contributes=True)
 

@@ -209,9 +209,8 @@ def single_instances(account: Account) -> Iterator[Resource]:
             checks = account.calls.change(
                 [e for e in account.edges if e.to.service == name], "health", {"haproxy": FAST_CHECKS}
             )
-            second = Relaxation(
-                f"2 instances of {name}, with health checks", {**more_instances(account, name, 2).changes, **checks}
-            )
+            text = f"2 instances of {name}, with health checks" if checks else f"2 instances of {name}"
+            second = Relaxation(text, {**more_instances(account, name, 2).changes, **checks})
             yield Resource((name,), f"{name} has only one instance", [second], STRUCTURAL)
 
 

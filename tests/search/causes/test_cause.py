@@ -238,3 +238,28 @@ def test_no_fix_removes_the_writes_to_a_guarded_resource() -> None:
 def test_no_hint_suggests_dropping_a_guarded_write() -> None:
     cause = sim.why(sim.run("locks", variants=["fencing"], workers=1))["fencing"]
     assert cause.no_fix == "None found among the design choices"
+
+
+def consumer_outage(at_s: float, for_s: float, instances: int) -> sim.Scenario:
+    """Each instance handles 20 messages a second, and together they are 75 % utilized."""
+    text = f"""
+run: {{duration: 70s, warmup: 0s, window: 2s, replications: 1}}
+stores: {{jobs: {{rabbitmq: {{queues: {{mail: {{}}}}}}}}}}
+services: {{mailer: {{instances: {instances}, io: 50ms, consume: {{jobs.mail: {{prefetch: 1}}}}}}}}
+traffic: {{u: {{to: jobs.mail, arrivals: constant({15 * instances}/s)}}}}
+failures: {{gone: {{at: {at_s}s, crash: mailer-1, for: {for_s}s}}}}
+"""
+    return sim.load_text(text, "a.yaml")
+
+
+@pytest.mark.parametrize("instances", [1, 2])
+@pytest.mark.parametrize("at_s, for_s", [(10, 10), (10.3, 10), (11, 12), (11.5, 15)])
+def test_the_rates_of_a_growing_queue_are_those_during_the_outage(at_s: float, for_s: float, instances: int) -> None:
+    told = answer(sim.run(consumer_outage(at_s, for_s, instances)), "baseline").why
+    assert f"finishes {20 * (instances - 1)} messages a second; {15 * instances} arrive" in told
+
+
+@pytest.mark.slow
+def test_the_fix_for_a_single_consumer_promises_no_health_checks() -> None:
+    told = str(sim.why(sim.run(consumer_outage(10, 20, 1)))["baseline"])
+    assert "2 instances of mailer" in told and "health checks" not in told
