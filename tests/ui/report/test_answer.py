@@ -197,3 +197,11 @@ def test_a_variant_name_is_never_read_as_part_of_the_title(name: str) -> None:
     assert plan_and_title(results)[1].endswith(f" ms with “{name}”")
     results.of(name)[0].violations = ["two leaders"]
     assert plan_and_title(results)[1].startswith(f"An invariant is violated in variant “{name}”")
+
+
+@pytest.mark.slow
+def test_a_picture_names_only_compared_metrics_and_gives_a_fault_its_row() -> None:
+    figure = answer(sim.run("watch-commit", workers=1))
+    assert title(figure) == "The variants are about equal in throughput and availability"
+    labels = {text.get_text() for axes in figure.axes for text in axes.texts}
+    assert labels >= {"a coordinator crashes", "row 2: its decision is lost"}

@@ -214,12 +214,21 @@ def draw_timeline(axes: Axes, timeline: Timeline, width_in: float) -> None:
     axes.set_xlim(0.0 if from_s < 0.02 * timeline.until_s else from_s, timeline.until_s)
     lines = 0
     if len(starts_s) <= MOST_FAULT_LABELS:
-        lines = label_faults(axes, timeline.until_s, starts_s, width_in, style.SMALL)
+        labelled = {_fault_label(name, timeline.rows): start_s for name, start_s in starts_s.items()}
+        lines = label_faults(axes, timeline.until_s, labelled, width_in, style.SMALL)
     label, scale = capitalized(timeline.label), f"0 to {_format_level(top, timeline.unit)}"
     separator = " " if 0.9 * style.CHAR_WIDTH_IN * len(f"{label}, {scale}") <= width_in else "\n"
     axes.set_title(f"{label},{separator}{scale}", pad=6 + 1.2 * style.SMALL * lines)
     style.set_time_axis(axes, timeline.until_s)
     axes.grid(visible=False)
+
+
+def _fault_label(name: str, rows: Sequence[TimelineRow]) -> str:
+    """Return a fault's label. It is drawn above the first row, so it names the fault's rows if they are others."""
+    numbers = [number for number, row in enumerate(rows, 1) if any(event[0] == name for event in row.events)]
+    if numbers[0] == 1:
+        return name
+    return f"{'rows' if len(numbers) > 1 else 'row'} {', '.join(map(str, numbers))}: {name}"
 
 
 def _draw_row(axes: Axes, timeline: Timeline, row: TimelineRow, floor: float) -> None:

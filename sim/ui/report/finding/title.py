@@ -223,6 +223,8 @@ def _no_difference_sentence(comparison: Comparison) -> str:
         if word := comparison.decided(variant):
             verdict = f"{'a trade-off' if word == 'trade-off' else word}: {comparison.overall[variant].text}"
             return f"compared with {_variant_names([comparison.baseline])}, {_variant_names([variant])} is {verdict}"
-    if primary and all(verdict.word == "equal" for verdict in comparison.overall.values()):
-        return f"the variants are about equal in {listed(dict.fromkeys(subject(entry.label) for entry in primary))}"
+    unproven = {subject(entry.label) for entry in primary if entry.verdict != "equal"}
+    equal = [name for name in dict.fromkeys(subject(entry.label) for entry in primary) if name not in unproven]
+    if equal and all(verdict.word == "equal" for verdict in comparison.overall.values()):
+        return f"the variants are about equal in {listed(equal)}"
     return f"the variants do not differ significantly after {comparison.replications} runs each"
