@@ -8,11 +8,14 @@ from pathlib import PurePath
 
 from sim.answer.claims import _SIGNS, _measured_text, space_before_unit
 from sim.engine.measures import CLAIMED
+from sim.engine.measures._workloads import guarantees
 from sim.experiment import Results
 from sim.experiment._running.pool import JobCancelled
 from sim.experiment._verdicts.judging import judge_claim
+from sim.model import Model
 from sim.model.claims import Claim
 from sim.scenario._yaml.reader import read_tree
+from sim.search._counterexamples.plans import workloads_of
 from sim.search.challenges._lab_grading import grade_code
 from sim.search.challenges.challenge import Challenge
 from sim.search.challenges.definition import _parse_challenge
@@ -74,14 +77,28 @@ def _goal(claim: Claim) -> Line:
 
 
 def scores(challenge: Challenge, results: Results) -> list[Line]:
-    """Return the value of each claim of the goal and the budget, and whether it holds, which may be unknown."""
+    """Return the value of each claim of the goal and the budget, and whether it holds, which may be unknown.
+
+    The few scripted operations of a counterexample test only the guarantees, so its other claims are not judged.
+    """
+    model = results.scenario.resolve(results.variants[0]) if results.scenario else None
+    is_counterexample = model is not None and _scripts(model) != _scripts(challenge.definition.start.model)
+    guaranteed = {measure.claim for measure in guarantees().values()}
     claims = *challenge.definition.goal, *challenge.definition.budget
-    found = []
-    for judged in (judge_claim(results, claim, results.variants[0]) for claim in claims):
+    found: list[Line] = []
+    for claim in claims:
+        if is_counterexample and claim.metric not in guaranteed:
+            found.append({"value": "–", "detail": "not judged in a counterexample", "is_met": None})
+            continue
+        judged = judge_claim(results, claim, results.variants[0])
         value, text = judged.value.value, _measured_text(judged)
         is_met = None if math.isnan(value) and judged.status == "undecided" else claim_holds(judged)
         found.append({"value": "∞" if math.isinf(value) else text, "detail": judged.reason or text, "is_met": is_met})
     return found
+
+
+def _scripts(model: Model) -> list[object]:
+    return [choice.params.get("script") for workload in workloads_of(model) for choice in workload.sources.values()]
 
 
 def grade(challenge: Challenge, text: str, is_wanted: IsWanted) -> Line:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import shlex
 from collections.abc import Mapping
 from pathlib import Path
@@ -165,10 +166,22 @@ def _grade_file(
     if grade.is_passed:
         return
     can_repeat = grade.repeat_command and isinstance(path, Path) and path.suffix.lower() not in LINK_SUFFIXES
-    commands = [f"To repeat the first failed test: {grade.repeat_command}"] if can_repeat else []
+    commands = _repeat_instructions(name, grade.repeat_command) if can_repeat else []
     commands += [f"For a hint: dsim challenge hint {shlex.quote(name)} 1"] if exercise.definition.hints else []
     print("", *map(escape_control_characters, commands), sep="\n")
     raise typer.Exit(ExitStatus.VIOLATED)
+
+
+def _repeat_instructions(name: str, command: str) -> list[str]:
+    """Return how to run a failed test's command. A lab is handed in without its scenario, so that may be missing."""
+    program, verb, scenario, *options = shlex.split(command)
+    lines = []
+    if not Path(scenario).exists():
+        starter = "starter_" + re.sub(r"\W", "_", Path(name).stem)
+        command = shlex.join([program, verb, f"{starter}.yaml", *options])
+        if not Path(f"{starter}.yaml").exists():
+            lines.append(f"To write the lab's scenario: dsim challenge start {shlex.quote(name)} --out {starter}.py")
+    return [*lines, f"To repeat the first failed test: {command}"]
 
 
 def _grade_folder(

@@ -19,7 +19,7 @@ from sim.search.challenges import _lab_grading, _lab_search
 from sim.search.challenges._lab_code import execute_solution
 from sim.search.challenges.definition import _bundled_files, catalog_files
 from sim.search.challenges.grading import Grade, grading_seed
-from sim.ui._site.challenges import scenario_file
+from sim.ui._site.challenges import scenario_file, scores
 from sim.ui._site.exercise import Exercise
 from sim.ui._site.pool import InProcessPool
 from sim.ui.cli import app
@@ -198,3 +198,22 @@ def test_the_editor_completes_every_member_of_a_process() -> None:
     source = (Path(__file__).parents[3] / "frontend/src/editor/python-editor.ts").read_text()
     members = {name for name in (*dir(sim.Process), *Operations.__annotations__) if not name.startswith(("_", "on_"))}
     assert members == set(re.findall(r'^  (\w+): "', source, re.MULTILINE))
+
+
+@pytest.mark.slow
+def test_a_failure_can_be_repeated_from_the_handed_in_file_alone() -> None:
+    Path("my_unique_ids.py").write_text(sim.challenge("unique-ids").starting_text)
+    graded = CliRunner().invoke(app, ["challenge", "grade", "unique-ids", "my_unique_ids.py", "--run-code"])
+    commands = re.findall("^To .*?: dsim (.*)", graded.output, re.MULTILINE)
+    outputs = [CliRunner().invoke(app, shlex.split(command)).output for command in commands]
+    assert "repeats" in outputs[-1]
+
+
+@pytest.mark.slow
+def test_the_replay_of_a_counterexample_judges_only_the_guarantees() -> None:
+    lab = sim.challenge("unique-ids")
+    execute_solution(lab.starting_text, "my_lab.py")
+    (test,) = _lab_search.search_tests(lab.definition, "my_lab.yaml", 1, lambda text: None)
+    results = sim.run(sim.load_text(scenario_file(lab, "", test._overrides).text, "my_lab.yaml"), workers=1)
+    unique, *others = (score["is_met"] for score in scores(lab, results))
+    assert unique is False and set(others) == {None}
