@@ -15,7 +15,7 @@ from nbformat import NotebookNode
 from tools.notebooks import FOLDER, WIDGET
 
 NOTEBOOKS = sorted(FOLDER.glob("*.ipynb"))
-LONG = ("02", "04", "05", "06", "07", "08", "10", "11", "13", "15", "16", "17", "18", "19", "20", "21")
+LONG = ("02", "04", "05", "06", "07", "08", "10", "11", "13", "15", "16", "17", "18", "19", "20", "21", "23", "24")
 PARTS = ("Prediction", "Simulation", "Theory", "Break it", "Exercises")
 FEW = """
 import warnings
