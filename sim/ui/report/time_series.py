@@ -6,6 +6,7 @@ import math
 from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
+from itertools import compress
 from textwrap import shorten
 from typing import Any
 
@@ -94,7 +95,8 @@ def time_series(results: Results, source: str | None = None) -> style.Picture:
     _latency_axis(grid[0][1], [series for _, series in all_series], longest_s)
     for axes in grid[-1]:
         style.set_time_axis(axes, until_s)
-    lines = [Line2D([], [], label=name, **look) for name, look in QUANTILES.items()]
+    drawn = ~np.isnan(np.hstack([series.latency_s for _, series in all_series])).all(axis=1)
+    lines = [Line2D([], [], label=name, **look) for name, look in compress(QUANTILES.items(), drawn)]
     warmup = style.legend_patches({"warm-up": style.PALE} if results.runs[0].warmup_s else {})
     style.draw_legend(figure, results.title, [*style.legend_patches(style.OUTCOME_COLOURS), *reversed(lines), *warmup])
     if has_random_faults(results):
@@ -157,12 +159,14 @@ def _draw_rates(axes: Axes, series: GroupSeries) -> None:
 
 
 def _draw_latencies(axes: Axes, series: GroupSeries, longest_s: float) -> None:
-    """Draw the latency quantiles, with failures above the longest latency. Lines bridge windows with too few
-    requests."""
+    """Draw the latency quantiles, with failures above the longest latency. Windows with too few requests are gaps,
+    and a value between two gaps is a dot."""
     for look, latency_s in zip(QUANTILES.values(), series.latency_s, strict=True):
-        known = ~np.isnan(latency_s)
-        heights = np.minimum(latency_s[known], FAILURE_HEIGHT * longest_s)
-        axes.plot(series.at_s[known], heights, solid_joinstyle="round", **look)
+        known = np.pad(~np.isnan(latency_s), 1)
+        is_alone = known[1:-1] & ~known[:-2] & ~known[2:]
+        dots = {"marker": "o", "markersize": look["linewidth"], "markevery": is_alone.tolist()}
+        heights = np.minimum(latency_s, FAILURE_HEIGHT * longest_s)
+        axes.plot(series.at_s, heights, solid_joinstyle="round", **look, **dots)
 
 
 def _draw_instances(axes: Axes, group: PlotGroup, results: Results) -> None:

@@ -160,3 +160,13 @@ def test_bimodal_outcomes_are_shown_not_averaged() -> None:
     assert (worse.group.label, better.group.label) == ("base, 3 of 6 runs",) * 2
     assert worse.rates[0, -1] == 0.0
     assert better.rates[0, -1] == pytest.approx((84 + 40) / 2.0)
+
+
+def test_windows_with_too_few_requests_are_gaps_and_a_lone_value_is_a_dot() -> None:
+    found = results()
+    for replication in found.of("base"):
+        replication.series.loc[replication.series["window_start_s"].isin(STARTS[1:3]), "p99_s"] = math.nan
+        replication.windows = series_from_frame(replication.series)
+    p99 = time_series(found, "users").axes[1].lines[0]
+    assert np.isnan(p99.get_ydata()).tolist() == [False, True, True, False, False]
+    assert list(p99.get_markevery()) == [True, False, False, False, False]
