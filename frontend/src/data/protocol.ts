@@ -152,6 +152,8 @@ export interface Structure {
   groups: { first: string; within: number | null }[];
   group_of: Record<string, number>;
   unfolded: number[];
+  /** The services of each registry that has any. */
+  listed?: Record<string, string[]>;
   knobs: Control[];
 }
 

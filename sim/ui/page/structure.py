@@ -93,6 +93,8 @@ class SystemLayout:
     """The columns, ordered by call depth."""
     cells: tuple[Cell, ...]
     calls: tuple[CallArrow, ...]
+    _listed: tuple[tuple[str, tuple[str, ...]], ...] = ()
+    """Each registry with the services that it lists."""
 
     def __repr__(self) -> str:
         return f"<SystemLayout: {', '.join(f'{call.caller} → {call.callee}' for call in self.calls)}>"
@@ -116,6 +118,7 @@ class SystemLayout:
             **_shallow_field_dict(self),
             **parts,
             "calls": calls,
+            "listed": dict(self._listed),
             **groups,
             "unfolded": sorted(folding.groups_to_expand()),
         }
@@ -128,7 +131,7 @@ class SystemLayout:
 
 def _shallow_field_dict(part: Any) -> dict[str, Any]:
     """Return a dataclass's fields without the deep copies of `asdict`, which take ten times as long."""
-    return {name: getattr(part, name) for name in part.__slots__}
+    return {name: getattr(part, name) for name in part.__slots__ if not name.startswith("_")}
 
 
 def structure_of(scenario: ScenarioLike, variant: str | None = None) -> SystemLayout:
@@ -157,6 +160,7 @@ def build_structure(model: Model) -> SystemLayout:
         columns,
         tuple(cell for number, machines in enumerate(rows) for cell in _row_cells(number, machines)),
         calls,
+        tuple((one.name, one.services) for one in model.directories if one.services),
     )
 
 

@@ -77,7 +77,8 @@ def test_url_shortener_has_a_share_of_writes_and_a_hit_ratio(canvas):
     canvas.enter("Share of writes", "10 %")
     assert [one["weight"] for one in canvas.design()["services"]["web"]["steps"][1]["choose"]] == ["90%", "10%"]
     canvas.answer()
-    expect(canvas.item("stores.cache")).to_contain_text(re.compile(r"hits 8\d %"))
+    canvas.tab.evaluate("page.seek(0.9 * page.clock.end_s)")  # the cache is warm by then
+    expect(canvas.item("stores.cache")).to_contain_text(re.compile(r"hits [89]\d %"))
 
 
 def test_order_pipeline_shows_its_backlog_and_only_its_own_brokers_settings(canvas):

@@ -2,8 +2,9 @@
 
 import { ViewportPortal } from "@xyflow/react";
 import { textWidth } from "../../common/text";
-import type { Graph, Part } from "../model/graph";
+import type { Part } from "../model/graph";
 import type { Frame } from "../model/zones";
+import type { FoldedGraph } from "./folding";
 import { arrowhead, centreOf, curveBetween, moved, overlap, pathOf, pointAlong } from "./geometry";
 
 const MAX_ARROWS = 3; // of each kind; beyond that, the nearest part stands for all
@@ -12,7 +13,12 @@ const LABEL = { font: 11.5, height: 16, shares: [0.5, 0.35, 0.65, 0.2, 0.8] };
 export type DiscoveryLink = ReturnType<typeof discoveryLinks>[number];
 
 /** A link gets a label only where it covers nothing that is `occupied`. */
-export function discoveryLinks({ parts, connections }: Graph, cards: Map<string, Frame>, occupied: Frame[]) {
+export function discoveryLinks(
+  { parts, connections, standIns }: FoldedGraph,
+  listed: Part[],
+  cards: Map<string, Frame>,
+  occupied: Frame[],
+) {
   const registry = cards.get("registry");
   if (!registry) return [];
   const taken = [...occupied];
@@ -33,12 +39,14 @@ export function discoveryLinks({ parts, connections }: Graph, cards: Map<string,
     return { id: `${from}>${to}`, points, text, label };
   }
 
-  const services = parts.filter(({ kind }) => kind === "service");
+  const services = [...new Set(listed.map(({ id }) => standIns.get(id)!))];
   const users = parts.filter(
-    (part) => part.kind === "users" && connections.some(({ from, to }) => from === part && to.kind === "service"),
+    (part) => part.kind === "users" && connections.some(({ from, to }) => from === part && services.includes(to)),
   );
   return [
-    ...few(services).map(({ id }) => link(id, "registry", services.length > MAX_ARROWS ? "all listed" : "listed")),
+    ...few(services).map(({ id }) =>
+      link(id, "registry", services.length > MAX_ARROWS ? `${listed.length} listed` : "listed"),
+    ),
     ...few(users).map(({ id }) => link("registry", id, "addresses")),
   ];
 }

@@ -3,7 +3,7 @@
 import { controlTarget } from "../../panels/control-target";
 import { shownText } from "../forms/wording";
 import type { Instance } from "../inside/instances";
-import { type Connection, type Graph, type Part, partName } from "../model/graph";
+import { type Connection, type Graph, type Part, refersTo } from "../model/graph";
 import { at, type Design, differences, entries, inline, names } from "../model/tree";
 import type { FoldedGraph } from "./folding";
 import type { Scene } from "./scene";
@@ -62,9 +62,12 @@ export function callEdges(design: Design, graph: Graph, scene: Scene, control: s
 }
 
 /** The simulated `instances` are counted if there are any, since a slider may have changed their number. */
-export function summary(design: Design, part: Part, instances: Instance[]) {
+export function summary(design: Design, part: Part, instances: Instance[], listed: number) {
   const value = at(design, ...part.path);
-  if (part.kind === "registry") return "lists all services";
+  if (part.kind === "registry")
+    return listed === names(design.services).length
+      ? "lists all services"
+      : `lists ${listed} service${listed === 1 ? "" : "s"}`;
   const shards = at(design, ...part.settings, "shards", "count") ?? at(design, ...part.settings, "shards");
   if (Number(shards) > 1) return `${shards} shards`;
   if (part.product === part.name) return "store";
@@ -79,9 +82,7 @@ export function summary(design: Design, part: Part, instances: Instance[]) {
 function note(design: Design, { from, to, uses }: Connection) {
   if (to.kind === "queue" && uses.some(({ path }) => path.includes("relay"))) return "outbox";
   const caller = at(design, ...from.path);
-  const own = entries(at(caller, "calls")).flatMap(([callee, policy]) =>
-    partName(callee) === to.name ? [policy] : [],
-  );
+  const own = entries(at(caller, "calls")).flatMap(([callee, policy]) => (refersTo(callee, to.name) ? [policy] : []));
   const labels = { cache: "cached", breaker: "breaker", hedge: "hedged", retry: "retries" };
   const has = (key: string) =>
     [caller, ...own].some((policy) => (at(policy, key) ?? "none") !== "none" && at(policy, key, "attempts") !== 1);

@@ -24,8 +24,14 @@ const labelOf = ({ frame, text }: { frame: Frame; text: string }) => ({
   height: 19,
 });
 
-/** Return the frames of a fault's labels. */
-export const fenceLabels = (fault: NetworkFault, scene: Scene) => marksOf(fault, scene).fences.map(labelOf);
+/** Return the frames of a fault's labels and icons. */
+export function fenceLabels(fault: NetworkFault, scene: Scene) {
+  const { fences, links } = marksOf(fault, scene);
+  return [
+    ...fences.map(labelOf),
+    ...links.map((points) => padded({ ...pointAlong(points, 0.5), width: 0, height: 0 }, 10)),
+  ];
+}
 
 export function NetworkFaultMarks({ page, scene, fault }: { page: Page; scene: Scene; fault: NetworkFault }) {
   const isActive = usePage(page, () => isActiveAt(fault, page.clock.time_s));
@@ -62,14 +68,19 @@ function marksOf({ condition, directions }: NetworkFault, scene: Scene) {
   const boxesOf = (side: Set<string>) =>
     [...members.keys()].filter((box) => members.get(box)!.some(({ name }) => side.has(name)));
   const links = new Map<string, Point[]>();
+  let hasOmitted = false;
   for (const [senders, receivers] of sides.map((ends) => ends.map(boxesOf)))
     for (const from of senders)
       for (const to of receivers) {
-        const call = scene.routes.get(`${from.part.id}>${to.part.id}`);
+        const call =
+          scene.routes.get(`${from.part.id}>${to.part.id}`) ?? scene.routes.get(`${to.part.id}>${from.part.id}`);
         const arePeers = from !== to && from.part === to.part && Boolean(call || from.part.kind !== "service");
         const key = String([from, to].map(({ x, y }) => `${x} ${y}`).sort());
         if (call && "block" in from && "block" in to) links.set(key, call.points);
-        else if (arePeers && links.size < MAX_LINKS) links.set(key, scene.curve(from, to));
+        else if (arePeers || (call && from !== to && condition === "cut")) {
+          if (links.size < MAX_LINKS) links.set(key, scene.curve(from, to));
+          else hasOmitted ||= !links.has(key);
+        }
       }
 
   const smaller = sides.flat().reduce((least, side) => (side.size < least.size ? side : least));
@@ -88,5 +99,8 @@ function marksOf({ condition, directions }: NetworkFault, scene: Scene) {
     fences.push({ frame: padded(box, 5), text: count < all.length ? `${count} of ${all.length} ${text}` : text });
   }
   if (text === "cut off" && fences.length > 1) for (const fence of fences) fence.text += " together";
-  return { links: [...links.values()], fences: !isComplete && links.size && condition === "cut" ? [] : fences };
+  return {
+    links: [...links.values()],
+    fences: !isComplete && !hasOmitted && links.size && condition === "cut" ? [] : fences,
+  };
 }

@@ -70,10 +70,14 @@ export function readingsAt({ result, structure }: Outcome, time_s: number, compa
     return starts_s.map((_, window) => own.reduce((sum, series) => sum + (series[window] ?? 0), 0));
   }
 
+  /** Return the ratio at this time as in its chart, which is null without lookups, or else the mean of the run. */
   function hitRatio(part: Part) {
     const own = (result.caches ?? []).filter(([name]) => partsOf(name).includes(part.name));
     const sum = (column: 1 | 2) => own.reduce((total, counts) => total + counts[column], 0);
-    return (part.kind === "cache" || part.role === "cdn") && sum(2) ? sum(1) / sum(2) : undefined;
+    if ((part.kind !== "cache" && part.role !== "cdn") || !sum(2)) return undefined;
+    if (servers.get(part.name)?.instances.every((name) => states.get(name) === "down")) return { ratio: 0 };
+    const chart = result.charts?.find(({ title }) => title === `Hit ratio of ${part.name}`);
+    return chart ? { ratio: chart.values[index] } : { ratio: sum(1) / sum(2), isMean: true };
   }
 
   return {

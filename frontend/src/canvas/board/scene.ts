@@ -6,7 +6,7 @@ import type { EventLog } from "../../data/event-log";
 import type { Structure } from "../../data/protocol";
 import { tileSize } from "../inside/fields";
 import { arrangeTiles, type Block, type Instance, instancesOf, type Tile, visibleInstances } from "../inside/instances";
-import type { Graph, Part } from "../model/graph";
+import { type Graph, listedServices, type Part } from "../model/graph";
 import type { Design } from "../model/tree";
 import { CARD, type Frame, framesOf, type Point, zoneAt } from "../model/zones";
 import { type DiscoveryLink, discoveryLinks } from "./discovery";
@@ -59,7 +59,8 @@ export function contentsOf(part: Part, input: SceneInput): Contents {
   const framed = part.kind === "users" ? [] : framesOf(design).flatMap(({ name }) => (name === home ? [] : name));
   const guests = shown.filter(({ zone }) => framed.includes(zone)).map((instance) => ({ ...instance, ...size }));
   const isPartial = isOpen && shown.length < all.length;
-  const text = more ? `+${more} more` : isPartial ? partialSummary(shown, all) : summary(design, part, all);
+  const listed = part.kind === "registry" ? listedServices(design, input.whole, structure).length : 0;
+  const text = more ? `+${more} more` : isPartial ? partialSummary(shown, all) : summary(design, part, all, listed);
   const name = (font: number) => textWidth(part.name, font, true);
   if (!isOpen) {
     const width = Math.max(CARD.width, name(18) + 64, name(24) + 22, textWidth(text, 12.5) + 66);
@@ -140,7 +141,8 @@ export class Scene {
     const cards = [...this.cards.values()];
     for (const { id, from, to } of graph.connections)
       this.routes.set(id, route(this.cards.get(from.id)!, this.cards.get(to.id)!, cards, isUpright));
-    this.discovery = discoveryLinks(graph, this.cards, separateLabels(this.routes.values(), cards));
+    const listed = listedServices(design, whole, structure);
+    this.discovery = discoveryLinks(graph, listed, this.cards, separateLabels(this.routes.values(), cards));
     const bends = this.discovery.map(({ points }) => ({ ...pointAlong(points, 0.5), width: 0, height: 0 }));
     this.bounds = padded(boundsOf([...cards, ...this.frames, ...bends]), MARGIN);
     const title = (card: Contents & Frame) => ({ ...card, width: Math.min(card.width, 220), height: OPEN.header - 6 });

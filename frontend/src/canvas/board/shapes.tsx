@@ -150,6 +150,7 @@ function Load({ part }: { part: Part }) {
   const up = `${running}/${instances.length} up`;
   const count = instances.length < 100 ? up : `${running} up`; // the summary has the total
   const hits = readings.hitRatio(part);
+  const share = hits ? hits.ratio : utilization;
   const level = utilization > 0.9 ? "saturated" : utilization > 0.7 ? "high" : "";
   return (
     <span className="reading">
@@ -168,17 +169,21 @@ function Load({ part }: { part: Part }) {
               {briefRate(Math.round(queued))} queued
             </span>
           )}
-          <span className={`meter ${hits === undefined ? level : "hits"}`}>
-            <i style={{ width: `${100 * (hits ?? utilization)}%` }} />
+          <span className={`meter ${hits === undefined ? level : hits.isMean ? "mean" : "hits"}`}>
+            <i style={{ width: `${100 * (share ?? 0)}%` }} />
           </span>
           <span
             className="utilization"
-            title={hits === undefined ? "Utilization on its busiest machine" : "Hit ratio of the whole run"}
+            title={
+              hits === undefined
+                ? "Utilization on its busiest machine"
+                : `Hit ratio ${hits.isMean ? "of the whole run" : "at this time"}`
+            }
           >
             <small className={hits === undefined ? "" : "essential"}>
-              {hits === undefined ? (part.kind === "service" ? "CPU" : "busy") : "hits"}{" "}
+              {hits === undefined ? (part.kind === "service" ? "CPU" : "busy") : hits.isMean ? "avg hits" : "hits"}{" "}
             </small>
-            {percent(hits ?? utilization)}
+            {share === null ? "–" : percent(share)}
           </span>
         </>
       )}

@@ -13,7 +13,7 @@ const SHARES = [0.5, 0.38, 0.62, 0.26, 0.74, 0.14, 0.86];
 const SIDES = [1, -1, 0]; // beside the arrow if possible, so that its dots stay visible
 const GAP = 2;
 
-type Anchor = { event: LogEvent } & ({ points: Point[] } | { box: Frame });
+type Anchor = { event: LogEvent; text: string } & ({ points: Point[] } | { box: Frame });
 
 /** Wrap a message's text. A long one is reduced to its beginning; a step shows all of it below the picture. */
 export function labelLines(text: string, width: number, font: number, most: number) {
@@ -51,7 +51,7 @@ export function placeLabels(anchors: Anchor[], { obstacles, bounds }: Scene, res
 }
 
 function candidates(anchor: Anchor, bounds: Frame) {
-  const { text } = anchor.event;
+  const { text } = anchor;
   const words = text.split(" ", 20).map((word) => textWidth(word, LABEL.font));
   return [LABEL.width, Math.min(Math.max(0.55 * LABEL.width, ...words), LABEL.width)].flatMap((room) => {
     const lines = labelLines(text, room, LABEL.font, LABEL.lines);

@@ -9,6 +9,7 @@ import { fenceLabels, isActiveAt } from "../board/network";
 import type { Scene } from "../board/scene";
 import { usePage } from "../hooks";
 import { LABEL, placeLabels } from "./labels";
+import { transitOf } from "./transit";
 
 const LINGER_S = 0.5; // of wall-clock time
 const MAX_LINGERING = 10;
@@ -77,18 +78,14 @@ export function Messages({ page, scene, log }: { page: Page; scene: Scene; log: 
     const [from, target] = [scene.boxOf(place), scene.boxOf(to ?? "")];
     return from && target && scene.curve(from, target);
   };
+  const transit = (event: LogEvent) => transitOf(page, log, event);
   const classOf = (event: LogEvent) =>
     [
       event.kind === "message" ? messageClass(log, event) : `remark ${log.isWrong(event.text) ? "is-failure" : ""}`,
       event.kind === "message" && event.end_s === null ? "lost" : "",
+      transit(event).isBlocked ? "blocked" : "",
       event === stepped ? "current" : log.endOf(event) <= time_s && event.to ? "arrived" : "",
     ].join(" ");
-  // A message that is retransmitted until a partition heals stays on its own side.
-  const cuts = (faults ?? []).flatMap((fault) =>
-    fault.condition === "cut" && isActiveAt(fault, time_s) ? fault.directions : [],
-  );
-  const reach = ({ place, to }: LogEvent) =>
-    cuts.some(([senders, receivers]) => senders.includes(place) && receivers.includes(to!)) ? 0.36 : 1;
   const events = visibleEvents(page, log);
   const arrows = [...groupBy(events, curveOf)].flatMap(([points, all]) =>
     points ? { points, all, event: all.find((one) => one === stepped) ?? all.at(-1)! } : [],
@@ -106,7 +103,9 @@ export function Messages({ page, scene, log }: { page: Page; scene: Scene; log: 
     box ? { box, event: all.reduce((best, one) => (rank(one) > rank(best) ? one : best)) } : [],
   );
   const labels = placeLabels(
-    [...arrows, ...remarks].sort((a, b) => rank(b.event) - rank(a.event)),
+    [...arrows, ...remarks]
+      .sort((a, b) => rank(b.event) - rank(a.event))
+      .map((one) => ({ ...one, text: transit(one.event).text })),
     scene,
     fences.flatMap(({ fault, labels }) => (isActiveAt(fault, time_s) ? labels : [])),
   );
@@ -118,13 +117,10 @@ export function Messages({ page, scene, log }: { page: Page; scene: Scene; log: 
           {event.end_s === null ? (
             <path className="loss" d={cross(pointAlong(points, 0.93), 6)} />
           ) : (
-            <path d={arrowhead(points, 12)} />
+            !transit(event).isBlocked && <path d={arrowhead(points, 12)} />
           )}
           {all.map((one) => {
-            const { x, y } = pointAlong(
-              points,
-              Math.min((time_s - one.time_s) / (log.endOf(one) - one.time_s) || 0, reach(one)),
-            );
+            const { x, y } = pointAlong(points, transit(one).share);
             return (
               log.endOf(one) > time_s && (
                 <circle key={one.index} className={classOf(one)} data-event={one.index} cx={x} cy={y} r={6.5} />

@@ -1,5 +1,6 @@
 // The space-time diagram: a lane for each instance, and time downwards. Each event has a row, so that microseconds and
-// seconds are equally legible. A message's arrow ends among the events of its arrival time.
+// seconds are equally legible. A message's arrow ends among the events of its arrival time. One that is under
+// way at the clock's time ends in a ring, short of its receiver.
 
 import { useEffect, useMemo, useRef } from "react";
 import { firstAbove } from "../../common/lists";
@@ -11,6 +12,7 @@ import { usePage, useSize } from "../hooks";
 import { naturalOrder } from "./instances";
 import { labelLines } from "./labels";
 import { messageClass, topicClass } from "./messages";
+import { transitOf } from "./transit";
 
 const [ROW, FONT, TIMES] = [30, 12.5, 58];
 const MIN_LANE = 44;
@@ -87,6 +89,7 @@ function heading(lane: string, width: number) {
 function Diagram({ page, log, size: { width, height } }: { page: Page; log: EventLog; size: Size }) {
   const steps = usePage(page, () => page.inside.steps);
   const next = usePage(page, () => firstAbove(steps, ({ index }) => index, page.inside.cursor));
+  const now_s = usePage(page, () => page.clock.time_s);
   const hidesFuture = usePage(page, () => page.hidesFuture);
   const all = useMemo(() => [...new Set(steps.flatMap((event) => lanesOf(page, event)))], [page, steps]);
   const nearest = [...steps.slice(Math.max(next - 12, 0), next).reverse(), ...steps.slice(next, next + 6)];
@@ -104,14 +107,16 @@ function Diagram({ page, log, size: { width, height } }: { page: Page; log: Even
   const rows = steps.slice(first, hidesFuture ? next : first + count).map((event, offset) => {
     const [from = (width + TIMES) / 2, to = from] = lanesOf(page, event).map(x);
     const arrival = firstAbove(steps, ({ time_s }) => time_s, (event.end_s ?? 0) - 1e-10) - 0.72;
-    const points = [
-      { x: from, y: y(first + offset) },
-      { x: to, y: y(Math.max(Math.min(arrival, hidesFuture ? next : Infinity), first + offset)) },
-    ];
+    const row = first + offset;
+    const isPending = row < next && log.endOf(event) > now_s && event.end_s !== null;
+    const { isBlocked, text } = transitOf(page, log, event);
+    const gap = 0.35 * spacing * Math.sign(to - from);
+    const end = isPending ? { x: to - gap, y: y(next - 0.72) } : { x: to, y: y(Math.max(arrival, row)) };
+    const points = [{ x: from, y: y(row) }, isBlocked ? { x: from + gap, y: y(row) } : end];
     const kind = event.to
-      ? `${messageClass(log, event)} ${event.end_s === null ? "lost" : ""}`
+      ? `${messageClass(log, event)} ${event.end_s === null ? "lost" : isBlocked ? "blocked" : ""}`
       : `is-${log.isWrong(event.text) ? "failure" : event.kind}`;
-    return { event, points, className: `${kind} ${first + offset >= next ? "future" : ""}` };
+    return { event, text, points, isPending, className: `${kind} ${row >= next ? "future" : ""}` };
   });
   return (
     <svg width={width} height={height} role="img" aria-label="Messages between instances, with time downwards">
@@ -126,20 +131,22 @@ function Diagram({ page, log, size: { width, height } }: { page: Page; log: Even
           ))}
         </g>
       ))}
-      {rows.map(({ event, points, className }) => (
+      {rows.map(({ event, points, isPending, className }) => (
         <g key={event.index} className={`message ${className}`}>
           {event.kind !== "fault" && <circle cx={points[0].x} cy={points[0].y} r={event.to ? 2.5 : 4} />}
           {event.to && <path className="trail" d={pathOf(points)} />}
           {event.to &&
             (event.end_s === null ? (
               <path className="loss" d={cross(pointAlong(points, 1), 4)} />
+            ) : isPending ? (
+              <circle className="pending" cx={points[1].x} cy={points[1].y} r={3.5} />
             ) : (
               <path d={arrowhead(points, 9)} />
             ))}
         </g>
       ))}
-      {rows.map(({ event, points: [from, to], className }) => {
-        const text = rowText(event, width - TIMES - 8);
+      {rows.map(({ event, text: whole, points: [from, to], className }) => {
+        const text = rowText(whole, width - TIMES - 8);
         const half = textWidth(text, FONT) / 2;
         const centre = Math.max(
           TIMES + half,
@@ -168,7 +175,7 @@ function Diagram({ page, log, size: { width, height } }: { page: Page; log: Even
 }
 
 // A change of many fields shows as many as fit.
-function rowText({ text }: LogEvent, width: number) {
+function rowText(text: string, width: number) {
   const fields = text.split("; ");
   const candidates = fields.map((_, omitted) => (omitted ? `${fields.slice(0, -omitted).join("; ")}; …` : text));
   return candidates.find((one) => textWidth(one, FONT) <= width) ?? labelLines(text, width, FONT, 1)[0];

@@ -8,7 +8,7 @@ import {
   graphOf,
   operationsOf,
   type Part,
-  partName,
+  refersTo,
   unconnected,
   unusedPartName,
 } from "./graph";
@@ -146,7 +146,7 @@ function addTarget(design: Design, users: Part, target: string) {
 export function disconnect(design: Design, { id, from, to }: Connection, substitute?: Part) {
   const uses = graphOf(design).connections.find((one) => one.id === id)?.uses ?? [];
   if (uses.some(({ kind }) => kind === "traffic")) {
-    const rest = weights(design, from).filter(([target]) => partName(target) !== to.name);
+    const rest = weights(design, from).filter(([target]) => !refersTo(target, to.name));
     if (!rest.length && substitute) rest.push([reference(design, substitute), 1]);
     if (!rest.length) throw new Refusal(`${from.name} must call a service. Connect another one first.`);
     setTargets(design, from, rest);
@@ -164,7 +164,7 @@ export function disconnect(design: Design, { id, from, to }: Connection, substit
 function dropUnusedPolicies(design: Design, caller: Part, callee: Part) {
   const path = [...caller.path, "calls"];
   const drop = (name: string) => {
-    for (const key of names(at(design, ...path))) if (partName(key) === name) remove(design, [...path, key], 2);
+    for (const key of names(at(design, ...path))) if (refersTo(key, name)) remove(design, [...path, key], 2);
   };
   const caches = mappingsIn(at(design, ...path), []).flatMap(([mapping]) => strings(mapping.in));
   drop(callee.name);

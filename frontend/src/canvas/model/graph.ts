@@ -1,6 +1,6 @@
 // Finds the parts of a design and the connections between them.
 
-import type { Call, Path } from "../../data/protocol";
+import type { Call, Path, Structure } from "../../data/protocol";
 import { partsOfColumn } from "../../state/view";
 import { REGIONS, regionBadges } from "./regions";
 import { at, type Design, entries, isMapping, mappingsIn, names, strings, unusedName } from "./tree";
@@ -35,10 +35,13 @@ export type Graph = ReturnType<typeof graphOf>;
 /** Return the part that a reference such as `db.read` names. */
 export const partName = (reference: string) => reference.split(".")[0];
 
+/** Return whether a reference names a part or, like `db-s1.read`, one of its shards. */
+export const refersTo = (reference: string, name: string) => partsOfColumn(partName(reference)).includes(name);
+
 type MadeCall = Omit<Call, "name">;
 
-/** `made` are the calls of a run. Only they show which parts the code of a process uses. */
-export function graphOf(design: Design, made: MadeCall[] = []) {
+/** `made` are the calls of a run. Only they show which parts the code of a process uses; if empty, that is guessed. */
+export function graphOf(design: Design, made?: MadeCall[]) {
   const paths = ["traffic", "services", "stores"].flatMap((section) =>
     names(at(design, section)).map((name) => [section, name]),
   );
@@ -89,7 +92,7 @@ function kindOf(section: string, product: string, settings: unknown): PartKind {
 
 export const queuesOf = (settings: unknown) => names(at(settings, "queues") ?? at(settings, "topics"));
 
-function readConnections(design: Design, parts: Part[], made: MadeCall[]) {
+function readConnections(design: Design, parts: Part[], made?: MadeCall[]) {
   const callees = new Map(
     parts
       .filter(({ kind }) => kind !== "users")
@@ -97,34 +100,60 @@ function readConnections(design: Design, parts: Part[], made: MadeCall[]) {
       .map((part) => [part.name, part]),
   );
   const found = new Map<string, Connection>();
+  const unobserved: Part[] = [];
+  const adderFor = (part: Part) => (kind: Connection["uses"][number]["kind"], reference: unknown, path: Path) => {
+    const other =
+      typeof reference === "string" &&
+      partsOfColumn(partName(reference))
+        .map((name) => callees.get(name))
+        .find(Boolean);
+    if (!other) return;
+    const [from, to] = kind === "consume" ? [other, part] : [part, other];
+    const id = `${from.id}>${to.id}`;
+    found.set(id, { id, from, to, uses: [...(found.get(id)?.uses ?? []), { kind, path }] });
+  };
   for (const part of parts) {
-    const add = (kind: Connection["uses"][number]["kind"], reference: unknown, path: Path) => {
-      const other = typeof reference === "string" && callees.get(partName(reference));
-      if (!other) return;
-      const [from, to] = kind === "consume" ? [other, part] : [part, other];
-      const id = `${from.id}>${to.id}`;
-      found.set(id, { id, from, to, uses: [...(found.get(id)?.uses ?? []), { kind, path }] });
-    };
+    const add = adderFor(part);
     const value = at(design, ...part.path);
     const to = at(value, "to");
     for (const target of isMapping(to) ? names(to) : strings(to)) add("traffic", target, [...part.path, "to", target]);
     for (const [queue] of entries(at(value, "consume"))) add("consume", queue, [...part.path, "consume", queue]);
     for (const [mapping, path] of mappingsIn(value, part.path)) {
       add("step", mapping.call ?? mapping.scatter ?? mapping.broadcast ?? mapping.publish, path);
-      if (partName(String(mapping.outbox)) !== part.name) add("step", mapping.outbox, path);
+      if (!refersTo(String(mapping.outbox), part.name)) add("step", mapping.outbox, path);
       add("cache", at(mapping, "cache", "shared", "in"), [...path, "cache"]);
       add("other", mapping.store ?? mapping.log ?? at(mapping, "mirror", "to"), path);
       for (const callee of strings(mapping.calls ?? mapping.stores)) add("other", callee, path);
     }
     if (!at(value, "process")) continue;
-    const own = made.filter((call) => !call.by_source && partsOfColumn(call.from).includes(part.name));
+    const own = (made ?? []).filter((call) => !call.by_source && partsOfColumn(call.from).includes(part.name));
     const called = own.flatMap((call) => partsOfColumn(call.to));
     const isOfDesign = (call: MadeCall) => partsOfColumn(call.to).some((name) => callees.has(name));
-    const hasRun = made.length > 0 && made.every(isOfDesign);
-    for (const name of hasRun ? called : [part.name, ...called])
+    if (!made?.length || !made.every(isOfDesign)) unobserved.push(part);
+    for (const name of called)
       if (!found.has(`${part.id}>${callees.get(name)?.id}`)) add("other", name, [...part.path, "process"]);
   }
+  // Until it has run, a process is taken to use the stores that nothing else uses, or else its peers.
+  const unused =
+    made?.length === 0
+      ? parts.filter(
+          (part) =>
+            part.path[0] === "stores" && ![...found.values()].some(({ from, to }) => from === part || to === part),
+        )
+      : [];
+  for (const part of unobserved)
+    for (const { id, name } of unused.length ? unused : [part])
+      if (!found.has(`${part.id}>${id}`)) adderFor(part)("other", name, [...part.path, "process"]);
   return [...found.values()];
+}
+
+/** Return the services that the scenario's registry lists. Without a `structure`, only their own keys tell. */
+export function listedServices(design: Design, { parts }: Graph, structure?: Structure) {
+  const registry = parts.find(({ kind }) => kind === "registry")?.name ?? "";
+  const listed = strings(at(structure?.listed, registry)).flatMap(partsOfColumn);
+  const isListed = ({ name, path }: Part) =>
+    listed.length ? listed.includes(name) : (at(design, ...path, "registry") ?? registry) === registry;
+  return parts.filter((part) => part.kind === "service" && isListed(part));
 }
 
 export const unconnected = ({ parts, connections }: Graph) =>

@@ -1,7 +1,7 @@
 // Gestures that apply a design pattern, which takes several keys at once.
 
 import { stepsOf } from "./connections";
-import { type Connection, graphOf, operationsOf, type Part } from "./graph";
+import { type Connection, graphOf, operationsOf, type Part, partName } from "./graph";
 import { at, type Design, equal, mappingsIn, names, put, Refusal, remove, strings, unusedName } from "./tree";
 
 /** Turn users into clients that each hold a WebSocket. */
@@ -42,12 +42,12 @@ const WRITES = ["write", "put", "set"];
 export function accessOf(design: Design, { uses, to }: Connection) {
   const operations = operationsOf(design, to);
   const [path, ...others] = uses.map((use) => use.path);
-  const write = `${to.name}.${operations.find((name) => WRITES.includes(name))}`;
   const [first, second] = uses.map((use) => at(design, ...use.path));
   const calls = (step: unknown) => (names(step).length === 1 ? strings(at(step, "call"))[0] : undefined);
   const call = calls(first);
   if (!to.product || !operations.some((name) => WRITES.includes(name)) || !call) return undefined;
-  const read = call === write ? `${to.name}.${operations[0]}` : call;
+  const write = `${partName(call)}.${operations.find((name) => WRITES.includes(name))}`;
+  const read = call === write ? `${partName(call)}.${operations[0]}` : call;
   if (!others.length) return { path, read, write, percent: call === write ? 100 : 0 };
   const choice = path.slice(0, -4);
   const percent = parseFloat(String(at(design, ...choice, "choose", 1, "weight")));

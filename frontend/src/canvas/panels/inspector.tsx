@@ -9,7 +9,7 @@ import type { Draft } from "../draft";
 import { Field, Fields } from "../forms/fields";
 import { Form, TextInput, useForm } from "../forms/form";
 import { addCall, connect, obstacle } from "../model/connections";
-import { type Connection, endpointsOf, graphOf, type Part, partName } from "../model/graph";
+import { type Connection, endpointsOf, graphOf, type Part, refersTo } from "../model/graph";
 import { accessOf, addOutbox, directPublishes, holdConnections, setWriteShare } from "../model/patterns";
 import { REGIONS, regionOfZone } from "../model/regions";
 import { at, isMapping, LAYOUT, names, put, remove, strings } from "../model/tree";
@@ -201,7 +201,7 @@ function CallSettings({ draft, call }: { draft: Draft; call: Connection }) {
       </div>
     ));
   const calls = [...from.path, "calls"];
-  const narrower = names(at(design, ...calls)).filter((key) => key !== to.name && partName(key) === to.name);
+  const narrower = names(at(design, ...calls)).filter((key) => key !== to.name && refersTo(key, to.name));
   const inherited = Object.fromEntries(
     [at(design.defaults, "calls"), at(design, ...calls, "default")].filter(isMapping).flatMap(Object.entries),
   );
