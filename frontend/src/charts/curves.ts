@@ -66,19 +66,17 @@ function pieces<Y>(
 
 const at = (value: number) => value.toFixed(1);
 
-// A line bridges up to this many windows that have too few requests for its quantile.
-const MAX_GAP = 8;
-
+// A line has a gap at each window without a value.
 export function line(
   series: Series,
   windows: number[],
   x: (value: number) => number,
   y: (window: number) => number | null,
 ) {
-  let [path, gap] = ["", Infinity];
+  let [path, command] = ["", "M"];
   for (const [from, to, height] of pieces(series, windows, x, y)) {
-    if (height !== null) path += `${gap > MAX_GAP ? "M" : "L"}${at(from)} ${at(height)}H${at(to)}`;
-    gap = height === null ? gap + 1 : 0;
+    if (height !== null) path += `${command}${at(from)} ${at(height)}H${at(to)}`;
+    command = height === null ? "M" : "L";
   }
   return path;
 }

@@ -24,6 +24,7 @@ export function legend(group: SVGElement, frame: ChartLayout, { now: series, obj
   const answers: Entry[] = objectives.length ? timely : [["good", 18, "succeeded", rate("good")]];
   row(group, frame, strip - 0.45 * rem, "Requests per second", [...answers, ["failed", 6, "failed", rate("failed")]]);
   const delay = (name: "p50_s" | "p99_s") => {
+    if (series?.ended.some(Boolean) && series[name].every((value) => value === null)) return TOO_FEW;
     const value_s = !series || window < 0 ? null : series[name][window];
     if (value_s === null) return window >= 0 && series?.ended[window] ? TOO_FEW : "";
     return value_s < 0 ? ": no reply" : ` ${seconds(value_s, 2)}`;

@@ -66,7 +66,7 @@ function drawScene(scene: SVGElement, frame: ChartLayout, data: ChartData, horiz
   shade(scene, data.shaded, frame);
   drawAxes(scene, frame, data);
   drawRequests(scene, frame, data);
-  drawDelays(scene, frame, data);
+  drawDelays(scene, frame, data, horizon_s);
   mark(scene, data, frame);
   if (horizon_s < data.duration_s) coverFuture(scene, frame, horizon_s);
 }
@@ -158,9 +158,10 @@ function drawAxes(scene: SVGElement, frame: ChartLayout, { duration_s, now, befo
     svg("path", { class: "rule", d: `M${left} ${y}H${right}` }, scene);
     svg("text", { class: "tick end", x: left - 0.5 * rem, y: y + 0.35 * type }, scene, now || before ? text : "");
   };
-  for (const value of ticks(scale.rate, step(scale.rate, (middle - top) / (2.2 * rem))))
-    rule(rate(value), number(value));
-  for (let value = scale.fast; value < scale.slow * 1.01; value *= 10)
+  const rateStep = step(scale.rate, Math.max((middle - top) / (2.2 * rem), 1));
+  for (const value of ticks(scale.rate, Math.min(rateStep, scale.rate))) rule(rate(value), number(value));
+  const decadesPerTick = Math.ceil(type / Math.max(bottom - delay(10 * scale.fast)!, 1));
+  for (let value = scale.fast; value < scale.slow * 1.01; value *= 10 ** decadesPerTick)
     rule(delay(value)!, value === scale.fast && scale.hasZero ? "0 s" : seconds(value));
   const by = clockStep(duration_s, (right - left) / (5 * rem));
   frame.times = ticks(duration_s, by).map((time_s) => {
@@ -215,9 +216,9 @@ function drawRequests(scene: SVGElement, frame: ChartLayout, data: ChartData) {
   labelPreviousCurve(scene, frame, data, (series, window) => rate(series.good[window]));
 }
 
-function drawDelays(scene: SVGElement, frame: ChartLayout, data: ChartData) {
+function drawDelays(scene: SVGElement, frame: ChartLayout, data: ChartData, horizon_s: number) {
   const { now, before, objectives } = data;
-  const { x, delay, none, slowest, left, right, rem } = frame;
+  const { x, delay, none, left, right, rem } = frame;
   const room = (right - left) / 2;
   for (const objective_s of objectives)
     svg("path", { class: "objective", d: `M${left} ${delay(objective_s)}H${right}` }, scene);
@@ -233,13 +234,27 @@ function drawDelays(scene: SVGElement, frame: ChartLayout, data: ChartData) {
   if (before) curves(before, "ghost");
   if (now) curves(now, "delay");
   labelPreviousCurve(scene, frame, data, (series, window) => delay(series.p99_s[window]));
-  for (const objective_s of objectives) {
+  labelObjectives(scene, frame, objectives);
+  const lacksReply = ({ starts_s, p50_s, p99_s }: Series) =>
+    starts_s.some((start_s, window) => start_s < horizon_s && Math.min(p50_s[window] ?? 0, p99_s[window] ?? 0) < 0);
+  if ([now, before].some((series) => series && lacksReply(series))) {
+    svg("text", { class: "tick end", x: left - 0.5 * rem, y: none + 0.45 * rem }, scene, "no reply");
+  }
+}
+
+// Objectives share a label if theirs would overlap.
+function labelObjectives(scene: SVGElement, { delay, slowest, right, rem }: ChartLayout, objectives: number[]) {
+  const labels: { y: number; limits: string[] }[] = [];
+  for (const objective_s of [...objectives].sort((a, b) => b - a)) {
     const height = delay(objective_s)!,
       y = height < slowest + rem ? height + rem : height - 0.3 * rem;
-    svg("text", { class: "note end", x: right, y }, scene, `late after ${seconds(objective_s)}`);
+    const above = labels.at(-1);
+    if (above && y < above.y + 1.1 * rem) above.limits.unshift(seconds(objective_s));
+    else labels.push({ y, limits: [seconds(objective_s)] });
   }
-  if ([now, before].some((series) => series?.p99_s.some((value) => value !== null && value < 0))) {
-    svg("text", { class: "tick end", x: left - 0.5 * rem, y: none + 0.45 * rem }, scene, "no reply");
+  for (const { y, limits } of labels) {
+    const text = limits.length > 2 ? `${limits[0]} to ${limits.at(-1)}` : limits.join(" or ");
+    svg("text", { class: "note end", x: right, y }, scene, `late after ${text}`);
   }
 }
 

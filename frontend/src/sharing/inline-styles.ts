@@ -1,6 +1,7 @@
 // Copies the charts and the canvas as SVG with their styles inlined, so that the copy needs no style sheet.
 
 import { boundsOf, padded } from "../canvas/board/geometry";
+import type { Frame } from "../canvas/model/zones";
 import { svg } from "../common/drawing";
 
 const INHERITED = [
@@ -8,6 +9,7 @@ const INHERITED = [
   ...["stroke-linecap", "stroke-linejoin", "paint-order", "marker-start", "marker-end", "text-anchor"],
   ...["dominant-baseline", "font-family", "font-size", "font-weight", "font-style"],
 ];
+const DASHES: Record<string, number> = { dashed: 3, dotted: 1 }; // in border widths
 const FOR_THE_PAGE = /^(class|style|role|tabindex|opacity|aria-.*|data-.*)$/;
 
 // `element` is a group, `width` by `height`; null where nothing is drawn.
@@ -31,11 +33,13 @@ export function standalone(place: Element) {
 
 /** Copy the whole canvas, whatever part of it is in view. Its HTML becomes rectangles and text. */
 export function drawingCopy(board: Element | null) {
-  const cards = [...(board?.querySelectorAll(".react-flow__node") ?? [])].map((card) => card.getBoundingClientRect());
-  if (!board || !cards.length) return null;
+  if (!board?.querySelector(".react-flow__node")) return null;
   const viewport = board.querySelector(".react-flow__viewport")!;
   const zoom = new DOMMatrix(getComputedStyle(viewport).transform).a;
-  const { x, y, width, height } = padded(boundsOf(cards), 24 * zoom);
+  const boxes = [...viewport.querySelectorAll(".react-flow__node, :is(path, rect, circle, text):not(defs *)")]
+    .map((shape) => shape.getBoundingClientRect())
+    .filter((box) => box.width || box.height);
+  const { x, y, width, height } = padded(boundsOf(boxes), 24 * zoom);
   const element = svg("g", { transform: `translate(${-x} ${-y})` });
   copyBoxes(viewport, element, zoom);
   return { element, width, height };
@@ -55,11 +59,7 @@ function copyBoxes(original: Element, parent: SVGElement, zoom: number) {
       copy?.setAttribute(name, String(value));
     return;
   }
-  const border = parseFloat(looks.borderTopWidth);
-  const fill = looks.backgroundColor === "rgba(0, 0, 0, 0)" ? "none" : plain(looks.backgroundColor);
-  const rx = Math.min(zoom * parseFloat(looks.borderTopLeftRadius), height / 2);
-  const stroke = { stroke: plain(looks.borderTopColor), "stroke-width": zoom * border };
-  if (border || fill !== "none") svg("rect", { x, y, width, height, rx, fill, ...stroke }, parent);
+  paintBox(looks, { x, y, width, height }, parent, zoom);
   for (const child of original.childNodes) {
     if (child instanceof Element) copyBoxes(child, parent, zoom);
     else if (child.textContent?.trim()) {
@@ -71,6 +71,36 @@ function copyBoxes(original: Element, parent: SVGElement, zoom: number) {
       svg("text", { x: box.x, y: box.y + 0.8 * box.height, fill: plain(looks.color), ...font }, parent, text);
     }
   }
+}
+
+// Draw the background and the border of an HTML element. The corners of a clip path must be percentages.
+function paintBox(looks: CSSStyleDeclaration, box: Frame, parent: SVGElement, zoom: number) {
+  const border = zoom * parseFloat(looks.borderTopWidth);
+  const fill = looks.backgroundColor === "rgba(0, 0, 0, 0)" ? "none" : plain(looks.backgroundColor);
+  const rx = Math.min(zoom * parseFloat(looks.borderTopLeftRadius), box.height / 2);
+  const dash = border * DASHES[looks.borderTopStyle] || "none";
+  const stroke = { stroke: plain(looks.borderTopColor), "stroke-width": border, "stroke-dasharray": dash };
+  if (looks.clipPath.startsWith("polygon")) {
+    const shares = looks.clipPath.match(/[\d.]+/g)!.map((percent) => Number(percent) / 100);
+    const points = shares.map((share, index) => (index % 2 ? box.y + share * box.height : box.x + share * box.width));
+    svg("polygon", { points: points.join(" "), fill }, parent);
+  } else if (border || fill !== "none") svg("rect", { ...box, rx, fill, ...stroke }, parent);
+  const stripes = copyStripes(looks.backgroundImage, box, parent, zoom);
+  if (stripes) svg("rect", { ...box, rx, fill: stripes }, parent);
+}
+
+// Return the fill for a repeating gradient with stops in pixels, or null for any other background.
+function copyStripes(background: string, { x, y }: Frame, parent: SVGElement, zoom: number) {
+  const degrees = background.match(/^repeating-linear-gradient\((\d+)deg/)?.[1];
+  const stops = [...background.matchAll(/(\w+\([^()]*\)) ([\d.]+)px/g)];
+  if (!degrees || !stops.length) return null;
+  const [id, period] = [`stripes-${parent.childElementCount}`, Number(stops.at(-1)![2])];
+  const gradientTransform = `translate(${x} ${y}) rotate(${Number(degrees) - 90})`;
+  const axis = { x2: zoom * period, gradientUnits: "userSpaceOnUse", gradientTransform };
+  const gradient = svg("linearGradient", { id, spreadMethod: "repeat", ...axis }, parent);
+  for (const [, colour, at] of stops)
+    svg("stop", { offset: Number(at) / period, "stop-color": plain(colour) }, gradient);
+  return `url(#${id})`;
 }
 
 function copied(original: Element, above: CSSStyleDeclaration | null, parent: SVGElement) {

@@ -37,7 +37,7 @@ function offScreen<T>(rows: number, draw: (root: HTMLElement) => T) {
   const [width, height] = [`${CHART_REM.width}rem`, `${rows * CHART_REM.height}rem`];
   Object.assign(root.style, { position: "fixed", visibility: "hidden", width, height });
   const drawn = draw(root);
-  for (const marker of root.querySelectorAll(".flag, .reading")) marker.remove();
+  for (const marker of root.querySelectorAll(".flag, .entry.reading")) marker.remove();
   const figure = standalone(root)!;
   root.remove();
   return [figure, drawn] as const;
