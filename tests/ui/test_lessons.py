@@ -12,6 +12,7 @@ import sim
 from sim.search.challenges.definition import _bundled_files
 from sim.ui._site.content import read_entries, stored_content
 from sim.ui._site.lesson import BUNDLED, read_lesson
+from sim.ui._site.lesson_media import formula_element
 from sim.ui._site.lesson_text import checked_steps
 from sim.ui._site.markdown import parse_blocks, plain_text, to_prose
 from sim.ui.page.session import Line
@@ -104,6 +105,37 @@ def test_formulas_are_typeset_or_reported() -> None:
     assert (inline["aria-label"], display["class"], unknown) == ("a*b*c", "formula display", r"$\nope$")
 
 
+@pytest.mark.parametrize(
+    "tex, equivalent",
+    [
+        (
+            r"0\le1 \ge b \lt c \gt d \ne e \to \left(f\right)",
+            r"0\leq 1 \geq b < c > d \neq e \rightarrow\left(f\right)",
+        ),
+        (r"\lnot a \land b \lor c \implies d", r"\neg a \wedge b \vee c \Longrightarrow d"),
+        (r"\displaystyle\sum\limits_i \bigl(\tfrac{a}{b}\bigr)", r"\sum_i (\frac{a}{b})"),
+        (r"k \bmod n \textrm{ at most}", r"k \;\mathrm{mod}\; n \text{ at most}"),
+    ],
+)
+def test_common_tex_commands_are_typeset(tex: str, equivalent: str) -> None:
+    assert formula_element(tex, is_display=False)["style"] == formula_element(equivalent, is_display=False)["style"]
+
+
+def test_formulas_in_a_caption_are_typeset_or_reported(tmp_path: Path) -> None:
+    slider = r"slider: {label: CPU, variants: {slow: old, fast: new}, caption: '{{mean}} at $\mu$ $\nope$'}"
+    with pytest.warns(UserWarning, match=r"speed.md:3: cannot typeset \\nope"):
+        (step,) = steps_of(LESSON.replace("open: api", slider), tmp_path)
+    text, formula, *_ = step["slider"]["positions"][0]["caption"]
+    assert (text, formula["aria-label"]) == ("30\xa0ms at ", r"\mu")
+
+
+@pytest.mark.parametrize("place", ["Speed", "server", "Longer", "CPU", "old"])
+def test_a_formula_in_plain_text_is_reported(place: str, tmp_path: Path) -> None:
+    lesson = LESSON.replace("open: api", "slider: {label: CPU, variants: {slow: old, fast: new}}")
+    with pytest.warns(UserWarning, match=r"speed.md:\d+: \$x\$ is shown as text"):
+        steps_of(lesson.replace(place, "$x$"), tmp_path)
+
+
 def test_an_image_is_embedded(tmp_path: Path) -> None:
     (tmp_path / "my plot.SVG").write_text("<svg/>")
     (image,) = to_prose(parse_blocks("![A *plot*](<my plot.SVG>)"), plain_text, tmp_path / "a.md")[0]["children"]
@@ -116,7 +148,7 @@ def test_each_position_of_a_slider_has_its_own_run_and_figures(tmp_path: Path) -
     lesson = stored(str(tmp_path / "speed"))
     variants = [run["start"]["opening"]["baseline"] for run in lesson["runs"]]
     shown = [(one["label"], one["caption"], variants[one["run"]]) for one in lesson["steps"][0]["slider"]["positions"]]
-    assert shown == [("old", "30\xa0ms", "slow"), ("new", "10\xa0ms", "fast")] and len(variants) == 2
+    assert shown == [("old", ["30\xa0ms"], "slow"), ("new", ["10\xa0ms"], "fast")] and len(variants) == 2
 
 
 def test_the_course_has_each_lesson_in_order_and_exercises_that_exist() -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import warnings
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
@@ -22,7 +23,7 @@ from sim.scenario._yaml.files import SUFFIXES, read_scenario
 from sim.scenario._yaml.reader import read_tree
 from sim.scenario.gallery import gallery_scenarios
 from sim.search.objectives import read_metric
-from sim.ui._site.markdown import MarkdownError, parse_blocks, plain_text
+from sim.ui._site.markdown import MarkdownError, parse_blocks, parse_inline, plain_text
 
 LESSON_SUFFIXES = (".md", ".markdown")
 BUNDLED = {
@@ -103,7 +104,19 @@ def read_lesson(path: Path) -> Lesson:
         raise DsimError(f"{path}:{error}") from None
     if scenario.named_files:
         raise DsimError(f"{path}: its scenario needs a data file, which a site cannot load")
+    _warn_of_plain_formulas(path, [title, *summary], steps)
     return Lesson(path, plain_text(title), " ".join(map(plain_text, summary)), scenario, steps)
+
+
+def _warn_of_plain_formulas(path: Path, introduction: Blocks, steps: Sequence[Step]) -> None:
+    blocks = list(introduction)
+    for step in steps:
+        labels = [step.slider.label, *(label for label, _ in step.slider.positions)] if step.slider else []
+        blocks += [step.heading, *(answer for answer, _ in step.answers)]
+        blocks += [parse_inline(label, step.heading) for label in labels]
+    for formula in (node for block in blocks for node in block.walk() if node.type == "formula"):
+        text = f"{formula.content} is shown as text; move it to a step's text or caption, or use Unicode symbols"
+        warnings.warn(f"{path}:{MarkdownError(formula, text)}", stacklevel=1)
 
 
 def _scenario_file(lesson: Path, name: str, title: SyntaxTreeNode) -> Path:

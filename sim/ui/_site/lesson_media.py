@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from base64 import b64encode
 from pathlib import Path
 from typing import Any
@@ -14,6 +15,16 @@ MAX_IMAGE_BYTES = 2_000_000
 UNITS_PER_EM, MARGIN = 100, 4
 SVG_COMMANDS = {1: "M", 2: "L", 3: "Q", 4: "C"}
 """By matplotlib's path codes. A filled outline needs no command to close it."""
+TEX_SYNONYMS = {
+    r"\le": r"\leq", r"\ge": r"\geq", r"\lt": "<", r"\gt": ">", r"\gets": r"\leftarrow",
+    r"\land": r"\wedge", r"\lor": r"\vee", r"\lnot": r"\neg",
+    r"\iff": r"\Longleftrightarrow", r"\implies": r"\Longrightarrow", r"\impliedby": r"\Longleftarrow",
+    r"\lvert": r"\vert", r"\rvert": r"\vert", r"\lVert": r"\Vert", r"\rVert": r"\Vert",
+    r"\mod": r"\;\mathrm{mod}\;", r"\bmod": r"\;\mathrm{mod}\;", r"\tfrac": r"\frac", r"\stackrel": r"\overset",
+    r"\textrm": r"\text", r"\mbox": r"\text", r"\displaystyle": " ", r"\textstyle": " ", r"\limits": " ",
+    **{size + side: " " for size in (r"\big", r"\Big", r"\bigg", r"\Bigg") for side in ("", "l", "r")},
+}  # fmt: skip
+"""Replacements for common commands that matplotlib lacks. Those that only adjust the layout are dropped."""
 
 
 def image_element(folder: Path, address: str, description: str) -> dict[str, Any]:
@@ -39,6 +50,7 @@ def formula_element(tex: str, *, is_display: bool) -> dict[str, Any]:
 
     tex = " ".join(tex.split())
     source = tex.replace(r"\frac", r"\dfrac") if is_display else tex
+    source = re.sub(r"\\(?:[A-Za-z]+|.)", lambda command: TEX_SYNONYMS.get(command[0], command[0]), source)
     try:
         path = TextPath((0, 0), f"${source}$", size=1.15 * UNITS_PER_EM, prop=FontProperties(math_fontfamily="stix"))
     except ValueError as error:

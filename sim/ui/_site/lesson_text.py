@@ -16,7 +16,7 @@ from sim.experiment._verdicts.judging import judge_claim
 from sim.model.claims import Claim
 from sim.search.objectives import claim_holds, read_metric
 from sim.ui._site.lesson import CHECKBOX, Lesson, Slider, Step, variant_model
-from sim.ui._site.markdown import MarkdownError, plain_text, to_prose
+from sim.ui._site.markdown import MarkdownError, parse_inline, plain_text, to_prose
 from sim.ui.page.session import Line
 
 FIGURE = re.compile(r"\{\{\s*(.*?)(?:\s+of\s+(.*?))?\s*\}\}")
@@ -44,16 +44,18 @@ def _checked_step(lesson: Lesson, step: Step, results: Results) -> Line:
         except DsimError as error:
             raise MarkdownError(node, f"{match[0]}: {error}") from None
 
-    def fill_text(text: str, node: SyntaxTreeNode, variant: str) -> str:
-        text = FIGURE.sub(partial(figure, node, variant), text)
+    def fill(*nodes: SyntaxTreeNode, variant: str = step.view.variant) -> str:
+        text = FIGURE.sub(partial(figure, nodes[0], variant), "".join(map(plain_text, nodes)))
         return re.sub(r"(?<=\d) (?=%|(?:m?s|min)\b)", "\N{NO-BREAK SPACE}", text)
 
-    def fill(*nodes: SyntaxTreeNode) -> str:
-        return fill_text("".join(map(plain_text, nodes)), nodes[0], step.view.variant)
-
     def checked_slider(slider: Slider) -> Line:
+        caption = parse_inline(slider.caption, step.heading)
         positions = [
-            {"label": label, "view": asdict(view), "caption": fill_text(slider.caption, step.heading, view.variant)}
+            {
+                "label": label,
+                "view": asdict(view),
+                "caption": to_prose([caption], partial(fill, variant=view.variant), lesson.path),
+            }
             for label, view in slider.positions
         ]
         return {"label": slider.label, "positions": positions}

@@ -34,9 +34,20 @@ class MarkdownError(Exception):
 
 
 def parse_blocks(text: str) -> list[SyntaxTreeNode]:
+    return SyntaxTreeNode(_parser().parse(text)).children
+
+
+def parse_inline(text: str, block: SyntaxTreeNode) -> SyntaxTreeNode:
+    """Parse the text of a setting. Its mistakes are reported at the line of `block`."""
+    (token,) = _parser().parseInline(text)
+    token.map = list(block.map or ())
+    return SyntaxTreeNode([token]).children[0]
+
+
+def _parser() -> MarkdownIt:
     parser = MarkdownIt("commonmark", {"html": False}).enable("table")
     parser.inline.ruler.before("escape", "formula", _parse_formula)
-    return SyntaxTreeNode(parser.parse(text)).children
+    return parser
 
 
 def _parse_formula(state: StateInline, silent: bool) -> bool:
