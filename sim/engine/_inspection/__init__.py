@@ -4,5 +4,6 @@
 - `inspector`: follows a simulation through a window.
 - `labels`: short texts for messages.
 - `processes`: reads the attributes of users' processes.
+- `shard_keys`: the fields that show the keys of a shard.
 - `replicated_logs`, `commits`, `requests`: turn the kernel's rows into events.
 """

@@ -366,7 +366,7 @@ class RaftMember(Daemon):
         }
 
     def _durable_state(self) -> State:
-        return {"term": self.kept["raft"].term}
+        return {"term": self.kept["raft"].term, "voted for": self.kept["raft"].vote}
 
     def _report_state(self) -> None:
         """Report a change of this member's role or leader, and write to the run's event log whether a quorum still

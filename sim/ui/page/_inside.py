@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+import re
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any, NamedTuple
 
@@ -34,6 +35,8 @@ ATTEMPTS = 4
 DECIMALS = 9
 ROLE_TONES = {"leader": "leading", "primary": "leading", "candidate": "changing", "pre-candidate": "changing"}
 """The values of a field `role` that the page highlights."""
+STATISTICS = re.compile(r'[a-z ]+ \[?\{"')
+"""The start of a journal entry that carries a run's statistics as JSON."""
 VIOLATION = "violation"
 TONES = ROLE_TONES | dict.fromkeys(FAILED_OUTCOMES, "failed") | dict.fromkeys((*ALERTS, VIOLATION), "wrong")
 
@@ -96,7 +99,7 @@ def event_log_json(
 
 
 def _informative(events: Sequence[Event], model: Model) -> Iterator[Event]:
-    """Leave out notes that repeat a state, fixed lists of servers, and the consensus of a single member."""
+    """Leave out statistics, notes that repeat a state, fixed lists of servers, and the consensus of a single member."""
     discovered = {name for directory in model.directories for name in directory.services}
     members = {view_label(one.name): {i.name for i in one.instances} for one in model.services}
     varying = {view_label(name) for name in discovered} | {
@@ -108,6 +111,8 @@ def _informative(events: Sequence[Event], model: Model) -> Iterator[Event]:
     }
     alone = {f"{one.name}.{part}" for one in model.services if len(one.all_instances) == 1 for part in ("raft", "log")}
     for event in events:
+        if event.kind == "state" and not event.state and STATISTICS.match(event.text):
+            continue
         if event.topic == VIEW and event.state:
             if state := {label: known for label, known in event.state.items() if label in varying}:
                 yield event._replace(state=state)

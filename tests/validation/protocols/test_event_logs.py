@@ -11,6 +11,7 @@ from sim.engine import Simulation
 from sim.engine._event_log import record_events
 from sim.scenario.gallery import gallery_scenarios
 from sim.systems._sharding.router import ROUTER
+from sim.ui.page._inside import LogWindow, event_log_json
 from tests.validation.protocols import event_rules as rules
 from tests.validation.swarm.rest import resting
 
@@ -160,3 +161,33 @@ def test_a_shard_shows_the_keys_that_are_routed_to_it(by):
         shown = {name: re.findall(r"\d+", str(log.value(f"{name}-1", "keys", time_s))) for name in router.shards}
         assert sum(map(bool, shown.values())) == shards
         assert all(router.shard_of(int(key)) == name for name, keys in shown.items() for key in keys)
+
+
+@pytest.mark.parametrize("step", ["{call: db.get}", "{call: origin, cache: {shared: {in: db, ttl: 1s}}}"])
+def test_a_redis_shard_shows_the_keys_that_reach_it(step):
+    text = f"""
+    run: {{duration: 30s, warmup: 0s}}
+    stores: {{db: {{redis: {{shards: 4, replicas: 1}}}}}}
+    services: {{api: {{steps: [{step}]}}, origin: {{cpu: 1ms}}}}
+    traffic: {{users: {{to: api, arrivals: constant(1/s), key: sequential(1)}}}}"""
+    log = history(sim.load_text(text, "shards"), 30)
+    server_of = dict(enumerate((message.to for message in log.messages if message.text == "db.get"), start=1))
+    for number in range(8):
+        shown = set(log.value(f"db-{number + 1}", "keys", 1)) - {"0", "…"}  # no request has the initial key
+        assert {server_of[int(key)] for key in shown} == {f"db-{number % 4 + 1}"}
+
+
+def test_a_crashed_raft_member_shows_the_vote_on_its_disk():
+    crash = {"failures.all": "{at: 8s, crash: [etcd-2, etcd-3]}"}
+    log = history(sim.load("watch-raft", crash), 9)
+    (leader,) = (change.place for change in log.changes("role") if change.new == "leader")
+    assert [log.value(name, "voted for", 8.5) for name in ("etcd-2", "etcd-3")] == [leader, leader]
+
+
+@pytest.mark.parametrize("name", [name for name in gallery_scenarios() if name.startswith("watch-")])
+def test_the_statistics_of_a_run_are_not_shown_as_events(name):
+    scenario = sim.load(name)
+    model = scenario.resolve(scenario.baseline)
+    end_s = model.run.duration_s + model.run.drain_s
+    texts = [row[3] for row in event_log_json(model, 0, LogWindow(0.0, end_s, 10**6, end_s))["events"]]
+    assert texts and not [text for text in texts if '{"' in text]

@@ -11,16 +11,12 @@ from math import inf
 from typing import Any, NamedTuple
 from weakref import WeakKeyDictionary
 
-import numpy as np
-
-from sim.core.compiled.draws import uniform
 from sim.core.errors import DsimError
 from sim.engine._processes.commands import Delivery
 from sim.engine._processes.messages import CallError
 from sim.engine.cluster import Cluster
 from sim.engine.observed._processes import COMPONENT, WARNING
 from sim.kernel.rpc.hooked import compiled_hook_addresses
-from sim.model.balancing.hash_slots import SLOTS
 from sim.model.forms._initial_data import initial_values
 from sim.systems._data.client import entry_key
 from sim.systems._data.redis.commands import Commands
@@ -29,6 +25,7 @@ from sim.systems._data.redis.keyspace import Entry, hash_slot
 from sim.systems._data.redis.strings import GROWS, READS
 from sim.systems.registries.locks import lock_user_instances
 from sim.systems.stores.redis import _entries as table
+from sim.systems.stores.redis.deployment import _shard_of
 
 FEWEST_SWEPT = 1024
 
@@ -116,7 +113,7 @@ class RedisData:
 
         hosts, shards = self._settings.hosts, self._settings.shards
         for name, value in initial_values(self._settings.data).items():
-            host = hosts[int(uniform(np.uint64(hash_slot(name)), 0) * SLOTS) * shards // SLOTS]  # as in `hash_slots`
+            host = hosts[_shard_of(hash_slot(name), shards)]
             entry = self.names_at(host)[name] = _initial_entry(value)
             if not ask(host, table.PUT, name, entry.size_bytes) or ask(host, table.CHECK_MEMORY):
                 raise DsimError(f"the initial data does not fit into {host}; raise its memory")

@@ -7,8 +7,13 @@ from math import inf
 from statistics import fmean
 from typing import TYPE_CHECKING, Any
 
+import numpy as np
+
+from sim.core.compiled.draws import uniform
+from sim.engine._inspection.shard_keys import SEARCHED_KEYS, hashed_keys_state, key_count
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Daemon, RpcResult
+from sim.model.balancing.hash_slots import SLOTS
 from sim.systems.registries.locks import lock_user_instances
 from sim.systems.registries.redis import Redis
 from sim.systems.registries.redis import sentinel as watching
@@ -19,6 +24,7 @@ from sim.systems.stores.redis.locks import KeyLocks
 from sim.systems.stores.redis.server import RedisStoreServer
 
 if TYPE_CHECKING:
+    from sim.engine._inspection.writer import EventWriter
     from sim.systems.stores.redis import RedisCache
 
 ASK_AGAIN_S, ASK_TIMEOUT_S = 0.2, 0.5
@@ -29,6 +35,11 @@ milliseconds").
 """
 SAMPLED_BYTES = range(100, 108)
 """Message sizes sampled to estimate the mean latency of a route."""
+
+
+def _shard_of(key: int, shards: int) -> int:
+    """Return the shard to which the policy `hash_slots` sends a call with this key."""
+    return int(uniform(np.uint64(key), 0) * SLOTS) * shards // SLOTS
 
 
 class RedisStoreDeployment:
@@ -61,6 +72,16 @@ class RedisStoreDeployment:
             return hosts[0] if self.cluster.is_up(hosts[0]) else None
         alive = [server for server in map(self.servers.__getitem__, hosts) if server.is_up and server.is_primary]
         return max(alive, key=lambda server: server.history.kept).host if alive else None
+
+    def _inspect(self, writer: EventWriter) -> None:
+        """Log each shard's lowest keys. Processes name their own keys, which appear with their values instead."""
+        if (shards := self.settings.shards) == 1:
+            return
+        count = 0 if writer._runtime else key_count(writer)
+        owners = [_shard_of(key, shards) for key in range(min(count, SEARCHED_KEYS))]
+        for number, host in enumerate(self.settings.hosts):
+            own_keys = [str(key) for key, owner in enumerate(owners) if owner == number % shards]
+            writer.set_state(host, "shards", hashed_keys_state(own_keys, count, 1 / shards))
 
     def _fail_over(self, sentinels: Sequence[PublishingSentinel]) -> None:
         """Send a manual failover command to the first running sentinel."""
