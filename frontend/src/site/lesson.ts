@@ -26,7 +26,7 @@ function sliderControl({ label, positions }: Slider, variant: string, move: (to:
   const describe = () => {
     const position = positions[input.valueAsNumber];
     setText(heading, `${label}: ${position.label}`);
-    caption.replaceChildren(...render([...position.caption]));
+    caption.replaceChildren(...render(position.caption));
     input.setAttribute("aria-valuetext", position.label);
     return position;
   };

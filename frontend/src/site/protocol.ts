@@ -89,7 +89,7 @@ export interface Step {
 export interface Slider {
   label: string;
   /** `run` is an index into the lesson's `runs`. */
-  positions: { label: string; caption: string; view: Step["view"]; run: number }[];
+  positions: { label: string; caption: Prose; view: Step["view"]; run: number }[];
 }
 
 export interface Lesson {
