@@ -18,7 +18,8 @@ stores:
   db: postgres
 services:
   api: {process: payment_api}
-  books: {process: bookkeeper, consume: {bus.payments: {consumers: 4, session_timeout: 6s}}}
+  # With the default of 9 retries, a short outage of the database would make the consumer skip payments.
+  books: {process: bookkeeper, consume: {bus.payments: {consumers: 4, session_timeout: 6s, retries: 1000000}}}
 traffic:
   payers: {to: api, arrivals: poisson(30/s), timeout: 1s, workload: {delivery: {settle: 30s}}}
 failures:

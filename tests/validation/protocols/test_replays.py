@@ -6,6 +6,7 @@ from collections import Counter
 import pytest
 
 import sim
+from sim.answer.claims import claim_lines
 from sim.search._counterexamples import exploration, mixes
 from sim.search._counterexamples.campaign import Campaign
 from tests.validation.protocols.bugs import CORRECT
@@ -35,3 +36,12 @@ def test_each_kind_of_fault_replays_exactly(tmp_path, monkeypatch):
         sim.break_(CORRECT[name].load(tmp_path), **CORRECT[name].options, budget=RUNS, workers=1)
     assert not different, (len(different), min(different, key=lambda one: len(str(one))))
     assert kinds.keys() == {*mixes.FAULT_KINDS} - {"rollout"}
+
+
+def test_the_deduplicating_consumer_outlasts_a_restart_of_its_database(tmp_path):
+    case = CORRECT["app: deduplicated"]
+    text = case.scenario.replace("crash: books-1", "crash: db-1")
+    for scenario, mark in (text, "✓"), (text.replace(", retries: 1000000", ""), "✗"):
+        system = case._replace(scenario=scenario).load(tmp_path)
+        lines = claim_lines(sim.run(system, variants=["deduplicated"], replications=1, workers=1))
+        assert [line[0] for line in lines if "no_lost_messages" in line] == [mark]
