@@ -14,6 +14,8 @@ import { Workspace } from "./canvas/workspace";
 import type { LiveSource } from "./data/source";
 import type { Page } from "./state/page";
 
+export { setSchemaOutline } from "./editor/schema";
+
 export async function mountCanvas(page: Page, source: LiveSource, isEmpty: boolean) {
   const draft = new Draft(page, source);
   await draft.open(isEmpty);

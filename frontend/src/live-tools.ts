@@ -22,5 +22,9 @@ async function loadCanvas(address: (name: string) => string): Promise<typeof imp
   const styled = new Promise((onload, onerror) =>
     document.head.append(make("link", { rel: "stylesheet", href: address("canvas.css"), onload, onerror })),
   );
-  return (await Promise.all([import(address("canvas.js")), styled]))[0];
+  const script: Promise<typeof import("./canvas")> = import(address("canvas.js"));
+  const outline = fetch(address("schema-outline.json")).then((response) => response.json());
+  const [canvas, nodes] = await Promise.all([script, outline, styled]);
+  canvas.setSchemaOutline(nodes);
+  return canvas;
 }

@@ -1,6 +1,4 @@
-// Navigates the outline of the scenario schema, which scripts/generate.js writes.
-
-import { NODES, ROOT } from "../generated/outline";
+// Navigates the outline of the scenario schema, which sim/ui/page/_schema_outline.py provides as data.
 
 /** Numbers are indexes of other nodes. */
 export interface SchemaNode {
@@ -23,10 +21,18 @@ export interface SchemaNode {
 /** All forms that a value may take. */
 export type Schema = SchemaNode[];
 
+const ROOT = 0;
+let nodes: SchemaNode[] = [];
+
+/** Call this before any other function of this module. */
+export function setSchemaOutline(outline: SchemaNode[]) {
+  nodes = outline;
+}
+
 function alternatives(ids: number[]): Schema {
   const reached = new Set(ids);
-  for (const id of reached) for (const next of NODES[id].either ?? []) reached.add(next);
-  return [...reached].map((id) => NODES[id]);
+  for (const id of reached) for (const next of nodes[id].either ?? []) reached.add(next);
+  return [...reached].map((id) => nodes[id]);
 }
 
 export function childSchema(schema: Schema, key: string | number): Schema {

@@ -11,10 +11,13 @@ from typing import Any
 import anywidget
 
 from sim.ui.page._channel import PageChannel
+from sim.ui.page._schema_outline import OUTLINE_FILE, outline_json
 from sim.ui.page.bundle import WEB, bundle_script
 from sim.ui.page.session import PageSession
 
-POLICY = "default-src 'none'; script-src blob:; style-src blob:; img-src data: blob:; form-action 'none'"
+POLICY = (
+    "default-src 'none'; script-src blob:; style-src blob:; img-src data: blob:; connect-src blob:; form-action 'none'"
+)
 
 
 class SessionThread:
@@ -84,4 +87,5 @@ def _page_files() -> dict[str, Any]:
     html = (WEB / "index.html").read_text("utf-8").replace("web/play.js", "web/notebook.js")
     html = html.replace("<title>", f'<meta http-equiv="Content-Security-Policy" content="{POLICY}">\n<title>')
     names = *re.findall(r"web/([\w.-]+)", html), "canvas.js", "canvas.css"
-    return {"html": html, "assets": {name: (WEB / name).read_text("utf-8") for name in names}}
+    assets = {name: (WEB / name).read_text("utf-8") for name in names}
+    return {"html": html, "assets": assets | {OUTLINE_FILE: outline_json()}}

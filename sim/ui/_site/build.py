@@ -16,6 +16,7 @@ from sim.experiment._running.pool import POLL_S, Report, run_jobs
 from sim.scenario.loader import ScenarioLike
 from sim.ui._site import content, pages, runtime
 from sim.ui.page._dispatch import to_json
+from sim.ui.page._schema_outline import OUTLINE_FILE, outline_json
 from sim.ui.page.bundle import WEB
 from sim.ui.page.session import Line
 
@@ -49,6 +50,7 @@ def write_site(folder: str | Path, *files: ScenarioLike, progress: Callable[[str
     stored["home.json"] = {"runs": home}
     assets = building.result()
     assets |= {file.name: file.read_bytes() for file in WEB.iterdir() if file.name not in UNUSED_ASSETS}
+    assets[OUTLINE_FILE] = outline_json().encode()
     for lesson, following in pairwise(entry for entry in entries if entry.lesson):
         stored[lesson.asset]["next"] = following.name
     assets |= {file: to_json(data).encode() for file, data in stored.items()}

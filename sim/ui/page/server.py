@@ -27,6 +27,7 @@ from starlette.staticfiles import StaticFiles
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
 from sim.ui.page._dispatch import INVALID, ROUTES, PageRequest, dispatch, to_json
+from sim.ui.page._schema_outline import OUTLINE_FILE, outline_json
 from sim.ui.page.session import Line, PageSession
 from sim.ui.page.source_file import WatchedFile
 
@@ -103,6 +104,7 @@ class PageServer:
     def app(self, token: str, port: int) -> ASGIApp:
         routes = [
             Route("/", lambda request: FileResponse(WEB / "index.html")),
+            Route(f"/web/{OUTLINE_FILE}", lambda request: Response(outline_json(), media_type="application/json")),
             Mount("/web", StaticFiles(directory=WEB)),
             Route("/open", lambda request: _respond(self._session.open())),
             *(Route(f"/{name}", partial(self._post, name), methods=["POST"]) for name in ROUTES),

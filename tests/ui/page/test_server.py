@@ -14,6 +14,7 @@ from sim.engine import Run, simulate
 from sim.model import Model
 from sim.scenario import load_text
 from sim.ui.cli import app
+from sim.ui.page.server import WEB
 from sim.ui.page.session import TabQuery
 from sim.ui.page.source_file import WatchedFile
 from sim.ui.page.state_cache import StateCache, adapt_model_for_page
@@ -95,6 +96,14 @@ def test_the_page_itself_is_answered_and_runs_no_script_but_its_own(file: Path) 
     assert (answer.status, answer.lines[0]["variants"]) == (200, ["one", "two"])
     policy = answer.headers["content-security-policy"]
     assert "script-src 'self';" in policy and "unsafe" not in policy
+
+
+def test_the_schema_is_served_as_data_and_is_not_part_of_a_script(file: Path) -> None:
+    (nodes,) = visit(file, lambda tab: tab.get("web/schema-outline.json")).lines
+    (scenario,) = nodes[0]["either"]
+    assert {"services", "traffic", "variants"} <= set(nodes[scenario]["keys"])
+    assert any("linkerd_peak_ewma" in node.get("values", ()) for node in nodes)
+    assert not [script.name for script in WEB.glob("*.js") if b"linkerd_peak_ewma" in script.read_bytes()]
 
 
 @pytest.mark.parametrize("path", ["web/../server.py", "web/%2e%2e/server.py", "web//etc/passwd", "web/"])

@@ -1,0 +1,106 @@
+"""Reduce the scenario schema to the outline behind the page's forms and completion (`frontend/src/editor/schema.ts`).
+
+The page loads the outline as data, so a new key or policy needs no new build of its scripts.
+"""
+
+from __future__ import annotations
+
+import json
+from functools import cache
+from typing import Any, TypeAlias
+
+from sim.scenario.gallery import FIRST, gallery_scenarios
+
+OUTLINE_FILE = "schema-outline.json"
+"""The name under which the page finds the outline beside its scripts."""
+ROOT_REFERENCE = "#/$defs/ScenarioForm"
+ALTERNATIVES = ("anyOf", "oneOf", "allOf", "then", "else")
+TEXT_TYPES = {"string", "number", "integer"}
+
+JsonSchema: TypeAlias = dict[str, Any]
+
+
+@cache
+def outline_json() -> str:
+    """Return the outline of the schema that is shipped beside the gallery, which is free of plugins."""
+    schema = json.loads(gallery_scenarios()[FIRST].with_name("schema.json").read_bytes())
+    return json.dumps(Outline(schema["$defs"]).nodes, separators=(",", ":"))
+
+
+class Outline:
+    """The nodes of a schema, which refer to each other by index. The first is the root; equal nodes are stored once."""
+
+    def __init__(self, definitions: dict[str, JsonSchema]) -> None:
+        # A variant has the keys of a scenario. Its own schema also allows null everywhere, which no form offers.
+        variant = {
+            "allOf": [{"$ref": ROOT_REFERENCE}],
+            "properties": {"replace": definitions["Variant"]["properties"]["replace"]},
+        }
+        self._definitions = definitions | {"Variant": variant}
+        self._indexes: dict[str, int] = {}  # by reference, or by the node's JSON text
+        self.nodes: list[dict[str, object]] = []
+        self._add_reference(ROOT_REFERENCE)
+
+    def _add_reference(self, reference: str) -> int:
+        if reference not in self._indexes:
+            # The node gets its index first, because a definition may contain itself.
+            node: dict[str, object] = {}
+            self._indexes[reference] = len(self.nodes)
+            self.nodes.append(node)
+            node["either"] = [self._add(self._definitions[reference.rpartition("/")[2]])]
+        return self._indexes[reference]
+
+    def _add(self, schema: JsonSchema) -> int:
+        node = {name: value for name, value in (self._children(schema) | _details(schema)).items() if value}
+        text = json.dumps(node)
+        if text not in self._indexes:
+            self._indexes[text] = len(self.nodes)
+            self.nodes.append(node)
+        return self._indexes[text]
+
+    def _add_all(self, candidates: list[object]) -> list[int]:
+        """Add the candidates that are schemas, as opposed to booleans or None, and return their distinct indexes."""
+        return list(dict.fromkeys(self._add(schema) for schema in candidates if isinstance(schema, dict)))
+
+    def _children(self, schema: JsonSchema) -> dict[str, object]:
+        properties = schema.get("properties", {})
+        keys = {key: self._add(value) for key, value in properties.items() if _is_offered(value)}
+        named = [value for pattern, value in schema.get("patternProperties", {}).items() if pattern != "^x-"]
+        other = self._add_all([schema.get("additionalProperties"), *named])
+        items = self._add_all([schema.get("items")])
+        # In a mapping with fixed keys, alternatives are rules such as "either cpu or steps". They declare nothing.
+        has_fixed_keys = schema.get("type") == "object" and "properties" in schema
+        alternatives = [] if has_fixed_keys else [one for key in ALTERNATIVES for one in _as_list(schema.get(key))]
+        either = self._add_all(alternatives)
+        if "$ref" in schema:
+            either.append(self._add_reference(schema["$ref"]))
+        return {"keys": keys, "other": other, "items": items, "either": either}
+
+
+def _details(schema: JsonSchema) -> dict[str, object]:
+    """Return the fields of a node that refer to no other node."""
+    types = _as_list(schema.get("type"))
+    values = [True, False] if "boolean" in types else schema.get("enum", _as_list(schema.get("const")))
+    return {
+        "values": [_as_text(value) for value in values],
+        "required": schema.get("required"),
+        "description": schema.get("description"),
+        "example": _as_text(schema["examples"][0]) if schema.get("examples") else None,
+        "defaults": schema.get("x-defaults"),
+        "isText": "enum" not in schema and not TEXT_TYPES.isdisjoint(types),
+        "isChoice": schema.get("maxProperties") == 1,
+    }
+
+
+def _is_offered(schema: JsonSchema | bool) -> bool:
+    return isinstance(schema, dict) and not schema.get("deprecated")
+
+
+def _as_list(value: object) -> list[object]:
+    if value is None:
+        return []
+    return value if isinstance(value, list) else [value]
+
+
+def _as_text(value: object) -> str:
+    return value if isinstance(value, str) else json.dumps(value)
