@@ -11,6 +11,7 @@ FAMILIES = ("Step", "Distribution", "Arrivals", "Keys")
 TAKES_CODE = ("behaviour", "workload", "Endpoint")
 """The keys and parts that accept Python objects, besides those that accept the name of a plugin."""
 SCALARS = {"string": "str", "integer": "Integer", "number": "Number", "boolean": "bool", "null": "None"}
+LONGEST_LITERAL = 80  # characters
 HEADER = '''\
 """The types of the builder's arguments."""
 
@@ -91,13 +92,15 @@ class Types:
         return f"Mapping[Any, {self.annotation(entry_schema(schema), name, 'entry')}]"
 
     def _typed_dict(self, properties: Any, name: str) -> str:
-        fields = json.dumps({key: self.annotation(properties[key], name, key) for key in sorted(properties)})
+        annotations = {key: self.annotation(properties[key], name, key) for key in sorted(properties)}
+        fields = json.dumps(annotations)
         if fields not in self._names_by_fields:
             name += "Dict"
             while name in self.definitions:
                 name += "_"
             self._names_by_fields[fields] = name
-            self.definitions[name] = f'{name} = TypedDict("{name}", {fields}, total=False)'
+            entries = "".join(f"    {json.dumps(key)}: {quoted(text)},\n" for key, text in annotations.items())
+            self.definitions[name] = f'{name} = TypedDict("{name}", {{\n{entries}}}, total=False)'
         return self._names_by_fields[fields]
 
     def _part(self, part: str) -> str:
@@ -106,8 +109,20 @@ class Types:
             self.definitions[name] = ""  # a part may contain itself
             built = f"Built{family} | " if family in FAMILIES else "UserCode | " if family in TAKES_CODE else ""
             built += "BuiltStep | " if part == "CallForm" else ""
-            self.definitions[name] = f'{name}: TypeAlias = "{built}{self.annotation(self.parts[part], name)}"'
+            self.definitions[name] = f"{name}: TypeAlias = {quoted(built + self.annotation(self.parts[part], name))}"
         return name
+
+
+def quoted(annotation: str) -> str:
+    """Return an annotation as a string literal. A long `Literal` gets a line for each value, for small diffs."""
+
+    def spread(literal: re.Match[str]) -> str:
+        if len(literal[0]) <= LONGEST_LITERAL:
+            return literal[0]
+        return "Literal[\n" + "".join(f"        {value},\n" for value in literal[1].split(", ")) + "    ]"
+
+    text = re.sub(r"Literal\[(.*?)\]", spread, annotation)
+    return f'"""{text}"""' if "\n" in text else f'"{text}"'
 
 
 def entry_schema(schema: Any) -> Any:

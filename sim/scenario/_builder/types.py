@@ -21,723 +21,4444 @@ Duration: TypeAlias = "str | timedelta | np.timedelta64"
 Array: TypeAlias = "np.ndarray[Any, Any]"
 UserCode: TypeAlias = "Extension | Callable[..., Any]"
 Arrivals: TypeAlias = "BuiltArrivals | Duration | ArrivalsDict"
-ArrivalsClosedDict = TypedDict("ArrivalsClosedDict", {"convoy": "bool | str", "think": "Distribution", "users": "Integer | str"}, total=False)
-ArrivalsConstantDict = TypedDict("ArrivalsConstantDict", {"rate": "str"}, total=False)
-ArrivalsCronDict = TypedDict("ArrivalsCronDict", {"clock": "Duration", "requests": "Integer | str", "schedule": "str | Sequence[str]", "within": "Duration"}, total=False)
-ArrivalsDict = TypedDict("ArrivalsDict", {"closed": "ArrivalsClosedDict", "constant": "ArrivalsConstantDict | str", "cron": "ArrivalsCronDict | str | Sequence[str]", "diurnal": "ArrivalsDiurnalDict", "every": "ArrivalsEveryDict | Duration", "mmpp": "ArrivalsMmppDict | Sequence[ArrivalsMmppStatesItemDict]", "poisson": "ArrivalsConstantDict | str", "ramp": "ArrivalsRampDict", "renewal": "ArrivalsRenewalDict | Distribution", "spike": "ArrivalsSpikeDict", "steps": "ArrivalsStepsDict | Sequence[ArrivalsStepsStepsItemDict]", "trace": "ArrivalsTraceDict | str"}, total=False)
-ArrivalsDiurnalDict = TypedDict("ArrivalsDiurnalDict", {"amplitude": "Number | str", "mean": "str", "period": "Duration", "phase": "Number | str"}, total=False)
-ArrivalsEveryDict = TypedDict("ArrivalsEveryDict", {"at": "Duration", "period": "Duration", "requests": "Integer | str", "within": "Duration"}, total=False)
-ArrivalsMmppDict = TypedDict("ArrivalsMmppDict", {"states": "Sequence[ArrivalsMmppStatesItemDict]"}, total=False)
-ArrivalsMmppStatesItemDict = TypedDict("ArrivalsMmppStatesItemDict", {"for": "Duration", "rate": "str"}, total=False)
+ArrivalsClosedDict = TypedDict("ArrivalsClosedDict", {
+    "convoy": "bool | str",
+    "think": "Distribution",
+    "users": "Integer | str",
+}, total=False)
+ArrivalsConstantDict = TypedDict("ArrivalsConstantDict", {
+    "rate": "str",
+}, total=False)
+ArrivalsCronDict = TypedDict("ArrivalsCronDict", {
+    "clock": "Duration",
+    "requests": "Integer | str",
+    "schedule": "str | Sequence[str]",
+    "within": "Duration",
+}, total=False)
+ArrivalsDict = TypedDict("ArrivalsDict", {
+    "closed": "ArrivalsClosedDict",
+    "constant": "ArrivalsConstantDict | str",
+    "cron": "ArrivalsCronDict | str | Sequence[str]",
+    "diurnal": "ArrivalsDiurnalDict",
+    "every": "ArrivalsEveryDict | Duration",
+    "mmpp": "ArrivalsMmppDict | Sequence[ArrivalsMmppStatesItemDict]",
+    "poisson": "ArrivalsConstantDict | str",
+    "ramp": "ArrivalsRampDict",
+    "renewal": "ArrivalsRenewalDict | Distribution",
+    "spike": "ArrivalsSpikeDict",
+    "steps": "ArrivalsStepsDict | Sequence[ArrivalsStepsStepsItemDict]",
+    "trace": "ArrivalsTraceDict | str",
+}, total=False)
+ArrivalsDiurnalDict = TypedDict("ArrivalsDiurnalDict", {
+    "amplitude": "Number | str",
+    "mean": "str",
+    "period": "Duration",
+    "phase": "Number | str",
+}, total=False)
+ArrivalsEveryDict = TypedDict("ArrivalsEveryDict", {
+    "at": "Duration",
+    "period": "Duration",
+    "requests": "Integer | str",
+    "within": "Duration",
+}, total=False)
+ArrivalsMmppDict = TypedDict("ArrivalsMmppDict", {
+    "states": "Sequence[ArrivalsMmppStatesItemDict]",
+}, total=False)
+ArrivalsMmppStatesItemDict = TypedDict("ArrivalsMmppStatesItemDict", {
+    "for": "Duration",
+    "rate": "str",
+}, total=False)
 ArrivalsPatch: TypeAlias = "BuiltArrivals | Duration | ArrivalsPatchDict"
-ArrivalsPatchClosedDict = TypedDict("ArrivalsPatchClosedDict", {"convoy": "bool | str | None", "think": "DistributionPatch | None", "users": "Integer | str | None"}, total=False)
-ArrivalsPatchConstantDict = TypedDict("ArrivalsPatchConstantDict", {"rate": "str | None"}, total=False)
-ArrivalsPatchCronDict = TypedDict("ArrivalsPatchCronDict", {"clock": "Duration | None", "requests": "Integer | str | None", "schedule": "str | Sequence[str] | None", "within": "Duration | None"}, total=False)
-ArrivalsPatchDict = TypedDict("ArrivalsPatchDict", {"closed": "ArrivalsPatchClosedDict | None", "constant": "ArrivalsPatchConstantDict | str | None", "cron": "ArrivalsPatchCronDict | str | Sequence[str] | None", "diurnal": "ArrivalsPatchDiurnalDict | None", "every": "ArrivalsPatchEveryDict | Duration | None", "mmpp": "ArrivalsPatchMmppDict | Sequence[ArrivalsMmppStatesItemDict] | None", "poisson": "ArrivalsPatchConstantDict | str | None", "ramp": "ArrivalsPatchRampDict | None", "renewal": "ArrivalsPatchRenewalDict | DistributionPatch | None", "spike": "ArrivalsPatchSpikeDict | None", "steps": "ArrivalsPatchStepsDict | Sequence[ArrivalsStepsStepsItemDict] | None", "trace": "ArrivalsPatchTraceDict | str | None"}, total=False)
-ArrivalsPatchDiurnalDict = TypedDict("ArrivalsPatchDiurnalDict", {"amplitude": "Number | str | None", "mean": "str | None", "period": "Duration | None", "phase": "Number | str | None"}, total=False)
-ArrivalsPatchEveryDict = TypedDict("ArrivalsPatchEveryDict", {"at": "Duration | None", "period": "Duration | None", "requests": "Integer | str | None", "within": "Duration | None"}, total=False)
-ArrivalsPatchMmppDict = TypedDict("ArrivalsPatchMmppDict", {"states": "Sequence[ArrivalsMmppStatesItemDict] | None"}, total=False)
-ArrivalsPatchRampDict = TypedDict("ArrivalsPatchRampDict", {"at": "Duration | None", "from": "str | None", "over": "Duration | None", "to": "str | None"}, total=False)
-ArrivalsPatchRenewalDict = TypedDict("ArrivalsPatchRenewalDict", {"gap": "DistributionPatch | None"}, total=False)
-ArrivalsPatchSpikeDict = TypedDict("ArrivalsPatchSpikeDict", {"at": "Duration | None", "base": "str | None", "for": "Duration | None", "peak": "str | None"}, total=False)
-ArrivalsPatchStepsDict = TypedDict("ArrivalsPatchStepsDict", {"steps": "Sequence[ArrivalsStepsStepsItemDict] | None"}, total=False)
-ArrivalsPatchTraceDict = TypedDict("ArrivalsPatchTraceDict", {"column": "str | Sequence[str] | None", "endpoint": "str | Sequence[str] | None", "file": "str | None | Path", "from_zero": "bool | str | None", "key": "str | Sequence[str] | None", "repeat": "Duration | None", "size": "str | Sequence[str] | None", "unit": "Literal['d', 'h', 'min', 'ms', 'ns', 's', 'us', '\u00b5s'] | None"}, total=False)
-ArrivalsRampDict = TypedDict("ArrivalsRampDict", {"at": "Duration", "from": "str", "over": "Duration", "to": "str"}, total=False)
-ArrivalsRenewalDict = TypedDict("ArrivalsRenewalDict", {"gap": "Distribution"}, total=False)
-ArrivalsSpikeDict = TypedDict("ArrivalsSpikeDict", {"at": "Duration", "base": "str", "for": "Duration", "peak": "str"}, total=False)
-ArrivalsStepsDict = TypedDict("ArrivalsStepsDict", {"steps": "Sequence[ArrivalsStepsStepsItemDict]"}, total=False)
-ArrivalsStepsStepsItemDict = TypedDict("ArrivalsStepsStepsItemDict", {"at": "Duration", "rate": "str"}, total=False)
-ArrivalsTraceDict = TypedDict("ArrivalsTraceDict", {"column": "str | Sequence[str]", "endpoint": "str | Sequence[str]", "file": "str | Path", "from_zero": "bool | str", "key": "str | Sequence[str]", "repeat": "Duration", "size": "str | Sequence[str]", "unit": "Literal['d', 'h', 'min', 'ms', 'ns', 's', 'us', '\u00b5s']"}, total=False)
-Balance: TypeAlias = "Literal['elasticsearch_adaptive', 'elasticsearch_adaptive@9.4', 'elasticsearch_adaptive@9.5', 'envoy_least_request', 'envoy_round_robin', 'envoy_weighted_round_robin', 'fewest_connections', 'finagle_peak_ewma', 'grpc_weighted_round_robin', 'haproxy_leastconn', 'haproxy_random', 'haproxy_random@2.6', 'haproxy_random@3.5', 'haproxy_roundrobin', 'hash_slots', 'join_idle_queue', 'join_idle_queue_reported', 'join_shortest_queue', 'least_outstanding', 'linkerd_peak_ewma', 'maglev', 'nginx_least_conn', 'nginx_round_robin', 'pick_first', 'power_of_two', 'prequal', 'random', 'rendezvous_hash', 'ring_hash', 'round_robin', 'stale_least_loaded'] | str | BalanceDict | UserCode"
-BalanceDict = TypedDict("BalanceDict", {"elasticsearch_adaptive": "Mapping[Any, Any]", "elasticsearch_adaptive@9.4": "Mapping[Any, Any]", "elasticsearch_adaptive@9.5": "Mapping[Any, Any]", "envoy_least_request": "BalanceEnvoyLeastRequestDict", "envoy_round_robin": "BalanceEnvoyRoundRobinDict", "envoy_weighted_round_robin": "BalanceEnvoyWeightedRoundRobinDict", "fewest_connections": "BalanceFewestConnectionsDict", "finagle_peak_ewma": "BalanceFinaglePeakEwmaDict", "grpc_weighted_round_robin": "BalanceEnvoyWeightedRoundRobinDict", "haproxy_leastconn": "BalanceHaproxyLeastconnDict", "haproxy_random": "BalanceHaproxyRandomDict", "haproxy_random@2.6": "BalanceHaproxyRandomDict", "haproxy_random@3.5": "BalanceHaproxyRandomDict", "haproxy_roundrobin": "BalanceHaproxyLeastconnDict", "hash_slots": "Mapping[Any, Any]", "join_idle_queue": "Mapping[Any, Any]", "join_idle_queue_reported": "Mapping[Any, Any]", "join_shortest_queue": "Mapping[Any, Any]", "least_outstanding": "Mapping[Any, Any]", "linkerd_peak_ewma": "BalanceLinkerdPeakEwmaDict", "maglev": "BalanceMaglevDict", "nginx_least_conn": "BalanceNginxLeastConnDict", "nginx_round_robin": "BalanceNginxLeastConnDict", "pick_first": "BalancePickFirstDict", "power_of_two": "BalancePowerOfTwoDict", "prequal": "BalancePrequalDict", "random": "BalanceFewestConnectionsDict", "rendezvous_hash": "Mapping[Any, Any]", "ring_hash": "BalanceRingHashDict", "round_robin": "Mapping[Any, Any]", "stale_least_loaded": "BalanceStaleLeastLoadedDict", "weighted_round_robin": "BalanceWeightedRoundRobinDict"}, total=False)
-BalanceEnvoyLeastRequestDict = TypedDict("BalanceEnvoyLeastRequestDict", {"aggression": "Number | str", "bias": "Number | str", "choices": "Literal['all'] | Integer | str", "slow_start": "Literal['none'] | Duration", "weights": "Literal['equal'] | Sequence[Number | str] | Array"}, total=False)
-BalanceEnvoyRoundRobinDict = TypedDict("BalanceEnvoyRoundRobinDict", {"aggression": "Number | str", "slow_start": "Literal['none'] | Duration", "weights": "Literal['equal'] | Sequence[Number | str] | Array"}, total=False)
-BalanceEnvoyWeightedRoundRobinDict = TypedDict("BalanceEnvoyWeightedRoundRobinDict", {"blackout": "Duration", "error_penalty": "Number | str", "expiration": "Duration", "update": "Duration"}, total=False)
-BalanceFewestConnectionsDict = TypedDict("BalanceFewestConnectionsDict", {"weights": "Literal['equal'] | Sequence[Number | str] | Array"}, total=False)
-BalanceFinaglePeakEwmaDict = TypedDict("BalanceFinaglePeakEwmaDict", {"decay": "Duration"}, total=False)
-BalanceHaproxyLeastconnDict = TypedDict("BalanceHaproxyLeastconnDict", {"slow_start": "Literal['none'] | Duration", "weights": "Literal['equal'] | Sequence[Number | str] | Array"}, total=False)
-BalanceHaproxyRandomDict = TypedDict("BalanceHaproxyRandomDict", {"draws": "Integer | str", "weights": "Literal['equal'] | Sequence[Number | str] | Array"}, total=False)
-BalanceLinkerdPeakEwmaDict = TypedDict("BalanceLinkerdPeakEwmaDict", {"decay": "Duration", "start": "Duration"}, total=False)
-BalanceMaglevDict = TypedDict("BalanceMaglevDict", {"balance_factor": "Literal['none'] | Number | str", "table_size": "Integer | str", "weights": "Literal['equal'] | Sequence[Number | str] | Array"}, total=False)
-BalanceNginxLeastConnDict = TypedDict("BalanceNginxLeastConnDict", {"fail_timeout": "Duration", "max_fails": "Integer | str", "on": "Sequence[Literal['error', 'refused', 'reset', 'shed', 'timeout', 'unavailable']]", "weights": "Literal['equal'] | Sequence[Number | str] | Array"}, total=False)
-BalancePatch: TypeAlias = "Literal['elasticsearch_adaptive', 'elasticsearch_adaptive@9.4', 'elasticsearch_adaptive@9.5', 'envoy_least_request', 'envoy_round_robin', 'envoy_weighted_round_robin', 'fewest_connections', 'finagle_peak_ewma', 'grpc_weighted_round_robin', 'haproxy_leastconn', 'haproxy_random', 'haproxy_random@2.6', 'haproxy_random@3.5', 'haproxy_roundrobin', 'hash_slots', 'join_idle_queue', 'join_idle_queue_reported', 'join_shortest_queue', 'least_outstanding', 'linkerd_peak_ewma', 'maglev', 'nginx_least_conn', 'nginx_round_robin', 'pick_first', 'power_of_two', 'prequal', 'random', 'rendezvous_hash', 'ring_hash', 'round_robin', 'stale_least_loaded'] | str | BalancePatchDict | UserCode"
-BalancePatchDict = TypedDict("BalancePatchDict", {"elasticsearch_adaptive": "Mapping[Any, Any] | None", "elasticsearch_adaptive@9.4": "Mapping[Any, Any] | None", "elasticsearch_adaptive@9.5": "Mapping[Any, Any] | None", "envoy_least_request": "BalancePatchEnvoyLeastRequestDict | None", "envoy_round_robin": "BalancePatchEnvoyRoundRobinDict | None", "envoy_weighted_round_robin": "BalancePatchEnvoyWeightedRoundRobinDict | None", "fewest_connections": "BalancePatchFewestConnectionsDict | None", "finagle_peak_ewma": "BalancePatchFinaglePeakEwmaDict | None", "grpc_weighted_round_robin": "BalancePatchEnvoyWeightedRoundRobinDict | None", "haproxy_leastconn": "BalancePatchHaproxyLeastconnDict | None", "haproxy_random": "BalancePatchHaproxyRandomDict | None", "haproxy_random@2.6": "BalancePatchHaproxyRandomDict | None", "haproxy_random@3.5": "BalancePatchHaproxyRandomDict | None", "haproxy_roundrobin": "BalancePatchHaproxyLeastconnDict | None", "hash_slots": "Mapping[Any, Any] | None", "join_idle_queue": "Mapping[Any, Any] | None", "join_idle_queue_reported": "Mapping[Any, Any] | None", "join_shortest_queue": "Mapping[Any, Any] | None", "least_outstanding": "Mapping[Any, Any] | None", "linkerd_peak_ewma": "BalancePatchLinkerdPeakEwmaDict | None", "maglev": "BalancePatchMaglevDict | None", "nginx_least_conn": "BalancePatchNginxLeastConnDict | None", "nginx_round_robin": "BalancePatchNginxLeastConnDict | None", "pick_first": "BalancePatchPickFirstDict | None", "power_of_two": "BalancePatchPowerOfTwoDict | None", "prequal": "BalancePatchPrequalDict | None", "random": "BalancePatchFewestConnectionsDict | None", "rendezvous_hash": "Mapping[Any, Any] | None", "ring_hash": "BalancePatchRingHashDict | None", "round_robin": "Mapping[Any, Any] | None", "stale_least_loaded": "BalancePatchStaleLeastLoadedDict | None", "weighted_round_robin": "BalancePatchWeightedRoundRobinDict | None"}, total=False)
-BalancePatchEnvoyLeastRequestDict = TypedDict("BalancePatchEnvoyLeastRequestDict", {"aggression": "Number | str | None", "bias": "Number | str | None", "choices": "Literal['all'] | Integer | str | None", "slow_start": "Literal['none'] | Duration | None", "weights": "Literal['equal'] | Sequence[Number | str] | Array | None"}, total=False)
-BalancePatchEnvoyRoundRobinDict = TypedDict("BalancePatchEnvoyRoundRobinDict", {"aggression": "Number | str | None", "slow_start": "Literal['none'] | Duration | None", "weights": "Literal['equal'] | Sequence[Number | str] | Array | None"}, total=False)
-BalancePatchEnvoyWeightedRoundRobinDict = TypedDict("BalancePatchEnvoyWeightedRoundRobinDict", {"blackout": "Duration | None", "error_penalty": "Number | str | None", "expiration": "Duration | None", "update": "Duration | None"}, total=False)
-BalancePatchFewestConnectionsDict = TypedDict("BalancePatchFewestConnectionsDict", {"weights": "Literal['equal'] | Sequence[Number | str] | Array | None"}, total=False)
-BalancePatchFinaglePeakEwmaDict = TypedDict("BalancePatchFinaglePeakEwmaDict", {"decay": "Duration | None"}, total=False)
-BalancePatchHaproxyLeastconnDict = TypedDict("BalancePatchHaproxyLeastconnDict", {"slow_start": "Literal['none'] | Duration | None", "weights": "Literal['equal'] | Sequence[Number | str] | Array | None"}, total=False)
-BalancePatchHaproxyRandomDict = TypedDict("BalancePatchHaproxyRandomDict", {"draws": "Integer | str | None", "weights": "Literal['equal'] | Sequence[Number | str] | Array | None"}, total=False)
-BalancePatchLinkerdPeakEwmaDict = TypedDict("BalancePatchLinkerdPeakEwmaDict", {"decay": "Duration | None", "start": "Duration | None"}, total=False)
-BalancePatchMaglevDict = TypedDict("BalancePatchMaglevDict", {"balance_factor": "Literal['none'] | Number | str | None", "table_size": "Integer | str | None", "weights": "Literal['equal'] | Sequence[Number | str] | Array | None"}, total=False)
-BalancePatchNginxLeastConnDict = TypedDict("BalancePatchNginxLeastConnDict", {"fail_timeout": "Duration | None", "max_fails": "Integer | str | None", "on": "Sequence[Literal['error', 'refused', 'reset', 'shed', 'timeout', 'unavailable']] | None", "weights": "Literal['equal'] | Sequence[Number | str] | Array | None"}, total=False)
-BalancePatchPickFirstDict = TypedDict("BalancePatchPickFirstDict", {"broken_after": "Duration | None", "shuffle": "bool | str | None"}, total=False)
-BalancePatchPowerOfTwoDict = TypedDict("BalancePatchPowerOfTwoDict", {"choices": "Integer | str | None"}, total=False)
-BalancePatchPrequalDict = TypedDict("BalancePatchPrequalDict", {"age": "Duration | None", "evict": "Integer | str | None", "hot": "Number | str | None", "pool": "Integer | str | None", "probes": "Integer | str | None", "reuse": "Number | str | None"}, total=False)
-BalancePatchRingHashDict = TypedDict("BalancePatchRingHashDict", {"balance_factor": "Literal['none'] | Number | str | None", "ring_size": "Integer | str | None", "virtual_nodes": "Literal['none'] | Integer | str | None", "weights": "Literal['equal'] | Sequence[Number | str] | Array | None"}, total=False)
-BalancePatchStaleLeastLoadedDict = TypedDict("BalancePatchStaleLeastLoadedDict", {"every": "Duration | None"}, total=False)
-BalancePatchWeightedRoundRobinDict = TypedDict("BalancePatchWeightedRoundRobinDict", {"weights": "Sequence[Number | str] | Array | None"}, total=False)
-BalancePickFirstDict = TypedDict("BalancePickFirstDict", {"broken_after": "Duration", "shuffle": "bool | str"}, total=False)
-BalancePowerOfTwoDict = TypedDict("BalancePowerOfTwoDict", {"choices": "Integer | str"}, total=False)
-BalancePrequalDict = TypedDict("BalancePrequalDict", {"age": "Duration", "evict": "Integer | str", "hot": "Number | str", "pool": "Integer | str", "probes": "Integer | str", "reuse": "Number | str"}, total=False)
-BalanceRingHashDict = TypedDict("BalanceRingHashDict", {"balance_factor": "Literal['none'] | Number | str", "ring_size": "Integer | str", "virtual_nodes": "Literal['none'] | Integer | str", "weights": "Literal['equal'] | Sequence[Number | str] | Array"}, total=False)
-BalanceStaleLeastLoadedDict = TypedDict("BalanceStaleLeastLoadedDict", {"every": "Duration"}, total=False)
-BalanceWeightedRoundRobinDict = TypedDict("BalanceWeightedRoundRobinDict", {"weights": "Sequence[Number | str] | Array"}, total=False)
+ArrivalsPatchClosedDict = TypedDict("ArrivalsPatchClosedDict", {
+    "convoy": "bool | str | None",
+    "think": "DistributionPatch | None",
+    "users": "Integer | str | None",
+}, total=False)
+ArrivalsPatchConstantDict = TypedDict("ArrivalsPatchConstantDict", {
+    "rate": "str | None",
+}, total=False)
+ArrivalsPatchCronDict = TypedDict("ArrivalsPatchCronDict", {
+    "clock": "Duration | None",
+    "requests": "Integer | str | None",
+    "schedule": "str | Sequence[str] | None",
+    "within": "Duration | None",
+}, total=False)
+ArrivalsPatchDict = TypedDict("ArrivalsPatchDict", {
+    "closed": "ArrivalsPatchClosedDict | None",
+    "constant": "ArrivalsPatchConstantDict | str | None",
+    "cron": "ArrivalsPatchCronDict | str | Sequence[str] | None",
+    "diurnal": "ArrivalsPatchDiurnalDict | None",
+    "every": "ArrivalsPatchEveryDict | Duration | None",
+    "mmpp": "ArrivalsPatchMmppDict | Sequence[ArrivalsMmppStatesItemDict] | None",
+    "poisson": "ArrivalsPatchConstantDict | str | None",
+    "ramp": "ArrivalsPatchRampDict | None",
+    "renewal": "ArrivalsPatchRenewalDict | DistributionPatch | None",
+    "spike": "ArrivalsPatchSpikeDict | None",
+    "steps": "ArrivalsPatchStepsDict | Sequence[ArrivalsStepsStepsItemDict] | None",
+    "trace": "ArrivalsPatchTraceDict | str | None",
+}, total=False)
+ArrivalsPatchDiurnalDict = TypedDict("ArrivalsPatchDiurnalDict", {
+    "amplitude": "Number | str | None",
+    "mean": "str | None",
+    "period": "Duration | None",
+    "phase": "Number | str | None",
+}, total=False)
+ArrivalsPatchEveryDict = TypedDict("ArrivalsPatchEveryDict", {
+    "at": "Duration | None",
+    "period": "Duration | None",
+    "requests": "Integer | str | None",
+    "within": "Duration | None",
+}, total=False)
+ArrivalsPatchMmppDict = TypedDict("ArrivalsPatchMmppDict", {
+    "states": "Sequence[ArrivalsMmppStatesItemDict] | None",
+}, total=False)
+ArrivalsPatchRampDict = TypedDict("ArrivalsPatchRampDict", {
+    "at": "Duration | None",
+    "from": "str | None",
+    "over": "Duration | None",
+    "to": "str | None",
+}, total=False)
+ArrivalsPatchRenewalDict = TypedDict("ArrivalsPatchRenewalDict", {
+    "gap": "DistributionPatch | None",
+}, total=False)
+ArrivalsPatchSpikeDict = TypedDict("ArrivalsPatchSpikeDict", {
+    "at": "Duration | None",
+    "base": "str | None",
+    "for": "Duration | None",
+    "peak": "str | None",
+}, total=False)
+ArrivalsPatchStepsDict = TypedDict("ArrivalsPatchStepsDict", {
+    "steps": "Sequence[ArrivalsStepsStepsItemDict] | None",
+}, total=False)
+ArrivalsPatchTraceDict = TypedDict("ArrivalsPatchTraceDict", {
+    "column": "str | Sequence[str] | None",
+    "endpoint": "str | Sequence[str] | None",
+    "file": "str | None | Path",
+    "from_zero": "bool | str | None",
+    "key": "str | Sequence[str] | None",
+    "repeat": "Duration | None",
+    "size": "str | Sequence[str] | None",
+    "unit": "Literal['d', 'h', 'min', 'ms', 'ns', 's', 'us', 'µs'] | None",
+}, total=False)
+ArrivalsRampDict = TypedDict("ArrivalsRampDict", {
+    "at": "Duration",
+    "from": "str",
+    "over": "Duration",
+    "to": "str",
+}, total=False)
+ArrivalsRenewalDict = TypedDict("ArrivalsRenewalDict", {
+    "gap": "Distribution",
+}, total=False)
+ArrivalsSpikeDict = TypedDict("ArrivalsSpikeDict", {
+    "at": "Duration",
+    "base": "str",
+    "for": "Duration",
+    "peak": "str",
+}, total=False)
+ArrivalsStepsDict = TypedDict("ArrivalsStepsDict", {
+    "steps": "Sequence[ArrivalsStepsStepsItemDict]",
+}, total=False)
+ArrivalsStepsStepsItemDict = TypedDict("ArrivalsStepsStepsItemDict", {
+    "at": "Duration",
+    "rate": "str",
+}, total=False)
+ArrivalsTraceDict = TypedDict("ArrivalsTraceDict", {
+    "column": "str | Sequence[str]",
+    "endpoint": "str | Sequence[str]",
+    "file": "str | Path",
+    "from_zero": "bool | str",
+    "key": "str | Sequence[str]",
+    "repeat": "Duration",
+    "size": "str | Sequence[str]",
+    "unit": "Literal['d', 'h', 'min', 'ms', 'ns', 's', 'us', 'µs']",
+}, total=False)
+Balance: TypeAlias = """Literal[
+        'elasticsearch_adaptive',
+        'elasticsearch_adaptive@9.4',
+        'elasticsearch_adaptive@9.5',
+        'envoy_least_request',
+        'envoy_round_robin',
+        'envoy_weighted_round_robin',
+        'fewest_connections',
+        'finagle_peak_ewma',
+        'grpc_weighted_round_robin',
+        'haproxy_leastconn',
+        'haproxy_random',
+        'haproxy_random@2.6',
+        'haproxy_random@3.5',
+        'haproxy_roundrobin',
+        'hash_slots',
+        'join_idle_queue',
+        'join_idle_queue_reported',
+        'join_shortest_queue',
+        'least_outstanding',
+        'linkerd_peak_ewma',
+        'maglev',
+        'nginx_least_conn',
+        'nginx_round_robin',
+        'pick_first',
+        'power_of_two',
+        'prequal',
+        'random',
+        'rendezvous_hash',
+        'ring_hash',
+        'round_robin',
+        'stale_least_loaded',
+    ] | str | BalanceDict | UserCode"""
+BalanceDict = TypedDict("BalanceDict", {
+    "elasticsearch_adaptive": "Mapping[Any, Any]",
+    "elasticsearch_adaptive@9.4": "Mapping[Any, Any]",
+    "elasticsearch_adaptive@9.5": "Mapping[Any, Any]",
+    "envoy_least_request": "BalanceEnvoyLeastRequestDict",
+    "envoy_round_robin": "BalanceEnvoyRoundRobinDict",
+    "envoy_weighted_round_robin": "BalanceEnvoyWeightedRoundRobinDict",
+    "fewest_connections": "BalanceFewestConnectionsDict",
+    "finagle_peak_ewma": "BalanceFinaglePeakEwmaDict",
+    "grpc_weighted_round_robin": "BalanceEnvoyWeightedRoundRobinDict",
+    "haproxy_leastconn": "BalanceHaproxyLeastconnDict",
+    "haproxy_random": "BalanceHaproxyRandomDict",
+    "haproxy_random@2.6": "BalanceHaproxyRandomDict",
+    "haproxy_random@3.5": "BalanceHaproxyRandomDict",
+    "haproxy_roundrobin": "BalanceHaproxyLeastconnDict",
+    "hash_slots": "Mapping[Any, Any]",
+    "join_idle_queue": "Mapping[Any, Any]",
+    "join_idle_queue_reported": "Mapping[Any, Any]",
+    "join_shortest_queue": "Mapping[Any, Any]",
+    "least_outstanding": "Mapping[Any, Any]",
+    "linkerd_peak_ewma": "BalanceLinkerdPeakEwmaDict",
+    "maglev": "BalanceMaglevDict",
+    "nginx_least_conn": "BalanceNginxLeastConnDict",
+    "nginx_round_robin": "BalanceNginxLeastConnDict",
+    "pick_first": "BalancePickFirstDict",
+    "power_of_two": "BalancePowerOfTwoDict",
+    "prequal": "BalancePrequalDict",
+    "random": "BalanceFewestConnectionsDict",
+    "rendezvous_hash": "Mapping[Any, Any]",
+    "ring_hash": "BalanceRingHashDict",
+    "round_robin": "Mapping[Any, Any]",
+    "stale_least_loaded": "BalanceStaleLeastLoadedDict",
+    "weighted_round_robin": "BalanceWeightedRoundRobinDict",
+}, total=False)
+BalanceEnvoyLeastRequestDict = TypedDict("BalanceEnvoyLeastRequestDict", {
+    "aggression": "Number | str",
+    "bias": "Number | str",
+    "choices": "Literal['all'] | Integer | str",
+    "slow_start": "Literal['none'] | Duration",
+    "weights": "Literal['equal'] | Sequence[Number | str] | Array",
+}, total=False)
+BalanceEnvoyRoundRobinDict = TypedDict("BalanceEnvoyRoundRobinDict", {
+    "aggression": "Number | str",
+    "slow_start": "Literal['none'] | Duration",
+    "weights": "Literal['equal'] | Sequence[Number | str] | Array",
+}, total=False)
+BalanceEnvoyWeightedRoundRobinDict = TypedDict("BalanceEnvoyWeightedRoundRobinDict", {
+    "blackout": "Duration",
+    "error_penalty": "Number | str",
+    "expiration": "Duration",
+    "update": "Duration",
+}, total=False)
+BalanceFewestConnectionsDict = TypedDict("BalanceFewestConnectionsDict", {
+    "weights": "Literal['equal'] | Sequence[Number | str] | Array",
+}, total=False)
+BalanceFinaglePeakEwmaDict = TypedDict("BalanceFinaglePeakEwmaDict", {
+    "decay": "Duration",
+}, total=False)
+BalanceHaproxyLeastconnDict = TypedDict("BalanceHaproxyLeastconnDict", {
+    "slow_start": "Literal['none'] | Duration",
+    "weights": "Literal['equal'] | Sequence[Number | str] | Array",
+}, total=False)
+BalanceHaproxyRandomDict = TypedDict("BalanceHaproxyRandomDict", {
+    "draws": "Integer | str",
+    "weights": "Literal['equal'] | Sequence[Number | str] | Array",
+}, total=False)
+BalanceLinkerdPeakEwmaDict = TypedDict("BalanceLinkerdPeakEwmaDict", {
+    "decay": "Duration",
+    "start": "Duration",
+}, total=False)
+BalanceMaglevDict = TypedDict("BalanceMaglevDict", {
+    "balance_factor": "Literal['none'] | Number | str",
+    "table_size": "Integer | str",
+    "weights": "Literal['equal'] | Sequence[Number | str] | Array",
+}, total=False)
+BalanceNginxLeastConnDict = TypedDict("BalanceNginxLeastConnDict", {
+    "fail_timeout": "Duration",
+    "max_fails": "Integer | str",
+    "on": "Sequence[Literal['error', 'refused', 'reset', 'shed', 'timeout', 'unavailable']]",
+    "weights": "Literal['equal'] | Sequence[Number | str] | Array",
+}, total=False)
+BalancePatch: TypeAlias = """Literal[
+        'elasticsearch_adaptive',
+        'elasticsearch_adaptive@9.4',
+        'elasticsearch_adaptive@9.5',
+        'envoy_least_request',
+        'envoy_round_robin',
+        'envoy_weighted_round_robin',
+        'fewest_connections',
+        'finagle_peak_ewma',
+        'grpc_weighted_round_robin',
+        'haproxy_leastconn',
+        'haproxy_random',
+        'haproxy_random@2.6',
+        'haproxy_random@3.5',
+        'haproxy_roundrobin',
+        'hash_slots',
+        'join_idle_queue',
+        'join_idle_queue_reported',
+        'join_shortest_queue',
+        'least_outstanding',
+        'linkerd_peak_ewma',
+        'maglev',
+        'nginx_least_conn',
+        'nginx_round_robin',
+        'pick_first',
+        'power_of_two',
+        'prequal',
+        'random',
+        'rendezvous_hash',
+        'ring_hash',
+        'round_robin',
+        'stale_least_loaded',
+    ] | str | BalancePatchDict | UserCode"""
+BalancePatchDict = TypedDict("BalancePatchDict", {
+    "elasticsearch_adaptive": "Mapping[Any, Any] | None",
+    "elasticsearch_adaptive@9.4": "Mapping[Any, Any] | None",
+    "elasticsearch_adaptive@9.5": "Mapping[Any, Any] | None",
+    "envoy_least_request": "BalancePatchEnvoyLeastRequestDict | None",
+    "envoy_round_robin": "BalancePatchEnvoyRoundRobinDict | None",
+    "envoy_weighted_round_robin": "BalancePatchEnvoyWeightedRoundRobinDict | None",
+    "fewest_connections": "BalancePatchFewestConnectionsDict | None",
+    "finagle_peak_ewma": "BalancePatchFinaglePeakEwmaDict | None",
+    "grpc_weighted_round_robin": "BalancePatchEnvoyWeightedRoundRobinDict | None",
+    "haproxy_leastconn": "BalancePatchHaproxyLeastconnDict | None",
+    "haproxy_random": "BalancePatchHaproxyRandomDict | None",
+    "haproxy_random@2.6": "BalancePatchHaproxyRandomDict | None",
+    "haproxy_random@3.5": "BalancePatchHaproxyRandomDict | None",
+    "haproxy_roundrobin": "BalancePatchHaproxyLeastconnDict | None",
+    "hash_slots": "Mapping[Any, Any] | None",
+    "join_idle_queue": "Mapping[Any, Any] | None",
+    "join_idle_queue_reported": "Mapping[Any, Any] | None",
+    "join_shortest_queue": "Mapping[Any, Any] | None",
+    "least_outstanding": "Mapping[Any, Any] | None",
+    "linkerd_peak_ewma": "BalancePatchLinkerdPeakEwmaDict | None",
+    "maglev": "BalancePatchMaglevDict | None",
+    "nginx_least_conn": "BalancePatchNginxLeastConnDict | None",
+    "nginx_round_robin": "BalancePatchNginxLeastConnDict | None",
+    "pick_first": "BalancePatchPickFirstDict | None",
+    "power_of_two": "BalancePatchPowerOfTwoDict | None",
+    "prequal": "BalancePatchPrequalDict | None",
+    "random": "BalancePatchFewestConnectionsDict | None",
+    "rendezvous_hash": "Mapping[Any, Any] | None",
+    "ring_hash": "BalancePatchRingHashDict | None",
+    "round_robin": "Mapping[Any, Any] | None",
+    "stale_least_loaded": "BalancePatchStaleLeastLoadedDict | None",
+    "weighted_round_robin": "BalancePatchWeightedRoundRobinDict | None",
+}, total=False)
+BalancePatchEnvoyLeastRequestDict = TypedDict("BalancePatchEnvoyLeastRequestDict", {
+    "aggression": "Number | str | None",
+    "bias": "Number | str | None",
+    "choices": "Literal['all'] | Integer | str | None",
+    "slow_start": "Literal['none'] | Duration | None",
+    "weights": "Literal['equal'] | Sequence[Number | str] | Array | None",
+}, total=False)
+BalancePatchEnvoyRoundRobinDict = TypedDict("BalancePatchEnvoyRoundRobinDict", {
+    "aggression": "Number | str | None",
+    "slow_start": "Literal['none'] | Duration | None",
+    "weights": "Literal['equal'] | Sequence[Number | str] | Array | None",
+}, total=False)
+BalancePatchEnvoyWeightedRoundRobinDict = TypedDict("BalancePatchEnvoyWeightedRoundRobinDict", {
+    "blackout": "Duration | None",
+    "error_penalty": "Number | str | None",
+    "expiration": "Duration | None",
+    "update": "Duration | None",
+}, total=False)
+BalancePatchFewestConnectionsDict = TypedDict("BalancePatchFewestConnectionsDict", {
+    "weights": "Literal['equal'] | Sequence[Number | str] | Array | None",
+}, total=False)
+BalancePatchFinaglePeakEwmaDict = TypedDict("BalancePatchFinaglePeakEwmaDict", {
+    "decay": "Duration | None",
+}, total=False)
+BalancePatchHaproxyLeastconnDict = TypedDict("BalancePatchHaproxyLeastconnDict", {
+    "slow_start": "Literal['none'] | Duration | None",
+    "weights": "Literal['equal'] | Sequence[Number | str] | Array | None",
+}, total=False)
+BalancePatchHaproxyRandomDict = TypedDict("BalancePatchHaproxyRandomDict", {
+    "draws": "Integer | str | None",
+    "weights": "Literal['equal'] | Sequence[Number | str] | Array | None",
+}, total=False)
+BalancePatchLinkerdPeakEwmaDict = TypedDict("BalancePatchLinkerdPeakEwmaDict", {
+    "decay": "Duration | None",
+    "start": "Duration | None",
+}, total=False)
+BalancePatchMaglevDict = TypedDict("BalancePatchMaglevDict", {
+    "balance_factor": "Literal['none'] | Number | str | None",
+    "table_size": "Integer | str | None",
+    "weights": "Literal['equal'] | Sequence[Number | str] | Array | None",
+}, total=False)
+BalancePatchNginxLeastConnDict = TypedDict("BalancePatchNginxLeastConnDict", {
+    "fail_timeout": "Duration | None",
+    "max_fails": "Integer | str | None",
+    "on": "Sequence[Literal['error', 'refused', 'reset', 'shed', 'timeout', 'unavailable']] | None",
+    "weights": "Literal['equal'] | Sequence[Number | str] | Array | None",
+}, total=False)
+BalancePatchPickFirstDict = TypedDict("BalancePatchPickFirstDict", {
+    "broken_after": "Duration | None",
+    "shuffle": "bool | str | None",
+}, total=False)
+BalancePatchPowerOfTwoDict = TypedDict("BalancePatchPowerOfTwoDict", {
+    "choices": "Integer | str | None",
+}, total=False)
+BalancePatchPrequalDict = TypedDict("BalancePatchPrequalDict", {
+    "age": "Duration | None",
+    "evict": "Integer | str | None",
+    "hot": "Number | str | None",
+    "pool": "Integer | str | None",
+    "probes": "Integer | str | None",
+    "reuse": "Number | str | None",
+}, total=False)
+BalancePatchRingHashDict = TypedDict("BalancePatchRingHashDict", {
+    "balance_factor": "Literal['none'] | Number | str | None",
+    "ring_size": "Integer | str | None",
+    "virtual_nodes": "Literal['none'] | Integer | str | None",
+    "weights": "Literal['equal'] | Sequence[Number | str] | Array | None",
+}, total=False)
+BalancePatchStaleLeastLoadedDict = TypedDict("BalancePatchStaleLeastLoadedDict", {
+    "every": "Duration | None",
+}, total=False)
+BalancePatchWeightedRoundRobinDict = TypedDict("BalancePatchWeightedRoundRobinDict", {
+    "weights": "Sequence[Number | str] | Array | None",
+}, total=False)
+BalancePickFirstDict = TypedDict("BalancePickFirstDict", {
+    "broken_after": "Duration",
+    "shuffle": "bool | str",
+}, total=False)
+BalancePowerOfTwoDict = TypedDict("BalancePowerOfTwoDict", {
+    "choices": "Integer | str",
+}, total=False)
+BalancePrequalDict = TypedDict("BalancePrequalDict", {
+    "age": "Duration",
+    "evict": "Integer | str",
+    "hot": "Number | str",
+    "pool": "Integer | str",
+    "probes": "Integer | str",
+    "reuse": "Number | str",
+}, total=False)
+BalanceRingHashDict = TypedDict("BalanceRingHashDict", {
+    "balance_factor": "Literal['none'] | Number | str",
+    "ring_size": "Integer | str",
+    "virtual_nodes": "Literal['none'] | Integer | str",
+    "weights": "Literal['equal'] | Sequence[Number | str] | Array",
+}, total=False)
+BalanceStaleLeastLoadedDict = TypedDict("BalanceStaleLeastLoadedDict", {
+    "every": "Duration",
+}, total=False)
+BalanceWeightedRoundRobinDict = TypedDict("BalanceWeightedRoundRobinDict", {
+    "weights": "Sequence[Number | str] | Array",
+}, total=False)
 BehaviourForm: TypeAlias = "BehaviourFormDict"
-BehaviourFormDict = TypedDict("BehaviourFormDict", {"behaviour": "str | UserCode", "calls": "Sequence[CallForm]", "request": "Number | str", "response": "Number | str"}, total=False)
+BehaviourFormDict = TypedDict("BehaviourFormDict", {
+    "behaviour": "str | UserCode",
+    "calls": "Sequence[CallForm]",
+    "request": "Number | str",
+    "response": "Number | str",
+}, total=False)
 BehaviourFormPatch: TypeAlias = "BehaviourFormPatchDict"
-BehaviourFormPatchDict = TypedDict("BehaviourFormPatchDict", {"behaviour": "str | None | UserCode", "calls": "Sequence[CallForm] | None", "request": "Number | str | None", "response": "Number | str | None"}, total=False)
+BehaviourFormPatchDict = TypedDict("BehaviourFormPatchDict", {
+    "behaviour": "str | None | UserCode",
+    "calls": "Sequence[CallForm] | None",
+    "request": "Number | str | None",
+    "response": "Number | str | None",
+}, total=False)
 BetweenForm: TypeAlias = "BetweenFormDict"
-BetweenFormDict = TypedDict("BetweenFormDict", {"bandwidth": "str", "from": "str", "jitter": "Distribution", "latency": "Distribution", "loss": "Number | str", "sharing": "Literal['fair', 'first_come']", "to": "str", "zones": "str | Sequence[str]"}, total=False)
+BetweenFormDict = TypedDict("BetweenFormDict", {
+    "bandwidth": "str",
+    "from": "str",
+    "jitter": "Distribution",
+    "latency": "Distribution",
+    "loss": "Number | str",
+    "sharing": "Literal['fair', 'first_come']",
+    "to": "str",
+    "zones": "str | Sequence[str]",
+}, total=False)
 BranchingForm: TypeAlias = "Sequence[Step | Sequence[Step]] | BranchingFormMapping"
 BranchingFormMapping: TypeAlias = "BranchingFormMappingDict"
-BranchingFormMappingDict = TypedDict("BranchingFormMappingDict", {"need": "Integer | str", "of": "Sequence[Step | Sequence[Step]]", "rest": "Literal['cancel', 'continue']", "times": "Integer | str"}, total=False)
-Breaker: TypeAlias = "Literal['none'] | Literal['gobreaker', 'gobreaker@2.4', 'hystrix', 'hystrix@1.5', 'polly', 'polly@8.7', 'resilience4j', 'resilience4j@2.4'] | str | BreakerDict | UserCode"
-BreakerDict = TypedDict("BreakerDict", {"gobreaker": "BreakerGobreakerDict", "gobreaker@2.4": "BreakerGobreakerDict", "hystrix": "BreakerHystrixDict", "hystrix@1.5": "BreakerHystrixDict", "polly": "BreakerPollyDict", "polly@8.7": "BreakerPollyDict", "resilience4j": "BreakerResilience4jDict", "resilience4j@2.4": "BreakerResilience4jDict"}, total=False)
-BreakerGobreakerDict = TypedDict("BreakerGobreakerDict", {"failures": "Integer | str", "open_for": "Duration", "trials": "Integer | str"}, total=False)
-BreakerHystrixDict = TypedDict("BreakerHystrixDict", {"every": "Duration", "failures": "Number | str", "minimum": "Integer | str", "open_for": "Duration", "window": "Duration"}, total=False)
-BreakerPatch: TypeAlias = "Literal['none'] | Literal['gobreaker', 'gobreaker@2.4', 'hystrix', 'hystrix@1.5', 'polly', 'polly@8.7', 'resilience4j', 'resilience4j@2.4'] | str | BreakerPatchDict | UserCode"
-BreakerPatchDict = TypedDict("BreakerPatchDict", {"gobreaker": "BreakerPatchGobreakerDict | None", "gobreaker@2.4": "BreakerPatchGobreakerDict | None", "hystrix": "BreakerPatchHystrixDict | None", "hystrix@1.5": "BreakerPatchHystrixDict | None", "polly": "BreakerPatchPollyDict | None", "polly@8.7": "BreakerPatchPollyDict | None", "resilience4j": "BreakerPatchResilience4jDict | None", "resilience4j@2.4": "BreakerPatchResilience4jDict | None"}, total=False)
-BreakerPatchGobreakerDict = TypedDict("BreakerPatchGobreakerDict", {"failures": "Integer | str | None", "open_for": "Duration | None", "trials": "Integer | str | None"}, total=False)
-BreakerPatchHystrixDict = TypedDict("BreakerPatchHystrixDict", {"every": "Duration | None", "failures": "Number | str | None", "minimum": "Integer | str | None", "open_for": "Duration | None", "window": "Duration | None"}, total=False)
-BreakerPatchPollyDict = TypedDict("BreakerPatchPollyDict", {"failures": "Number | str | None", "minimum": "Integer | str | None", "open_for": "Duration | None", "window": "Duration | None"}, total=False)
-BreakerPatchResilience4jDict = TypedDict("BreakerPatchResilience4jDict", {"failures": "Number | str | None", "minimum": "Integer | str | None", "open_for": "Duration | None", "seconds": "Integer | str | None", "slow_after": "Duration | None", "slow_calls": "Number | str | None", "trials": "Integer | str | None", "trials_for": "Literal['none'] | Duration | None", "window": "Integer | str | None"}, total=False)
-BreakerPollyDict = TypedDict("BreakerPollyDict", {"failures": "Number | str", "minimum": "Integer | str", "open_for": "Duration", "window": "Duration"}, total=False)
-BreakerResilience4jDict = TypedDict("BreakerResilience4jDict", {"failures": "Number | str", "minimum": "Integer | str", "open_for": "Duration", "seconds": "Integer | str", "slow_after": "Duration", "slow_calls": "Number | str", "trials": "Integer | str", "trials_for": "Literal['none'] | Duration", "window": "Integer | str"}, total=False)
+BranchingFormMappingDict = TypedDict("BranchingFormMappingDict", {
+    "need": "Integer | str",
+    "of": "Sequence[Step | Sequence[Step]]",
+    "rest": "Literal['cancel', 'continue']",
+    "times": "Integer | str",
+}, total=False)
+Breaker: TypeAlias = """Literal['none'] | Literal[
+        'gobreaker',
+        'gobreaker@2.4',
+        'hystrix',
+        'hystrix@1.5',
+        'polly',
+        'polly@8.7',
+        'resilience4j',
+        'resilience4j@2.4',
+    ] | str | BreakerDict | UserCode"""
+BreakerDict = TypedDict("BreakerDict", {
+    "gobreaker": "BreakerGobreakerDict",
+    "gobreaker@2.4": "BreakerGobreakerDict",
+    "hystrix": "BreakerHystrixDict",
+    "hystrix@1.5": "BreakerHystrixDict",
+    "polly": "BreakerPollyDict",
+    "polly@8.7": "BreakerPollyDict",
+    "resilience4j": "BreakerResilience4jDict",
+    "resilience4j@2.4": "BreakerResilience4jDict",
+}, total=False)
+BreakerGobreakerDict = TypedDict("BreakerGobreakerDict", {
+    "failures": "Integer | str",
+    "open_for": "Duration",
+    "trials": "Integer | str",
+}, total=False)
+BreakerHystrixDict = TypedDict("BreakerHystrixDict", {
+    "every": "Duration",
+    "failures": "Number | str",
+    "minimum": "Integer | str",
+    "open_for": "Duration",
+    "window": "Duration",
+}, total=False)
+BreakerPatch: TypeAlias = """Literal['none'] | Literal[
+        'gobreaker',
+        'gobreaker@2.4',
+        'hystrix',
+        'hystrix@1.5',
+        'polly',
+        'polly@8.7',
+        'resilience4j',
+        'resilience4j@2.4',
+    ] | str | BreakerPatchDict | UserCode"""
+BreakerPatchDict = TypedDict("BreakerPatchDict", {
+    "gobreaker": "BreakerPatchGobreakerDict | None",
+    "gobreaker@2.4": "BreakerPatchGobreakerDict | None",
+    "hystrix": "BreakerPatchHystrixDict | None",
+    "hystrix@1.5": "BreakerPatchHystrixDict | None",
+    "polly": "BreakerPatchPollyDict | None",
+    "polly@8.7": "BreakerPatchPollyDict | None",
+    "resilience4j": "BreakerPatchResilience4jDict | None",
+    "resilience4j@2.4": "BreakerPatchResilience4jDict | None",
+}, total=False)
+BreakerPatchGobreakerDict = TypedDict("BreakerPatchGobreakerDict", {
+    "failures": "Integer | str | None",
+    "open_for": "Duration | None",
+    "trials": "Integer | str | None",
+}, total=False)
+BreakerPatchHystrixDict = TypedDict("BreakerPatchHystrixDict", {
+    "every": "Duration | None",
+    "failures": "Number | str | None",
+    "minimum": "Integer | str | None",
+    "open_for": "Duration | None",
+    "window": "Duration | None",
+}, total=False)
+BreakerPatchPollyDict = TypedDict("BreakerPatchPollyDict", {
+    "failures": "Number | str | None",
+    "minimum": "Integer | str | None",
+    "open_for": "Duration | None",
+    "window": "Duration | None",
+}, total=False)
+BreakerPatchResilience4jDict = TypedDict("BreakerPatchResilience4jDict", {
+    "failures": "Number | str | None",
+    "minimum": "Integer | str | None",
+    "open_for": "Duration | None",
+    "seconds": "Integer | str | None",
+    "slow_after": "Duration | None",
+    "slow_calls": "Number | str | None",
+    "trials": "Integer | str | None",
+    "trials_for": "Literal['none'] | Duration | None",
+    "window": "Integer | str | None",
+}, total=False)
+BreakerPollyDict = TypedDict("BreakerPollyDict", {
+    "failures": "Number | str",
+    "minimum": "Integer | str",
+    "open_for": "Duration",
+    "window": "Duration",
+}, total=False)
+BreakerResilience4jDict = TypedDict("BreakerResilience4jDict", {
+    "failures": "Number | str",
+    "minimum": "Integer | str",
+    "open_for": "Duration",
+    "seconds": "Integer | str",
+    "slow_after": "Duration",
+    "slow_calls": "Number | str",
+    "trials": "Integer | str",
+    "trials_for": "Literal['none'] | Duration",
+    "window": "Integer | str",
+}, total=False)
 BroadcastForm: TypeAlias = "BroadcastFormDict"
-BroadcastFormDict = TypedDict("BroadcastFormDict", {"balance": "Balance", "balance_by": "Literal['connection', 'request']", "breaker": "Breaker", "broadcast": "str", "by": "str", "cache": "Cache", "deadline": "Literal['none'] | Duration", "eject": "Eject", "filters": "Filters", "health": "Health", "hedge": "Hedge", "limit": "Limit", "locality": "Locality", "mirror": "Literal['none'] | MirrorForm", "need": "Literal['all'] | Integer | str | Number", "on_timeout": "Literal['abandon', 'cancel']", "optional": "bool | str", "rest": "Literal['cancel', 'continue', 'wait']", "retry": "Retry", "stick": "Stick", "subset": "Subset", "timeout": "Literal['none'] | Duration", "transport": "Transport"}, total=False)
+BroadcastFormDict = TypedDict("BroadcastFormDict", {
+    "balance": "Balance",
+    "balance_by": "Literal['connection', 'request']",
+    "breaker": "Breaker",
+    "broadcast": "str",
+    "by": "str",
+    "cache": "Cache",
+    "deadline": "Literal['none'] | Duration",
+    "eject": "Eject",
+    "filters": "Filters",
+    "health": "Health",
+    "hedge": "Hedge",
+    "limit": "Limit",
+    "locality": "Locality",
+    "mirror": "Literal['none'] | MirrorForm",
+    "need": "Literal['all'] | Integer | str | Number",
+    "on_timeout": "Literal['abandon', 'cancel']",
+    "optional": "bool | str",
+    "rest": "Literal['cancel', 'continue', 'wait']",
+    "retry": "Retry",
+    "stick": "Stick",
+    "subset": "Subset",
+    "timeout": "Literal['none'] | Duration",
+    "transport": "Transport",
+}, total=False)
 Budget: TypeAlias = "Literal['envoy', 'finagle', 'grpc'] | str | BudgetDict | UserCode"
-BudgetDict = TypedDict("BudgetDict", {"envoy": "BudgetEnvoyDict", "finagle": "BudgetFinagleDict", "grpc": "BudgetGrpcDict"}, total=False)
-BudgetEnvoyDict = TypedDict("BudgetEnvoyDict", {"at_least": "Integer | str", "share": "Number | str"}, total=False)
-BudgetFinagleDict = TypedDict("BudgetFinagleDict", {"a_second": "Integer | str", "live_for": "Duration", "share": "Number | str"}, total=False)
-BudgetGrpcDict = TypedDict("BudgetGrpcDict", {"ratio": "Number | str", "tokens": "Integer | str"}, total=False)
+BudgetDict = TypedDict("BudgetDict", {
+    "envoy": "BudgetEnvoyDict",
+    "finagle": "BudgetFinagleDict",
+    "grpc": "BudgetGrpcDict",
+}, total=False)
+BudgetEnvoyDict = TypedDict("BudgetEnvoyDict", {
+    "at_least": "Integer | str",
+    "share": "Number | str",
+}, total=False)
+BudgetFinagleDict = TypedDict("BudgetFinagleDict", {
+    "a_second": "Integer | str",
+    "live_for": "Duration",
+    "share": "Number | str",
+}, total=False)
+BudgetGrpcDict = TypedDict("BudgetGrpcDict", {
+    "ratio": "Number | str",
+    "tokens": "Integer | str",
+}, total=False)
 BudgetPatch: TypeAlias = "Literal['envoy', 'finagle', 'grpc'] | str | BudgetPatchDict | UserCode"
-BudgetPatchDict = TypedDict("BudgetPatchDict", {"envoy": "BudgetPatchEnvoyDict | None", "finagle": "BudgetPatchFinagleDict | None", "grpc": "BudgetPatchGrpcDict | None"}, total=False)
-BudgetPatchEnvoyDict = TypedDict("BudgetPatchEnvoyDict", {"at_least": "Integer | str | None", "share": "Number | str | None"}, total=False)
-BudgetPatchFinagleDict = TypedDict("BudgetPatchFinagleDict", {"a_second": "Integer | str | None", "live_for": "Duration | None", "share": "Number | str | None"}, total=False)
-BudgetPatchGrpcDict = TypedDict("BudgetPatchGrpcDict", {"ratio": "Number | str | None", "tokens": "Integer | str | None"}, total=False)
+BudgetPatchDict = TypedDict("BudgetPatchDict", {
+    "envoy": "BudgetPatchEnvoyDict | None",
+    "finagle": "BudgetPatchFinagleDict | None",
+    "grpc": "BudgetPatchGrpcDict | None",
+}, total=False)
+BudgetPatchEnvoyDict = TypedDict("BudgetPatchEnvoyDict", {
+    "at_least": "Integer | str | None",
+    "share": "Number | str | None",
+}, total=False)
+BudgetPatchFinagleDict = TypedDict("BudgetPatchFinagleDict", {
+    "a_second": "Integer | str | None",
+    "live_for": "Duration | None",
+    "share": "Number | str | None",
+}, total=False)
+BudgetPatchGrpcDict = TypedDict("BudgetPatchGrpcDict", {
+    "ratio": "Number | str | None",
+    "tokens": "Integer | str | None",
+}, total=False)
 BuiltArrivals = NewType("BuiltArrivals", object)
 BuiltDistribution = NewType("BuiltDistribution", object)
 BuiltKeys = NewType("BuiltKeys", object)
 BuiltStep = NewType("BuiltStep", object)
 Cache: TypeAlias = "Literal['none'] | Literal['local'] | str | CacheDict | UserCode"
-CacheDict = TypedDict("CacheDict", {"local": "CacheLocalDict", "shared": "CacheSharedDict"}, total=False)
-CacheLocalDict = TypedDict("CacheLocalDict", {"entries": "Integer | str", "evict": "Literal['fifo', 'lru', 'sieve']", "inherit_ttl": "bool | str", "memory": "Number | str", "ttl": "Literal['none'] | Duration"}, total=False)
+CacheDict = TypedDict("CacheDict", {
+    "local": "CacheLocalDict",
+    "shared": "CacheSharedDict",
+}, total=False)
+CacheLocalDict = TypedDict("CacheLocalDict", {
+    "entries": "Integer | str",
+    "evict": "Literal['fifo', 'lru', 'sieve']",
+    "inherit_ttl": "bool | str",
+    "memory": "Number | str",
+    "ttl": "Literal['none'] | Duration",
+}, total=False)
 CachePatch: TypeAlias = "Literal['none'] | Literal['local'] | str | CachePatchDict | UserCode"
-CachePatchDict = TypedDict("CachePatchDict", {"local": "CachePatchLocalDict | None", "shared": "CachePatchSharedDict | None"}, total=False)
-CachePatchLocalDict = TypedDict("CachePatchLocalDict", {"entries": "Integer | str | None", "evict": "Literal['fifo', 'lru', 'sieve'] | None", "inherit_ttl": "bool | str | None", "memory": "Number | str | None", "ttl": "Literal['none'] | Duration | None"}, total=False)
-CachePatchSharedDict = TypedDict("CachePatchSharedDict", {"in": "str | None", "jitter": "Number | str | None", "lock_age": "Literal['none'] | Duration | None", "lock_timeout": "Literal['none'] | Duration | None", "single_flight": "Literal['nginx'] | bool | str | None", "stale_if_error": "Literal['none'] | Duration | None", "stale_while_revalidate": "Literal['none'] | Duration | None", "ttl": "Literal['none'] | Duration | None"}, total=False)
-CacheSharedDict = TypedDict("CacheSharedDict", {"in": "str", "jitter": "Number | str", "lock_age": "Literal['none'] | Duration", "lock_timeout": "Literal['none'] | Duration", "single_flight": "Literal['nginx'] | bool | str", "stale_if_error": "Literal['none'] | Duration", "stale_while_revalidate": "Literal['none'] | Duration", "ttl": "Literal['none'] | Duration"}, total=False)
+CachePatchDict = TypedDict("CachePatchDict", {
+    "local": "CachePatchLocalDict | None",
+    "shared": "CachePatchSharedDict | None",
+}, total=False)
+CachePatchLocalDict = TypedDict("CachePatchLocalDict", {
+    "entries": "Integer | str | None",
+    "evict": "Literal['fifo', 'lru', 'sieve'] | None",
+    "inherit_ttl": "bool | str | None",
+    "memory": "Number | str | None",
+    "ttl": "Literal['none'] | Duration | None",
+}, total=False)
+CachePatchSharedDict = TypedDict("CachePatchSharedDict", {
+    "in": "str | None",
+    "jitter": "Number | str | None",
+    "lock_age": "Literal['none'] | Duration | None",
+    "lock_timeout": "Literal['none'] | Duration | None",
+    "single_flight": "Literal['nginx'] | bool | str | None",
+    "stale_if_error": "Literal['none'] | Duration | None",
+    "stale_while_revalidate": "Literal['none'] | Duration | None",
+    "ttl": "Literal['none'] | Duration | None",
+}, total=False)
+CacheSharedDict = TypedDict("CacheSharedDict", {
+    "in": "str",
+    "jitter": "Number | str",
+    "lock_age": "Literal['none'] | Duration",
+    "lock_timeout": "Literal['none'] | Duration",
+    "single_flight": "Literal['nginx'] | bool | str",
+    "stale_if_error": "Literal['none'] | Duration",
+    "stale_while_revalidate": "Literal['none'] | Duration",
+    "ttl": "Literal['none'] | Duration",
+}, total=False)
 CallForm: TypeAlias = "BuiltStep | str | CallFormMapping"
 CallFormMapping: TypeAlias = "CallFormMappingDict"
-CallFormMappingDict = TypedDict("CallFormMappingDict", {"balance": "Balance", "balance_by": "Literal['connection', 'request']", "breaker": "Breaker", "by": "str", "cache": "Cache", "call": "str", "deadline": "Literal['none'] | Duration", "eject": "Eject", "filters": "Filters", "health": "Health", "hedge": "Hedge", "limit": "Limit", "locality": "Locality", "mirror": "Literal['none'] | MirrorForm", "on_timeout": "Literal['abandon', 'cancel']", "optional": "bool | str", "retry": "Retry", "stick": "Stick", "subset": "Subset", "table": "str", "timeout": "Literal['none'] | Duration", "transport": "Transport"}, total=False)
+CallFormMappingDict = TypedDict("CallFormMappingDict", {
+    "balance": "Balance",
+    "balance_by": "Literal['connection', 'request']",
+    "breaker": "Breaker",
+    "by": "str",
+    "cache": "Cache",
+    "call": "str",
+    "deadline": "Literal['none'] | Duration",
+    "eject": "Eject",
+    "filters": "Filters",
+    "health": "Health",
+    "hedge": "Hedge",
+    "limit": "Limit",
+    "locality": "Locality",
+    "mirror": "Literal['none'] | MirrorForm",
+    "on_timeout": "Literal['abandon', 'cancel']",
+    "optional": "bool | str",
+    "retry": "Retry",
+    "stick": "Stick",
+    "subset": "Subset",
+    "table": "str",
+    "timeout": "Literal['none'] | Duration",
+    "transport": "Transport",
+}, total=False)
 CallPolicyForm: TypeAlias = "CallPolicyFormDict"
-CallPolicyFormDict = TypedDict("CallPolicyFormDict", {"balance": "Balance", "balance_by": "Literal['connection', 'request']", "breaker": "Breaker", "cache": "Cache", "deadline": "Literal['none'] | Duration", "eject": "Eject", "filters": "Filters", "health": "Health", "hedge": "Hedge", "limit": "Limit", "locality": "Locality", "mirror": "Literal['none'] | MirrorForm", "on_timeout": "Literal['abandon', 'cancel']", "retry": "Retry", "stick": "Stick", "subset": "Subset", "timeout": "Literal['none'] | Duration", "transport": "Transport"}, total=False)
+CallPolicyFormDict = TypedDict("CallPolicyFormDict", {
+    "balance": "Balance",
+    "balance_by": "Literal['connection', 'request']",
+    "breaker": "Breaker",
+    "cache": "Cache",
+    "deadline": "Literal['none'] | Duration",
+    "eject": "Eject",
+    "filters": "Filters",
+    "health": "Health",
+    "hedge": "Hedge",
+    "limit": "Limit",
+    "locality": "Locality",
+    "mirror": "Literal['none'] | MirrorForm",
+    "on_timeout": "Literal['abandon', 'cancel']",
+    "retry": "Retry",
+    "stick": "Stick",
+    "subset": "Subset",
+    "timeout": "Literal['none'] | Duration",
+    "transport": "Transport",
+}, total=False)
 CallPolicyFormPatch: TypeAlias = "CallPolicyFormPatchDict"
-CallPolicyFormPatchDict = TypedDict("CallPolicyFormPatchDict", {"balance": "BalancePatch | None", "balance_by": "Literal['connection', 'request'] | None", "breaker": "BreakerPatch | None", "cache": "CachePatch | None", "deadline": "Literal['none'] | Duration | None", "eject": "EjectPatch | None", "filters": "FiltersPatch | None", "health": "HealthPatch | None", "hedge": "HedgePatch | None", "limit": "LimitPatch | None", "locality": "LocalityPatch | None", "mirror": "Literal['none'] | MirrorFormPatch | None", "on_timeout": "Literal['abandon', 'cancel'] | None", "retry": "RetryPatch | None", "stick": "StickPatch | None", "subset": "SubsetPatch | None", "timeout": "Literal['none'] | Duration | None", "transport": "TransportPatch | None"}, total=False)
+CallPolicyFormPatchDict = TypedDict("CallPolicyFormPatchDict", {
+    "balance": "BalancePatch | None",
+    "balance_by": "Literal['connection', 'request'] | None",
+    "breaker": "BreakerPatch | None",
+    "cache": "CachePatch | None",
+    "deadline": "Literal['none'] | Duration | None",
+    "eject": "EjectPatch | None",
+    "filters": "FiltersPatch | None",
+    "health": "HealthPatch | None",
+    "hedge": "HedgePatch | None",
+    "limit": "LimitPatch | None",
+    "locality": "LocalityPatch | None",
+    "mirror": "Literal['none'] | MirrorFormPatch | None",
+    "on_timeout": "Literal['abandon', 'cancel'] | None",
+    "retry": "RetryPatch | None",
+    "stick": "StickPatch | None",
+    "subset": "SubsetPatch | None",
+    "timeout": "Literal['none'] | Duration | None",
+    "transport": "TransportPatch | None",
+}, total=False)
 Cassandra: TypeAlias = "CassandraDict"
-CassandraDict = TypedDict("CassandraDict", {"concurrency": "Integer | str", "coordinator_nodes": "str | Sequence[str]", "coordinators": "Integer | str", "data": "Mapping[Any, Any]", "down_after": "Duration", "hint_window": "Literal['none'] | Duration", "members": "Integer | str", "nodes": "str | Sequence[str]", "partition_capacity": "CassandraPartitionCapacityDict", "partitions": "Integer | str", "read_consistency": "Literal['ALL', 'LOCAL_ONE', 'LOCAL_QUORUM', 'ONE', 'QUORUM', 'THREE', 'TWO', 'all', 'local_one', 'local_quorum', 'one', 'quorum', 'three', 'two'] | Integer | str", "read_cpu": "Distribution", "read_io": "Distribution", "read_repair": "Literal['blocking', 'none']", "read_timeout": "Duration", "replication_factor": "Integer | str", "speculative_retry": "Literal['all', 'always', 'none'] | Duration | str", "write_consistency": "Literal['ALL', 'LOCAL_ONE', 'LOCAL_QUORUM', 'ONE', 'QUORUM', 'THREE', 'TWO', 'all', 'local_one', 'local_quorum', 'one', 'quorum', 'three', 'two'] | Integer | str", "write_cpu": "Distribution", "write_io": "Distribution", "write_timeout": "Duration"}, total=False)
-CassandraPartitionCapacityDict = TypedDict("CassandraPartitionCapacityDict", {"burst": "Duration", "reads": "str", "writes": "str"}, total=False)
+CassandraDict = TypedDict("CassandraDict", {
+    "concurrency": "Integer | str",
+    "coordinator_nodes": "str | Sequence[str]",
+    "coordinators": "Integer | str",
+    "data": "Mapping[Any, Any]",
+    "down_after": "Duration",
+    "hint_window": "Literal['none'] | Duration",
+    "members": "Integer | str",
+    "nodes": "str | Sequence[str]",
+    "partition_capacity": "CassandraPartitionCapacityDict",
+    "partitions": "Integer | str",
+    "read_consistency": """Literal[
+        'ALL',
+        'LOCAL_ONE',
+        'LOCAL_QUORUM',
+        'ONE',
+        'QUORUM',
+        'THREE',
+        'TWO',
+        'all',
+        'local_one',
+        'local_quorum',
+        'one',
+        'quorum',
+        'three',
+        'two',
+    ] | Integer | str""",
+    "read_cpu": "Distribution",
+    "read_io": "Distribution",
+    "read_repair": "Literal['blocking', 'none']",
+    "read_timeout": "Duration",
+    "replication_factor": "Integer | str",
+    "speculative_retry": "Literal['all', 'always', 'none'] | Duration | str",
+    "write_consistency": """Literal[
+        'ALL',
+        'LOCAL_ONE',
+        'LOCAL_QUORUM',
+        'ONE',
+        'QUORUM',
+        'THREE',
+        'TWO',
+        'all',
+        'local_one',
+        'local_quorum',
+        'one',
+        'quorum',
+        'three',
+        'two',
+    ] | Integer | str""",
+    "write_cpu": "Distribution",
+    "write_io": "Distribution",
+    "write_timeout": "Duration",
+}, total=False)
+CassandraPartitionCapacityDict = TypedDict("CassandraPartitionCapacityDict", {
+    "burst": "Duration",
+    "reads": "str",
+    "writes": "str",
+}, total=False)
 CassandraPatch: TypeAlias = "CassandraPatchDict"
-CassandraPatchDict = TypedDict("CassandraPatchDict", {"concurrency": "Integer | str | None", "coordinator_nodes": "str | Sequence[str] | None", "coordinators": "Integer | str | None", "data": "Mapping[Any, Any] | None", "down_after": "Duration | None", "hint_window": "Literal['none'] | Duration | None", "members": "Integer | str | None", "nodes": "str | Sequence[str] | None", "partition_capacity": "CassandraPatchPartitionCapacityDict | None", "partitions": "Integer | str | None", "read_consistency": "Literal['ALL', 'LOCAL_ONE', 'LOCAL_QUORUM', 'ONE', 'QUORUM', 'THREE', 'TWO', 'all', 'local_one', 'local_quorum', 'one', 'quorum', 'three', 'two'] | Integer | str | None", "read_cpu": "DistributionPatch | None", "read_io": "DistributionPatch | None", "read_repair": "Literal['blocking', 'none'] | None", "read_timeout": "Duration | None", "replication_factor": "Integer | str | None", "speculative_retry": "Literal['all', 'always', 'none'] | Duration | str | None", "write_consistency": "Literal['ALL', 'LOCAL_ONE', 'LOCAL_QUORUM', 'ONE', 'QUORUM', 'THREE', 'TWO', 'all', 'local_one', 'local_quorum', 'one', 'quorum', 'three', 'two'] | Integer | str | None", "write_cpu": "DistributionPatch | None", "write_io": "DistributionPatch | None", "write_timeout": "Duration | None"}, total=False)
-CassandraPatchPartitionCapacityDict = TypedDict("CassandraPatchPartitionCapacityDict", {"burst": "Duration | None", "reads": "str | None", "writes": "str | None"}, total=False)
+CassandraPatchDict = TypedDict("CassandraPatchDict", {
+    "concurrency": "Integer | str | None",
+    "coordinator_nodes": "str | Sequence[str] | None",
+    "coordinators": "Integer | str | None",
+    "data": "Mapping[Any, Any] | None",
+    "down_after": "Duration | None",
+    "hint_window": "Literal['none'] | Duration | None",
+    "members": "Integer | str | None",
+    "nodes": "str | Sequence[str] | None",
+    "partition_capacity": "CassandraPatchPartitionCapacityDict | None",
+    "partitions": "Integer | str | None",
+    "read_consistency": """Literal[
+        'ALL',
+        'LOCAL_ONE',
+        'LOCAL_QUORUM',
+        'ONE',
+        'QUORUM',
+        'THREE',
+        'TWO',
+        'all',
+        'local_one',
+        'local_quorum',
+        'one',
+        'quorum',
+        'three',
+        'two',
+    ] | Integer | str | None""",
+    "read_cpu": "DistributionPatch | None",
+    "read_io": "DistributionPatch | None",
+    "read_repair": "Literal['blocking', 'none'] | None",
+    "read_timeout": "Duration | None",
+    "replication_factor": "Integer | str | None",
+    "speculative_retry": "Literal['all', 'always', 'none'] | Duration | str | None",
+    "write_consistency": """Literal[
+        'ALL',
+        'LOCAL_ONE',
+        'LOCAL_QUORUM',
+        'ONE',
+        'QUORUM',
+        'THREE',
+        'TWO',
+        'all',
+        'local_one',
+        'local_quorum',
+        'one',
+        'quorum',
+        'three',
+        'two',
+    ] | Integer | str | None""",
+    "write_cpu": "DistributionPatch | None",
+    "write_io": "DistributionPatch | None",
+    "write_timeout": "Duration | None",
+}, total=False)
+CassandraPatchPartitionCapacityDict = TypedDict("CassandraPatchPartitionCapacityDict", {
+    "burst": "Duration | None",
+    "reads": "str | None",
+    "writes": "str | None",
+}, total=False)
 Cgroup: TypeAlias = "CgroupDict"
-CgroupDict = TypedDict("CgroupDict", {"limit": "Number | str", "period": "Duration", "request": "Number | str"}, total=False)
+CgroupDict = TypedDict("CgroupDict", {
+    "limit": "Number | str",
+    "period": "Duration",
+    "request": "Number | str",
+}, total=False)
 CgroupPatch: TypeAlias = "CgroupPatchDict"
-CgroupPatchDict = TypedDict("CgroupPatchDict", {"limit": "Number | str | None", "period": "Duration | None", "request": "Number | str | None"}, total=False)
+CgroupPatchDict = TypedDict("CgroupPatchDict", {
+    "limit": "Number | str | None",
+    "period": "Duration | None",
+    "request": "Number | str | None",
+}, total=False)
 ChannelForm: TypeAlias = "ChannelFormDict"
-ChannelFormDict = TypedDict("ChannelFormDict", {"buffer": "Integer | str"}, total=False)
+ChannelFormDict = TypedDict("ChannelFormDict", {
+    "buffer": "Integer | str",
+}, total=False)
 ChannelFormPatch: TypeAlias = "ChannelFormPatchDict"
-ChannelFormPatchDict = TypedDict("ChannelFormPatchDict", {"buffer": "Integer | str | None"}, total=False)
+ChannelFormPatchDict = TypedDict("ChannelFormPatchDict", {
+    "buffer": "Integer | str | None",
+}, total=False)
 ChaosForm: TypeAlias = "ChaosFormDict"
-ChaosFormDict = TypedDict("ChaosFormDict", {"every": "Distribution", "lasting": "Distribution", "mix": "FaultMix", "seed": "Integer | str", "targets": "Group"}, total=False)
+ChaosFormDict = TypedDict("ChaosFormDict", {
+    "every": "Distribution",
+    "lasting": "Distribution",
+    "mix": "FaultMix",
+    "seed": "Integer | str",
+    "targets": "Group",
+}, total=False)
 ChaosFormPatch: TypeAlias = "ChaosFormPatchDict"
-ChaosFormPatchDict = TypedDict("ChaosFormPatchDict", {"every": "DistributionPatch | None", "lasting": "DistributionPatch | None", "mix": "FaultMixPatch | None", "seed": "Integer | str | None", "targets": "GroupPatch | None"}, total=False)
+ChaosFormPatchDict = TypedDict("ChaosFormPatchDict", {
+    "every": "DistributionPatch | None",
+    "lasting": "DistributionPatch | None",
+    "mix": "FaultMixPatch | None",
+    "seed": "Integer | str | None",
+    "targets": "GroupPatch | None",
+}, total=False)
 ChooseForm: TypeAlias = "ChooseFormDict"
-ChooseFormDict = TypedDict("ChooseFormDict", {"choose": "Sequence[OptionForm]", "draw": "Literal['attempt', 'request']"}, total=False)
+ChooseFormDict = TypedDict("ChooseFormDict", {
+    "choose": "Sequence[OptionForm]",
+    "draw": "Literal['attempt', 'request']",
+}, total=False)
 Claim: TypeAlias = "Duration"
 ClaimPatch: TypeAlias = "Duration"
 Consul: TypeAlias = "ConsulDict"
-ConsulDict = TypedDict("ConsulDict", {"check": "bool | str", "consistency": "Literal['consistent', 'default', 'stale']", "data": "Mapping[Any, Any]", "deregister_critical_after": "Literal['none'] | Duration", "failures_before_critical": "Integer | str", "interval": "Duration", "leader_region": "str", "leader_zone": "str", "message_cpu": "Duration", "nodes": "str | Sequence[str]", "raft_multiplier": "Integer | str", "read_cpu": "Duration", "reap_interval": "Duration", "servers": "Integer | str", "success_before_passing": "Integer | str", "sync_interval": "Duration", "timeout": "Duration", "wait": "Duration", "watch_cpu": "Duration"}, total=False)
+ConsulDict = TypedDict("ConsulDict", {
+    "check": "bool | str",
+    "consistency": "Literal['consistent', 'default', 'stale']",
+    "data": "Mapping[Any, Any]",
+    "deregister_critical_after": "Literal['none'] | Duration",
+    "failures_before_critical": "Integer | str",
+    "interval": "Duration",
+    "leader_region": "str",
+    "leader_zone": "str",
+    "message_cpu": "Duration",
+    "nodes": "str | Sequence[str]",
+    "raft_multiplier": "Integer | str",
+    "read_cpu": "Duration",
+    "reap_interval": "Duration",
+    "servers": "Integer | str",
+    "success_before_passing": "Integer | str",
+    "sync_interval": "Duration",
+    "timeout": "Duration",
+    "wait": "Duration",
+    "watch_cpu": "Duration",
+}, total=False)
 ConsulPatch: TypeAlias = "ConsulPatchDict"
-ConsulPatchDict = TypedDict("ConsulPatchDict", {"check": "bool | str | None", "consistency": "Literal['consistent', 'default', 'stale'] | None", "data": "Mapping[Any, Any] | None", "deregister_critical_after": "Literal['none'] | Duration | None", "failures_before_critical": "Integer | str | None", "interval": "Duration | None", "leader_region": "str | None", "leader_zone": "str | None", "message_cpu": "Duration | None", "nodes": "str | Sequence[str] | None", "raft_multiplier": "Integer | str | None", "read_cpu": "Duration | None", "reap_interval": "Duration | None", "servers": "Integer | str | None", "success_before_passing": "Integer | str | None", "sync_interval": "Duration | None", "timeout": "Duration | None", "wait": "Duration | None", "watch_cpu": "Duration | None"}, total=False)
+ConsulPatchDict = TypedDict("ConsulPatchDict", {
+    "check": "bool | str | None",
+    "consistency": "Literal['consistent', 'default', 'stale'] | None",
+    "data": "Mapping[Any, Any] | None",
+    "deregister_critical_after": "Literal['none'] | Duration | None",
+    "failures_before_critical": "Integer | str | None",
+    "interval": "Duration | None",
+    "leader_region": "str | None",
+    "leader_zone": "str | None",
+    "message_cpu": "Duration | None",
+    "nodes": "str | Sequence[str] | None",
+    "raft_multiplier": "Integer | str | None",
+    "read_cpu": "Duration | None",
+    "reap_interval": "Duration | None",
+    "servers": "Integer | str | None",
+    "success_before_passing": "Integer | str | None",
+    "sync_interval": "Duration | None",
+    "timeout": "Duration | None",
+    "wait": "Duration | None",
+    "watch_cpu": "Duration | None",
+}, total=False)
 CoroutineForm: TypeAlias = "CoroutineFormDict"
-CoroutineFormDict = TypedDict("CoroutineFormDict", {"coroutine": "str"}, total=False)
+CoroutineFormDict = TypedDict("CoroutineFormDict", {
+    "coroutine": "str",
+}, total=False)
 CpuForm: TypeAlias = "CpuFormDict"
-CpuFormDict = TypedDict("CpuFormDict", {"cpu": "Distribution", "draw": "Literal['attempt', 'request']"}, total=False)
+CpuFormDict = TypedDict("CpuFormDict", {
+    "cpu": "Distribution",
+    "draw": "Literal['attempt', 'request']",
+}, total=False)
 CrashStepForm: TypeAlias = "CrashStepFormDict"
-CrashStepFormDict = TypedDict("CrashStepFormDict", {"crash": "Number | str"}, total=False)
+CrashStepFormDict = TypedDict("CrashStepFormDict", {
+    "crash": "Number | str",
+}, total=False)
 DefaultsForm: TypeAlias = "DefaultsFormDict"
-DefaultsFormDict = TypedDict("DefaultsFormDict", {"calls": "CallPolicyForm"}, total=False)
+DefaultsFormDict = TypedDict("DefaultsFormDict", {
+    "calls": "CallPolicyForm",
+}, total=False)
 DefaultsFormPatch: TypeAlias = "DefaultsFormPatchDict"
-DefaultsFormPatchDict = TypedDict("DefaultsFormPatchDict", {"calls": "CallPolicyFormPatch | None"}, total=False)
+DefaultsFormPatchDict = TypedDict("DefaultsFormPatchDict", {
+    "calls": "CallPolicyFormPatch | None",
+}, total=False)
 DesignForm: TypeAlias = "DesignFormDict"
-DesignFormDict = TypedDict("DesignFormDict", {"choices": "Sequence[str]", "facts": "Sequence[str]", "only": "Sequence[str]"}, total=False)
+DesignFormDict = TypedDict("DesignFormDict", {
+    "choices": "Sequence[str]",
+    "facts": "Sequence[str]",
+    "only": "Sequence[str]",
+}, total=False)
 DiskStepForm: TypeAlias = "DiskStepFormDict"
-DiskStepFormDict = TypedDict("DiskStepFormDict", {"disk": "OperationForm", "draw": "Literal['attempt', 'request']"}, total=False)
+DiskStepFormDict = TypedDict("DiskStepFormDict", {
+    "disk": "OperationForm",
+    "draw": "Literal['attempt', 'request']",
+}, total=False)
 Distribution: TypeAlias = "BuiltDistribution | Duration | DistributionDict | DistributionPercentilesDict"
-DistributionBimodalDict = TypedDict("DistributionBimodalDict", {"high": "Duration", "low": "Duration", "share": "Number | str"}, total=False)
-DistributionBucketsDict = TypedDict("DistributionBucketsDict", {"counts": "Mapping[Any, Number]"}, total=False)
-DistributionConstantDict = TypedDict("DistributionConstantDict", {"value": "Duration"}, total=False)
-DistributionDict = TypedDict("DistributionDict", {"bimodal": "DistributionBimodalDict", "buckets": "DistributionBucketsDict | Mapping[Any, Number]", "constant": "DistributionConstantDict | Duration", "empirical": "DistributionEmpiricalDict | str", "erlang": "DistributionErlangDict", "exponential": "DistributionExponentialDict | Duration", "gamma": "DistributionGammaDict", "hyperexponential": "DistributionHyperexponentialDict", "lognormal": "DistributionGammaDict", "mixture": "DistributionMixtureDict | Sequence[DistributionMixtureComponentsItemDict]", "normal": "DistributionNormalDict", "pareto": "DistributionParetoDict", "percentiles": "DistributionPercentilesDict", "replay": "DistributionEmpiricalDict | str", "scaled": "DistributionScaledDict", "shifted": "DistributionShiftedDict", "uniform": "DistributionUniformDict", "weibull": "DistributionWeibullDict"}, total=False)
-DistributionEmpiricalDict = TypedDict("DistributionEmpiricalDict", {"column": "str | Sequence[str]", "file": "str | Path", "unit": "Literal['d', 'h', 'min', 'ms', 'ns', 's', 'us', '\u00b5s']", "values": "Sequence[Duration] | Array"}, total=False)
-DistributionErlangDict = TypedDict("DistributionErlangDict", {"mean": "Duration", "stages": "Integer | str"}, total=False)
-DistributionExponentialDict = TypedDict("DistributionExponentialDict", {"mean": "Duration"}, total=False)
-DistributionGammaDict = TypedDict("DistributionGammaDict", {"cv": "Number | str", "mean": "Duration"}, total=False)
-DistributionHyperexponentialDict = TypedDict("DistributionHyperexponentialDict", {"cv": "Number | str", "mean": "Duration", "means": "Sequence[Duration] | Array", "probabilities": "Sequence[Number | str] | Array"}, total=False)
-DistributionMixtureComponentsItemDict = TypedDict("DistributionMixtureComponentsItemDict", {"of": "Distribution", "weight": "Number | str"}, total=False)
-DistributionMixtureDict = TypedDict("DistributionMixtureDict", {"components": "Sequence[DistributionMixtureComponentsItemDict]"}, total=False)
-DistributionNormalDict = TypedDict("DistributionNormalDict", {"mean": "Duration", "sd": "Duration"}, total=False)
-DistributionParetoDict = TypedDict("DistributionParetoDict", {"mean": "Duration", "minimum": "Duration", "shape": "Number | str"}, total=False)
+DistributionBimodalDict = TypedDict("DistributionBimodalDict", {
+    "high": "Duration",
+    "low": "Duration",
+    "share": "Number | str",
+}, total=False)
+DistributionBucketsDict = TypedDict("DistributionBucketsDict", {
+    "counts": "Mapping[Any, Number]",
+}, total=False)
+DistributionConstantDict = TypedDict("DistributionConstantDict", {
+    "value": "Duration",
+}, total=False)
+DistributionDict = TypedDict("DistributionDict", {
+    "bimodal": "DistributionBimodalDict",
+    "buckets": "DistributionBucketsDict | Mapping[Any, Number]",
+    "constant": "DistributionConstantDict | Duration",
+    "empirical": "DistributionEmpiricalDict | str",
+    "erlang": "DistributionErlangDict",
+    "exponential": "DistributionExponentialDict | Duration",
+    "gamma": "DistributionGammaDict",
+    "hyperexponential": "DistributionHyperexponentialDict",
+    "lognormal": "DistributionGammaDict",
+    "mixture": "DistributionMixtureDict | Sequence[DistributionMixtureComponentsItemDict]",
+    "normal": "DistributionNormalDict",
+    "pareto": "DistributionParetoDict",
+    "percentiles": "DistributionPercentilesDict",
+    "replay": "DistributionEmpiricalDict | str",
+    "scaled": "DistributionScaledDict",
+    "shifted": "DistributionShiftedDict",
+    "uniform": "DistributionUniformDict",
+    "weibull": "DistributionWeibullDict",
+}, total=False)
+DistributionEmpiricalDict = TypedDict("DistributionEmpiricalDict", {
+    "column": "str | Sequence[str]",
+    "file": "str | Path",
+    "unit": "Literal['d', 'h', 'min', 'ms', 'ns', 's', 'us', 'µs']",
+    "values": "Sequence[Duration] | Array",
+}, total=False)
+DistributionErlangDict = TypedDict("DistributionErlangDict", {
+    "mean": "Duration",
+    "stages": "Integer | str",
+}, total=False)
+DistributionExponentialDict = TypedDict("DistributionExponentialDict", {
+    "mean": "Duration",
+}, total=False)
+DistributionGammaDict = TypedDict("DistributionGammaDict", {
+    "cv": "Number | str",
+    "mean": "Duration",
+}, total=False)
+DistributionHyperexponentialDict = TypedDict("DistributionHyperexponentialDict", {
+    "cv": "Number | str",
+    "mean": "Duration",
+    "means": "Sequence[Duration] | Array",
+    "probabilities": "Sequence[Number | str] | Array",
+}, total=False)
+DistributionMixtureComponentsItemDict = TypedDict("DistributionMixtureComponentsItemDict", {
+    "of": "Distribution",
+    "weight": "Number | str",
+}, total=False)
+DistributionMixtureDict = TypedDict("DistributionMixtureDict", {
+    "components": "Sequence[DistributionMixtureComponentsItemDict]",
+}, total=False)
+DistributionNormalDict = TypedDict("DistributionNormalDict", {
+    "mean": "Duration",
+    "sd": "Duration",
+}, total=False)
+DistributionParetoDict = TypedDict("DistributionParetoDict", {
+    "mean": "Duration",
+    "minimum": "Duration",
+    "shape": "Number | str",
+}, total=False)
 DistributionPatch: TypeAlias = "BuiltDistribution | Duration | DistributionPatchDict | DistributionPatchPercentilesDict"
-DistributionPatchBimodalDict = TypedDict("DistributionPatchBimodalDict", {"high": "Duration | None", "low": "Duration | None", "share": "Number | str | None"}, total=False)
-DistributionPatchBucketsDict = TypedDict("DistributionPatchBucketsDict", {"counts": "Mapping[Any, Number | None] | None"}, total=False)
-DistributionPatchConstantDict = TypedDict("DistributionPatchConstantDict", {"value": "Duration | None"}, total=False)
-DistributionPatchDict = TypedDict("DistributionPatchDict", {"bimodal": "DistributionPatchBimodalDict | None", "buckets": "DistributionPatchBucketsDict | Mapping[Any, Number | None] | None", "constant": "DistributionPatchConstantDict | Duration | None", "empirical": "DistributionPatchEmpiricalDict | str | None", "erlang": "DistributionPatchErlangDict | None", "exponential": "DistributionPatchExponentialDict | Duration | None", "gamma": "DistributionPatchGammaDict | None", "hyperexponential": "DistributionPatchHyperexponentialDict | None", "lognormal": "DistributionPatchGammaDict | None", "mixture": "DistributionPatchMixtureDict | Sequence[DistributionMixtureComponentsItemDict] | None", "normal": "DistributionPatchNormalDict | None", "pareto": "DistributionPatchParetoDict | None", "percentiles": "DistributionPatchPercentilesDict | None", "replay": "DistributionPatchEmpiricalDict | str | None", "scaled": "DistributionPatchScaledDict | None", "shifted": "DistributionPatchShiftedDict | None", "uniform": "DistributionPatchUniformDict | None", "weibull": "DistributionPatchWeibullDict | None"}, total=False)
-DistributionPatchEmpiricalDict = TypedDict("DistributionPatchEmpiricalDict", {"column": "str | Sequence[str] | None", "file": "str | None | Path", "unit": "Literal['d', 'h', 'min', 'ms', 'ns', 's', 'us', '\u00b5s'] | None", "values": "Sequence[Duration] | Array | None"}, total=False)
-DistributionPatchErlangDict = TypedDict("DistributionPatchErlangDict", {"mean": "Duration | None", "stages": "Integer | str | None"}, total=False)
-DistributionPatchExponentialDict = TypedDict("DistributionPatchExponentialDict", {"mean": "Duration | None"}, total=False)
-DistributionPatchGammaDict = TypedDict("DistributionPatchGammaDict", {"cv": "Number | str | None", "mean": "Duration | None"}, total=False)
-DistributionPatchHyperexponentialDict = TypedDict("DistributionPatchHyperexponentialDict", {"cv": "Number | str | None", "mean": "Duration | None", "means": "Sequence[Duration] | Array | None", "probabilities": "Sequence[Number | str] | Array | None"}, total=False)
-DistributionPatchMixtureDict = TypedDict("DistributionPatchMixtureDict", {"components": "Sequence[DistributionMixtureComponentsItemDict] | None"}, total=False)
-DistributionPatchNormalDict = TypedDict("DistributionPatchNormalDict", {"mean": "Duration | None", "sd": "Duration | None"}, total=False)
-DistributionPatchParetoDict = TypedDict("DistributionPatchParetoDict", {"mean": "Duration | None", "minimum": "Duration | None", "shape": "Number | str | None"}, total=False)
-DistributionPatchPercentilesDict = TypedDict("DistributionPatchPercentilesDict", {"max": "Duration | None", "p1": "Duration | None", "p10": "Duration | None", "p15": "Duration | None", "p2": "Duration | None", "p20": "Duration | None", "p25": "Duration | None", "p30": "Duration | None", "p35": "Duration | None", "p40": "Duration | None", "p45": "Duration | None", "p5": "Duration | None", "p50": "Duration | None", "p55": "Duration | None", "p60": "Duration | None", "p65": "Duration | None", "p70": "Duration | None", "p75": "Duration | None", "p80": "Duration | None", "p85": "Duration | None", "p90": "Duration | None", "p95": "Duration | None", "p96": "Duration | None", "p97": "Duration | None", "p97.5": "Duration | None", "p98": "Duration | None", "p99": "Duration | None", "p99.5": "Duration | None", "p99.9": "Duration | None", "p99.95": "Duration | None", "p99.99": "Duration | None", "p99.999": "Duration | None"}, total=False)
-DistributionPatchScaledDict = TypedDict("DistributionPatchScaledDict", {"of": "DistributionPatch | None", "times": "Number | str | None"}, total=False)
-DistributionPatchShiftedDict = TypedDict("DistributionPatchShiftedDict", {"of": "DistributionPatch | None", "plus": "Duration | None"}, total=False)
-DistributionPatchUniformDict = TypedDict("DistributionPatchUniformDict", {"high": "Duration | None", "low": "Duration | None"}, total=False)
-DistributionPatchWeibullDict = TypedDict("DistributionPatchWeibullDict", {"mean": "Duration | None", "shape": "Number | str | None"}, total=False)
-DistributionPercentilesDict = TypedDict("DistributionPercentilesDict", {"max": "Duration", "p1": "Duration", "p10": "Duration", "p15": "Duration", "p2": "Duration", "p20": "Duration", "p25": "Duration", "p30": "Duration", "p35": "Duration", "p40": "Duration", "p45": "Duration", "p5": "Duration", "p50": "Duration", "p55": "Duration", "p60": "Duration", "p65": "Duration", "p70": "Duration", "p75": "Duration", "p80": "Duration", "p85": "Duration", "p90": "Duration", "p95": "Duration", "p96": "Duration", "p97": "Duration", "p97.5": "Duration", "p98": "Duration", "p99": "Duration", "p99.5": "Duration", "p99.9": "Duration", "p99.95": "Duration", "p99.99": "Duration", "p99.999": "Duration"}, total=False)
-DistributionScaledDict = TypedDict("DistributionScaledDict", {"of": "Distribution", "times": "Number | str"}, total=False)
-DistributionShiftedDict = TypedDict("DistributionShiftedDict", {"of": "Distribution", "plus": "Duration"}, total=False)
-DistributionUniformDict = TypedDict("DistributionUniformDict", {"high": "Duration", "low": "Duration"}, total=False)
-DistributionWeibullDict = TypedDict("DistributionWeibullDict", {"mean": "Duration", "shape": "Number | str"}, total=False)
+DistributionPatchBimodalDict = TypedDict("DistributionPatchBimodalDict", {
+    "high": "Duration | None",
+    "low": "Duration | None",
+    "share": "Number | str | None",
+}, total=False)
+DistributionPatchBucketsDict = TypedDict("DistributionPatchBucketsDict", {
+    "counts": "Mapping[Any, Number | None] | None",
+}, total=False)
+DistributionPatchConstantDict = TypedDict("DistributionPatchConstantDict", {
+    "value": "Duration | None",
+}, total=False)
+DistributionPatchDict = TypedDict("DistributionPatchDict", {
+    "bimodal": "DistributionPatchBimodalDict | None",
+    "buckets": "DistributionPatchBucketsDict | Mapping[Any, Number | None] | None",
+    "constant": "DistributionPatchConstantDict | Duration | None",
+    "empirical": "DistributionPatchEmpiricalDict | str | None",
+    "erlang": "DistributionPatchErlangDict | None",
+    "exponential": "DistributionPatchExponentialDict | Duration | None",
+    "gamma": "DistributionPatchGammaDict | None",
+    "hyperexponential": "DistributionPatchHyperexponentialDict | None",
+    "lognormal": "DistributionPatchGammaDict | None",
+    "mixture": "DistributionPatchMixtureDict | Sequence[DistributionMixtureComponentsItemDict] | None",
+    "normal": "DistributionPatchNormalDict | None",
+    "pareto": "DistributionPatchParetoDict | None",
+    "percentiles": "DistributionPatchPercentilesDict | None",
+    "replay": "DistributionPatchEmpiricalDict | str | None",
+    "scaled": "DistributionPatchScaledDict | None",
+    "shifted": "DistributionPatchShiftedDict | None",
+    "uniform": "DistributionPatchUniformDict | None",
+    "weibull": "DistributionPatchWeibullDict | None",
+}, total=False)
+DistributionPatchEmpiricalDict = TypedDict("DistributionPatchEmpiricalDict", {
+    "column": "str | Sequence[str] | None",
+    "file": "str | None | Path",
+    "unit": "Literal['d', 'h', 'min', 'ms', 'ns', 's', 'us', 'µs'] | None",
+    "values": "Sequence[Duration] | Array | None",
+}, total=False)
+DistributionPatchErlangDict = TypedDict("DistributionPatchErlangDict", {
+    "mean": "Duration | None",
+    "stages": "Integer | str | None",
+}, total=False)
+DistributionPatchExponentialDict = TypedDict("DistributionPatchExponentialDict", {
+    "mean": "Duration | None",
+}, total=False)
+DistributionPatchGammaDict = TypedDict("DistributionPatchGammaDict", {
+    "cv": "Number | str | None",
+    "mean": "Duration | None",
+}, total=False)
+DistributionPatchHyperexponentialDict = TypedDict("DistributionPatchHyperexponentialDict", {
+    "cv": "Number | str | None",
+    "mean": "Duration | None",
+    "means": "Sequence[Duration] | Array | None",
+    "probabilities": "Sequence[Number | str] | Array | None",
+}, total=False)
+DistributionPatchMixtureDict = TypedDict("DistributionPatchMixtureDict", {
+    "components": "Sequence[DistributionMixtureComponentsItemDict] | None",
+}, total=False)
+DistributionPatchNormalDict = TypedDict("DistributionPatchNormalDict", {
+    "mean": "Duration | None",
+    "sd": "Duration | None",
+}, total=False)
+DistributionPatchParetoDict = TypedDict("DistributionPatchParetoDict", {
+    "mean": "Duration | None",
+    "minimum": "Duration | None",
+    "shape": "Number | str | None",
+}, total=False)
+DistributionPatchPercentilesDict = TypedDict("DistributionPatchPercentilesDict", {
+    "max": "Duration | None",
+    "p1": "Duration | None",
+    "p10": "Duration | None",
+    "p15": "Duration | None",
+    "p2": "Duration | None",
+    "p20": "Duration | None",
+    "p25": "Duration | None",
+    "p30": "Duration | None",
+    "p35": "Duration | None",
+    "p40": "Duration | None",
+    "p45": "Duration | None",
+    "p5": "Duration | None",
+    "p50": "Duration | None",
+    "p55": "Duration | None",
+    "p60": "Duration | None",
+    "p65": "Duration | None",
+    "p70": "Duration | None",
+    "p75": "Duration | None",
+    "p80": "Duration | None",
+    "p85": "Duration | None",
+    "p90": "Duration | None",
+    "p95": "Duration | None",
+    "p96": "Duration | None",
+    "p97": "Duration | None",
+    "p97.5": "Duration | None",
+    "p98": "Duration | None",
+    "p99": "Duration | None",
+    "p99.5": "Duration | None",
+    "p99.9": "Duration | None",
+    "p99.95": "Duration | None",
+    "p99.99": "Duration | None",
+    "p99.999": "Duration | None",
+}, total=False)
+DistributionPatchScaledDict = TypedDict("DistributionPatchScaledDict", {
+    "of": "DistributionPatch | None",
+    "times": "Number | str | None",
+}, total=False)
+DistributionPatchShiftedDict = TypedDict("DistributionPatchShiftedDict", {
+    "of": "DistributionPatch | None",
+    "plus": "Duration | None",
+}, total=False)
+DistributionPatchUniformDict = TypedDict("DistributionPatchUniformDict", {
+    "high": "Duration | None",
+    "low": "Duration | None",
+}, total=False)
+DistributionPatchWeibullDict = TypedDict("DistributionPatchWeibullDict", {
+    "mean": "Duration | None",
+    "shape": "Number | str | None",
+}, total=False)
+DistributionPercentilesDict = TypedDict("DistributionPercentilesDict", {
+    "max": "Duration",
+    "p1": "Duration",
+    "p10": "Duration",
+    "p15": "Duration",
+    "p2": "Duration",
+    "p20": "Duration",
+    "p25": "Duration",
+    "p30": "Duration",
+    "p35": "Duration",
+    "p40": "Duration",
+    "p45": "Duration",
+    "p5": "Duration",
+    "p50": "Duration",
+    "p55": "Duration",
+    "p60": "Duration",
+    "p65": "Duration",
+    "p70": "Duration",
+    "p75": "Duration",
+    "p80": "Duration",
+    "p85": "Duration",
+    "p90": "Duration",
+    "p95": "Duration",
+    "p96": "Duration",
+    "p97": "Duration",
+    "p97.5": "Duration",
+    "p98": "Duration",
+    "p99": "Duration",
+    "p99.5": "Duration",
+    "p99.9": "Duration",
+    "p99.95": "Duration",
+    "p99.99": "Duration",
+    "p99.999": "Duration",
+}, total=False)
+DistributionScaledDict = TypedDict("DistributionScaledDict", {
+    "of": "Distribution",
+    "times": "Number | str",
+}, total=False)
+DistributionShiftedDict = TypedDict("DistributionShiftedDict", {
+    "of": "Distribution",
+    "plus": "Duration",
+}, total=False)
+DistributionUniformDict = TypedDict("DistributionUniformDict", {
+    "high": "Duration",
+    "low": "Duration",
+}, total=False)
+DistributionWeibullDict = TypedDict("DistributionWeibullDict", {
+    "mean": "Duration",
+    "shape": "Number | str",
+}, total=False)
 Dns: TypeAlias = "DnsDict"
-DnsDict = TypedDict("DnsDict", {"attempts": "Integer | str", "cache": "Literal['node', 'shared']", "health": "Health", "keep": "Literal['forever', 'ttl'] | Duration", "members": "Integer | str", "minimum_ttl": "Duration", "ndots": "Integer | str", "negative_keep": "Duration", "negative_ttl": "Duration", "nodes": "str | Sequence[str]", "operator": "Duration", "resolver": "Literal['glibc', 'musl']", "timeout": "Duration", "ttl": "Duration"}, total=False)
+DnsDict = TypedDict("DnsDict", {
+    "attempts": "Integer | str",
+    "cache": "Literal['node', 'shared']",
+    "health": "Health",
+    "keep": "Literal['forever', 'ttl'] | Duration",
+    "members": "Integer | str",
+    "minimum_ttl": "Duration",
+    "ndots": "Integer | str",
+    "negative_keep": "Duration",
+    "negative_ttl": "Duration",
+    "nodes": "str | Sequence[str]",
+    "operator": "Duration",
+    "resolver": "Literal['glibc', 'musl']",
+    "timeout": "Duration",
+    "ttl": "Duration",
+}, total=False)
 DnsPatch: TypeAlias = "DnsPatchDict"
-DnsPatchDict = TypedDict("DnsPatchDict", {"attempts": "Integer | str | None", "cache": "Literal['node', 'shared'] | None", "health": "HealthPatch | None", "keep": "Literal['forever', 'ttl'] | Duration | None", "members": "Integer | str | None", "minimum_ttl": "Duration | None", "ndots": "Integer | str | None", "negative_keep": "Duration | None", "negative_ttl": "Duration | None", "nodes": "str | Sequence[str] | None", "operator": "Duration | None", "resolver": "Literal['glibc', 'musl'] | None", "timeout": "Duration | None", "ttl": "Duration | None"}, total=False)
+DnsPatchDict = TypedDict("DnsPatchDict", {
+    "attempts": "Integer | str | None",
+    "cache": "Literal['node', 'shared'] | None",
+    "health": "HealthPatch | None",
+    "keep": "Literal['forever', 'ttl'] | Duration | None",
+    "members": "Integer | str | None",
+    "minimum_ttl": "Duration | None",
+    "ndots": "Integer | str | None",
+    "negative_keep": "Duration | None",
+    "negative_ttl": "Duration | None",
+    "nodes": "str | Sequence[str] | None",
+    "operator": "Duration | None",
+    "resolver": "Literal['glibc', 'musl'] | None",
+    "timeout": "Duration | None",
+    "ttl": "Duration | None",
+}, total=False)
 EdgeForm: TypeAlias = "EdgeFormDict"
-EdgeFormDict = TypedDict("EdgeFormDict", {"bandwidth": "str", "between": "str | Integer | Sequence[str | Integer]", "from": "str | Integer", "jitter": "Distribution", "latency": "Distribution", "loss": "Number | str", "sharing": "Literal['fair', 'first_come']", "to": "str | Integer"}, total=False)
+EdgeFormDict = TypedDict("EdgeFormDict", {
+    "bandwidth": "str",
+    "between": "str | Integer | Sequence[str | Integer]",
+    "from": "str | Integer",
+    "jitter": "Distribution",
+    "latency": "Distribution",
+    "loss": "Number | str",
+    "sharing": "Literal['fair', 'first_come']",
+    "to": "str | Integer",
+}, total=False)
 EffectForm: TypeAlias = "EffectFormDict"
-EffectFormDict = TypedDict("EffectFormDict", {"effect": "str"}, total=False)
+EffectFormDict = TypedDict("EffectFormDict", {
+    "effect": "str",
+}, total=False)
 EffectsForm: TypeAlias = "EffectsFormDict"
-EffectsFormDict = TypedDict("EffectsFormDict", {"all_or_none": "Sequence[str] | Sequence[Sequence[str]]", "at_least_once": "str | Sequence[str]", "at_most_once": "str | Sequence[str]", "exactly_once": "str | Sequence[str]", "within": "Duration"}, total=False)
+EffectsFormDict = TypedDict("EffectsFormDict", {
+    "all_or_none": "Sequence[str] | Sequence[Sequence[str]]",
+    "at_least_once": "str | Sequence[str]",
+    "at_most_once": "str | Sequence[str]",
+    "exactly_once": "str | Sequence[str]",
+    "within": "Duration",
+}, total=False)
 EffectsFormPatch: TypeAlias = "EffectsFormPatchDict"
-EffectsFormPatchDict = TypedDict("EffectsFormPatchDict", {"all_or_none": "Sequence[str] | Sequence[Sequence[str]] | None", "at_least_once": "str | Sequence[str] | None", "at_most_once": "str | Sequence[str] | None", "exactly_once": "str | Sequence[str] | None", "within": "Duration | None"}, total=False)
+EffectsFormPatchDict = TypedDict("EffectsFormPatchDict", {
+    "all_or_none": "Sequence[str] | Sequence[Sequence[str]] | None",
+    "at_least_once": "str | Sequence[str] | None",
+    "at_most_once": "str | Sequence[str] | None",
+    "exactly_once": "str | Sequence[str] | None",
+    "within": "Duration | None",
+}, total=False)
 Eject: TypeAlias = "Literal['none'] | Literal['envoy', 'finagle', 'grpc', 'linkerd'] | str | EjectDict | UserCode"
-EjectDict = TypedDict("EjectDict", {"envoy": "EjectEnvoyDict", "finagle": "EjectFinagleDict", "grpc": "EjectGrpcDict", "linkerd": "EjectLinkerdDict"}, total=False)
-EjectEnvoyDict = TypedDict("EjectEnvoyDict", {"at_least_one": "bool | str", "deviations": "Literal['none'] | Number | str", "errors": "Literal['none'] | Integer | str", "failure_requests": "Integer | str", "failure_servers": "Integer | str", "failures": "Literal['none'] | Number | str", "gateway_errors": "Literal['none'] | Integer | str", "jitter": "Duration", "longest": "Duration", "out_for": "Duration", "panic": "Number | str", "requests": "Integer | str", "servers": "Integer | str", "share": "Number | str", "sweep": "Duration"}, total=False)
-EjectFinagleDict = TypedDict("EjectFinagleDict", {"failures": "Integer | str", "longest": "Duration", "minimum": "Integer | str", "out_for": "Duration", "successes": "Number | str", "window": "Duration"}, total=False)
-EjectGrpcDict = TypedDict("EjectGrpcDict", {"deviations": "Literal['none'] | Number | str", "failure_requests": "Integer | str", "failure_servers": "Integer | str", "failures": "Literal['none'] | Number | str", "longest": "Duration", "out_for": "Duration", "requests": "Integer | str", "servers": "Integer | str", "share": "Number | str", "sweep": "Duration"}, total=False)
-EjectLinkerdDict = TypedDict("EjectLinkerdDict", {"failures": "Integer | str", "jitter": "Number | str", "longest": "Duration", "out_for": "Duration"}, total=False)
+EjectDict = TypedDict("EjectDict", {
+    "envoy": "EjectEnvoyDict",
+    "finagle": "EjectFinagleDict",
+    "grpc": "EjectGrpcDict",
+    "linkerd": "EjectLinkerdDict",
+}, total=False)
+EjectEnvoyDict = TypedDict("EjectEnvoyDict", {
+    "at_least_one": "bool | str",
+    "deviations": "Literal['none'] | Number | str",
+    "errors": "Literal['none'] | Integer | str",
+    "failure_requests": "Integer | str",
+    "failure_servers": "Integer | str",
+    "failures": "Literal['none'] | Number | str",
+    "gateway_errors": "Literal['none'] | Integer | str",
+    "jitter": "Duration",
+    "longest": "Duration",
+    "out_for": "Duration",
+    "panic": "Number | str",
+    "requests": "Integer | str",
+    "servers": "Integer | str",
+    "share": "Number | str",
+    "sweep": "Duration",
+}, total=False)
+EjectFinagleDict = TypedDict("EjectFinagleDict", {
+    "failures": "Integer | str",
+    "longest": "Duration",
+    "minimum": "Integer | str",
+    "out_for": "Duration",
+    "successes": "Number | str",
+    "window": "Duration",
+}, total=False)
+EjectGrpcDict = TypedDict("EjectGrpcDict", {
+    "deviations": "Literal['none'] | Number | str",
+    "failure_requests": "Integer | str",
+    "failure_servers": "Integer | str",
+    "failures": "Literal['none'] | Number | str",
+    "longest": "Duration",
+    "out_for": "Duration",
+    "requests": "Integer | str",
+    "servers": "Integer | str",
+    "share": "Number | str",
+    "sweep": "Duration",
+}, total=False)
+EjectLinkerdDict = TypedDict("EjectLinkerdDict", {
+    "failures": "Integer | str",
+    "jitter": "Number | str",
+    "longest": "Duration",
+    "out_for": "Duration",
+}, total=False)
 EjectPatch: TypeAlias = "Literal['none'] | Literal['envoy', 'finagle', 'grpc', 'linkerd'] | str | EjectPatchDict | UserCode"
-EjectPatchDict = TypedDict("EjectPatchDict", {"envoy": "EjectPatchEnvoyDict | None", "finagle": "EjectPatchFinagleDict | None", "grpc": "EjectPatchGrpcDict | None", "linkerd": "EjectPatchLinkerdDict | None"}, total=False)
-EjectPatchEnvoyDict = TypedDict("EjectPatchEnvoyDict", {"at_least_one": "bool | str | None", "deviations": "Literal['none'] | Number | str | None", "errors": "Literal['none'] | Integer | str | None", "failure_requests": "Integer | str | None", "failure_servers": "Integer | str | None", "failures": "Literal['none'] | Number | str | None", "gateway_errors": "Literal['none'] | Integer | str | None", "jitter": "Duration | None", "longest": "Duration | None", "out_for": "Duration | None", "panic": "Number | str | None", "requests": "Integer | str | None", "servers": "Integer | str | None", "share": "Number | str | None", "sweep": "Duration | None"}, total=False)
-EjectPatchFinagleDict = TypedDict("EjectPatchFinagleDict", {"failures": "Integer | str | None", "longest": "Duration | None", "minimum": "Integer | str | None", "out_for": "Duration | None", "successes": "Number | str | None", "window": "Duration | None"}, total=False)
-EjectPatchGrpcDict = TypedDict("EjectPatchGrpcDict", {"deviations": "Literal['none'] | Number | str | None", "failure_requests": "Integer | str | None", "failure_servers": "Integer | str | None", "failures": "Literal['none'] | Number | str | None", "longest": "Duration | None", "out_for": "Duration | None", "requests": "Integer | str | None", "servers": "Integer | str | None", "share": "Number | str | None", "sweep": "Duration | None"}, total=False)
-EjectPatchLinkerdDict = TypedDict("EjectPatchLinkerdDict", {"failures": "Integer | str | None", "jitter": "Number | str | None", "longest": "Duration | None", "out_for": "Duration | None"}, total=False)
+EjectPatchDict = TypedDict("EjectPatchDict", {
+    "envoy": "EjectPatchEnvoyDict | None",
+    "finagle": "EjectPatchFinagleDict | None",
+    "grpc": "EjectPatchGrpcDict | None",
+    "linkerd": "EjectPatchLinkerdDict | None",
+}, total=False)
+EjectPatchEnvoyDict = TypedDict("EjectPatchEnvoyDict", {
+    "at_least_one": "bool | str | None",
+    "deviations": "Literal['none'] | Number | str | None",
+    "errors": "Literal['none'] | Integer | str | None",
+    "failure_requests": "Integer | str | None",
+    "failure_servers": "Integer | str | None",
+    "failures": "Literal['none'] | Number | str | None",
+    "gateway_errors": "Literal['none'] | Integer | str | None",
+    "jitter": "Duration | None",
+    "longest": "Duration | None",
+    "out_for": "Duration | None",
+    "panic": "Number | str | None",
+    "requests": "Integer | str | None",
+    "servers": "Integer | str | None",
+    "share": "Number | str | None",
+    "sweep": "Duration | None",
+}, total=False)
+EjectPatchFinagleDict = TypedDict("EjectPatchFinagleDict", {
+    "failures": "Integer | str | None",
+    "longest": "Duration | None",
+    "minimum": "Integer | str | None",
+    "out_for": "Duration | None",
+    "successes": "Number | str | None",
+    "window": "Duration | None",
+}, total=False)
+EjectPatchGrpcDict = TypedDict("EjectPatchGrpcDict", {
+    "deviations": "Literal['none'] | Number | str | None",
+    "failure_requests": "Integer | str | None",
+    "failure_servers": "Integer | str | None",
+    "failures": "Literal['none'] | Number | str | None",
+    "longest": "Duration | None",
+    "out_for": "Duration | None",
+    "requests": "Integer | str | None",
+    "servers": "Integer | str | None",
+    "share": "Number | str | None",
+    "sweep": "Duration | None",
+}, total=False)
+EjectPatchLinkerdDict = TypedDict("EjectPatchLinkerdDict", {
+    "failures": "Integer | str | None",
+    "jitter": "Number | str | None",
+    "longest": "Duration | None",
+    "out_for": "Duration | None",
+}, total=False)
 ElectedForm: TypeAlias = "str | ElectedFormMapping"
 ElectedFormMapping: TypeAlias = "ElectedFormMappingDict"
-ElectedFormMappingDict = TypedDict("ElectedFormMappingDict", {"lease": "Duration", "store": "str"}, total=False)
+ElectedFormMappingDict = TypedDict("ElectedFormMappingDict", {
+    "lease": "Duration",
+    "store": "str",
+}, total=False)
 ElectedFormMappingPatch: TypeAlias = "ElectedFormMappingPatchDict"
-ElectedFormMappingPatchDict = TypedDict("ElectedFormMappingPatchDict", {"lease": "Duration | None", "store": "str | None"}, total=False)
+ElectedFormMappingPatchDict = TypedDict("ElectedFormMappingPatchDict", {
+    "lease": "Duration | None",
+    "store": "str | None",
+}, total=False)
 ElectedFormPatch: TypeAlias = "str | ElectedFormMappingPatch"
 Endpoint: TypeAlias = "UserCode | Sequence[Step] | EndpointForm | BehaviourForm"
 EndpointForm: TypeAlias = "EndpointFormDict"
-EndpointFormDict = TypedDict("EndpointFormDict", {"request": "Number | str", "response": "Number | str", "steps": "Sequence[Step]"}, total=False)
+EndpointFormDict = TypedDict("EndpointFormDict", {
+    "request": "Number | str",
+    "response": "Number | str",
+    "steps": "Sequence[Step]",
+}, total=False)
 EndpointFormPatch: TypeAlias = "EndpointFormPatchDict"
-EndpointFormPatchDict = TypedDict("EndpointFormPatchDict", {"request": "Number | str | None", "response": "Number | str | None", "steps": "Sequence[Step] | None"}, total=False)
+EndpointFormPatchDict = TypedDict("EndpointFormPatchDict", {
+    "request": "Number | str | None",
+    "response": "Number | str | None",
+    "steps": "Sequence[Step] | None",
+}, total=False)
 EndpointPatch: TypeAlias = "UserCode | Sequence[Step] | EndpointFormPatch | BehaviourFormPatch"
 Etcd: TypeAlias = "EtcdDict"
-EtcdDict = TypedDict("EtcdDict", {"data": "Mapping[Any, Any]", "election": "Duration", "heartbeat": "Duration", "keep_alive": "Literal['none'] | Duration", "keep_alive_timeout": "Duration", "leader_region": "str", "leader_zone": "str", "lease": "Duration", "members": "Integer | str", "message_cpu": "Duration", "nodes": "str | Sequence[str]", "pre_vote": "bool | str", "read_cpu": "Duration", "reads": "Literal['linearizable', 'serializable']", "request_timeout": "Duration", "retry": "Duration", "watch_cpu": "Duration"}, total=False)
+EtcdDict = TypedDict("EtcdDict", {
+    "data": "Mapping[Any, Any]",
+    "election": "Duration",
+    "heartbeat": "Duration",
+    "keep_alive": "Literal['none'] | Duration",
+    "keep_alive_timeout": "Duration",
+    "leader_region": "str",
+    "leader_zone": "str",
+    "lease": "Duration",
+    "members": "Integer | str",
+    "message_cpu": "Duration",
+    "nodes": "str | Sequence[str]",
+    "pre_vote": "bool | str",
+    "read_cpu": "Duration",
+    "reads": "Literal['linearizable', 'serializable']",
+    "request_timeout": "Duration",
+    "retry": "Duration",
+    "watch_cpu": "Duration",
+}, total=False)
 EtcdPatch: TypeAlias = "EtcdPatchDict"
-EtcdPatchDict = TypedDict("EtcdPatchDict", {"data": "Mapping[Any, Any] | None", "election": "Duration | None", "heartbeat": "Duration | None", "keep_alive": "Literal['none'] | Duration | None", "keep_alive_timeout": "Duration | None", "leader_region": "str | None", "leader_zone": "str | None", "lease": "Duration | None", "members": "Integer | str | None", "message_cpu": "Duration | None", "nodes": "str | Sequence[str] | None", "pre_vote": "bool | str | None", "read_cpu": "Duration | None", "reads": "Literal['linearizable', 'serializable'] | None", "request_timeout": "Duration | None", "retry": "Duration | None", "watch_cpu": "Duration | None"}, total=False)
+EtcdPatchDict = TypedDict("EtcdPatchDict", {
+    "data": "Mapping[Any, Any] | None",
+    "election": "Duration | None",
+    "heartbeat": "Duration | None",
+    "keep_alive": "Literal['none'] | Duration | None",
+    "keep_alive_timeout": "Duration | None",
+    "leader_region": "str | None",
+    "leader_zone": "str | None",
+    "lease": "Duration | None",
+    "members": "Integer | str | None",
+    "message_cpu": "Duration | None",
+    "nodes": "str | Sequence[str] | None",
+    "pre_vote": "bool | str | None",
+    "read_cpu": "Duration | None",
+    "reads": "Literal['linearizable', 'serializable'] | None",
+    "request_timeout": "Duration | None",
+    "retry": "Duration | None",
+    "watch_cpu": "Duration | None",
+}, total=False)
 Eureka: TypeAlias = "EurekaDict"
-EurekaDict = TypedDict("EurekaDict", {"balancer_refresh": "Duration", "evict": "Duration", "expected_renewal": "Duration", "fetch": "Duration", "lease": "Duration", "nodes": "str | Sequence[str]", "register_after": "Duration", "renew": "Duration", "response_cache": "Literal['none'] | Duration", "self_preservation": "bool | str", "servers": "Integer | str", "threshold": "Number | str", "threshold_update": "Duration", "wait_when_empty": "Duration"}, total=False)
+EurekaDict = TypedDict("EurekaDict", {
+    "balancer_refresh": "Duration",
+    "evict": "Duration",
+    "expected_renewal": "Duration",
+    "fetch": "Duration",
+    "lease": "Duration",
+    "nodes": "str | Sequence[str]",
+    "register_after": "Duration",
+    "renew": "Duration",
+    "response_cache": "Literal['none'] | Duration",
+    "self_preservation": "bool | str",
+    "servers": "Integer | str",
+    "threshold": "Number | str",
+    "threshold_update": "Duration",
+    "wait_when_empty": "Duration",
+}, total=False)
 EurekaPatch: TypeAlias = "EurekaPatchDict"
-EurekaPatchDict = TypedDict("EurekaPatchDict", {"balancer_refresh": "Duration | None", "evict": "Duration | None", "expected_renewal": "Duration | None", "fetch": "Duration | None", "lease": "Duration | None", "nodes": "str | Sequence[str] | None", "register_after": "Duration | None", "renew": "Duration | None", "response_cache": "Literal['none'] | Duration | None", "self_preservation": "bool | str | None", "servers": "Integer | str | None", "threshold": "Number | str | None", "threshold_update": "Duration | None", "wait_when_empty": "Duration | None"}, total=False)
+EurekaPatchDict = TypedDict("EurekaPatchDict", {
+    "balancer_refresh": "Duration | None",
+    "evict": "Duration | None",
+    "expected_renewal": "Duration | None",
+    "fetch": "Duration | None",
+    "lease": "Duration | None",
+    "nodes": "str | Sequence[str] | None",
+    "register_after": "Duration | None",
+    "renew": "Duration | None",
+    "response_cache": "Literal['none'] | Duration | None",
+    "self_preservation": "bool | str | None",
+    "servers": "Integer | str | None",
+    "threshold": "Number | str | None",
+    "threshold_update": "Duration | None",
+    "wait_when_empty": "Duration | None",
+}, total=False)
 FailForm: TypeAlias = "FailFormDict"
-FailFormDict = TypedDict("FailFormDict", {"draw": "Literal['attempt', 'request']", "fail": "Number | str"}, total=False)
-FailureOutageDict = TypedDict("FailureOutageDict", {"rack": "str", "region": "str", "zone": "str"}, total=False)
+FailFormDict = TypedDict("FailFormDict", {
+    "draw": "Literal['attempt', 'request']",
+    "fail": "Number | str",
+}, total=False)
+FailureOutageDict = TypedDict("FailureOutageDict", {
+    "rack": "str",
+    "region": "str",
+    "zone": "str",
+}, total=False)
 FatTreeForm: TypeAlias = "FatTreeFormDict"
-FatTreeFormDict = TypedDict("FatTreeFormDict", {"bandwidth": "str", "jitter": "Distribution", "k": "Integer | str", "latency": "Distribution", "loss": "Number | str", "sharing": "Literal['fair', 'first_come']"}, total=False)
+FatTreeFormDict = TypedDict("FatTreeFormDict", {
+    "bandwidth": "str",
+    "jitter": "Distribution",
+    "k": "Integer | str",
+    "latency": "Distribution",
+    "loss": "Number | str",
+    "sharing": "Literal['fair', 'first_come']",
+}, total=False)
 FatTreeFormPatch: TypeAlias = "FatTreeFormPatchDict"
-FatTreeFormPatchDict = TypedDict("FatTreeFormPatchDict", {"bandwidth": "str | None", "jitter": "DistributionPatch | None", "k": "Integer | str | None", "latency": "DistributionPatch | None", "loss": "Number | str | None", "sharing": "Literal['fair', 'first_come'] | None"}, total=False)
+FatTreeFormPatchDict = TypedDict("FatTreeFormPatchDict", {
+    "bandwidth": "str | None",
+    "jitter": "DistributionPatch | None",
+    "k": "Integer | str | None",
+    "latency": "DistributionPatch | None",
+    "loss": "Number | str | None",
+    "sharing": "Literal['fair', 'first_come'] | None",
+}, total=False)
 FaultMix: TypeAlias = "Literal['everything', 'fail_stop', 'gray', 'network'] | FaultMixDict"
-FaultMixDict = TypedDict("FaultMixDict", {"clock_jump": "Number", "crash": "Number", "dns_outage": "Number", "latency": "Number", "link_down": "Number", "link_slow": "Number", "loss": "Number", "memory_pressure": "Number", "outage": "Number", "partition": "Number", "pause": "Number", "restart": "Number", "slow": "Number", "slow_disk": "Number", "stress": "Number"}, total=False)
+FaultMixDict = TypedDict("FaultMixDict", {
+    "clock_jump": "Number",
+    "crash": "Number",
+    "dns_outage": "Number",
+    "latency": "Number",
+    "link_down": "Number",
+    "link_slow": "Number",
+    "loss": "Number",
+    "memory_pressure": "Number",
+    "outage": "Number",
+    "partition": "Number",
+    "pause": "Number",
+    "restart": "Number",
+    "slow": "Number",
+    "slow_disk": "Number",
+    "stress": "Number",
+}, total=False)
 FaultMixPatch: TypeAlias = "Literal['everything', 'fail_stop', 'gray', 'network'] | FaultMixPatchDict"
-FaultMixPatchDict = TypedDict("FaultMixPatchDict", {"clock_jump": "Number | None", "crash": "Number | None", "dns_outage": "Number | None", "latency": "Number | None", "link_down": "Number | None", "link_slow": "Number | None", "loss": "Number | None", "memory_pressure": "Number | None", "outage": "Number | None", "partition": "Number | None", "pause": "Number | None", "restart": "Number | None", "slow": "Number | None", "slow_disk": "Number | None", "stress": "Number | None"}, total=False)
+FaultMixPatchDict = TypedDict("FaultMixPatchDict", {
+    "clock_jump": "Number | None",
+    "crash": "Number | None",
+    "dns_outage": "Number | None",
+    "latency": "Number | None",
+    "link_down": "Number | None",
+    "link_slow": "Number | None",
+    "loss": "Number | None",
+    "memory_pressure": "Number | None",
+    "outage": "Number | None",
+    "partition": "Number | None",
+    "pause": "Number | None",
+    "restart": "Number | None",
+    "slow": "Number | None",
+    "slow_disk": "Number | None",
+    "stress": "Number | None",
+}, total=False)
 FaultPatch: TypeAlias = "FaultPatchDict"
-FaultPatchDict = TypedDict("FaultPatchDict", {"at": "Duration | None", "at_once": "Integer | str | None", "bandwidth_factor": "Number | str | None", "between": "Sequence[Group] | None", "by": "Duration | None", "bytes": "Number | str | None", "clock_drift": "InstancesPatch | None", "clock_jump": "NodesPatch | None", "common_cause": "Number | str | None", "cores": "Number | str | None", "crash": "TargetsPatch | None", "dns_outage": "str | Sequence[str] | None", "drain": "str | Sequence[str] | None", "duplicate": "Number | str | None", "every": "Duration | None", "factor": "Number | str | None", "fate": "Literal['drop', 'hold', 'repeat'] | None", "for": "Duration | None", "force_after": "Duration | None", "from": "GroupPatch | None", "graceful": "bool | str | None", "intercept": "str | Sequence[str] | None", "keeps_unsynced": "Number | str | None", "latency": "DistributionPatch | None", "latency_factor": "Number | str | None", "link_down": "LinkNameFormPatch | Sequence[LinkNameForm] | None", "link_slow": "LinkNameFormPatch | Sequence[LinkNameForm] | None", "loss": "Number | str | None", "memory_pressure": "TargetsPatch | None", "mtbf": "DistributionPatch | None", "mttr": "DistributionPatch | None", "outage": "FaultPatchOutageDict | Sequence[FailureOutageDict] | None", "partition": "Sequence[Group] | OneWayFormPatch | None", "pause": "TargetsPatch | None", "reorder": "Number | str | None", "reply": "bool | str | None", "restart": "InstancesPatch | None", "rolling_restart": "str | None", "skip": "Integer | str | None", "slow": "TargetsPatch | None", "slow_disk": "NodesPatch | None", "stress": "NodesPatch | None", "to": "GroupPatch | None", "within": "Duration | None"}, total=False)
-FaultPatchOutageDict = TypedDict("FaultPatchOutageDict", {"rack": "str | None", "region": "str | None", "zone": "str | None"}, total=False)
+FaultPatchDict = TypedDict("FaultPatchDict", {
+    "at": "Duration | None",
+    "at_once": "Integer | str | None",
+    "bandwidth_factor": "Number | str | None",
+    "between": "Sequence[Group] | None",
+    "by": "Duration | None",
+    "bytes": "Number | str | None",
+    "clock_drift": "InstancesPatch | None",
+    "clock_jump": "NodesPatch | None",
+    "common_cause": "Number | str | None",
+    "cores": "Number | str | None",
+    "crash": "TargetsPatch | None",
+    "dns_outage": "str | Sequence[str] | None",
+    "drain": "str | Sequence[str] | None",
+    "duplicate": "Number | str | None",
+    "every": "Duration | None",
+    "factor": "Number | str | None",
+    "fate": "Literal['drop', 'hold', 'repeat'] | None",
+    "for": "Duration | None",
+    "force_after": "Duration | None",
+    "from": "GroupPatch | None",
+    "graceful": "bool | str | None",
+    "intercept": "str | Sequence[str] | None",
+    "keeps_unsynced": "Number | str | None",
+    "latency": "DistributionPatch | None",
+    "latency_factor": "Number | str | None",
+    "link_down": "LinkNameFormPatch | Sequence[LinkNameForm] | None",
+    "link_slow": "LinkNameFormPatch | Sequence[LinkNameForm] | None",
+    "loss": "Number | str | None",
+    "memory_pressure": "TargetsPatch | None",
+    "mtbf": "DistributionPatch | None",
+    "mttr": "DistributionPatch | None",
+    "outage": "FaultPatchOutageDict | Sequence[FailureOutageDict] | None",
+    "partition": "Sequence[Group] | OneWayFormPatch | None",
+    "pause": "TargetsPatch | None",
+    "reorder": "Number | str | None",
+    "reply": "bool | str | None",
+    "restart": "InstancesPatch | None",
+    "rolling_restart": "str | None",
+    "skip": "Integer | str | None",
+    "slow": "TargetsPatch | None",
+    "slow_disk": "NodesPatch | None",
+    "stress": "NodesPatch | None",
+    "to": "GroupPatch | None",
+    "within": "Duration | None",
+}, total=False)
+FaultPatchOutageDict = TypedDict("FaultPatchOutageDict", {
+    "rack": "str | None",
+    "region": "str | None",
+    "zone": "str | None",
+}, total=False)
 Filters: TypeAlias = "Literal['none'] | Sequence[str | Mapping[Any, Any] | UserCode]"
 FiltersPatch: TypeAlias = "Literal['none'] | Sequence[str | Mapping[Any, Any] | UserCode]"
 FromForm: TypeAlias = "FromFormDict"
-FromFormDict = TypedDict("FromFormDict", {"region": "str | Mapping[Any, Number | str] | Mapping[Any, Number]", "vertex": "str | Integer", "zone": "str"}, total=False)
+FromFormDict = TypedDict("FromFormDict", {
+    "region": "str | Mapping[Any, Number | str] | Mapping[Any, Number]",
+    "vertex": "str | Integer",
+    "zone": "str",
+}, total=False)
 FromFormPatch: TypeAlias = "FromFormPatchDict"
-FromFormPatchDict = TypedDict("FromFormPatchDict", {"region": "str | Mapping[Any, Number | str | None] | Mapping[Any, Number | None] | None", "vertex": "str | Integer | None", "zone": "str | None"}, total=False)
+FromFormPatchDict = TypedDict("FromFormPatchDict", {
+    "region": "str | Mapping[Any, Number | str | None] | Mapping[Any, Number | None] | None",
+    "vertex": "str | Integer | None",
+    "zone": "str | None",
+}, total=False)
 GoMicro: TypeAlias = "GoMicroDict"
-GoMicroDict = TypedDict("GoMicroDict", {"cache": "Duration", "expiry_events": "bool | str", "interval": "Duration", "nodes": "str | Sequence[str]", "retry": "Duration", "timeout": "Duration", "ttl": "Duration"}, total=False)
+GoMicroDict = TypedDict("GoMicroDict", {
+    "cache": "Duration",
+    "expiry_events": "bool | str",
+    "interval": "Duration",
+    "nodes": "str | Sequence[str]",
+    "retry": "Duration",
+    "timeout": "Duration",
+    "ttl": "Duration",
+}, total=False)
 GoMicroPatch: TypeAlias = "GoMicroPatchDict"
-GoMicroPatchDict = TypedDict("GoMicroPatchDict", {"cache": "Duration | None", "expiry_events": "bool | str | None", "interval": "Duration | None", "nodes": "str | Sequence[str] | None", "retry": "Duration | None", "timeout": "Duration | None", "ttl": "Duration | None"}, total=False)
+GoMicroPatchDict = TypedDict("GoMicroPatchDict", {
+    "cache": "Duration | None",
+    "expiry_events": "bool | str | None",
+    "interval": "Duration | None",
+    "nodes": "str | Sequence[str] | None",
+    "retry": "Duration | None",
+    "timeout": "Duration | None",
+    "ttl": "Duration | None",
+}, total=False)
 GraphForm: TypeAlias = "str | GraphFormMapping"
 GraphFormMapping: TypeAlias = "GraphFormMappingDict"
-GraphFormMappingDict = TypedDict("GraphFormMappingDict", {"bandwidth": "str", "file": "str | Path", "geographic": "bool | str", "jitter": "Distribution", "latency": "Distribution", "links": "Sequence[EdgeForm]", "loss": "Number | str", "sharing": "Literal['fair', 'first_come']", "vertices": "Mapping[Any, VertexForm]"}, total=False)
+GraphFormMappingDict = TypedDict("GraphFormMappingDict", {
+    "bandwidth": "str",
+    "file": "str | Path",
+    "geographic": "bool | str",
+    "jitter": "Distribution",
+    "latency": "Distribution",
+    "links": "Sequence[EdgeForm]",
+    "loss": "Number | str",
+    "sharing": "Literal['fair', 'first_come']",
+    "vertices": "Mapping[Any, VertexForm]",
+}, total=False)
 GraphFormMappingPatch: TypeAlias = "GraphFormMappingPatchDict"
-GraphFormMappingPatchDict = TypedDict("GraphFormMappingPatchDict", {"bandwidth": "str | None", "file": "str | None | Path", "geographic": "bool | str | None", "jitter": "DistributionPatch | None", "latency": "DistributionPatch | None", "links": "Sequence[EdgeForm] | None", "loss": "Number | str | None", "sharing": "Literal['fair', 'first_come'] | None", "vertices": "Mapping[Any, VertexFormPatch | None] | None"}, total=False)
+GraphFormMappingPatchDict = TypedDict("GraphFormMappingPatchDict", {
+    "bandwidth": "str | None",
+    "file": "str | None | Path",
+    "geographic": "bool | str | None",
+    "jitter": "DistributionPatch | None",
+    "latency": "DistributionPatch | None",
+    "links": "Sequence[EdgeForm] | None",
+    "loss": "Number | str | None",
+    "sharing": "Literal['fair', 'first_come'] | None",
+    "vertices": "Mapping[Any, VertexFormPatch | None] | None",
+}, total=False)
 GraphFormPatch: TypeAlias = "str | GraphFormMappingPatch"
 Group: TypeAlias = "GroupDict | Sequence[Group]"
-GroupDict = TypedDict("GroupDict", {"node": "str | Sequence[str]", "nodes": "str | Sequence[str]", "rack": "str | Sequence[str]", "region": "str | Sequence[str]", "source": "str | Sequence[str]", "vertex": "str | Integer | Sequence[str | Integer]", "zone": "str | Sequence[str]"}, total=False)
+GroupDict = TypedDict("GroupDict", {
+    "node": "str | Sequence[str]",
+    "nodes": "str | Sequence[str]",
+    "rack": "str | Sequence[str]",
+    "region": "str | Sequence[str]",
+    "source": "str | Sequence[str]",
+    "vertex": "str | Integer | Sequence[str | Integer]",
+    "zone": "str | Sequence[str]",
+}, total=False)
 GroupPatch: TypeAlias = "GroupPatchDict | Sequence[Group]"
-GroupPatchDict = TypedDict("GroupPatchDict", {"node": "str | Sequence[str] | None", "nodes": "str | Sequence[str] | None", "rack": "str | Sequence[str] | None", "region": "str | Sequence[str] | None", "source": "str | Sequence[str] | None", "vertex": "str | Integer | Sequence[str | Integer] | None", "zone": "str | Sequence[str] | None"}, total=False)
+GroupPatchDict = TypedDict("GroupPatchDict", {
+    "node": "str | Sequence[str] | None",
+    "nodes": "str | Sequence[str] | None",
+    "rack": "str | Sequence[str] | None",
+    "region": "str | Sequence[str] | None",
+    "source": "str | Sequence[str] | None",
+    "vertex": "str | Integer | Sequence[str | Integer] | None",
+    "zone": "str | Sequence[str] | None",
+}, total=False)
 GuardForm: TypeAlias = "GuardFormDict"
-GuardFormDict = TypedDict("GuardFormDict", {"guard": "ResourceForm"}, total=False)
-Health: TypeAlias = "Literal['haproxy', 'haproxy@2.6', 'nginx-plus', 'nginx-plus@r31', 'none', 'route53', 'route53@2024'] | HealthDict"
+GuardFormDict = TypedDict("GuardFormDict", {
+    "guard": "ResourceForm",
+}, total=False)
+Health: TypeAlias = """Literal[
+        'haproxy',
+        'haproxy@2.6',
+        'nginx-plus',
+        'nginx-plus@r31',
+        'none',
+        'route53',
+        'route53@2024',
+    ] | HealthDict"""
 HealthCheck: TypeAlias = "HealthCheckDict"
-HealthCheckDict = TypedDict("HealthCheckDict", {"down_interval": "Duration", "endpoint": "str", "fall": "Integer | str", "fast_interval": "Duration", "interval": "Duration", "rise": "Integer | str", "timeout": "Duration"}, total=False)
+HealthCheckDict = TypedDict("HealthCheckDict", {
+    "down_interval": "Duration",
+    "endpoint": "str",
+    "fall": "Integer | str",
+    "fast_interval": "Duration",
+    "interval": "Duration",
+    "rise": "Integer | str",
+    "timeout": "Duration",
+}, total=False)
 HealthCheckPatch: TypeAlias = "HealthCheckPatchDict"
-HealthCheckPatchDict = TypedDict("HealthCheckPatchDict", {"down_interval": "Duration | None", "endpoint": "str | None", "fall": "Integer | str | None", "fast_interval": "Duration | None", "interval": "Duration | None", "rise": "Integer | str | None", "timeout": "Duration | None"}, total=False)
-HealthDict = TypedDict("HealthDict", {"haproxy": "HealthCheck", "haproxy@2.6": "HealthCheck", "nginx-plus": "HealthCheck", "nginx-plus@r31": "HealthCheck", "route53": "HealthCheck", "route53@2024": "HealthCheck"}, total=False)
-HealthPatch: TypeAlias = "Literal['haproxy', 'haproxy@2.6', 'nginx-plus', 'nginx-plus@r31', 'none', 'route53', 'route53@2024'] | HealthPatchDict"
-HealthPatchDict = TypedDict("HealthPatchDict", {"haproxy": "HealthCheckPatch | None", "haproxy@2.6": "HealthCheckPatch | None", "nginx-plus": "HealthCheckPatch | None", "nginx-plus@r31": "HealthCheckPatch | None", "route53": "HealthCheckPatch | None", "route53@2024": "HealthCheckPatch | None"}, total=False)
+HealthCheckPatchDict = TypedDict("HealthCheckPatchDict", {
+    "down_interval": "Duration | None",
+    "endpoint": "str | None",
+    "fall": "Integer | str | None",
+    "fast_interval": "Duration | None",
+    "interval": "Duration | None",
+    "rise": "Integer | str | None",
+    "timeout": "Duration | None",
+}, total=False)
+HealthDict = TypedDict("HealthDict", {
+    "haproxy": "HealthCheck",
+    "haproxy@2.6": "HealthCheck",
+    "nginx-plus": "HealthCheck",
+    "nginx-plus@r31": "HealthCheck",
+    "route53": "HealthCheck",
+    "route53@2024": "HealthCheck",
+}, total=False)
+HealthPatch: TypeAlias = """Literal[
+        'haproxy',
+        'haproxy@2.6',
+        'nginx-plus',
+        'nginx-plus@r31',
+        'none',
+        'route53',
+        'route53@2024',
+    ] | HealthPatchDict"""
+HealthPatchDict = TypedDict("HealthPatchDict", {
+    "haproxy": "HealthCheckPatch | None",
+    "haproxy@2.6": "HealthCheckPatch | None",
+    "nginx-plus": "HealthCheckPatch | None",
+    "nginx-plus@r31": "HealthCheckPatch | None",
+    "route53": "HealthCheckPatch | None",
+    "route53@2024": "HealthCheckPatch | None",
+}, total=False)
 Hedge: TypeAlias = "Literal['none'] | HedgeDict | Literal['tied'] | str | HedgeDict_ | UserCode"
-HedgeDict = TypedDict("HedgeDict", {"after": "Duration | str", "attempts": "Integer | str", "budget": "Literal['none'] | Budget", "on": "Sequence[Literal['connect_timeout', 'error', 'refused', 'reset', 'shed', 'timeout', 'unavailable']]"}, total=False)
-HedgeDict_ = TypedDict("HedgeDict_", {"envoy": "HedgeEnvoyDict", "tied": "HedgeTiedDict"}, total=False)
-HedgeEnvoyDict = TypedDict("HedgeEnvoyDict", {"after": "Duration", "attempts": "Integer | str", "budget": "Literal['none'] | Budget", "on": "Sequence[Literal['connect_timeout', 'error', 'refused', 'reset', 'shed', 'timeout', 'unavailable']]"}, total=False)
+HedgeDict = TypedDict("HedgeDict", {
+    "after": "Duration | str",
+    "attempts": "Integer | str",
+    "budget": "Literal['none'] | Budget",
+    "on": """Sequence[Literal[
+        'connect_timeout',
+        'error',
+        'refused',
+        'reset',
+        'shed',
+        'timeout',
+        'unavailable',
+    ]]""",
+}, total=False)
+HedgeDict_ = TypedDict("HedgeDict_", {
+    "envoy": "HedgeEnvoyDict",
+    "tied": "HedgeTiedDict",
+}, total=False)
+HedgeEnvoyDict = TypedDict("HedgeEnvoyDict", {
+    "after": "Duration",
+    "attempts": "Integer | str",
+    "budget": "Literal['none'] | Budget",
+    "on": """Sequence[Literal[
+        'connect_timeout',
+        'error',
+        'refused',
+        'reset',
+        'shed',
+        'timeout',
+        'unavailable',
+    ]]""",
+}, total=False)
 HedgePatch: TypeAlias = "Literal['none'] | HedgePatchDict | Literal['tied'] | str | HedgePatchDict_ | UserCode"
-HedgePatchDict = TypedDict("HedgePatchDict", {"after": "Duration | str | None", "attempts": "Integer | str | None", "budget": "Literal['none'] | BudgetPatch | None", "on": "Sequence[Literal['connect_timeout', 'error', 'refused', 'reset', 'shed', 'timeout', 'unavailable']] | None"}, total=False)
-HedgePatchDict_ = TypedDict("HedgePatchDict_", {"envoy": "HedgePatchEnvoyDict | None", "tied": "HedgePatchTiedDict | None"}, total=False)
-HedgePatchEnvoyDict = TypedDict("HedgePatchEnvoyDict", {"after": "Duration | None", "attempts": "Integer | str | None", "budget": "Literal['none'] | BudgetPatch | None", "on": "Sequence[Literal['connect_timeout', 'error', 'refused', 'reset', 'shed', 'timeout', 'unavailable']] | None"}, total=False)
-HedgePatchTiedDict = TypedDict("HedgePatchTiedDict", {"after": "Duration | None"}, total=False)
-HedgeTiedDict = TypedDict("HedgeTiedDict", {"after": "Duration"}, total=False)
+HedgePatchDict = TypedDict("HedgePatchDict", {
+    "after": "Duration | str | None",
+    "attempts": "Integer | str | None",
+    "budget": "Literal['none'] | BudgetPatch | None",
+    "on": """Sequence[Literal[
+        'connect_timeout',
+        'error',
+        'refused',
+        'reset',
+        'shed',
+        'timeout',
+        'unavailable',
+    ]] | None""",
+}, total=False)
+HedgePatchDict_ = TypedDict("HedgePatchDict_", {
+    "envoy": "HedgePatchEnvoyDict | None",
+    "tied": "HedgePatchTiedDict | None",
+}, total=False)
+HedgePatchEnvoyDict = TypedDict("HedgePatchEnvoyDict", {
+    "after": "Duration | None",
+    "attempts": "Integer | str | None",
+    "budget": "Literal['none'] | BudgetPatch | None",
+    "on": """Sequence[Literal[
+        'connect_timeout',
+        'error',
+        'refused',
+        'reset',
+        'shed',
+        'timeout',
+        'unavailable',
+    ]] | None""",
+}, total=False)
+HedgePatchTiedDict = TypedDict("HedgePatchTiedDict", {
+    "after": "Duration | None",
+}, total=False)
+HedgeTiedDict = TypedDict("HedgeTiedDict", {
+    "after": "Duration",
+}, total=False)
 HeldForm: TypeAlias = "HeldFormDict"
-HeldFormDict = TypedDict("HeldFormDict", {"attempts": "Integer | str", "by": "str", "key": "str", "lease": "Duration", "mode": "Literal['exclusive', 'optimistic', 'row', 'shared']", "rows": "Integer | str", "steps": "Sequence[Step]", "store": "str", "table": "str", "wait": "Duration"}, total=False)
+HeldFormDict = TypedDict("HeldFormDict", {
+    "attempts": "Integer | str",
+    "by": "str",
+    "key": "str",
+    "lease": "Duration",
+    "mode": "Literal['exclusive', 'optimistic', 'row', 'shared']",
+    "rows": "Integer | str",
+    "steps": "Sequence[Step]",
+    "store": "str",
+    "table": "str",
+    "wait": "Duration",
+}, total=False)
 Ideal: TypeAlias = "IdealDict"
-IdealDict = TypedDict("IdealDict", {"resend": "Duration"}, total=False)
+IdealDict = TypedDict("IdealDict", {
+    "resend": "Duration",
+}, total=False)
 IdealPatch: TypeAlias = "IdealPatchDict"
-IdealPatchDict = TypedDict("IdealPatchDict", {"resend": "Duration | None"}, total=False)
+IdealPatchDict = TypedDict("IdealPatchDict", {
+    "resend": "Duration | None",
+}, total=False)
 IdempotentForm: TypeAlias = "IdempotentFormDict"
-IdempotentFormDict = TypedDict("IdempotentFormDict", {"idempotent": "IdempotentSettingsForm"}, total=False)
+IdempotentFormDict = TypedDict("IdempotentFormDict", {
+    "idempotent": "IdempotentSettingsForm",
+}, total=False)
 IdempotentSettingsForm: TypeAlias = "IdempotentSettingsFormDict"
-IdempotentSettingsFormDict = TypedDict("IdempotentSettingsFormDict", {"by": "str", "concurrent": "Literal['reject', 'run', 'wait']", "steps": "Sequence[Step]", "store": "str", "table": "str", "ttl": "Duration"}, total=False)
+IdempotentSettingsFormDict = TypedDict("IdempotentSettingsFormDict", {
+    "by": "str",
+    "concurrent": "Literal['reject', 'run', 'wait']",
+    "steps": "Sequence[Step]",
+    "store": "str",
+    "table": "str",
+    "ttl": "Duration",
+}, total=False)
 Instances: TypeAlias = "str | InstancesDict | Sequence[str | InstancesDict]"
-InstancesDict = TypedDict("InstancesDict", {"instance": "str", "leader": "str"}, total=False)
+InstancesDict = TypedDict("InstancesDict", {
+    "instance": "str",
+    "leader": "str",
+}, total=False)
 InstancesPatch: TypeAlias = "str | InstancesPatchDict | Sequence[str | InstancesDict]"
-InstancesPatchDict = TypedDict("InstancesPatchDict", {"instance": "str | None", "leader": "str | None"}, total=False)
+InstancesPatchDict = TypedDict("InstancesPatchDict", {
+    "instance": "str | None",
+    "leader": "str | None",
+}, total=False)
 IoForm: TypeAlias = "IoFormDict"
-IoFormDict = TypedDict("IoFormDict", {"draw": "Literal['attempt', 'request']", "io": "Distribution"}, total=False)
+IoFormDict = TypedDict("IoFormDict", {
+    "draw": "Literal['attempt', 'request']",
+    "io": "Distribution",
+}, total=False)
 Kafka: TypeAlias = "KafkaDict"
-KafkaDict = TypedDict("KafkaDict", {"batch_cpu": "Duration", "brokers": "Integer | str", "controller_nodes": "str | Sequence[str]", "cpu": "Duration", "flush": "Duration", "nodes": "str | Sequence[str]", "replica_lag": "Duration", "retention_check": "Duration", "session_timeout": "Duration", "topics": "Mapping[Any, KafkaTopicsEntryDict]"}, total=False)
+KafkaDict = TypedDict("KafkaDict", {
+    "batch_cpu": "Duration",
+    "brokers": "Integer | str",
+    "controller_nodes": "str | Sequence[str]",
+    "cpu": "Duration",
+    "flush": "Duration",
+    "nodes": "str | Sequence[str]",
+    "replica_lag": "Duration",
+    "retention_check": "Duration",
+    "session_timeout": "Duration",
+    "topics": "Mapping[Any, KafkaTopicsEntryDict]",
+}, total=False)
 KafkaPatch: TypeAlias = "KafkaPatchDict"
-KafkaPatchDict = TypedDict("KafkaPatchDict", {"batch_cpu": "Duration | None", "brokers": "Integer | str | None", "controller_nodes": "str | Sequence[str] | None", "cpu": "Duration | None", "flush": "Duration | None", "nodes": "str | Sequence[str] | None", "replica_lag": "Duration | None", "retention_check": "Duration | None", "session_timeout": "Duration | None", "topics": "Mapping[Any, KafkaPatchTopicsEntryDict | None] | None"}, total=False)
-KafkaPatchTopicsEntryDict = TypedDict("KafkaPatchTopicsEntryDict", {"acks": "Literal['all'] | Integer | str | None", "batch": "Number | str | None", "buffer": "Number | str | None", "delivery_timeout": "Duration | None", "idempotent": "bool | str | None", "in_flight": "Integer | str | None", "linger": "Duration | None", "max_block": "Duration | None", "min_insync": "Integer | str | None", "partitioner": "Literal['key', 'sticky'] | None", "partitions": "Integer | str | None", "replicas": "Integer | str | None", "request_timeout": "Duration | None", "retention": "Literal['none'] | Duration | None", "retries": "Integer | str | None", "segment": "Duration | None", "segment_size": "Number | str | None", "size": "Number | str | None", "unclean_election": "bool | str | None"}, total=False)
-KafkaTopicsEntryDict = TypedDict("KafkaTopicsEntryDict", {"acks": "Literal['all'] | Integer | str", "batch": "Number | str", "buffer": "Number | str", "delivery_timeout": "Duration", "idempotent": "bool | str", "in_flight": "Integer | str", "linger": "Duration", "max_block": "Duration", "min_insync": "Integer | str", "partitioner": "Literal['key', 'sticky']", "partitions": "Integer | str", "replicas": "Integer | str", "request_timeout": "Duration", "retention": "Literal['none'] | Duration", "retries": "Integer | str", "segment": "Duration", "segment_size": "Number | str", "size": "Number | str", "unclean_election": "bool | str"}, total=False)
+KafkaPatchDict = TypedDict("KafkaPatchDict", {
+    "batch_cpu": "Duration | None",
+    "brokers": "Integer | str | None",
+    "controller_nodes": "str | Sequence[str] | None",
+    "cpu": "Duration | None",
+    "flush": "Duration | None",
+    "nodes": "str | Sequence[str] | None",
+    "replica_lag": "Duration | None",
+    "retention_check": "Duration | None",
+    "session_timeout": "Duration | None",
+    "topics": "Mapping[Any, KafkaPatchTopicsEntryDict | None] | None",
+}, total=False)
+KafkaPatchTopicsEntryDict = TypedDict("KafkaPatchTopicsEntryDict", {
+    "acks": "Literal['all'] | Integer | str | None",
+    "batch": "Number | str | None",
+    "buffer": "Number | str | None",
+    "delivery_timeout": "Duration | None",
+    "idempotent": "bool | str | None",
+    "in_flight": "Integer | str | None",
+    "linger": "Duration | None",
+    "max_block": "Duration | None",
+    "min_insync": "Integer | str | None",
+    "partitioner": "Literal['key', 'sticky'] | None",
+    "partitions": "Integer | str | None",
+    "replicas": "Integer | str | None",
+    "request_timeout": "Duration | None",
+    "retention": "Literal['none'] | Duration | None",
+    "retries": "Integer | str | None",
+    "segment": "Duration | None",
+    "segment_size": "Number | str | None",
+    "size": "Number | str | None",
+    "unclean_election": "bool | str | None",
+}, total=False)
+KafkaTopicsEntryDict = TypedDict("KafkaTopicsEntryDict", {
+    "acks": "Literal['all'] | Integer | str",
+    "batch": "Number | str",
+    "buffer": "Number | str",
+    "delivery_timeout": "Duration",
+    "idempotent": "bool | str",
+    "in_flight": "Integer | str",
+    "linger": "Duration",
+    "max_block": "Duration",
+    "min_insync": "Integer | str",
+    "partitioner": "Literal['key', 'sticky']",
+    "partitions": "Integer | str",
+    "replicas": "Integer | str",
+    "request_timeout": "Duration",
+    "retention": "Literal['none'] | Duration",
+    "retries": "Integer | str",
+    "segment": "Duration",
+    "segment_size": "Number | str",
+    "size": "Number | str",
+    "unclean_election": "bool | str",
+}, total=False)
 Keys: TypeAlias = "BuiltKeys | str | KeysDict"
-KeysDict = TypedDict("KeysDict", {"hot": "KeysHotDict", "sequential": "KeysSequentialDict | Integer | str", "uniform": "KeysSequentialDict | Integer | str", "zipf": "KeysZipfDict | Integer | str"}, total=False)
-KeysHotDict = TypedDict("KeysHotDict", {"few": "Integer | str", "keys": "Integer | str", "moves_after": "Integer | str", "share": "Number | str"}, total=False)
+KeysDict = TypedDict("KeysDict", {
+    "hot": "KeysHotDict",
+    "sequential": "KeysSequentialDict | Integer | str",
+    "uniform": "KeysSequentialDict | Integer | str",
+    "zipf": "KeysZipfDict | Integer | str",
+}, total=False)
+KeysHotDict = TypedDict("KeysHotDict", {
+    "few": "Integer | str",
+    "keys": "Integer | str",
+    "moves_after": "Integer | str",
+    "share": "Number | str",
+}, total=False)
 KeysPatch: TypeAlias = "BuiltKeys | str | KeysPatchDict"
-KeysPatchDict = TypedDict("KeysPatchDict", {"hot": "KeysPatchHotDict | None", "sequential": "KeysPatchSequentialDict | Integer | str | None", "uniform": "KeysPatchSequentialDict | Integer | str | None", "zipf": "KeysPatchZipfDict | Integer | str | None"}, total=False)
-KeysPatchHotDict = TypedDict("KeysPatchHotDict", {"few": "Integer | str | None", "keys": "Integer | str | None", "moves_after": "Integer | str | None", "share": "Number | str | None"}, total=False)
-KeysPatchSequentialDict = TypedDict("KeysPatchSequentialDict", {"keys": "Integer | str | None"}, total=False)
-KeysPatchZipfDict = TypedDict("KeysPatchZipfDict", {"exponent": "Number | str | None", "keys": "Integer | str | None"}, total=False)
-KeysSequentialDict = TypedDict("KeysSequentialDict", {"keys": "Integer | str"}, total=False)
-KeysZipfDict = TypedDict("KeysZipfDict", {"exponent": "Number | str", "keys": "Integer | str"}, total=False)
+KeysPatchDict = TypedDict("KeysPatchDict", {
+    "hot": "KeysPatchHotDict | None",
+    "sequential": "KeysPatchSequentialDict | Integer | str | None",
+    "uniform": "KeysPatchSequentialDict | Integer | str | None",
+    "zipf": "KeysPatchZipfDict | Integer | str | None",
+}, total=False)
+KeysPatchHotDict = TypedDict("KeysPatchHotDict", {
+    "few": "Integer | str | None",
+    "keys": "Integer | str | None",
+    "moves_after": "Integer | str | None",
+    "share": "Number | str | None",
+}, total=False)
+KeysPatchSequentialDict = TypedDict("KeysPatchSequentialDict", {
+    "keys": "Integer | str | None",
+}, total=False)
+KeysPatchZipfDict = TypedDict("KeysPatchZipfDict", {
+    "exponent": "Number | str | None",
+    "keys": "Integer | str | None",
+}, total=False)
+KeysSequentialDict = TypedDict("KeysSequentialDict", {
+    "keys": "Integer | str",
+}, total=False)
+KeysZipfDict = TypedDict("KeysZipfDict", {
+    "exponent": "Number | str",
+    "keys": "Integer | str",
+}, total=False)
 Kubernetes: TypeAlias = "KubernetesDict"
-KubernetesDict = TypedDict("KubernetesDict", {"endpoint_batch": "Duration", "failures": "Integer | str", "grace": "Duration", "lease": "Duration", "monitor": "Duration", "nodes": "str | Sequence[str]", "period": "Duration", "proxy_sync": "Duration", "relist": "Literal['none'] | Duration", "servers": "Integer | str", "status_sync": "Duration", "successes": "Integer | str", "timeout": "Duration"}, total=False)
+KubernetesDict = TypedDict("KubernetesDict", {
+    "endpoint_batch": "Duration",
+    "failures": "Integer | str",
+    "grace": "Duration",
+    "lease": "Duration",
+    "monitor": "Duration",
+    "nodes": "str | Sequence[str]",
+    "period": "Duration",
+    "proxy_sync": "Duration",
+    "relist": "Literal['none'] | Duration",
+    "servers": "Integer | str",
+    "status_sync": "Duration",
+    "successes": "Integer | str",
+    "timeout": "Duration",
+}, total=False)
 KubernetesPatch: TypeAlias = "KubernetesPatchDict"
-KubernetesPatchDict = TypedDict("KubernetesPatchDict", {"endpoint_batch": "Duration | None", "failures": "Integer | str | None", "grace": "Duration | None", "lease": "Duration | None", "monitor": "Duration | None", "nodes": "str | Sequence[str] | None", "period": "Duration | None", "proxy_sync": "Duration | None", "relist": "Literal['none'] | Duration | None", "servers": "Integer | str | None", "status_sync": "Duration | None", "successes": "Integer | str | None", "timeout": "Duration | None"}, total=False)
+KubernetesPatchDict = TypedDict("KubernetesPatchDict", {
+    "endpoint_batch": "Duration | None",
+    "failures": "Integer | str | None",
+    "grace": "Duration | None",
+    "lease": "Duration | None",
+    "monitor": "Duration | None",
+    "nodes": "str | Sequence[str] | None",
+    "period": "Duration | None",
+    "proxy_sync": "Duration | None",
+    "relist": "Literal['none'] | Duration | None",
+    "servers": "Integer | str | None",
+    "status_sync": "Duration | None",
+    "successes": "Integer | str | None",
+    "timeout": "Duration | None",
+}, total=False)
 LeafSpineForm: TypeAlias = "LeafSpineFormDict"
-LeafSpineFormDict = TypedDict("LeafSpineFormDict", {"bandwidth": "str", "hosts": "Integer | str", "jitter": "Distribution", "latency": "Distribution", "leaves": "Integer | str", "loss": "Number | str", "sharing": "Literal['fair', 'first_come']", "spines": "Integer | str"}, total=False)
+LeafSpineFormDict = TypedDict("LeafSpineFormDict", {
+    "bandwidth": "str",
+    "hosts": "Integer | str",
+    "jitter": "Distribution",
+    "latency": "Distribution",
+    "leaves": "Integer | str",
+    "loss": "Number | str",
+    "sharing": "Literal['fair', 'first_come']",
+    "spines": "Integer | str",
+}, total=False)
 LeafSpineFormPatch: TypeAlias = "LeafSpineFormPatchDict"
-LeafSpineFormPatchDict = TypedDict("LeafSpineFormPatchDict", {"bandwidth": "str | None", "hosts": "Integer | str | None", "jitter": "DistributionPatch | None", "latency": "DistributionPatch | None", "leaves": "Integer | str | None", "loss": "Number | str | None", "sharing": "Literal['fair', 'first_come'] | None", "spines": "Integer | str | None"}, total=False)
-Limit: TypeAlias = "Literal['none'] | Literal['adaptive_throttle', 'envoy', 'hystrix', 'hystrix@1.5', 'polly', 'polly@8.7', 'resilience4j', 'resilience4j@2.4', 'resilience4j_rate', 'resilience4j_rate@2.4'] | str | LimitDict | UserCode"
-LimitAdaptiveThrottleDict = TypedDict("LimitAdaptiveThrottleDict", {"k": "Number | str", "on": "Sequence[Literal['error', 'refused', 'reset', 'shed', 'timeout', 'unavailable']]", "window": "Duration"}, total=False)
-LimitDict = TypedDict("LimitDict", {"adaptive_throttle": "LimitAdaptiveThrottleDict", "envoy": "LimitEnvoyDict", "fixed": "LimitFixedDict", "haproxy": "LimitHaproxyDict", "hystrix": "LimitHystrixDict", "hystrix@1.5": "LimitHystrixDict", "polly": "LimitHystrixDict", "polly@8.7": "LimitHystrixDict", "resilience4j": "LimitResilience4jDict", "resilience4j@2.4": "LimitResilience4jDict", "resilience4j_rate": "LimitResilience4jRateDict", "resilience4j_rate@2.4": "LimitResilience4jRateDict"}, total=False)
-LimitEnvoyDict = TypedDict("LimitEnvoyDict", {"connections": "Integer | str", "pending": "Integer | str", "requests": "Integer | str", "retries": "Integer | str", "streams": "Integer | str"}, total=False)
-LimitFixedDict = TypedDict("LimitFixedDict", {"concurrent": "Integer | str", "queue": "Integer | str", "wait": "Literal['none'] | Duration"}, total=False)
-LimitHaproxyDict = TypedDict("LimitHaproxyDict", {"fullconn": "Literal['none'] | Integer | str", "maxconn": "Integer | str", "minconn": "Literal['none'] | Integer | str", "wait": "Literal['connect_timeout', 'none'] | Duration"}, total=False)
-LimitHystrixDict = TypedDict("LimitHystrixDict", {"concurrent": "Integer | str", "queue": "Integer | str"}, total=False)
-LimitPatch: TypeAlias = "Literal['none'] | Literal['adaptive_throttle', 'envoy', 'hystrix', 'hystrix@1.5', 'polly', 'polly@8.7', 'resilience4j', 'resilience4j@2.4', 'resilience4j_rate', 'resilience4j_rate@2.4'] | str | LimitPatchDict | UserCode"
-LimitPatchAdaptiveThrottleDict = TypedDict("LimitPatchAdaptiveThrottleDict", {"k": "Number | str | None", "on": "Sequence[Literal['error', 'refused', 'reset', 'shed', 'timeout', 'unavailable']] | None", "window": "Duration | None"}, total=False)
-LimitPatchDict = TypedDict("LimitPatchDict", {"adaptive_throttle": "LimitPatchAdaptiveThrottleDict | None", "envoy": "LimitPatchEnvoyDict | None", "fixed": "LimitPatchFixedDict | None", "haproxy": "LimitPatchHaproxyDict | None", "hystrix": "LimitPatchHystrixDict | None", "hystrix@1.5": "LimitPatchHystrixDict | None", "polly": "LimitPatchHystrixDict | None", "polly@8.7": "LimitPatchHystrixDict | None", "resilience4j": "LimitPatchResilience4jDict | None", "resilience4j@2.4": "LimitPatchResilience4jDict | None", "resilience4j_rate": "LimitPatchResilience4jRateDict | None", "resilience4j_rate@2.4": "LimitPatchResilience4jRateDict | None"}, total=False)
-LimitPatchEnvoyDict = TypedDict("LimitPatchEnvoyDict", {"connections": "Integer | str | None", "pending": "Integer | str | None", "requests": "Integer | str | None", "retries": "Integer | str | None", "streams": "Integer | str | None"}, total=False)
-LimitPatchFixedDict = TypedDict("LimitPatchFixedDict", {"concurrent": "Integer | str | None", "queue": "Integer | str | None", "wait": "Literal['none'] | Duration | None"}, total=False)
-LimitPatchHaproxyDict = TypedDict("LimitPatchHaproxyDict", {"fullconn": "Literal['none'] | Integer | str | None", "maxconn": "Integer | str | None", "minconn": "Literal['none'] | Integer | str | None", "wait": "Literal['connect_timeout', 'none'] | Duration | None"}, total=False)
-LimitPatchHystrixDict = TypedDict("LimitPatchHystrixDict", {"concurrent": "Integer | str | None", "queue": "Integer | str | None"}, total=False)
-LimitPatchResilience4jDict = TypedDict("LimitPatchResilience4jDict", {"concurrent": "Integer | str | None", "wait": "Duration | None"}, total=False)
-LimitPatchResilience4jRateDict = TypedDict("LimitPatchResilience4jRateDict", {"calls": "Integer | str | None", "period": "Duration | None", "wait": "Duration | None"}, total=False)
-LimitResilience4jDict = TypedDict("LimitResilience4jDict", {"concurrent": "Integer | str", "wait": "Duration"}, total=False)
-LimitResilience4jRateDict = TypedDict("LimitResilience4jRateDict", {"calls": "Integer | str", "period": "Duration", "wait": "Duration"}, total=False)
-Limits: TypeAlias = "Literal['none'] | Literal['adaptive_lifo', 'aimd', 'codel', 'dagor', 'deadline', 'envoy_adaptive', 'envoy_admission', 'fair_queues', 'folly_codel', 'gradient2', 'lifo', 'priorities', 'vegas'] | str | LimitsDict | UserCode | Sequence[Literal['adaptive_lifo', 'aimd', 'codel', 'dagor', 'deadline', 'envoy_adaptive', 'envoy_admission', 'fair_queues', 'folly_codel', 'gradient2', 'lifo', 'priorities', 'vegas'] | str | LimitsDict | UserCode]"
-LimitsAdaptiveLifoDict = TypedDict("LimitsAdaptiveLifoDict", {"threshold": "Integer | str"}, total=False)
-LimitsAimdDict = TypedDict("LimitsAimdDict", {"backoff": "Number | str", "limit": "Integer | str", "max": "Integer | str", "min": "Integer | str", "timeout": "Duration", "window": "Literal['none'] | Duration"}, total=False)
-LimitsCodelDict = TypedDict("LimitsCodelDict", {"interval": "Duration", "target": "Duration"}, total=False)
-LimitsDagorDict = TypedDict("LimitsDagorDict", {"interval": "Duration", "less": "Number | str", "more": "Number | str", "requests": "Integer | str", "target": "Duration"}, total=False)
-LimitsDeadlineDict = TypedDict("LimitsDeadlineDict", {"needs": "Duration"}, total=False)
-LimitsDict = TypedDict("LimitsDict", {"adaptive_lifo": "LimitsAdaptiveLifoDict", "aimd": "LimitsAimdDict", "codel": "LimitsCodelDict", "dagor": "LimitsDagorDict", "deadline": "LimitsDeadlineDict", "envoy_adaptive": "LimitsEnvoyAdaptiveDict", "envoy_admission": "LimitsEnvoyAdmissionDict", "fair_queues": "LimitsFairQueuesDict", "fixed": "LimitHystrixDict", "fixed_window": "LimitsFixedWindowDict", "folly_codel": "LimitsCodelDict", "gradient2": "LimitsGradient2Dict", "leaky_bucket": "LimitsLeakyBucketDict", "lifo": "Mapping[Any, Any]", "limit_req": "LimitsLimitReqDict", "priorities": "LimitsPrioritiesDict", "token_bucket": "LimitsTokenBucketDict", "vegas": "LimitsVegasDict"}, total=False)
-LimitsEnvoyAdaptiveDict = TypedDict("LimitsEnvoyAdaptiveDict", {"buffer": "Number | str", "interval": "Duration", "max": "Integer | str", "measure": "Duration", "min": "Integer | str", "requests": "Integer | str"}, total=False)
-LimitsEnvoyAdmissionDict = TypedDict("LimitsEnvoyAdmissionDict", {"aggression": "Number | str", "most": "Number | str", "success": "Number | str", "window": "Duration"}, total=False)
-LimitsFairQueuesDict = TypedDict("LimitsFairQueuesDict", {"by_key": "bool | str", "hand": "Integer | str", "length": "Integer | str", "queues": "Integer | str"}, total=False)
-LimitsFixedWindowDict = TypedDict("LimitsFixedWindowDict", {"per": "Duration", "requests": "Integer | str"}, total=False)
-LimitsGradient2Dict = TypedDict("LimitsGradient2Dict", {"limit": "Integer | str", "max": "Integer | str", "min": "Integer | str", "queue": "Integer | str", "tolerance": "Number | str", "window": "Literal['none'] | Duration"}, total=False)
-LimitsLeakyBucketDict = TypedDict("LimitsLeakyBucketDict", {"at_once": "Literal['all'] | Integer | str", "burst": "Integer | str", "rate": "str"}, total=False)
-LimitsLimitReqDict = TypedDict("LimitsLimitReqDict", {"at_once": "Literal['all'] | Integer | str", "burst": "Integer | str", "per": "Literal['client', 'key']", "rate": "str"}, total=False)
-LimitsPatch: TypeAlias = "Literal['none'] | Literal['adaptive_lifo', 'aimd', 'codel', 'dagor', 'deadline', 'envoy_adaptive', 'envoy_admission', 'fair_queues', 'folly_codel', 'gradient2', 'lifo', 'priorities', 'vegas'] | str | LimitsPatchDict | UserCode | Sequence[Literal['adaptive_lifo', 'aimd', 'codel', 'dagor', 'deadline', 'envoy_adaptive', 'envoy_admission', 'fair_queues', 'folly_codel', 'gradient2', 'lifo', 'priorities', 'vegas'] | str | LimitsDict | UserCode]"
-LimitsPatchAdaptiveLifoDict = TypedDict("LimitsPatchAdaptiveLifoDict", {"threshold": "Integer | str | None"}, total=False)
-LimitsPatchAimdDict = TypedDict("LimitsPatchAimdDict", {"backoff": "Number | str | None", "limit": "Integer | str | None", "max": "Integer | str | None", "min": "Integer | str | None", "timeout": "Duration | None", "window": "Literal['none'] | Duration | None"}, total=False)
-LimitsPatchCodelDict = TypedDict("LimitsPatchCodelDict", {"interval": "Duration | None", "target": "Duration | None"}, total=False)
-LimitsPatchDagorDict = TypedDict("LimitsPatchDagorDict", {"interval": "Duration | None", "less": "Number | str | None", "more": "Number | str | None", "requests": "Integer | str | None", "target": "Duration | None"}, total=False)
-LimitsPatchDeadlineDict = TypedDict("LimitsPatchDeadlineDict", {"needs": "Duration | None"}, total=False)
-LimitsPatchDict = TypedDict("LimitsPatchDict", {"adaptive_lifo": "LimitsPatchAdaptiveLifoDict | None", "aimd": "LimitsPatchAimdDict | None", "codel": "LimitsPatchCodelDict | None", "dagor": "LimitsPatchDagorDict | None", "deadline": "LimitsPatchDeadlineDict | None", "envoy_adaptive": "LimitsPatchEnvoyAdaptiveDict | None", "envoy_admission": "LimitsPatchEnvoyAdmissionDict | None", "fair_queues": "LimitsPatchFairQueuesDict | None", "fixed": "LimitPatchHystrixDict | None", "fixed_window": "LimitsPatchFixedWindowDict | None", "folly_codel": "LimitsPatchCodelDict | None", "gradient2": "LimitsPatchGradient2Dict | None", "leaky_bucket": "LimitsPatchLeakyBucketDict | None", "lifo": "Mapping[Any, Any] | None", "limit_req": "LimitsPatchLimitReqDict | None", "priorities": "LimitsPatchPrioritiesDict | None", "token_bucket": "LimitsPatchTokenBucketDict | None", "vegas": "LimitsPatchVegasDict | None"}, total=False)
-LimitsPatchEnvoyAdaptiveDict = TypedDict("LimitsPatchEnvoyAdaptiveDict", {"buffer": "Number | str | None", "interval": "Duration | None", "max": "Integer | str | None", "measure": "Duration | None", "min": "Integer | str | None", "requests": "Integer | str | None"}, total=False)
-LimitsPatchEnvoyAdmissionDict = TypedDict("LimitsPatchEnvoyAdmissionDict", {"aggression": "Number | str | None", "most": "Number | str | None", "success": "Number | str | None", "window": "Duration | None"}, total=False)
-LimitsPatchFairQueuesDict = TypedDict("LimitsPatchFairQueuesDict", {"by_key": "bool | str | None", "hand": "Integer | str | None", "length": "Integer | str | None", "queues": "Integer | str | None"}, total=False)
-LimitsPatchFixedWindowDict = TypedDict("LimitsPatchFixedWindowDict", {"per": "Duration | None", "requests": "Integer | str | None"}, total=False)
-LimitsPatchGradient2Dict = TypedDict("LimitsPatchGradient2Dict", {"limit": "Integer | str | None", "max": "Integer | str | None", "min": "Integer | str | None", "queue": "Integer | str | None", "tolerance": "Number | str | None", "window": "Literal['none'] | Duration | None"}, total=False)
-LimitsPatchLeakyBucketDict = TypedDict("LimitsPatchLeakyBucketDict", {"at_once": "Literal['all'] | Integer | str | None", "burst": "Integer | str | None", "rate": "str | None"}, total=False)
-LimitsPatchLimitReqDict = TypedDict("LimitsPatchLimitReqDict", {"at_once": "Literal['all'] | Integer | str | None", "burst": "Integer | str | None", "per": "Literal['client', 'key'] | None", "rate": "str | None"}, total=False)
-LimitsPatchPrioritiesDict = TypedDict("LimitsPatchPrioritiesDict", {"preempt": "bool | str | None"}, total=False)
-LimitsPatchTokenBucketDict = TypedDict("LimitsPatchTokenBucketDict", {"burst": "Integer | str | None", "rate": "str | None"}, total=False)
-LimitsPatchVegasDict = TypedDict("LimitsPatchVegasDict", {"limit": "Integer | str | None", "max": "Integer | str | None", "window": "Literal['none'] | Duration | None"}, total=False)
-LimitsPrioritiesDict = TypedDict("LimitsPrioritiesDict", {"preempt": "bool | str"}, total=False)
-LimitsTokenBucketDict = TypedDict("LimitsTokenBucketDict", {"burst": "Integer | str", "rate": "str"}, total=False)
-LimitsVegasDict = TypedDict("LimitsVegasDict", {"limit": "Integer | str", "max": "Integer | str", "window": "Literal['none'] | Duration"}, total=False)
+LeafSpineFormPatchDict = TypedDict("LeafSpineFormPatchDict", {
+    "bandwidth": "str | None",
+    "hosts": "Integer | str | None",
+    "jitter": "DistributionPatch | None",
+    "latency": "DistributionPatch | None",
+    "leaves": "Integer | str | None",
+    "loss": "Number | str | None",
+    "sharing": "Literal['fair', 'first_come'] | None",
+    "spines": "Integer | str | None",
+}, total=False)
+Limit: TypeAlias = """Literal['none'] | Literal[
+        'adaptive_throttle',
+        'envoy',
+        'hystrix',
+        'hystrix@1.5',
+        'polly',
+        'polly@8.7',
+        'resilience4j',
+        'resilience4j@2.4',
+        'resilience4j_rate',
+        'resilience4j_rate@2.4',
+    ] | str | LimitDict | UserCode"""
+LimitAdaptiveThrottleDict = TypedDict("LimitAdaptiveThrottleDict", {
+    "k": "Number | str",
+    "on": "Sequence[Literal['error', 'refused', 'reset', 'shed', 'timeout', 'unavailable']]",
+    "window": "Duration",
+}, total=False)
+LimitDict = TypedDict("LimitDict", {
+    "adaptive_throttle": "LimitAdaptiveThrottleDict",
+    "envoy": "LimitEnvoyDict",
+    "fixed": "LimitFixedDict",
+    "haproxy": "LimitHaproxyDict",
+    "hystrix": "LimitHystrixDict",
+    "hystrix@1.5": "LimitHystrixDict",
+    "polly": "LimitHystrixDict",
+    "polly@8.7": "LimitHystrixDict",
+    "resilience4j": "LimitResilience4jDict",
+    "resilience4j@2.4": "LimitResilience4jDict",
+    "resilience4j_rate": "LimitResilience4jRateDict",
+    "resilience4j_rate@2.4": "LimitResilience4jRateDict",
+}, total=False)
+LimitEnvoyDict = TypedDict("LimitEnvoyDict", {
+    "connections": "Integer | str",
+    "pending": "Integer | str",
+    "requests": "Integer | str",
+    "retries": "Integer | str",
+    "streams": "Integer | str",
+}, total=False)
+LimitFixedDict = TypedDict("LimitFixedDict", {
+    "concurrent": "Integer | str",
+    "queue": "Integer | str",
+    "wait": "Literal['none'] | Duration",
+}, total=False)
+LimitHaproxyDict = TypedDict("LimitHaproxyDict", {
+    "fullconn": "Literal['none'] | Integer | str",
+    "maxconn": "Integer | str",
+    "minconn": "Literal['none'] | Integer | str",
+    "wait": "Literal['connect_timeout', 'none'] | Duration",
+}, total=False)
+LimitHystrixDict = TypedDict("LimitHystrixDict", {
+    "concurrent": "Integer | str",
+    "queue": "Integer | str",
+}, total=False)
+LimitPatch: TypeAlias = """Literal['none'] | Literal[
+        'adaptive_throttle',
+        'envoy',
+        'hystrix',
+        'hystrix@1.5',
+        'polly',
+        'polly@8.7',
+        'resilience4j',
+        'resilience4j@2.4',
+        'resilience4j_rate',
+        'resilience4j_rate@2.4',
+    ] | str | LimitPatchDict | UserCode"""
+LimitPatchAdaptiveThrottleDict = TypedDict("LimitPatchAdaptiveThrottleDict", {
+    "k": "Number | str | None",
+    "on": "Sequence[Literal['error', 'refused', 'reset', 'shed', 'timeout', 'unavailable']] | None",
+    "window": "Duration | None",
+}, total=False)
+LimitPatchDict = TypedDict("LimitPatchDict", {
+    "adaptive_throttle": "LimitPatchAdaptiveThrottleDict | None",
+    "envoy": "LimitPatchEnvoyDict | None",
+    "fixed": "LimitPatchFixedDict | None",
+    "haproxy": "LimitPatchHaproxyDict | None",
+    "hystrix": "LimitPatchHystrixDict | None",
+    "hystrix@1.5": "LimitPatchHystrixDict | None",
+    "polly": "LimitPatchHystrixDict | None",
+    "polly@8.7": "LimitPatchHystrixDict | None",
+    "resilience4j": "LimitPatchResilience4jDict | None",
+    "resilience4j@2.4": "LimitPatchResilience4jDict | None",
+    "resilience4j_rate": "LimitPatchResilience4jRateDict | None",
+    "resilience4j_rate@2.4": "LimitPatchResilience4jRateDict | None",
+}, total=False)
+LimitPatchEnvoyDict = TypedDict("LimitPatchEnvoyDict", {
+    "connections": "Integer | str | None",
+    "pending": "Integer | str | None",
+    "requests": "Integer | str | None",
+    "retries": "Integer | str | None",
+    "streams": "Integer | str | None",
+}, total=False)
+LimitPatchFixedDict = TypedDict("LimitPatchFixedDict", {
+    "concurrent": "Integer | str | None",
+    "queue": "Integer | str | None",
+    "wait": "Literal['none'] | Duration | None",
+}, total=False)
+LimitPatchHaproxyDict = TypedDict("LimitPatchHaproxyDict", {
+    "fullconn": "Literal['none'] | Integer | str | None",
+    "maxconn": "Integer | str | None",
+    "minconn": "Literal['none'] | Integer | str | None",
+    "wait": "Literal['connect_timeout', 'none'] | Duration | None",
+}, total=False)
+LimitPatchHystrixDict = TypedDict("LimitPatchHystrixDict", {
+    "concurrent": "Integer | str | None",
+    "queue": "Integer | str | None",
+}, total=False)
+LimitPatchResilience4jDict = TypedDict("LimitPatchResilience4jDict", {
+    "concurrent": "Integer | str | None",
+    "wait": "Duration | None",
+}, total=False)
+LimitPatchResilience4jRateDict = TypedDict("LimitPatchResilience4jRateDict", {
+    "calls": "Integer | str | None",
+    "period": "Duration | None",
+    "wait": "Duration | None",
+}, total=False)
+LimitResilience4jDict = TypedDict("LimitResilience4jDict", {
+    "concurrent": "Integer | str",
+    "wait": "Duration",
+}, total=False)
+LimitResilience4jRateDict = TypedDict("LimitResilience4jRateDict", {
+    "calls": "Integer | str",
+    "period": "Duration",
+    "wait": "Duration",
+}, total=False)
+Limits: TypeAlias = """Literal['none'] | Literal[
+        'adaptive_lifo',
+        'aimd',
+        'codel',
+        'dagor',
+        'deadline',
+        'envoy_adaptive',
+        'envoy_admission',
+        'fair_queues',
+        'folly_codel',
+        'gradient2',
+        'lifo',
+        'priorities',
+        'vegas',
+    ] | str | LimitsDict | UserCode | Sequence[Literal[
+        'adaptive_lifo',
+        'aimd',
+        'codel',
+        'dagor',
+        'deadline',
+        'envoy_adaptive',
+        'envoy_admission',
+        'fair_queues',
+        'folly_codel',
+        'gradient2',
+        'lifo',
+        'priorities',
+        'vegas',
+    ] | str | LimitsDict | UserCode]"""
+LimitsAdaptiveLifoDict = TypedDict("LimitsAdaptiveLifoDict", {
+    "threshold": "Integer | str",
+}, total=False)
+LimitsAimdDict = TypedDict("LimitsAimdDict", {
+    "backoff": "Number | str",
+    "limit": "Integer | str",
+    "max": "Integer | str",
+    "min": "Integer | str",
+    "timeout": "Duration",
+    "window": "Literal['none'] | Duration",
+}, total=False)
+LimitsCodelDict = TypedDict("LimitsCodelDict", {
+    "interval": "Duration",
+    "target": "Duration",
+}, total=False)
+LimitsDagorDict = TypedDict("LimitsDagorDict", {
+    "interval": "Duration",
+    "less": "Number | str",
+    "more": "Number | str",
+    "requests": "Integer | str",
+    "target": "Duration",
+}, total=False)
+LimitsDeadlineDict = TypedDict("LimitsDeadlineDict", {
+    "needs": "Duration",
+}, total=False)
+LimitsDict = TypedDict("LimitsDict", {
+    "adaptive_lifo": "LimitsAdaptiveLifoDict",
+    "aimd": "LimitsAimdDict",
+    "codel": "LimitsCodelDict",
+    "dagor": "LimitsDagorDict",
+    "deadline": "LimitsDeadlineDict",
+    "envoy_adaptive": "LimitsEnvoyAdaptiveDict",
+    "envoy_admission": "LimitsEnvoyAdmissionDict",
+    "fair_queues": "LimitsFairQueuesDict",
+    "fixed": "LimitHystrixDict",
+    "fixed_window": "LimitsFixedWindowDict",
+    "folly_codel": "LimitsCodelDict",
+    "gradient2": "LimitsGradient2Dict",
+    "leaky_bucket": "LimitsLeakyBucketDict",
+    "lifo": "Mapping[Any, Any]",
+    "limit_req": "LimitsLimitReqDict",
+    "priorities": "LimitsPrioritiesDict",
+    "token_bucket": "LimitsTokenBucketDict",
+    "vegas": "LimitsVegasDict",
+}, total=False)
+LimitsEnvoyAdaptiveDict = TypedDict("LimitsEnvoyAdaptiveDict", {
+    "buffer": "Number | str",
+    "interval": "Duration",
+    "max": "Integer | str",
+    "measure": "Duration",
+    "min": "Integer | str",
+    "requests": "Integer | str",
+}, total=False)
+LimitsEnvoyAdmissionDict = TypedDict("LimitsEnvoyAdmissionDict", {
+    "aggression": "Number | str",
+    "most": "Number | str",
+    "success": "Number | str",
+    "window": "Duration",
+}, total=False)
+LimitsFairQueuesDict = TypedDict("LimitsFairQueuesDict", {
+    "by_key": "bool | str",
+    "hand": "Integer | str",
+    "length": "Integer | str",
+    "queues": "Integer | str",
+}, total=False)
+LimitsFixedWindowDict = TypedDict("LimitsFixedWindowDict", {
+    "per": "Duration",
+    "requests": "Integer | str",
+}, total=False)
+LimitsGradient2Dict = TypedDict("LimitsGradient2Dict", {
+    "limit": "Integer | str",
+    "max": "Integer | str",
+    "min": "Integer | str",
+    "queue": "Integer | str",
+    "tolerance": "Number | str",
+    "window": "Literal['none'] | Duration",
+}, total=False)
+LimitsLeakyBucketDict = TypedDict("LimitsLeakyBucketDict", {
+    "at_once": "Literal['all'] | Integer | str",
+    "burst": "Integer | str",
+    "rate": "str",
+}, total=False)
+LimitsLimitReqDict = TypedDict("LimitsLimitReqDict", {
+    "at_once": "Literal['all'] | Integer | str",
+    "burst": "Integer | str",
+    "per": "Literal['client', 'key']",
+    "rate": "str",
+}, total=False)
+LimitsPatch: TypeAlias = """Literal['none'] | Literal[
+        'adaptive_lifo',
+        'aimd',
+        'codel',
+        'dagor',
+        'deadline',
+        'envoy_adaptive',
+        'envoy_admission',
+        'fair_queues',
+        'folly_codel',
+        'gradient2',
+        'lifo',
+        'priorities',
+        'vegas',
+    ] | str | LimitsPatchDict | UserCode | Sequence[Literal[
+        'adaptive_lifo',
+        'aimd',
+        'codel',
+        'dagor',
+        'deadline',
+        'envoy_adaptive',
+        'envoy_admission',
+        'fair_queues',
+        'folly_codel',
+        'gradient2',
+        'lifo',
+        'priorities',
+        'vegas',
+    ] | str | LimitsDict | UserCode]"""
+LimitsPatchAdaptiveLifoDict = TypedDict("LimitsPatchAdaptiveLifoDict", {
+    "threshold": "Integer | str | None",
+}, total=False)
+LimitsPatchAimdDict = TypedDict("LimitsPatchAimdDict", {
+    "backoff": "Number | str | None",
+    "limit": "Integer | str | None",
+    "max": "Integer | str | None",
+    "min": "Integer | str | None",
+    "timeout": "Duration | None",
+    "window": "Literal['none'] | Duration | None",
+}, total=False)
+LimitsPatchCodelDict = TypedDict("LimitsPatchCodelDict", {
+    "interval": "Duration | None",
+    "target": "Duration | None",
+}, total=False)
+LimitsPatchDagorDict = TypedDict("LimitsPatchDagorDict", {
+    "interval": "Duration | None",
+    "less": "Number | str | None",
+    "more": "Number | str | None",
+    "requests": "Integer | str | None",
+    "target": "Duration | None",
+}, total=False)
+LimitsPatchDeadlineDict = TypedDict("LimitsPatchDeadlineDict", {
+    "needs": "Duration | None",
+}, total=False)
+LimitsPatchDict = TypedDict("LimitsPatchDict", {
+    "adaptive_lifo": "LimitsPatchAdaptiveLifoDict | None",
+    "aimd": "LimitsPatchAimdDict | None",
+    "codel": "LimitsPatchCodelDict | None",
+    "dagor": "LimitsPatchDagorDict | None",
+    "deadline": "LimitsPatchDeadlineDict | None",
+    "envoy_adaptive": "LimitsPatchEnvoyAdaptiveDict | None",
+    "envoy_admission": "LimitsPatchEnvoyAdmissionDict | None",
+    "fair_queues": "LimitsPatchFairQueuesDict | None",
+    "fixed": "LimitPatchHystrixDict | None",
+    "fixed_window": "LimitsPatchFixedWindowDict | None",
+    "folly_codel": "LimitsPatchCodelDict | None",
+    "gradient2": "LimitsPatchGradient2Dict | None",
+    "leaky_bucket": "LimitsPatchLeakyBucketDict | None",
+    "lifo": "Mapping[Any, Any] | None",
+    "limit_req": "LimitsPatchLimitReqDict | None",
+    "priorities": "LimitsPatchPrioritiesDict | None",
+    "token_bucket": "LimitsPatchTokenBucketDict | None",
+    "vegas": "LimitsPatchVegasDict | None",
+}, total=False)
+LimitsPatchEnvoyAdaptiveDict = TypedDict("LimitsPatchEnvoyAdaptiveDict", {
+    "buffer": "Number | str | None",
+    "interval": "Duration | None",
+    "max": "Integer | str | None",
+    "measure": "Duration | None",
+    "min": "Integer | str | None",
+    "requests": "Integer | str | None",
+}, total=False)
+LimitsPatchEnvoyAdmissionDict = TypedDict("LimitsPatchEnvoyAdmissionDict", {
+    "aggression": "Number | str | None",
+    "most": "Number | str | None",
+    "success": "Number | str | None",
+    "window": "Duration | None",
+}, total=False)
+LimitsPatchFairQueuesDict = TypedDict("LimitsPatchFairQueuesDict", {
+    "by_key": "bool | str | None",
+    "hand": "Integer | str | None",
+    "length": "Integer | str | None",
+    "queues": "Integer | str | None",
+}, total=False)
+LimitsPatchFixedWindowDict = TypedDict("LimitsPatchFixedWindowDict", {
+    "per": "Duration | None",
+    "requests": "Integer | str | None",
+}, total=False)
+LimitsPatchGradient2Dict = TypedDict("LimitsPatchGradient2Dict", {
+    "limit": "Integer | str | None",
+    "max": "Integer | str | None",
+    "min": "Integer | str | None",
+    "queue": "Integer | str | None",
+    "tolerance": "Number | str | None",
+    "window": "Literal['none'] | Duration | None",
+}, total=False)
+LimitsPatchLeakyBucketDict = TypedDict("LimitsPatchLeakyBucketDict", {
+    "at_once": "Literal['all'] | Integer | str | None",
+    "burst": "Integer | str | None",
+    "rate": "str | None",
+}, total=False)
+LimitsPatchLimitReqDict = TypedDict("LimitsPatchLimitReqDict", {
+    "at_once": "Literal['all'] | Integer | str | None",
+    "burst": "Integer | str | None",
+    "per": "Literal['client', 'key'] | None",
+    "rate": "str | None",
+}, total=False)
+LimitsPatchPrioritiesDict = TypedDict("LimitsPatchPrioritiesDict", {
+    "preempt": "bool | str | None",
+}, total=False)
+LimitsPatchTokenBucketDict = TypedDict("LimitsPatchTokenBucketDict", {
+    "burst": "Integer | str | None",
+    "rate": "str | None",
+}, total=False)
+LimitsPatchVegasDict = TypedDict("LimitsPatchVegasDict", {
+    "limit": "Integer | str | None",
+    "max": "Integer | str | None",
+    "window": "Literal['none'] | Duration | None",
+}, total=False)
+LimitsPrioritiesDict = TypedDict("LimitsPrioritiesDict", {
+    "preempt": "bool | str",
+}, total=False)
+LimitsTokenBucketDict = TypedDict("LimitsTokenBucketDict", {
+    "burst": "Integer | str",
+    "rate": "str",
+}, total=False)
+LimitsVegasDict = TypedDict("LimitsVegasDict", {
+    "limit": "Integer | str",
+    "max": "Integer | str",
+    "window": "Literal['none'] | Duration",
+}, total=False)
 LinkForm: TypeAlias = "LinkFormDict"
-LinkFormDict = TypedDict("LinkFormDict", {"bandwidth": "str", "jitter": "Distribution", "latency": "Distribution", "loss": "Number | str", "sharing": "Literal['fair', 'first_come']"}, total=False)
+LinkFormDict = TypedDict("LinkFormDict", {
+    "bandwidth": "str",
+    "jitter": "Distribution",
+    "latency": "Distribution",
+    "loss": "Number | str",
+    "sharing": "Literal['fair', 'first_come']",
+}, total=False)
 LinkFormPatch: TypeAlias = "LinkFormPatchDict"
-LinkFormPatchDict = TypedDict("LinkFormPatchDict", {"bandwidth": "str | None", "jitter": "DistributionPatch | None", "latency": "DistributionPatch | None", "loss": "Number | str | None", "sharing": "Literal['fair', 'first_come'] | None"}, total=False)
+LinkFormPatchDict = TypedDict("LinkFormPatchDict", {
+    "bandwidth": "str | None",
+    "jitter": "DistributionPatch | None",
+    "latency": "DistributionPatch | None",
+    "loss": "Number | str | None",
+    "sharing": "Literal['fair', 'first_come'] | None",
+}, total=False)
 LinkNameForm: TypeAlias = "LinkNameFormDict"
-LinkNameFormDict = TypedDict("LinkNameFormDict", {"between": "str | Integer | Sequence[str | Integer]", "from": "str | Integer", "to": "str | Integer"}, total=False)
+LinkNameFormDict = TypedDict("LinkNameFormDict", {
+    "between": "str | Integer | Sequence[str | Integer]",
+    "from": "str | Integer",
+    "to": "str | Integer",
+}, total=False)
 LinkNameFormPatch: TypeAlias = "LinkNameFormPatchDict"
-LinkNameFormPatchDict = TypedDict("LinkNameFormPatchDict", {"between": "str | Integer | Sequence[str | Integer] | None", "from": "str | Integer | None", "to": "str | Integer | None"}, total=False)
+LinkNameFormPatchDict = TypedDict("LinkNameFormPatchDict", {
+    "between": "str | Integer | Sequence[str | Integer] | None",
+    "from": "str | Integer | None",
+    "to": "str | Integer | None",
+}, total=False)
 Locality: TypeAlias = "Literal['none'] | Literal['envoy', 'kubernetes', 'prefer_close', 'zone_aware'] | str | LocalityDict | UserCode"
-LocalityDict = TypedDict("LocalityDict", {"envoy": "LocalityEnvoyDict", "envoy_weighted": "LocalityEnvoyWeightedDict", "kubernetes": "Mapping[Any, Any]", "prefer_close": "Mapping[Any, Any]", "zone_aware": "LocalityZoneAwareDict"}, total=False)
-LocalityEnvoyDict = TypedDict("LocalityEnvoyDict", {"overprovisioning": "Number | str", "panic": "Number | str"}, total=False)
-LocalityEnvoyWeightedDict = TypedDict("LocalityEnvoyWeightedDict", {"overprovisioning": "Number | str", "panic": "Number | str", "weights": "Sequence[Number | str] | Array"}, total=False)
+LocalityDict = TypedDict("LocalityDict", {
+    "envoy": "LocalityEnvoyDict",
+    "envoy_weighted": "LocalityEnvoyWeightedDict",
+    "kubernetes": "Mapping[Any, Any]",
+    "prefer_close": "Mapping[Any, Any]",
+    "zone_aware": "LocalityZoneAwareDict",
+}, total=False)
+LocalityEnvoyDict = TypedDict("LocalityEnvoyDict", {
+    "overprovisioning": "Number | str",
+    "panic": "Number | str",
+}, total=False)
+LocalityEnvoyWeightedDict = TypedDict("LocalityEnvoyWeightedDict", {
+    "overprovisioning": "Number | str",
+    "panic": "Number | str",
+    "weights": "Sequence[Number | str] | Array",
+}, total=False)
 LocalityPatch: TypeAlias = "Literal['none'] | Literal['envoy', 'kubernetes', 'prefer_close', 'zone_aware'] | str | LocalityPatchDict | UserCode"
-LocalityPatchDict = TypedDict("LocalityPatchDict", {"envoy": "LocalityPatchEnvoyDict | None", "envoy_weighted": "LocalityPatchEnvoyWeightedDict | None", "kubernetes": "Mapping[Any, Any] | None", "prefer_close": "Mapping[Any, Any] | None", "zone_aware": "LocalityPatchZoneAwareDict | None"}, total=False)
-LocalityPatchEnvoyDict = TypedDict("LocalityPatchEnvoyDict", {"overprovisioning": "Number | str | None", "panic": "Number | str | None"}, total=False)
-LocalityPatchEnvoyWeightedDict = TypedDict("LocalityPatchEnvoyWeightedDict", {"overprovisioning": "Number | str | None", "panic": "Number | str | None", "weights": "Sequence[Number | str] | Array | None"}, total=False)
-LocalityPatchZoneAwareDict = TypedDict("LocalityPatchZoneAwareDict", {"panic": "Number | str | None", "servers": "Integer | str | None"}, total=False)
-LocalityZoneAwareDict = TypedDict("LocalityZoneAwareDict", {"panic": "Number | str", "servers": "Integer | str"}, total=False)
+LocalityPatchDict = TypedDict("LocalityPatchDict", {
+    "envoy": "LocalityPatchEnvoyDict | None",
+    "envoy_weighted": "LocalityPatchEnvoyWeightedDict | None",
+    "kubernetes": "Mapping[Any, Any] | None",
+    "prefer_close": "Mapping[Any, Any] | None",
+    "zone_aware": "LocalityPatchZoneAwareDict | None",
+}, total=False)
+LocalityPatchEnvoyDict = TypedDict("LocalityPatchEnvoyDict", {
+    "overprovisioning": "Number | str | None",
+    "panic": "Number | str | None",
+}, total=False)
+LocalityPatchEnvoyWeightedDict = TypedDict("LocalityPatchEnvoyWeightedDict", {
+    "overprovisioning": "Number | str | None",
+    "panic": "Number | str | None",
+    "weights": "Sequence[Number | str] | Array | None",
+}, total=False)
+LocalityPatchZoneAwareDict = TypedDict("LocalityPatchZoneAwareDict", {
+    "panic": "Number | str | None",
+    "servers": "Integer | str | None",
+}, total=False)
+LocalityZoneAwareDict = TypedDict("LocalityZoneAwareDict", {
+    "panic": "Number | str",
+    "servers": "Integer | str",
+}, total=False)
 LockForm: TypeAlias = "LockFormDict"
-LockFormDict = TypedDict("LockFormDict", {"lock": "HeldForm"}, total=False)
+LockFormDict = TypedDict("LockFormDict", {
+    "lock": "HeldForm",
+}, total=False)
 LongLivedForm: TypeAlias = "LongLivedFormDict"
-LongLivedFormDict = TypedDict("LongLivedFormDict", {"backend": "str", "backoff": "ReconnectForm", "close_over": "Duration", "heartbeat": "Duration"}, total=False)
+LongLivedFormDict = TypedDict("LongLivedFormDict", {
+    "backend": "str",
+    "backoff": "ReconnectForm",
+    "close_over": "Duration",
+    "heartbeat": "Duration",
+}, total=False)
 LongLivedFormPatch: TypeAlias = "LongLivedFormPatchDict"
-LongLivedFormPatchDict = TypedDict("LongLivedFormPatchDict", {"backend": "str | None", "backoff": "ReconnectFormPatch | None", "close_over": "Duration | None", "heartbeat": "Duration | None"}, total=False)
+LongLivedFormPatchDict = TypedDict("LongLivedFormPatchDict", {
+    "backend": "str | None",
+    "backoff": "ReconnectFormPatch | None",
+    "close_over": "Duration | None",
+    "heartbeat": "Duration | None",
+}, total=False)
 MatrixForm: TypeAlias = "MatrixFormDict"
-MatrixFormDict = TypedDict("MatrixFormDict", {"column": "str | Sequence[str]", "file": "str | Sequence[str] | Path", "from_column": "str | Sequence[str]", "to_column": "str | Sequence[str]", "unit": "Literal['ms', 's', 'us']", "values": "Literal['one_way', 'round_trip']"}, total=False)
+MatrixFormDict = TypedDict("MatrixFormDict", {
+    "column": "str | Sequence[str]",
+    "file": "str | Sequence[str] | Path",
+    "from_column": "str | Sequence[str]",
+    "to_column": "str | Sequence[str]",
+    "unit": "Literal['ms', 's', 'us']",
+    "values": "Literal['one_way', 'round_trip']",
+}, total=False)
 MatrixFormPatch: TypeAlias = "MatrixFormPatchDict"
-MatrixFormPatchDict = TypedDict("MatrixFormPatchDict", {"column": "str | Sequence[str] | None", "file": "str | Sequence[str] | None | Path", "from_column": "str | Sequence[str] | None", "to_column": "str | Sequence[str] | None", "unit": "Literal['ms', 's', 'us'] | None", "values": "Literal['one_way', 'round_trip'] | None"}, total=False)
+MatrixFormPatchDict = TypedDict("MatrixFormPatchDict", {
+    "column": "str | Sequence[str] | None",
+    "file": "str | Sequence[str] | None | Path",
+    "from_column": "str | Sequence[str] | None",
+    "to_column": "str | Sequence[str] | None",
+    "unit": "Literal['ms', 's', 'us'] | None",
+    "values": "Literal['one_way', 'round_trip'] | None",
+}, total=False)
 Memcached: TypeAlias = "MemcachedDict"
-MemcachedDict = TypedDict("MemcachedDict", {"command": "Duration", "data": "Mapping[Any, Any]", "growth": "Number | str", "largest_item": "Number | str", "memory": "Number | str", "nodes": "str | Sequence[str]", "shards": "Integer | str | Sharding", "threads": "Integer | str"}, total=False)
+MemcachedDict = TypedDict("MemcachedDict", {
+    "command": "Duration",
+    "data": "Mapping[Any, Any]",
+    "growth": "Number | str",
+    "largest_item": "Number | str",
+    "memory": "Number | str",
+    "nodes": "str | Sequence[str]",
+    "shards": "Integer | str | Sharding",
+    "threads": "Integer | str",
+}, total=False)
 MemcachedPatch: TypeAlias = "MemcachedPatchDict"
-MemcachedPatchDict = TypedDict("MemcachedPatchDict", {"command": "Duration | None", "data": "Mapping[Any, Any] | None", "growth": "Number | str | None", "largest_item": "Number | str | None", "memory": "Number | str | None", "nodes": "str | Sequence[str] | None", "shards": "Integer | str | ShardingPatch | None", "threads": "Integer | str | None"}, total=False)
+MemcachedPatchDict = TypedDict("MemcachedPatchDict", {
+    "command": "Duration | None",
+    "data": "Mapping[Any, Any] | None",
+    "growth": "Number | str | None",
+    "largest_item": "Number | str | None",
+    "memory": "Number | str | None",
+    "nodes": "str | Sequence[str] | None",
+    "shards": "Integer | str | ShardingPatch | None",
+    "threads": "Integer | str | None",
+}, total=False)
 MirrorForm: TypeAlias = "MirrorFormDict"
-MirrorFormDict = TypedDict("MirrorFormDict", {"share": "Number | str", "to": "str"}, total=False)
+MirrorFormDict = TypedDict("MirrorFormDict", {
+    "share": "Number | str",
+    "to": "str",
+}, total=False)
 MirrorFormPatch: TypeAlias = "MirrorFormPatchDict"
-MirrorFormPatchDict = TypedDict("MirrorFormPatchDict", {"share": "Number | str | None", "to": "str | None"}, total=False)
+MirrorFormPatchDict = TypedDict("MirrorFormPatchDict", {
+    "share": "Number | str | None",
+    "to": "str | None",
+}, total=False)
 MutexForm: TypeAlias = "MutexFormDict"
-MutexFormDict = TypedDict("MutexFormDict", {"mutex": "MutexSettingsForm"}, total=False)
+MutexFormDict = TypedDict("MutexFormDict", {
+    "mutex": "MutexSettingsForm",
+}, total=False)
 MutexSettingsForm: TypeAlias = "MutexSettingsFormDict"
-MutexSettingsFormDict = TypedDict("MutexSettingsFormDict", {"key": "str", "mode": "Literal['exclusive', 'shared']", "steps": "Sequence[Step]", "wait": "Duration"}, total=False)
+MutexSettingsFormDict = TypedDict("MutexSettingsFormDict", {
+    "key": "str",
+    "mode": "Literal['exclusive', 'shared']",
+    "steps": "Sequence[Step]",
+    "wait": "Duration",
+}, total=False)
 NetworkForm: TypeAlias = "NetworkFormDict"
-NetworkFormDict = TypedDict("NetworkFormDict", {"across_regions": "LinkForm", "across_zones": "LinkForm", "between": "Sequence[BetweenForm]", "locations": "Mapping[Any, str | Sequence[Number] | Array]", "matrix": "MatrixForm", "regions": "Mapping[Any, str | Sequence[str]]", "route_factor": "Number | str", "same_node": "SameNodeForm", "same_rack": "LinkForm", "same_zone": "LinkForm", "topology": "NetworkFormTopologyDict | Graph", "transport": "Transport"}, total=False)
+NetworkFormDict = TypedDict("NetworkFormDict", {
+    "across_regions": "LinkForm",
+    "across_zones": "LinkForm",
+    "between": "Sequence[BetweenForm]",
+    "locations": "Mapping[Any, str | Sequence[Number] | Array]",
+    "matrix": "MatrixForm",
+    "regions": "Mapping[Any, str | Sequence[str]]",
+    "route_factor": "Number | str",
+    "same_node": "SameNodeForm",
+    "same_rack": "LinkForm",
+    "same_zone": "LinkForm",
+    "topology": "NetworkFormTopologyDict | Graph",
+    "transport": "Transport",
+}, total=False)
 NetworkFormPatch: TypeAlias = "NetworkFormPatchDict"
-NetworkFormPatchDict = TypedDict("NetworkFormPatchDict", {"across_regions": "LinkFormPatch | None", "across_zones": "LinkFormPatch | None", "between": "Sequence[BetweenForm] | None", "locations": "Mapping[Any, str | Sequence[Number] | Array | None] | None", "matrix": "MatrixFormPatch | None", "regions": "Mapping[Any, str | Sequence[str] | None] | None", "route_factor": "Number | str | None", "same_node": "SameNodeFormPatch | None", "same_rack": "LinkFormPatch | None", "same_zone": "LinkFormPatch | None", "topology": "NetworkFormPatchTopologyDict | None | Graph", "transport": "TransportPatch | None"}, total=False)
-NetworkFormPatchTopologyDict = TypedDict("NetworkFormPatchTopologyDict", {"fat_tree": "FatTreeFormPatch | None", "graph": "GraphFormPatch | None", "leaf_spine": "LeafSpineFormPatch | None", "ring": "RingFormPatch | None", "star": "StarFormPatch | None"}, total=False)
-NetworkFormTopologyDict = TypedDict("NetworkFormTopologyDict", {"fat_tree": "FatTreeForm", "graph": "GraphForm", "leaf_spine": "LeafSpineForm", "ring": "RingForm", "star": "StarForm"}, total=False)
+NetworkFormPatchDict = TypedDict("NetworkFormPatchDict", {
+    "across_regions": "LinkFormPatch | None",
+    "across_zones": "LinkFormPatch | None",
+    "between": "Sequence[BetweenForm] | None",
+    "locations": "Mapping[Any, str | Sequence[Number] | Array | None] | None",
+    "matrix": "MatrixFormPatch | None",
+    "regions": "Mapping[Any, str | Sequence[str] | None] | None",
+    "route_factor": "Number | str | None",
+    "same_node": "SameNodeFormPatch | None",
+    "same_rack": "LinkFormPatch | None",
+    "same_zone": "LinkFormPatch | None",
+    "topology": "NetworkFormPatchTopologyDict | None | Graph",
+    "transport": "TransportPatch | None",
+}, total=False)
+NetworkFormPatchTopologyDict = TypedDict("NetworkFormPatchTopologyDict", {
+    "fat_tree": "FatTreeFormPatch | None",
+    "graph": "GraphFormPatch | None",
+    "leaf_spine": "LeafSpineFormPatch | None",
+    "ring": "RingFormPatch | None",
+    "star": "StarFormPatch | None",
+}, total=False)
+NetworkFormTopologyDict = TypedDict("NetworkFormTopologyDict", {
+    "fat_tree": "FatTreeForm",
+    "graph": "GraphForm",
+    "leaf_spine": "LeafSpineForm",
+    "ring": "RingForm",
+    "star": "StarForm",
+}, total=False)
 Nodes: TypeAlias = "str | NodesDict | Sequence[str | NodesDict]"
-NodesAutoscaleDict = TypedDict("NodesAutoscaleDict", {"max": "Integer | str", "provision": "Distribution", "scan": "Duration", "unneeded": "Duration"}, total=False)
-NodesClockDict = TypedDict("NodesClockDict", {"drift": "str", "offset": "Duration"}, total=False)
-NodesDict = TypedDict("NodesDict", {"leader": "str", "node": "str"}, total=False)
-NodesDiskDict = TypedDict("NodesDiskDict", {"access": "Distribution", "fsync": "Distribution", "throughput": "str"}, total=False)
+NodesAutoscaleDict = TypedDict("NodesAutoscaleDict", {
+    "max": "Integer | str",
+    "provision": "Distribution",
+    "scan": "Duration",
+    "unneeded": "Duration",
+}, total=False)
+NodesClockDict = TypedDict("NodesClockDict", {
+    "drift": "str",
+    "offset": "Duration",
+}, total=False)
+NodesDict = TypedDict("NodesDict", {
+    "leader": "str",
+    "node": "str",
+}, total=False)
+NodesDiskDict = TypedDict("NodesDiskDict", {
+    "access": "Distribution",
+    "fsync": "Distribution",
+    "throughput": "str",
+}, total=False)
 NodesPatch: TypeAlias = "str | NodesPatchDict | Sequence[str | NodesDict]"
-NodesPatchDict = TypedDict("NodesPatchDict", {"leader": "str | None", "node": "str | None"}, total=False)
+NodesPatchDict = TypedDict("NodesPatchDict", {
+    "leader": "str | None",
+    "node": "str | None",
+}, total=False)
 OneWayForm: TypeAlias = "OneWayFormDict"
-OneWayFormDict = TypedDict("OneWayFormDict", {"from": "Group", "to": "Group"}, total=False)
+OneWayFormDict = TypedDict("OneWayFormDict", {
+    "from": "Group",
+    "to": "Group",
+}, total=False)
 OneWayFormPatch: TypeAlias = "OneWayFormPatchDict"
-OneWayFormPatchDict = TypedDict("OneWayFormPatchDict", {"from": "GroupPatch | None", "to": "GroupPatch | None"}, total=False)
+OneWayFormPatchDict = TypedDict("OneWayFormPatchDict", {
+    "from": "GroupPatch | None",
+    "to": "GroupPatch | None",
+}, total=False)
 OperationForm: TypeAlias = "Literal['sync'] | Number | str | OperationFormMapping"
 OperationFormMapping: TypeAlias = "OperationFormMappingDict"
-OperationFormMappingDict = TypedDict("OperationFormMappingDict", {"bytes": "Number | str", "sync": "bool | str"}, total=False)
+OperationFormMappingDict = TypedDict("OperationFormMappingDict", {
+    "bytes": "Number | str",
+    "sync": "bool | str",
+}, total=False)
 OptionForm: TypeAlias = "OptionFormDict"
-OptionFormDict = TypedDict("OptionFormDict", {"steps": "Sequence[Step]", "weight": "Number | str"}, total=False)
+OptionFormDict = TypedDict("OptionFormDict", {
+    "steps": "Sequence[Step]",
+    "weight": "Number | str",
+}, total=False)
 OutboxForm: TypeAlias = "OutboxFormDict"
-OutboxFormDict = TypedDict("OutboxFormDict", {"outbox": "str"}, total=False)
+OutboxFormDict = TypedDict("OutboxFormDict", {
+    "outbox": "str",
+}, total=False)
 ParallelForm: TypeAlias = "ParallelFormDict"
-ParallelFormDict = TypedDict("ParallelFormDict", {"optional": "bool | str", "parallel": "BranchingForm"}, total=False)
+ParallelFormDict = TypedDict("ParallelFormDict", {
+    "optional": "bool | str",
+    "parallel": "BranchingForm",
+}, total=False)
 PoolFormPatch: TypeAlias = "PoolFormPatchDict"
-PoolFormPatchAutoscaleDict = TypedDict("PoolFormPatchAutoscaleDict", {"max": "Integer | str | None", "provision": "DistributionPatch | None", "scan": "Duration | None", "unneeded": "Duration | None"}, total=False)
-PoolFormPatchClockDict = TypedDict("PoolFormPatchClockDict", {"drift": "str | None", "offset": "Duration | None"}, total=False)
-PoolFormPatchDict = TypedDict("PoolFormPatchDict", {"at": "str | Integer | Sequence[str | Integer] | None", "autoscale": "PoolFormPatchAutoscaleDict | None", "clock": "PoolFormPatchClockDict | None", "cores": "Number | str | None", "count": "Integer | str | None", "disk": "PoolFormPatchDiskDict | None", "first_zone": "str | None", "memory": "Number | str | None", "racks": "Integer | str | None", "reserve": "bool | str | None", "speed": "Number | str | None", "zones": "str | Sequence[str] | None"}, total=False)
-PoolFormPatchDiskDict = TypedDict("PoolFormPatchDiskDict", {"access": "DistributionPatch | None", "fsync": "DistributionPatch | None", "throughput": "str | None"}, total=False)
+PoolFormPatchAutoscaleDict = TypedDict("PoolFormPatchAutoscaleDict", {
+    "max": "Integer | str | None",
+    "provision": "DistributionPatch | None",
+    "scan": "Duration | None",
+    "unneeded": "Duration | None",
+}, total=False)
+PoolFormPatchClockDict = TypedDict("PoolFormPatchClockDict", {
+    "drift": "str | None",
+    "offset": "Duration | None",
+}, total=False)
+PoolFormPatchDict = TypedDict("PoolFormPatchDict", {
+    "at": "str | Integer | Sequence[str | Integer] | None",
+    "autoscale": "PoolFormPatchAutoscaleDict | None",
+    "clock": "PoolFormPatchClockDict | None",
+    "cores": "Number | str | None",
+    "count": "Integer | str | None",
+    "disk": "PoolFormPatchDiskDict | None",
+    "first_zone": "str | None",
+    "memory": "Number | str | None",
+    "racks": "Integer | str | None",
+    "reserve": "bool | str | None",
+    "speed": "Number | str | None",
+    "zones": "str | Sequence[str] | None",
+}, total=False)
+PoolFormPatchDiskDict = TypedDict("PoolFormPatchDiskDict", {
+    "access": "DistributionPatch | None",
+    "fsync": "DistributionPatch | None",
+    "throughput": "str | None",
+}, total=False)
 Postgres: TypeAlias = "PostgresDict"
-PostgresDict = TypedDict("PostgresDict", {"accept_cpu": "Duration", "backlog": "Integer | str", "data": "Mapping[Any, Any]", "dcs_nodes": "str | Sequence[str]", "deadlock_timeout": "Duration", "lag": "Distribution", "leader_region": "str", "leader_zone": "str", "loop_wait": "Duration", "max_connections": "Integer | str", "maximum_lag": "Number | str", "nodes": "str | Sequence[str]", "pgbouncer": "PostgresPgbouncerDict", "quorum": "Integer | str", "read_cpu": "Distribution", "replicas": "Integer | str", "retry_timeout": "Duration", "shards": "Integer | str | Sharding", "strict": "bool | str", "synchronous": "Literal['off', 'on', 'remote_apply', 'remote_write']", "tables": "Mapping[Any, PostgresTablesEntryDict]", "ttl": "Duration", "wait_for_disk": "bool | str", "wal": "Number | str", "write_cpu": "Distribution"}, total=False)
+PostgresDict = TypedDict("PostgresDict", {
+    "accept_cpu": "Duration",
+    "backlog": "Integer | str",
+    "data": "Mapping[Any, Any]",
+    "dcs_nodes": "str | Sequence[str]",
+    "deadlock_timeout": "Duration",
+    "lag": "Distribution",
+    "leader_region": "str",
+    "leader_zone": "str",
+    "loop_wait": "Duration",
+    "max_connections": "Integer | str",
+    "maximum_lag": "Number | str",
+    "nodes": "str | Sequence[str]",
+    "pgbouncer": "PostgresPgbouncerDict",
+    "quorum": "Integer | str",
+    "read_cpu": "Distribution",
+    "replicas": "Integer | str",
+    "retry_timeout": "Duration",
+    "shards": "Integer | str | Sharding",
+    "strict": "bool | str",
+    "synchronous": "Literal['off', 'on', 'remote_apply', 'remote_write']",
+    "tables": "Mapping[Any, PostgresTablesEntryDict]",
+    "ttl": "Duration",
+    "wait_for_disk": "bool | str",
+    "wal": "Number | str",
+    "write_cpu": "Distribution",
+}, total=False)
 PostgresPatch: TypeAlias = "PostgresPatchDict"
-PostgresPatchDict = TypedDict("PostgresPatchDict", {"accept_cpu": "Duration | None", "backlog": "Integer | str | None", "data": "Mapping[Any, Any] | None", "dcs_nodes": "str | Sequence[str] | None", "deadlock_timeout": "Duration | None", "lag": "DistributionPatch | None", "leader_region": "str | None", "leader_zone": "str | None", "loop_wait": "Duration | None", "max_connections": "Integer | str | None", "maximum_lag": "Number | str | None", "nodes": "str | Sequence[str] | None", "pgbouncer": "PostgresPatchPgbouncerDict | None", "quorum": "Integer | str | None", "read_cpu": "DistributionPatch | None", "replicas": "Integer | str | None", "retry_timeout": "Duration | None", "shards": "Integer | str | ShardingPatch | None", "strict": "bool | str | None", "synchronous": "Literal['off', 'on', 'remote_apply', 'remote_write'] | None", "tables": "Mapping[Any, PostgresPatchTablesEntryDict | None] | None", "ttl": "Duration | None", "wait_for_disk": "bool | str | None", "wal": "Number | str | None", "write_cpu": "DistributionPatch | None"}, total=False)
-PostgresPatchPgbouncerDict = TypedDict("PostgresPatchPgbouncerDict", {"default_pool_size": "Integer | str | None", "max_client_conn": "Integer | str | None", "pool_mode": "Literal['session', 'transaction'] | None", "query_wait_timeout": "Duration | None"}, total=False)
-PostgresPatchTablesEntryDict = TypedDict("PostgresPatchTablesEntryDict", {"columns": "Mapping[Any, Any] | None", "rows": "Integer | str | None", "unique": "str | Sequence[str] | None"}, total=False)
-PostgresPgbouncerDict = TypedDict("PostgresPgbouncerDict", {"default_pool_size": "Integer | str", "max_client_conn": "Integer | str", "pool_mode": "Literal['session', 'transaction']", "query_wait_timeout": "Duration"}, total=False)
-PostgresTablesEntryDict = TypedDict("PostgresTablesEntryDict", {"columns": "Mapping[Any, Any]", "rows": "Integer | str", "unique": "str | Sequence[str]"}, total=False)
+PostgresPatchDict = TypedDict("PostgresPatchDict", {
+    "accept_cpu": "Duration | None",
+    "backlog": "Integer | str | None",
+    "data": "Mapping[Any, Any] | None",
+    "dcs_nodes": "str | Sequence[str] | None",
+    "deadlock_timeout": "Duration | None",
+    "lag": "DistributionPatch | None",
+    "leader_region": "str | None",
+    "leader_zone": "str | None",
+    "loop_wait": "Duration | None",
+    "max_connections": "Integer | str | None",
+    "maximum_lag": "Number | str | None",
+    "nodes": "str | Sequence[str] | None",
+    "pgbouncer": "PostgresPatchPgbouncerDict | None",
+    "quorum": "Integer | str | None",
+    "read_cpu": "DistributionPatch | None",
+    "replicas": "Integer | str | None",
+    "retry_timeout": "Duration | None",
+    "shards": "Integer | str | ShardingPatch | None",
+    "strict": "bool | str | None",
+    "synchronous": "Literal['off', 'on', 'remote_apply', 'remote_write'] | None",
+    "tables": "Mapping[Any, PostgresPatchTablesEntryDict | None] | None",
+    "ttl": "Duration | None",
+    "wait_for_disk": "bool | str | None",
+    "wal": "Number | str | None",
+    "write_cpu": "DistributionPatch | None",
+}, total=False)
+PostgresPatchPgbouncerDict = TypedDict("PostgresPatchPgbouncerDict", {
+    "default_pool_size": "Integer | str | None",
+    "max_client_conn": "Integer | str | None",
+    "pool_mode": "Literal['session', 'transaction'] | None",
+    "query_wait_timeout": "Duration | None",
+}, total=False)
+PostgresPatchTablesEntryDict = TypedDict("PostgresPatchTablesEntryDict", {
+    "columns": "Mapping[Any, Any] | None",
+    "rows": "Integer | str | None",
+    "unique": "str | Sequence[str] | None",
+}, total=False)
+PostgresPgbouncerDict = TypedDict("PostgresPgbouncerDict", {
+    "default_pool_size": "Integer | str",
+    "max_client_conn": "Integer | str",
+    "pool_mode": "Literal['session', 'transaction']",
+    "query_wait_timeout": "Duration",
+}, total=False)
+PostgresTablesEntryDict = TypedDict("PostgresTablesEntryDict", {
+    "columns": "Mapping[Any, Any]",
+    "rows": "Integer | str",
+    "unique": "str | Sequence[str]",
+}, total=False)
 PricesForm: TypeAlias = "PricesFormDict"
-PricesFormDict = TypedDict("PricesFormDict", {"across_zones": "str", "core": "str", "currency": "str | Sequence[str]", "memory": "str", "nodes": "Mapping[Any, str]", "requests": "Mapping[Any, str]"}, total=False)
+PricesFormDict = TypedDict("PricesFormDict", {
+    "across_zones": "str",
+    "core": "str",
+    "currency": "str | Sequence[str]",
+    "memory": "str",
+    "nodes": "Mapping[Any, str]",
+    "requests": "Mapping[Any, str]",
+}, total=False)
 PricesFormPatch: TypeAlias = "PricesFormPatchDict"
-PricesFormPatchDict = TypedDict("PricesFormPatchDict", {"across_zones": "str | None", "core": "str | None", "currency": "str | Sequence[str] | None", "memory": "str | None", "nodes": "Mapping[Any, str | None] | None", "requests": "Mapping[Any, str | None] | None"}, total=False)
+PricesFormPatchDict = TypedDict("PricesFormPatchDict", {
+    "across_zones": "str | None",
+    "core": "str | None",
+    "currency": "str | Sequence[str] | None",
+    "memory": "str | None",
+    "nodes": "Mapping[Any, str | None] | None",
+    "requests": "Mapping[Any, str | None] | None",
+}, total=False)
 Process: TypeAlias = "Literal['none'] | str | Mapping[Any, Any] | UserCode"
 ProcessPatch: TypeAlias = "Literal['none'] | str | Mapping[Any, Any] | UserCode"
 PublishFormMapping: TypeAlias = "PublishFormMappingDict"
-PublishFormMappingDict = TypedDict("PublishFormMappingDict", {"by": "str", "confirm": "bool | str", "optional": "bool | str", "publish": "str"}, total=False)
+PublishFormMappingDict = TypedDict("PublishFormMappingDict", {
+    "by": "str",
+    "confirm": "bool | str",
+    "optional": "bool | str",
+    "publish": "str",
+}, total=False)
 PurgeForm: TypeAlias = "PurgeFormDict"
-PurgeFormDict = TypedDict("PurgeFormDict", {"by": "str", "purge": "str"}, total=False)
+PurgeFormDict = TypedDict("PurgeFormDict", {
+    "by": "str",
+    "purge": "str",
+}, total=False)
 Rabbitmq: TypeAlias = "RabbitmqDict"
-RabbitmqDict = TypedDict("RabbitmqDict", {"cpu": "Duration", "heartbeat": "Duration", "nodes": "str | Sequence[str]", "queues": "Mapping[Any, RabbitmqQueuesEntryDict]", "reconnect": "Duration"}, total=False)
+RabbitmqDict = TypedDict("RabbitmqDict", {
+    "cpu": "Duration",
+    "heartbeat": "Duration",
+    "nodes": "str | Sequence[str]",
+    "queues": "Mapping[Any, RabbitmqQueuesEntryDict]",
+    "reconnect": "Duration",
+}, total=False)
 RabbitmqPatch: TypeAlias = "RabbitmqPatchDict"
-RabbitmqPatchDict = TypedDict("RabbitmqPatchDict", {"cpu": "Duration | None", "heartbeat": "Duration | None", "nodes": "str | Sequence[str] | None", "queues": "Mapping[Any, RabbitmqPatchQueuesEntryDict | None] | None", "reconnect": "Duration | None"}, total=False)
-RabbitmqPatchQueuesEntryDict = TypedDict("RabbitmqPatchQueuesEntryDict", {"dead_letters": "Literal['none'] | str | None", "delivery_limit": "Literal['none'] | Integer | str | None"}, total=False)
-RabbitmqQueuesEntryDict = TypedDict("RabbitmqQueuesEntryDict", {"dead_letters": "Literal['none'] | str", "delivery_limit": "Literal['none'] | Integer | str"}, total=False)
+RabbitmqPatchDict = TypedDict("RabbitmqPatchDict", {
+    "cpu": "Duration | None",
+    "heartbeat": "Duration | None",
+    "nodes": "str | Sequence[str] | None",
+    "queues": "Mapping[Any, RabbitmqPatchQueuesEntryDict | None] | None",
+    "reconnect": "Duration | None",
+}, total=False)
+RabbitmqPatchQueuesEntryDict = TypedDict("RabbitmqPatchQueuesEntryDict", {
+    "dead_letters": "Literal['none'] | str | None",
+    "delivery_limit": "Literal['none'] | Integer | str | None",
+}, total=False)
+RabbitmqQueuesEntryDict = TypedDict("RabbitmqQueuesEntryDict", {
+    "dead_letters": "Literal['none'] | str",
+    "delivery_limit": "Literal['none'] | Integer | str",
+}, total=False)
 ReadModelActionForm: TypeAlias = "ReadModelActionFormDict"
-ReadModelActionFormDict = TypedDict("ReadModelActionFormDict", {"by": "str", "outdate": "str", "read": "str", "update": "str"}, total=False)
+ReadModelActionFormDict = TypedDict("ReadModelActionFormDict", {
+    "by": "str",
+    "outdate": "str",
+    "read": "str",
+    "update": "str",
+}, total=False)
 ReadModelForm: TypeAlias = "ReadModelFormDict"
-ReadModelFormDict = TypedDict("ReadModelFormDict", {"read_model": "ReadModelActionForm"}, total=False)
+ReadModelFormDict = TypedDict("ReadModelFormDict", {
+    "read_model": "ReadModelActionForm",
+}, total=False)
 ReconnectForm: TypeAlias = "ReconnectFormDict"
-ReconnectFormDict = TypedDict("ReconnectFormDict", {"factor": "Number | str", "initial": "Duration", "jitter": "Literal['equal', 'full', 'none']", "max": "Duration"}, total=False)
+ReconnectFormDict = TypedDict("ReconnectFormDict", {
+    "factor": "Number | str",
+    "initial": "Duration",
+    "jitter": "Literal['equal', 'full', 'none']",
+    "max": "Duration",
+}, total=False)
 ReconnectFormPatch: TypeAlias = "ReconnectFormPatchDict"
-ReconnectFormPatchDict = TypedDict("ReconnectFormPatchDict", {"factor": "Number | str | None", "initial": "Duration | None", "jitter": "Literal['equal', 'full', 'none'] | None", "max": "Duration | None"}, total=False)
+ReconnectFormPatchDict = TypedDict("ReconnectFormPatchDict", {
+    "factor": "Number | str | None",
+    "initial": "Duration | None",
+    "jitter": "Literal['equal', 'full', 'none'] | None",
+    "max": "Duration | None",
+}, total=False)
 RecordForm: TypeAlias = "RecordFormDict"
-RecordFormDict = TypedDict("RecordFormDict", {"sample": "Number | str"}, total=False)
+RecordFormDict = TypedDict("RecordFormDict", {
+    "sample": "Number | str",
+}, total=False)
 RecordFormPatch: TypeAlias = "RecordFormPatchDict"
-RecordFormPatchDict = TypedDict("RecordFormPatchDict", {"sample": "Number | str | None"}, total=False)
+RecordFormPatchDict = TypedDict("RecordFormPatchDict", {
+    "sample": "Number | str | None",
+}, total=False)
 RecordedForm: TypeAlias = "RecordedFormDict"
-RecordedFormDict = TypedDict("RecordedFormDict", {"peak": "str", "rate": "str"}, total=False)
+RecordedFormDict = TypedDict("RecordedFormDict", {
+    "peak": "str",
+    "rate": "str",
+}, total=False)
 Redis: TypeAlias = "RedisDict"
 RedisCache: TypeAlias = "RedisCacheDict"
-RedisCacheDict = TypedDict("RedisCacheDict", {"command": "Duration", "data": "Mapping[Any, Any]", "down_after": "Duration", "evict": "Literal['allkeys-lfu', 'allkeys-lru', 'allkeys-random', 'noeviction', 'volatile-lfu', 'volatile-lru', 'volatile-random', 'volatile-ttl']", "failover_at": "Duration", "failover_timeout": "Duration", "full_coverage": "bool | str", "leader_region": "str", "leader_zone": "str", "memory": "Number | str", "min_replicas_max_lag": "Duration", "min_replicas_to_write": "Integer | str", "node_timeout": "Duration", "nodes": "str | Sequence[str]", "quorum": "Integer | str", "replicas": "Integer | str", "sentinel_nodes": "str | Sequence[str]", "sentinels": "Integer | str", "shards": "Integer | str", "subscribe": "bool | str", "wait": "RedisCacheWaitDict"}, total=False)
+RedisCacheDict = TypedDict("RedisCacheDict", {
+    "command": "Duration",
+    "data": "Mapping[Any, Any]",
+    "down_after": "Duration",
+    "evict": """Literal[
+        'allkeys-lfu',
+        'allkeys-lru',
+        'allkeys-random',
+        'noeviction',
+        'volatile-lfu',
+        'volatile-lru',
+        'volatile-random',
+        'volatile-ttl',
+    ]""",
+    "failover_at": "Duration",
+    "failover_timeout": "Duration",
+    "full_coverage": "bool | str",
+    "leader_region": "str",
+    "leader_zone": "str",
+    "memory": "Number | str",
+    "min_replicas_max_lag": "Duration",
+    "min_replicas_to_write": "Integer | str",
+    "node_timeout": "Duration",
+    "nodes": "str | Sequence[str]",
+    "quorum": "Integer | str",
+    "replicas": "Integer | str",
+    "sentinel_nodes": "str | Sequence[str]",
+    "sentinels": "Integer | str",
+    "shards": "Integer | str",
+    "subscribe": "bool | str",
+    "wait": "RedisCacheWaitDict",
+}, total=False)
 RedisCachePatch: TypeAlias = "RedisCachePatchDict"
-RedisCachePatchDict = TypedDict("RedisCachePatchDict", {"command": "Duration | None", "data": "Mapping[Any, Any] | None", "down_after": "Duration | None", "evict": "Literal['allkeys-lfu', 'allkeys-lru', 'allkeys-random', 'noeviction', 'volatile-lfu', 'volatile-lru', 'volatile-random', 'volatile-ttl'] | None", "failover_at": "Duration | None", "failover_timeout": "Duration | None", "full_coverage": "bool | str | None", "leader_region": "str | None", "leader_zone": "str | None", "memory": "Number | str | None", "min_replicas_max_lag": "Duration | None", "min_replicas_to_write": "Integer | str | None", "node_timeout": "Duration | None", "nodes": "str | Sequence[str] | None", "quorum": "Integer | str | None", "replicas": "Integer | str | None", "sentinel_nodes": "str | Sequence[str] | None", "sentinels": "Integer | str | None", "shards": "Integer | str | None", "subscribe": "bool | str | None", "wait": "RedisCachePatchWaitDict | None"}, total=False)
-RedisCachePatchWaitDict = TypedDict("RedisCachePatchWaitDict", {"replicas": "Integer | str | None", "timeout": "Duration | None"}, total=False)
-RedisCacheWaitDict = TypedDict("RedisCacheWaitDict", {"replicas": "Integer | str", "timeout": "Duration"}, total=False)
-RedisDict = TypedDict("RedisDict", {"down_after": "Duration", "failover_timeout": "Duration", "nodes": "str | Sequence[str]", "parallel_syncs": "Integer | str", "poll": "Duration", "quorum": "Integer | str", "read_from": "Literal['primary', 'replica']", "refresh": "Duration", "sentinel_nodes": "str | Sequence[str]", "sentinels": "Integer | str", "servers": "Integer | str", "timeout": "Duration", "ttl": "Duration"}, total=False)
+RedisCachePatchDict = TypedDict("RedisCachePatchDict", {
+    "command": "Duration | None",
+    "data": "Mapping[Any, Any] | None",
+    "down_after": "Duration | None",
+    "evict": """Literal[
+        'allkeys-lfu',
+        'allkeys-lru',
+        'allkeys-random',
+        'noeviction',
+        'volatile-lfu',
+        'volatile-lru',
+        'volatile-random',
+        'volatile-ttl',
+    ] | None""",
+    "failover_at": "Duration | None",
+    "failover_timeout": "Duration | None",
+    "full_coverage": "bool | str | None",
+    "leader_region": "str | None",
+    "leader_zone": "str | None",
+    "memory": "Number | str | None",
+    "min_replicas_max_lag": "Duration | None",
+    "min_replicas_to_write": "Integer | str | None",
+    "node_timeout": "Duration | None",
+    "nodes": "str | Sequence[str] | None",
+    "quorum": "Integer | str | None",
+    "replicas": "Integer | str | None",
+    "sentinel_nodes": "str | Sequence[str] | None",
+    "sentinels": "Integer | str | None",
+    "shards": "Integer | str | None",
+    "subscribe": "bool | str | None",
+    "wait": "RedisCachePatchWaitDict | None",
+}, total=False)
+RedisCachePatchWaitDict = TypedDict("RedisCachePatchWaitDict", {
+    "replicas": "Integer | str | None",
+    "timeout": "Duration | None",
+}, total=False)
+RedisCacheWaitDict = TypedDict("RedisCacheWaitDict", {
+    "replicas": "Integer | str",
+    "timeout": "Duration",
+}, total=False)
+RedisDict = TypedDict("RedisDict", {
+    "down_after": "Duration",
+    "failover_timeout": "Duration",
+    "nodes": "str | Sequence[str]",
+    "parallel_syncs": "Integer | str",
+    "poll": "Duration",
+    "quorum": "Integer | str",
+    "read_from": "Literal['primary', 'replica']",
+    "refresh": "Duration",
+    "sentinel_nodes": "str | Sequence[str]",
+    "sentinels": "Integer | str",
+    "servers": "Integer | str",
+    "timeout": "Duration",
+    "ttl": "Duration",
+}, total=False)
 RedisPatch: TypeAlias = "RedisPatchDict"
-RedisPatchDict = TypedDict("RedisPatchDict", {"down_after": "Duration | None", "failover_timeout": "Duration | None", "nodes": "str | Sequence[str] | None", "parallel_syncs": "Integer | str | None", "poll": "Duration | None", "quorum": "Integer | str | None", "read_from": "Literal['primary', 'replica'] | None", "refresh": "Duration | None", "sentinel_nodes": "str | Sequence[str] | None", "sentinels": "Integer | str | None", "servers": "Integer | str | None", "timeout": "Duration | None", "ttl": "Duration | None"}, total=False)
+RedisPatchDict = TypedDict("RedisPatchDict", {
+    "down_after": "Duration | None",
+    "failover_timeout": "Duration | None",
+    "nodes": "str | Sequence[str] | None",
+    "parallel_syncs": "Integer | str | None",
+    "poll": "Duration | None",
+    "quorum": "Integer | str | None",
+    "read_from": "Literal['primary', 'replica'] | None",
+    "refresh": "Duration | None",
+    "sentinel_nodes": "str | Sequence[str] | None",
+    "sentinels": "Integer | str | None",
+    "servers": "Integer | str | None",
+    "timeout": "Duration | None",
+    "ttl": "Duration | None",
+}, total=False)
 Redlock: TypeAlias = "RedlockDict"
-RedlockDict = TypedDict("RedlockDict", {"drift": "Number | str", "members": "Integer | str", "nodes": "str | Sequence[str]", "request_timeout": "Duration", "retry_delay": "Duration", "retry_jitter": "Duration", "retry_limit": "Literal['none'] | Integer | str"}, total=False)
+RedlockDict = TypedDict("RedlockDict", {
+    "drift": "Number | str",
+    "members": "Integer | str",
+    "nodes": "str | Sequence[str]",
+    "request_timeout": "Duration",
+    "retry_delay": "Duration",
+    "retry_jitter": "Duration",
+    "retry_limit": "Literal['none'] | Integer | str",
+}, total=False)
 RedlockPatch: TypeAlias = "RedlockPatchDict"
-RedlockPatchDict = TypedDict("RedlockPatchDict", {"drift": "Number | str | None", "members": "Integer | str | None", "nodes": "str | Sequence[str] | None", "request_timeout": "Duration | None", "retry_delay": "Duration | None", "retry_jitter": "Duration | None", "retry_limit": "Literal['none'] | Integer | str | None"}, total=False)
-Registry: TypeAlias = "Literal['consul', 'consul@1.17', 'dns', 'dns@go-1.22', 'dns@java-21', 'dns@java-8-secured', 'dns@nginx-1.24', 'etcd', 'etcd@3.4', 'etcd@3.5', 'eureka', 'eureka@1.10', 'eureka@spring-4.1', 'go_micro', 'go_micro@2', 'go_micro@5', 'kubernetes', 'kubernetes@1.31', 'kubernetes@1.32', 'redis', 'redis@7.0', 'static'] | RegistryDict"
-RegistryDict = TypedDict("RegistryDict", {"consul": "Consul", "consul@1.17": "Consul", "dns": "Dns", "dns@go-1.22": "Dns", "dns@java-21": "Dns", "dns@java-8-secured": "Dns", "dns@nginx-1.24": "Dns", "etcd": "Etcd", "etcd@3.4": "Etcd", "etcd@3.5": "Etcd", "eureka": "Eureka", "eureka@1.10": "Eureka", "eureka@spring-4.1": "Eureka", "go_micro": "GoMicro", "go_micro@2": "GoMicro", "go_micro@5": "GoMicro", "kubernetes": "Kubernetes", "kubernetes@1.31": "Kubernetes", "kubernetes@1.32": "Kubernetes", "redis": "Redis", "redis@7.0": "Redis", "static": "Static"}, total=False)
-RegistryPatch: TypeAlias = "Literal['consul', 'consul@1.17', 'dns', 'dns@go-1.22', 'dns@java-21', 'dns@java-8-secured', 'dns@nginx-1.24', 'etcd', 'etcd@3.4', 'etcd@3.5', 'eureka', 'eureka@1.10', 'eureka@spring-4.1', 'go_micro', 'go_micro@2', 'go_micro@5', 'kubernetes', 'kubernetes@1.31', 'kubernetes@1.32', 'redis', 'redis@7.0', 'static'] | RegistryPatchDict"
-RegistryPatchDict = TypedDict("RegistryPatchDict", {"consul": "ConsulPatch | None", "consul@1.17": "ConsulPatch | None", "dns": "DnsPatch | None", "dns@go-1.22": "DnsPatch | None", "dns@java-21": "DnsPatch | None", "dns@java-8-secured": "DnsPatch | None", "dns@nginx-1.24": "DnsPatch | None", "etcd": "EtcdPatch | None", "etcd@3.4": "EtcdPatch | None", "etcd@3.5": "EtcdPatch | None", "eureka": "EurekaPatch | None", "eureka@1.10": "EurekaPatch | None", "eureka@spring-4.1": "EurekaPatch | None", "go_micro": "GoMicroPatch | None", "go_micro@2": "GoMicroPatch | None", "go_micro@5": "GoMicroPatch | None", "kubernetes": "KubernetesPatch | None", "kubernetes@1.31": "KubernetesPatch | None", "kubernetes@1.32": "KubernetesPatch | None", "redis": "RedisPatch | None", "redis@7.0": "RedisPatch | None", "static": "StaticPatch | None"}, total=False)
+RedlockPatchDict = TypedDict("RedlockPatchDict", {
+    "drift": "Number | str | None",
+    "members": "Integer | str | None",
+    "nodes": "str | Sequence[str] | None",
+    "request_timeout": "Duration | None",
+    "retry_delay": "Duration | None",
+    "retry_jitter": "Duration | None",
+    "retry_limit": "Literal['none'] | Integer | str | None",
+}, total=False)
+Registry: TypeAlias = """Literal[
+        'consul',
+        'consul@1.17',
+        'dns',
+        'dns@go-1.22',
+        'dns@java-21',
+        'dns@java-8-secured',
+        'dns@nginx-1.24',
+        'etcd',
+        'etcd@3.4',
+        'etcd@3.5',
+        'eureka',
+        'eureka@1.10',
+        'eureka@spring-4.1',
+        'go_micro',
+        'go_micro@2',
+        'go_micro@5',
+        'kubernetes',
+        'kubernetes@1.31',
+        'kubernetes@1.32',
+        'redis',
+        'redis@7.0',
+        'static',
+    ] | RegistryDict"""
+RegistryDict = TypedDict("RegistryDict", {
+    "consul": "Consul",
+    "consul@1.17": "Consul",
+    "dns": "Dns",
+    "dns@go-1.22": "Dns",
+    "dns@java-21": "Dns",
+    "dns@java-8-secured": "Dns",
+    "dns@nginx-1.24": "Dns",
+    "etcd": "Etcd",
+    "etcd@3.4": "Etcd",
+    "etcd@3.5": "Etcd",
+    "eureka": "Eureka",
+    "eureka@1.10": "Eureka",
+    "eureka@spring-4.1": "Eureka",
+    "go_micro": "GoMicro",
+    "go_micro@2": "GoMicro",
+    "go_micro@5": "GoMicro",
+    "kubernetes": "Kubernetes",
+    "kubernetes@1.31": "Kubernetes",
+    "kubernetes@1.32": "Kubernetes",
+    "redis": "Redis",
+    "redis@7.0": "Redis",
+    "static": "Static",
+}, total=False)
+RegistryPatch: TypeAlias = """Literal[
+        'consul',
+        'consul@1.17',
+        'dns',
+        'dns@go-1.22',
+        'dns@java-21',
+        'dns@java-8-secured',
+        'dns@nginx-1.24',
+        'etcd',
+        'etcd@3.4',
+        'etcd@3.5',
+        'eureka',
+        'eureka@1.10',
+        'eureka@spring-4.1',
+        'go_micro',
+        'go_micro@2',
+        'go_micro@5',
+        'kubernetes',
+        'kubernetes@1.31',
+        'kubernetes@1.32',
+        'redis',
+        'redis@7.0',
+        'static',
+    ] | RegistryPatchDict"""
+RegistryPatchDict = TypedDict("RegistryPatchDict", {
+    "consul": "ConsulPatch | None",
+    "consul@1.17": "ConsulPatch | None",
+    "dns": "DnsPatch | None",
+    "dns@go-1.22": "DnsPatch | None",
+    "dns@java-21": "DnsPatch | None",
+    "dns@java-8-secured": "DnsPatch | None",
+    "dns@nginx-1.24": "DnsPatch | None",
+    "etcd": "EtcdPatch | None",
+    "etcd@3.4": "EtcdPatch | None",
+    "etcd@3.5": "EtcdPatch | None",
+    "eureka": "EurekaPatch | None",
+    "eureka@1.10": "EurekaPatch | None",
+    "eureka@spring-4.1": "EurekaPatch | None",
+    "go_micro": "GoMicroPatch | None",
+    "go_micro@2": "GoMicroPatch | None",
+    "go_micro@5": "GoMicroPatch | None",
+    "kubernetes": "KubernetesPatch | None",
+    "kubernetes@1.31": "KubernetesPatch | None",
+    "kubernetes@1.32": "KubernetesPatch | None",
+    "redis": "RedisPatch | None",
+    "redis@7.0": "RedisPatch | None",
+    "static": "StaticPatch | None",
+}, total=False)
 RelayForm: TypeAlias = "RelayFormDict"
-RelayFormDict = TypedDict("RelayFormDict", {"relay": "RelaySettingsForm"}, total=False)
+RelayFormDict = TypedDict("RelayFormDict", {
+    "relay": "RelaySettingsForm",
+}, total=False)
 RelaySettingsForm: TypeAlias = "RelaySettingsFormDict"
-RelaySettingsFormDict = TypedDict("RelaySettingsFormDict", {"batch": "Integer | str", "checkpoint": "Duration", "every": "Duration", "mode": "Literal['poll', 'tail']", "steps": "Sequence[Step]", "store": "str"}, total=False)
+RelaySettingsFormDict = TypedDict("RelaySettingsFormDict", {
+    "batch": "Integer | str",
+    "checkpoint": "Duration",
+    "every": "Duration",
+    "mode": "Literal['poll', 'tail']",
+    "steps": "Sequence[Step]",
+    "store": "str",
+}, total=False)
 RepeatForm: TypeAlias = "RepeatFormDict"
-RepeatFormDict = TypedDict("RepeatFormDict", {"repeat": "TurnsForm"}, total=False)
+RepeatFormDict = TypedDict("RepeatFormDict", {
+    "repeat": "TurnsForm",
+}, total=False)
 ResourceForm: TypeAlias = "ResourceFormDict"
-ResourceFormDict = TypedDict("ResourceFormDict", {"fencing": "bool | str", "resource": "str"}, total=False)
-Retry: TypeAlias = "Literal['envoy', 'grpc', 'haproxy', 'istio', 'istio_grpc', 'nginx', 'none', 'polly', 'resilience4j'] | RetryDict | RetryEnvoyDict"
-RetryDict = TypedDict("RetryDict", {"envoy": "RetryEnvoyDict", "grpc": "RetryEnvoyDict", "haproxy": "RetryEnvoyDict", "istio": "RetryEnvoyDict", "istio_grpc": "RetryEnvoyDict", "nginx": "RetryEnvoyDict", "polly": "RetryEnvoyDict", "resilience4j": "RetryEnvoyDict"}, total=False)
-RetryEnvoyBackoffDict = TypedDict("RetryEnvoyBackoffDict", {"factor": "Number | str", "initial": "Duration", "jitter": "Literal['decorrelated', 'equal', 'full', 'none'] | Number | str", "max": "Duration"}, total=False)
-RetryEnvoyDict = TypedDict("RetryEnvoyDict", {"attempts": "Integer | str", "backoff": "Literal['none'] | Duration | RetryEnvoyBackoffDict", "budget": "Literal['none'] | Budget", "on": "Sequence[Literal['connect_timeout', 'error', 'refused', 'reset', 'shed', 'timeout', 'unavailable']]", "retry_after": "bool | str", "server": "Literal['another', 'any', 'once', 'untried', 'usual']"}, total=False)
-RetryPatch: TypeAlias = "Literal['envoy', 'grpc', 'haproxy', 'istio', 'istio_grpc', 'nginx', 'none', 'polly', 'resilience4j'] | RetryPatchDict | RetryPatchEnvoyDict"
-RetryPatchDict = TypedDict("RetryPatchDict", {"envoy": "RetryPatchEnvoyDict | None", "grpc": "RetryPatchEnvoyDict | None", "haproxy": "RetryPatchEnvoyDict | None", "istio": "RetryPatchEnvoyDict | None", "istio_grpc": "RetryPatchEnvoyDict | None", "nginx": "RetryPatchEnvoyDict | None", "polly": "RetryPatchEnvoyDict | None", "resilience4j": "RetryPatchEnvoyDict | None"}, total=False)
-RetryPatchEnvoyBackoffDict = TypedDict("RetryPatchEnvoyBackoffDict", {"factor": "Number | str | None", "initial": "Duration | None", "jitter": "Literal['decorrelated', 'equal', 'full', 'none'] | Number | str | None", "max": "Duration | None"}, total=False)
-RetryPatchEnvoyDict = TypedDict("RetryPatchEnvoyDict", {"attempts": "Integer | str | None", "backoff": "Literal['none'] | Duration | RetryPatchEnvoyBackoffDict | None", "budget": "Literal['none'] | BudgetPatch | None", "on": "Sequence[Literal['connect_timeout', 'error', 'refused', 'reset', 'shed', 'timeout', 'unavailable']] | None", "retry_after": "bool | str | None", "server": "Literal['another', 'any', 'once', 'untried', 'usual'] | None"}, total=False)
+ResourceFormDict = TypedDict("ResourceFormDict", {
+    "fencing": "bool | str",
+    "resource": "str",
+}, total=False)
+Retry: TypeAlias = """Literal[
+        'envoy',
+        'grpc',
+        'haproxy',
+        'istio',
+        'istio_grpc',
+        'nginx',
+        'none',
+        'polly',
+        'resilience4j',
+    ] | RetryDict | RetryEnvoyDict"""
+RetryDict = TypedDict("RetryDict", {
+    "envoy": "RetryEnvoyDict",
+    "grpc": "RetryEnvoyDict",
+    "haproxy": "RetryEnvoyDict",
+    "istio": "RetryEnvoyDict",
+    "istio_grpc": "RetryEnvoyDict",
+    "nginx": "RetryEnvoyDict",
+    "polly": "RetryEnvoyDict",
+    "resilience4j": "RetryEnvoyDict",
+}, total=False)
+RetryEnvoyBackoffDict = TypedDict("RetryEnvoyBackoffDict", {
+    "factor": "Number | str",
+    "initial": "Duration",
+    "jitter": "Literal['decorrelated', 'equal', 'full', 'none'] | Number | str",
+    "max": "Duration",
+}, total=False)
+RetryEnvoyDict = TypedDict("RetryEnvoyDict", {
+    "attempts": "Integer | str",
+    "backoff": "Literal['none'] | Duration | RetryEnvoyBackoffDict",
+    "budget": "Literal['none'] | Budget",
+    "on": """Sequence[Literal[
+        'connect_timeout',
+        'error',
+        'refused',
+        'reset',
+        'shed',
+        'timeout',
+        'unavailable',
+    ]]""",
+    "retry_after": "bool | str",
+    "server": "Literal['another', 'any', 'once', 'untried', 'usual']",
+}, total=False)
+RetryPatch: TypeAlias = """Literal[
+        'envoy',
+        'grpc',
+        'haproxy',
+        'istio',
+        'istio_grpc',
+        'nginx',
+        'none',
+        'polly',
+        'resilience4j',
+    ] | RetryPatchDict | RetryPatchEnvoyDict"""
+RetryPatchDict = TypedDict("RetryPatchDict", {
+    "envoy": "RetryPatchEnvoyDict | None",
+    "grpc": "RetryPatchEnvoyDict | None",
+    "haproxy": "RetryPatchEnvoyDict | None",
+    "istio": "RetryPatchEnvoyDict | None",
+    "istio_grpc": "RetryPatchEnvoyDict | None",
+    "nginx": "RetryPatchEnvoyDict | None",
+    "polly": "RetryPatchEnvoyDict | None",
+    "resilience4j": "RetryPatchEnvoyDict | None",
+}, total=False)
+RetryPatchEnvoyBackoffDict = TypedDict("RetryPatchEnvoyBackoffDict", {
+    "factor": "Number | str | None",
+    "initial": "Duration | None",
+    "jitter": "Literal['decorrelated', 'equal', 'full', 'none'] | Number | str | None",
+    "max": "Duration | None",
+}, total=False)
+RetryPatchEnvoyDict = TypedDict("RetryPatchEnvoyDict", {
+    "attempts": "Integer | str | None",
+    "backoff": "Literal['none'] | Duration | RetryPatchEnvoyBackoffDict | None",
+    "budget": "Literal['none'] | BudgetPatch | None",
+    "on": """Sequence[Literal[
+        'connect_timeout',
+        'error',
+        'refused',
+        'reset',
+        'shed',
+        'timeout',
+        'unavailable',
+    ]] | None""",
+    "retry_after": "bool | str | None",
+    "server": "Literal['another', 'any', 'once', 'untried', 'usual'] | None",
+}, total=False)
 RingForm: TypeAlias = "RingFormDict"
-RingFormDict = TypedDict("RingFormDict", {"bandwidth": "str", "jitter": "Distribution", "latency": "Distribution", "loss": "Number | str", "sharing": "Literal['fair', 'first_come']", "vertices": "Integer | str"}, total=False)
+RingFormDict = TypedDict("RingFormDict", {
+    "bandwidth": "str",
+    "jitter": "Distribution",
+    "latency": "Distribution",
+    "loss": "Number | str",
+    "sharing": "Literal['fair', 'first_come']",
+    "vertices": "Integer | str",
+}, total=False)
 RingFormPatch: TypeAlias = "RingFormPatchDict"
-RingFormPatchDict = TypedDict("RingFormPatchDict", {"bandwidth": "str | None", "jitter": "DistributionPatch | None", "latency": "DistributionPatch | None", "loss": "Number | str | None", "sharing": "Literal['fair', 'first_come'] | None", "vertices": "Integer | str | None"}, total=False)
+RingFormPatchDict = TypedDict("RingFormPatchDict", {
+    "bandwidth": "str | None",
+    "jitter": "DistributionPatch | None",
+    "latency": "DistributionPatch | None",
+    "loss": "Number | str | None",
+    "sharing": "Literal['fair', 'first_come'] | None",
+    "vertices": "Integer | str | None",
+}, total=False)
 RolloutFormPatch: TypeAlias = "RolloutFormPatchDict"
-RolloutFormPatchDict = TypedDict("RolloutFormPatchDict", {"at": "Duration | None", "by": "StrategyPatch | None", "change": "Mapping[Any, Any] | None", "reshard": "RolloutFormPatchReshardDict | None", "rollback": "bool | str | None", "service": "str | None"}, total=False)
-RolloutFormPatchReshardDict = TypedDict("RolloutFormPatchReshardDict", {"batch": "Number | str | None", "chunk": "Number | str | None", "cpu": "Duration | None", "data": "Number | str | None", "dedicated": "Integer | str | None", "pause": "Duration | None", "rate": "str | None", "shards": "Integer | str | None"}, total=False)
-RolloutReshardDict = TypedDict("RolloutReshardDict", {"batch": "Number | str", "chunk": "Number | str", "cpu": "Duration", "data": "Number | str", "dedicated": "Integer | str", "pause": "Duration", "rate": "str", "shards": "Integer | str"}, total=False)
+RolloutFormPatchDict = TypedDict("RolloutFormPatchDict", {
+    "at": "Duration | None",
+    "by": "StrategyPatch | None",
+    "change": "Mapping[Any, Any] | None",
+    "reshard": "RolloutFormPatchReshardDict | None",
+    "rollback": "bool | str | None",
+    "service": "str | None",
+}, total=False)
+RolloutFormPatchReshardDict = TypedDict("RolloutFormPatchReshardDict", {
+    "batch": "Number | str | None",
+    "chunk": "Number | str | None",
+    "cpu": "Duration | None",
+    "data": "Number | str | None",
+    "dedicated": "Integer | str | None",
+    "pause": "Duration | None",
+    "rate": "str | None",
+    "shards": "Integer | str | None",
+}, total=False)
+RolloutReshardDict = TypedDict("RolloutReshardDict", {
+    "batch": "Number | str",
+    "chunk": "Number | str",
+    "cpu": "Duration",
+    "data": "Number | str",
+    "dedicated": "Integer | str",
+    "pause": "Duration",
+    "rate": "str",
+    "shards": "Integer | str",
+}, total=False)
 RunForm: TypeAlias = "RunFormDict"
-RunFormDict = TypedDict("RunFormDict", {"depth_limit": "Integer | str", "drain": "Duration", "duration": "Duration", "load": "Number | str", "max_in_flight": "Integer | str", "record": "Literal['all', 'none', 'sample'] | RecordForm", "replications": "Integer | str", "sampling": "Literal['always', 'auto', 'none']", "seed": "Integer | str", "warmup": "Literal['auto'] | Duration", "window": "Duration"}, total=False)
+RunFormDict = TypedDict("RunFormDict", {
+    "depth_limit": "Integer | str",
+    "drain": "Duration",
+    "duration": "Duration",
+    "load": "Number | str",
+    "max_in_flight": "Integer | str",
+    "record": "Literal['all', 'none', 'sample'] | RecordForm",
+    "replications": "Integer | str",
+    "sampling": "Literal['always', 'auto', 'none']",
+    "seed": "Integer | str",
+    "warmup": "Literal['auto'] | Duration",
+    "window": "Duration",
+}, total=False)
 RunFormVariant: TypeAlias = "RunFormVariantDict"
-RunFormVariantDict = TypedDict("RunFormVariantDict", {"depth_limit": "Integer | str | None", "drain": "Duration | None", "duration": "Duration | None", "load": "Number | str | None", "max_in_flight": "Integer | str | None", "record": "Literal['all', 'none', 'sample'] | RecordFormPatch | None", "sampling": "Literal['always', 'auto', 'none'] | None", "warmup": "Literal['auto'] | Duration | None", "window": "Duration | None"}, total=False)
+RunFormVariantDict = TypedDict("RunFormVariantDict", {
+    "depth_limit": "Integer | str | None",
+    "drain": "Duration | None",
+    "duration": "Duration | None",
+    "load": "Number | str | None",
+    "max_in_flight": "Integer | str | None",
+    "record": "Literal['all', 'none', 'sample'] | RecordFormPatch | None",
+    "sampling": "Literal['always', 'auto', 'none'] | None",
+    "warmup": "Literal['auto'] | Duration | None",
+    "window": "Duration | None",
+}, total=False)
 SagaForm: TypeAlias = "SagaFormDict"
-SagaFormDict = TypedDict("SagaFormDict", {"saga": "SagaSettingsForm"}, total=False)
+SagaFormDict = TypedDict("SagaFormDict", {
+    "saga": "SagaSettingsForm",
+}, total=False)
 SagaSettingsForm: TypeAlias = "SagaSettingsFormDict"
-SagaSettingsFormDict = TypedDict("SagaSettingsFormDict", {"attempts": "Integer | str", "backoff": "Duration", "by": "str", "log": "str", "stages": "Sequence[StageForm]"}, total=False)
+SagaSettingsFormDict = TypedDict("SagaSettingsFormDict", {
+    "attempts": "Integer | str",
+    "backoff": "Duration",
+    "by": "str",
+    "log": "str",
+    "stages": "Sequence[StageForm]",
+}, total=False)
 SameNodeForm: TypeAlias = "SameNodeFormDict"
-SameNodeFormDict = TypedDict("SameNodeFormDict", {"latency": "Distribution"}, total=False)
+SameNodeFormDict = TypedDict("SameNodeFormDict", {
+    "latency": "Distribution",
+}, total=False)
 SameNodeFormPatch: TypeAlias = "SameNodeFormPatchDict"
-SameNodeFormPatchDict = TypedDict("SameNodeFormPatchDict", {"latency": "DistributionPatch | None"}, total=False)
+SameNodeFormPatchDict = TypedDict("SameNodeFormPatchDict", {
+    "latency": "DistributionPatch | None",
+}, total=False)
 Scaler: TypeAlias = "Literal['none'] | str | ScalerDict | UserCode"
-ScalerDict = TypedDict("ScalerDict", {"keda": "ScalerKedaDict", "keda@2.17": "ScalerKedaDict", "knative": "ScalerKnativeDict", "knative@1.18": "ScalerKnativeDict", "kubernetes": "ScalerKubernetesDict", "kubernetes@1.35": "ScalerKubernetesDict", "lambda": "ScalerLambdaDict"}, total=False)
-ScalerKedaBehaviorDict = TypedDict("ScalerKedaBehaviorDict", {"scale_down": "ScalerKedaBehaviorScaleDownDict", "scale_up": "ScalerKedaBehaviorScaleDownDict"}, total=False)
-ScalerKedaBehaviorScaleDownDict = TypedDict("ScalerKedaBehaviorScaleDownDict", {"policies": "Sequence[ScalerKedaBehaviorScaleDownPoliciesItemDict]", "select_policy": "Literal['disabled', 'max', 'min']", "tolerance": "Number | str", "window": "Duration"}, total=False)
-ScalerKedaBehaviorScaleDownPoliciesItemDict = TypedDict("ScalerKedaBehaviorScaleDownPoliciesItemDict", {"period": "Duration", "type": "Literal['percent', 'pods']", "value": "Integer | str"}, total=False)
-ScalerKedaDict = TypedDict("ScalerKedaDict", {"activation": "Integer | str", "behavior": "ScalerKedaBehaviorDict", "cooldown": "Duration", "max": "Integer | str", "min": "Integer | str", "polling": "Duration", "queue": "Number | str"}, total=False)
-ScalerKnativeDict = TypedDict("ScalerKnativeDict", {"max": "Integer | str", "metric": "Literal['concurrency', 'rps']", "min": "Integer | str", "scale_down_delay": "Duration", "target": "Literal['none'] | Number | str", "utilization": "Number | str", "window": "Duration"}, total=False)
-ScalerKubernetesDict = TypedDict("ScalerKubernetesDict", {"behavior": "ScalerKedaBehaviorDict", "cpu": "Literal['none'] | Number | str", "max": "Integer | str", "min": "Integer | str", "queue": "Literal['none'] | Number | str", "requests": "Literal['none'] | str", "tolerance": "Number | str", "workers": "Literal['none'] | Number | str"}, total=False)
-ScalerLambdaDict = TypedDict("ScalerLambdaDict", {"idle": "Duration", "max": "Integer | str", "min": "Integer | str"}, total=False)
+ScalerDict = TypedDict("ScalerDict", {
+    "keda": "ScalerKedaDict",
+    "keda@2.17": "ScalerKedaDict",
+    "knative": "ScalerKnativeDict",
+    "knative@1.18": "ScalerKnativeDict",
+    "kubernetes": "ScalerKubernetesDict",
+    "kubernetes@1.35": "ScalerKubernetesDict",
+    "lambda": "ScalerLambdaDict",
+}, total=False)
+ScalerKedaBehaviorDict = TypedDict("ScalerKedaBehaviorDict", {
+    "scale_down": "ScalerKedaBehaviorScaleDownDict",
+    "scale_up": "ScalerKedaBehaviorScaleDownDict",
+}, total=False)
+ScalerKedaBehaviorScaleDownDict = TypedDict("ScalerKedaBehaviorScaleDownDict", {
+    "policies": "Sequence[ScalerKedaBehaviorScaleDownPoliciesItemDict]",
+    "select_policy": "Literal['disabled', 'max', 'min']",
+    "tolerance": "Number | str",
+    "window": "Duration",
+}, total=False)
+ScalerKedaBehaviorScaleDownPoliciesItemDict = TypedDict("ScalerKedaBehaviorScaleDownPoliciesItemDict", {
+    "period": "Duration",
+    "type": "Literal['percent', 'pods']",
+    "value": "Integer | str",
+}, total=False)
+ScalerKedaDict = TypedDict("ScalerKedaDict", {
+    "activation": "Integer | str",
+    "behavior": "ScalerKedaBehaviorDict",
+    "cooldown": "Duration",
+    "max": "Integer | str",
+    "min": "Integer | str",
+    "polling": "Duration",
+    "queue": "Number | str",
+}, total=False)
+ScalerKnativeDict = TypedDict("ScalerKnativeDict", {
+    "max": "Integer | str",
+    "metric": "Literal['concurrency', 'rps']",
+    "min": "Integer | str",
+    "scale_down_delay": "Duration",
+    "target": "Literal['none'] | Number | str",
+    "utilization": "Number | str",
+    "window": "Duration",
+}, total=False)
+ScalerKubernetesDict = TypedDict("ScalerKubernetesDict", {
+    "behavior": "ScalerKedaBehaviorDict",
+    "cpu": "Literal['none'] | Number | str",
+    "max": "Integer | str",
+    "min": "Integer | str",
+    "queue": "Literal['none'] | Number | str",
+    "requests": "Literal['none'] | str",
+    "tolerance": "Number | str",
+    "workers": "Literal['none'] | Number | str",
+}, total=False)
+ScalerLambdaDict = TypedDict("ScalerLambdaDict", {
+    "idle": "Duration",
+    "max": "Integer | str",
+    "min": "Integer | str",
+}, total=False)
 ScalerPatch: TypeAlias = "Literal['none'] | str | ScalerPatchDict | UserCode"
-ScalerPatchDict = TypedDict("ScalerPatchDict", {"keda": "ScalerPatchKedaDict | None", "keda@2.17": "ScalerPatchKedaDict | None", "knative": "ScalerPatchKnativeDict | None", "knative@1.18": "ScalerPatchKnativeDict | None", "kubernetes": "ScalerPatchKubernetesDict | None", "kubernetes@1.35": "ScalerPatchKubernetesDict | None", "lambda": "ScalerPatchLambdaDict | None"}, total=False)
-ScalerPatchKedaBehaviorDict = TypedDict("ScalerPatchKedaBehaviorDict", {"scale_down": "ScalerPatchKedaBehaviorScaleDownDict | None", "scale_up": "ScalerPatchKedaBehaviorScaleDownDict | None"}, total=False)
-ScalerPatchKedaBehaviorScaleDownDict = TypedDict("ScalerPatchKedaBehaviorScaleDownDict", {"policies": "Sequence[ScalerKedaBehaviorScaleDownPoliciesItemDict] | None", "select_policy": "Literal['disabled', 'max', 'min'] | None", "tolerance": "Number | str | None", "window": "Duration | None"}, total=False)
-ScalerPatchKedaDict = TypedDict("ScalerPatchKedaDict", {"activation": "Integer | str | None", "behavior": "ScalerPatchKedaBehaviorDict | None", "cooldown": "Duration | None", "max": "Integer | str | None", "min": "Integer | str | None", "polling": "Duration | None", "queue": "Number | str | None"}, total=False)
-ScalerPatchKnativeDict = TypedDict("ScalerPatchKnativeDict", {"max": "Integer | str | None", "metric": "Literal['concurrency', 'rps'] | None", "min": "Integer | str | None", "scale_down_delay": "Duration | None", "target": "Literal['none'] | Number | str | None", "utilization": "Number | str | None", "window": "Duration | None"}, total=False)
-ScalerPatchKubernetesDict = TypedDict("ScalerPatchKubernetesDict", {"behavior": "ScalerPatchKedaBehaviorDict | None", "cpu": "Literal['none'] | Number | str | None", "max": "Integer | str | None", "min": "Integer | str | None", "queue": "Literal['none'] | Number | str | None", "requests": "Literal['none'] | str | None", "tolerance": "Number | str | None", "workers": "Literal['none'] | Number | str | None"}, total=False)
-ScalerPatchLambdaDict = TypedDict("ScalerPatchLambdaDict", {"idle": "Duration | None", "max": "Integer | str | None", "min": "Integer | str | None"}, total=False)
+ScalerPatchDict = TypedDict("ScalerPatchDict", {
+    "keda": "ScalerPatchKedaDict | None",
+    "keda@2.17": "ScalerPatchKedaDict | None",
+    "knative": "ScalerPatchKnativeDict | None",
+    "knative@1.18": "ScalerPatchKnativeDict | None",
+    "kubernetes": "ScalerPatchKubernetesDict | None",
+    "kubernetes@1.35": "ScalerPatchKubernetesDict | None",
+    "lambda": "ScalerPatchLambdaDict | None",
+}, total=False)
+ScalerPatchKedaBehaviorDict = TypedDict("ScalerPatchKedaBehaviorDict", {
+    "scale_down": "ScalerPatchKedaBehaviorScaleDownDict | None",
+    "scale_up": "ScalerPatchKedaBehaviorScaleDownDict | None",
+}, total=False)
+ScalerPatchKedaBehaviorScaleDownDict = TypedDict("ScalerPatchKedaBehaviorScaleDownDict", {
+    "policies": "Sequence[ScalerKedaBehaviorScaleDownPoliciesItemDict] | None",
+    "select_policy": "Literal['disabled', 'max', 'min'] | None",
+    "tolerance": "Number | str | None",
+    "window": "Duration | None",
+}, total=False)
+ScalerPatchKedaDict = TypedDict("ScalerPatchKedaDict", {
+    "activation": "Integer | str | None",
+    "behavior": "ScalerPatchKedaBehaviorDict | None",
+    "cooldown": "Duration | None",
+    "max": "Integer | str | None",
+    "min": "Integer | str | None",
+    "polling": "Duration | None",
+    "queue": "Number | str | None",
+}, total=False)
+ScalerPatchKnativeDict = TypedDict("ScalerPatchKnativeDict", {
+    "max": "Integer | str | None",
+    "metric": "Literal['concurrency', 'rps'] | None",
+    "min": "Integer | str | None",
+    "scale_down_delay": "Duration | None",
+    "target": "Literal['none'] | Number | str | None",
+    "utilization": "Number | str | None",
+    "window": "Duration | None",
+}, total=False)
+ScalerPatchKubernetesDict = TypedDict("ScalerPatchKubernetesDict", {
+    "behavior": "ScalerPatchKedaBehaviorDict | None",
+    "cpu": "Literal['none'] | Number | str | None",
+    "max": "Integer | str | None",
+    "min": "Integer | str | None",
+    "queue": "Literal['none'] | Number | str | None",
+    "requests": "Literal['none'] | str | None",
+    "tolerance": "Number | str | None",
+    "workers": "Literal['none'] | Number | str | None",
+}, total=False)
+ScalerPatchLambdaDict = TypedDict("ScalerPatchLambdaDict", {
+    "idle": "Duration | None",
+    "max": "Integer | str | None",
+    "min": "Integer | str | None",
+}, total=False)
 ScatterForm: TypeAlias = "ScatterFormDict"
-ScatterFormDict = TypedDict("ScatterFormDict", {"balance": "Balance", "balance_by": "Literal['connection', 'request']", "breaker": "Breaker", "by": "str", "cache": "Cache", "deadline": "Literal['none'] | Duration", "eject": "Eject", "filters": "Filters", "health": "Health", "hedge": "Hedge", "keys": "Integer | str", "limit": "Limit", "locality": "Locality", "mirror": "Literal['none'] | MirrorForm", "need": "Literal['all'] | Integer | str | Number", "on_timeout": "Literal['abandon', 'cancel']", "optional": "bool | str", "rest": "Literal['cancel', 'continue', 'wait']", "retry": "Retry", "scatter": "str", "steps": "Sequence[Step]", "stick": "Stick", "subset": "Subset", "table": "str", "timeout": "Literal['none'] | Duration", "transport": "Transport"}, total=False)
+ScatterFormDict = TypedDict("ScatterFormDict", {
+    "balance": "Balance",
+    "balance_by": "Literal['connection', 'request']",
+    "breaker": "Breaker",
+    "by": "str",
+    "cache": "Cache",
+    "deadline": "Literal['none'] | Duration",
+    "eject": "Eject",
+    "filters": "Filters",
+    "health": "Health",
+    "hedge": "Hedge",
+    "keys": "Integer | str",
+    "limit": "Limit",
+    "locality": "Locality",
+    "mirror": "Literal['none'] | MirrorForm",
+    "need": "Literal['all'] | Integer | str | Number",
+    "on_timeout": "Literal['abandon', 'cancel']",
+    "optional": "bool | str",
+    "rest": "Literal['cancel', 'continue', 'wait']",
+    "retry": "Retry",
+    "scatter": "str",
+    "steps": "Sequence[Step]",
+    "stick": "Stick",
+    "subset": "Subset",
+    "table": "str",
+    "timeout": "Literal['none'] | Duration",
+    "transport": "Transport",
+}, total=False)
 Scheduler: TypeAlias = "SchedulerDict"
-SchedulerDict = TypedDict("SchedulerDict", {"at_once": "Integer | str", "slice": "Duration"}, total=False)
+SchedulerDict = TypedDict("SchedulerDict", {
+    "at_once": "Integer | str",
+    "slice": "Duration",
+}, total=False)
 SchedulerPatch: TypeAlias = "SchedulerPatchDict"
-SchedulerPatchDict = TypedDict("SchedulerPatchDict", {"at_once": "Integer | str | None", "slice": "Duration | None"}, total=False)
+SchedulerPatchDict = TypedDict("SchedulerPatchDict", {
+    "at_once": "Integer | str | None",
+    "slice": "Duration | None",
+}, total=False)
 SelectForm: TypeAlias = "SelectFormDict"
-SelectFormDict = TypedDict("SelectFormDict", {"select": "SelectingForm"}, total=False)
+SelectFormDict = TypedDict("SelectFormDict", {
+    "select": "SelectingForm",
+}, total=False)
 SelectingForm: TypeAlias = "SelectingFormDict"
-SelectingFormDict = TypedDict("SelectingFormDict", {"else": "Sequence[Step]", "reply": "bool | str", "send": "str | Sequence[str]", "timeout": "Duration"}, total=False)
+SelectingFormDict = TypedDict("SelectingFormDict", {
+    "else": "Sequence[Step]",
+    "reply": "bool | str",
+    "send": "str | Sequence[str]",
+    "timeout": "Duration",
+}, total=False)
 SendForm: TypeAlias = "SendFormDict"
-SendFormDict = TypedDict("SendFormDict", {"reply": "bool | str", "send": "str"}, total=False)
-ServiceBatchDict = TypedDict("ServiceBatchDict", {"each": "Duration", "size": "Integer | str", "takes": "Distribution", "wait": "Duration"}, total=False)
-ServiceConcurrencyDict = TypedDict("ServiceConcurrencyDict", {"threads": "ServiceConcurrencyThreadsDict"}, total=False)
-ServiceConcurrencyThreadsDict = TypedDict("ServiceConcurrencyThreadsDict", {"queue": "Integer | str", "workers": "Integer | str"}, total=False)
-ServiceConsumeEntryDict = TypedDict("ServiceConsumeEntryDict", {"assignor": "Literal['CooperativeStickyAssignor', 'RangeAssignor', 'classic', 'consumer', 'cooperative', 'cooperative-sticky', 'org.apache.kafka.clients.consumer.CooperativeStickyAssignor', 'org.apache.kafka.clients.consumer.RangeAssignor', 'range']", "commit": "Literal['after', 'auto', 'before', 'false', 'manual', 'true']", "commit_interval": "Duration", "consumers": "Integer | str", "endpoint": "str", "failed": "Literal['discard', 'requeue']", "group": "str", "heartbeat": "Duration", "max_poll_interval": "Duration", "max_poll_records": "Integer | str", "prefetch": "Integer | str", "reset": "Literal['earliest', 'latest']", "retries": "Integer | str", "session_timeout": "Duration", "static": "bool | str", "window": "ServiceConsumeEntryWindowDict"}, total=False)
-ServiceConsumeEntryWindowDict = TypedDict("ServiceConsumeEntryWindowDict", {"grace": "Duration", "idle": "Literal['none'] | Duration", "size": "Duration"}, total=False)
-ServiceCoreContentionDict = TypedDict("ServiceCoreContentionDict", {"above": "Number | str", "each": "Number | str", "single_core": "Number | str"}, total=False)
-ServiceDisruptionBudgetDict = TypedDict("ServiceDisruptionBudgetDict", {"max_unavailable": "Number | str | Integer", "min_available": "Number | str | Integer"}, total=False)
+SendFormDict = TypedDict("SendFormDict", {
+    "reply": "bool | str",
+    "send": "str",
+}, total=False)
+ServiceBatchDict = TypedDict("ServiceBatchDict", {
+    "each": "Duration",
+    "size": "Integer | str",
+    "takes": "Distribution",
+    "wait": "Duration",
+}, total=False)
+ServiceConcurrencyDict = TypedDict("ServiceConcurrencyDict", {
+    "threads": "ServiceConcurrencyThreadsDict",
+}, total=False)
+ServiceConcurrencyThreadsDict = TypedDict("ServiceConcurrencyThreadsDict", {
+    "queue": "Integer | str",
+    "workers": "Integer | str",
+}, total=False)
+ServiceConsumeEntryDict = TypedDict("ServiceConsumeEntryDict", {
+    "assignor": """Literal[
+        'CooperativeStickyAssignor',
+        'RangeAssignor',
+        'classic',
+        'consumer',
+        'cooperative',
+        'cooperative-sticky',
+        'org.apache.kafka.clients.consumer.CooperativeStickyAssignor',
+        'org.apache.kafka.clients.consumer.RangeAssignor',
+        'range',
+    ]""",
+    "commit": "Literal['after', 'auto', 'before', 'false', 'manual', 'true']",
+    "commit_interval": "Duration",
+    "consumers": "Integer | str",
+    "endpoint": "str",
+    "failed": "Literal['discard', 'requeue']",
+    "group": "str",
+    "heartbeat": "Duration",
+    "max_poll_interval": "Duration",
+    "max_poll_records": "Integer | str",
+    "prefetch": "Integer | str",
+    "reset": "Literal['earliest', 'latest']",
+    "retries": "Integer | str",
+    "session_timeout": "Duration",
+    "static": "bool | str",
+    "window": "ServiceConsumeEntryWindowDict",
+}, total=False)
+ServiceConsumeEntryWindowDict = TypedDict("ServiceConsumeEntryWindowDict", {
+    "grace": "Duration",
+    "idle": "Literal['none'] | Duration",
+    "size": "Duration",
+}, total=False)
+ServiceCoreContentionDict = TypedDict("ServiceCoreContentionDict", {
+    "above": "Number | str",
+    "each": "Number | str",
+    "single_core": "Number | str",
+}, total=False)
+ServiceDisruptionBudgetDict = TypedDict("ServiceDisruptionBudgetDict", {
+    "max_unavailable": "Number | str | Integer",
+    "min_available": "Number | str | Integer",
+}, total=False)
 ServiceFormPatch: TypeAlias = "ServiceFormPatchDict"
-ServiceFormPatchBatchDict = TypedDict("ServiceFormPatchBatchDict", {"each": "Duration | None", "size": "Integer | str | None", "takes": "DistributionPatch | None", "wait": "Duration | None"}, total=False)
-ServiceFormPatchConcurrencyDict = TypedDict("ServiceFormPatchConcurrencyDict", {"threads": "ServiceFormPatchConcurrencyThreadsDict | None"}, total=False)
-ServiceFormPatchConcurrencyThreadsDict = TypedDict("ServiceFormPatchConcurrencyThreadsDict", {"queue": "Integer | str | None", "workers": "Integer | str | None"}, total=False)
-ServiceFormPatchConsumeEntryDict = TypedDict("ServiceFormPatchConsumeEntryDict", {"assignor": "Literal['CooperativeStickyAssignor', 'RangeAssignor', 'classic', 'consumer', 'cooperative', 'cooperative-sticky', 'org.apache.kafka.clients.consumer.CooperativeStickyAssignor', 'org.apache.kafka.clients.consumer.RangeAssignor', 'range'] | None", "commit": "Literal['after', 'auto', 'before', 'false', 'manual', 'true'] | None", "commit_interval": "Duration | None", "consumers": "Integer | str | None", "endpoint": "str | None", "failed": "Literal['discard', 'requeue'] | None", "group": "str | None", "heartbeat": "Duration | None", "max_poll_interval": "Duration | None", "max_poll_records": "Integer | str | None", "prefetch": "Integer | str | None", "reset": "Literal['earliest', 'latest'] | None", "retries": "Integer | str | None", "session_timeout": "Duration | None", "static": "bool | str | None", "window": "ServiceFormPatchConsumeEntryWindowDict | None"}, total=False)
-ServiceFormPatchConsumeEntryWindowDict = TypedDict("ServiceFormPatchConsumeEntryWindowDict", {"grace": "Duration | None", "idle": "Literal['none'] | Duration | None", "size": "Duration | None"}, total=False)
-ServiceFormPatchCoreContentionDict = TypedDict("ServiceFormPatchCoreContentionDict", {"above": "Number | str | None", "each": "Number | str | None", "single_core": "Number | str | None"}, total=False)
-ServiceFormPatchDict = TypedDict("ServiceFormPatchDict", {"accept_cpu": "Duration | None", "autoscale": "ScalerPatch | None", "backlog": "Integer | str | None", "batch": "ServiceFormPatchBatchDict | None", "calls": "Mapping[Any, CallPolicyFormPatch | None] | None", "channels": "Mapping[Any, ChannelFormPatch | None] | None", "concurrency": "Literal['event_loop', 'goroutines'] | ServiceFormPatchConcurrencyDict | None", "consume": "Mapping[Any, ServiceFormPatchConsumeEntryDict | None] | None", "core_contention": "ServiceFormPatchCoreContentionDict | None", "cores": "Number | str | CgroupPatch | None", "cpu": "DistributionPatch | None", "cpu_scale": "Number | str | None", "cpu_share": "Number | str | None", "cpu_wait": "Number | str | None", "disruption_budget": "ServiceFormPatchDisruptionBudgetDict | None", "drain": "Duration | None", "endpoints": "Mapping[Any, EndpointPatch | None] | None", "fail": "Number | str | None", "instances": "Integer | str | None", "io": "DistributionPatch | None", "io_scale": "Number | str | None", "keep_alive": "Literal['none'] | Duration | None", "leader_elected": "ElectedFormPatch | None", "limit": "LimitsPatch | None", "liveness_probe": "Literal['none'] | ServiceFormPatchLivenessProbeDict | None", "max_connection_age": "Literal['none'] | Duration | None", "max_connections": "Integer | str | None", "max_requests_per_connection": "Integer | str | None", "memory": "ServiceFormPatchMemoryDict | None", "message_cpu": "Duration | None", "nodes": "str | Sequence[str] | None", "process": "ProcessPatch | None", "readiness_probe": "Literal['none'] | ServiceFormPatchReadinessProbeDict | None", "registry": "Literal['none'] | RegistryPatch | None", "request": "Number | str | None", "response": "Number | str | None", "scheduler": "Literal['cpython', 'cpython@3.13', 'go', 'go@1.24', 'go@1.25', 'linux', 'linux@6.6', 'none'] | ServiceFormPatchSchedulerDict | SchedulerPatch | None", "shards": "Integer | str | ShardingPatch | None", "slowdown": "Sequence[ServiceSlowdownItemDict] | None", "slowdown_counts": "Literal['all', 'running'] | None", "spare": "Integer | str | None", "speed_variation": "ServiceFormPatchSpeedVariationDict | None", "start": "ServiceFormPatchStartDict | None", "startup_probe": "Literal['none'] | ServiceFormPatchLivenessProbeDict | None", "steps": "Sequence[Step] | None", "stop": "ServiceFormPatchStopDict | None", "workers": "Mapping[Any, WorkersFormPatch | None] | None", "zone": "str | None"}, total=False)
-ServiceFormPatchDisruptionBudgetDict = TypedDict("ServiceFormPatchDisruptionBudgetDict", {"max_unavailable": "Number | str | Integer | None", "min_available": "Number | str | Integer | None"}, total=False)
-ServiceFormPatchLivenessProbeDict = TypedDict("ServiceFormPatchLivenessProbeDict", {"endpoint": "Literal['none'] | str | None", "failures": "Integer | str | None", "initial_delay": "Duration | None", "period": "Duration | None", "timeout": "Duration | None"}, total=False)
-ServiceFormPatchMemoryDict = TypedDict("ServiceFormPatchMemoryDict", {"base": "Number | str | None", "limit": "Number | str | None", "per_request": "Number | str | None"}, total=False)
-ServiceFormPatchReadinessProbeDict = TypedDict("ServiceFormPatchReadinessProbeDict", {"endpoint": "Literal['none'] | str | None", "failures": "Integer | str | None", "initial_delay": "Duration | None", "period": "Duration | None", "successes": "Integer | str | None", "timeout": "Duration | None"}, total=False)
-ServiceFormPatchSchedulerDict = TypedDict("ServiceFormPatchSchedulerDict", {"cpython": "SchedulerPatch | None", "cpython@3.13": "SchedulerPatch | None", "go": "SchedulerPatch | None", "go@1.24": "SchedulerPatch | None", "go@1.25": "SchedulerPatch | None", "linux": "SchedulerPatch | None", "linux@6.6": "SchedulerPatch | None"}, total=False)
-ServiceFormPatchSpeedVariationDict = TypedDict("ServiceFormPatchSpeedVariationDict", {"cv": "Number | str | None", "over": "Duration | None"}, total=False)
-ServiceFormPatchStartDict = TypedDict("ServiceFormPatchStartDict", {"boot": "DistributionPatch | None", "boot_cpu": "DistributionPatch | None", "boot_threads": "Integer | str | None", "warm_up": "ServiceFormPatchStartWarmUpDict | None"}, total=False)
-ServiceFormPatchStartWarmUpDict = TypedDict("ServiceFormPatchStartWarmUpDict", {"for": "DistributionPatch | None", "requests": "Integer | str | None", "speed": "Number | str | None"}, total=False)
-ServiceFormPatchStopDict = TypedDict("ServiceFormPatchStopDict", {"grace": "Duration | None", "on_sigterm": "Literal['exit', 'finish', 'ignore'] | None", "pre_stop": "Duration | None"}, total=False)
-ServiceLivenessProbeDict = TypedDict("ServiceLivenessProbeDict", {"endpoint": "Literal['none'] | str", "failures": "Integer | str", "initial_delay": "Duration", "period": "Duration", "timeout": "Duration"}, total=False)
-ServiceMemoryDict = TypedDict("ServiceMemoryDict", {"base": "Number | str", "limit": "Number | str", "per_request": "Number | str"}, total=False)
-ServiceReadinessProbeDict = TypedDict("ServiceReadinessProbeDict", {"endpoint": "Literal['none'] | str", "failures": "Integer | str", "initial_delay": "Duration", "period": "Duration", "successes": "Integer | str", "timeout": "Duration"}, total=False)
-ServiceSchedulerDict = TypedDict("ServiceSchedulerDict", {"cpython": "Scheduler", "cpython@3.13": "Scheduler", "go": "Scheduler", "go@1.24": "Scheduler", "go@1.25": "Scheduler", "linux": "Scheduler", "linux@6.6": "Scheduler"}, total=False)
-ServiceSlowdownItemDict = TypedDict("ServiceSlowdownItemDict", {"requests": "Integer | str", "times": "Number | str"}, total=False)
-ServiceSpeedVariationDict = TypedDict("ServiceSpeedVariationDict", {"cv": "Number | str", "over": "Duration"}, total=False)
-ServiceStartDict = TypedDict("ServiceStartDict", {"boot": "Distribution", "boot_cpu": "Distribution", "boot_threads": "Integer | str", "warm_up": "ServiceStartWarmUpDict"}, total=False)
-ServiceStartWarmUpDict = TypedDict("ServiceStartWarmUpDict", {"for": "Distribution", "requests": "Integer | str", "speed": "Number | str"}, total=False)
-ServiceStopDict = TypedDict("ServiceStopDict", {"grace": "Duration", "on_sigterm": "Literal['exit', 'finish', 'ignore']", "pre_stop": "Duration"}, total=False)
+ServiceFormPatchBatchDict = TypedDict("ServiceFormPatchBatchDict", {
+    "each": "Duration | None",
+    "size": "Integer | str | None",
+    "takes": "DistributionPatch | None",
+    "wait": "Duration | None",
+}, total=False)
+ServiceFormPatchConcurrencyDict = TypedDict("ServiceFormPatchConcurrencyDict", {
+    "threads": "ServiceFormPatchConcurrencyThreadsDict | None",
+}, total=False)
+ServiceFormPatchConcurrencyThreadsDict = TypedDict("ServiceFormPatchConcurrencyThreadsDict", {
+    "queue": "Integer | str | None",
+    "workers": "Integer | str | None",
+}, total=False)
+ServiceFormPatchConsumeEntryDict = TypedDict("ServiceFormPatchConsumeEntryDict", {
+    "assignor": """Literal[
+        'CooperativeStickyAssignor',
+        'RangeAssignor',
+        'classic',
+        'consumer',
+        'cooperative',
+        'cooperative-sticky',
+        'org.apache.kafka.clients.consumer.CooperativeStickyAssignor',
+        'org.apache.kafka.clients.consumer.RangeAssignor',
+        'range',
+    ] | None""",
+    "commit": "Literal['after', 'auto', 'before', 'false', 'manual', 'true'] | None",
+    "commit_interval": "Duration | None",
+    "consumers": "Integer | str | None",
+    "endpoint": "str | None",
+    "failed": "Literal['discard', 'requeue'] | None",
+    "group": "str | None",
+    "heartbeat": "Duration | None",
+    "max_poll_interval": "Duration | None",
+    "max_poll_records": "Integer | str | None",
+    "prefetch": "Integer | str | None",
+    "reset": "Literal['earliest', 'latest'] | None",
+    "retries": "Integer | str | None",
+    "session_timeout": "Duration | None",
+    "static": "bool | str | None",
+    "window": "ServiceFormPatchConsumeEntryWindowDict | None",
+}, total=False)
+ServiceFormPatchConsumeEntryWindowDict = TypedDict("ServiceFormPatchConsumeEntryWindowDict", {
+    "grace": "Duration | None",
+    "idle": "Literal['none'] | Duration | None",
+    "size": "Duration | None",
+}, total=False)
+ServiceFormPatchCoreContentionDict = TypedDict("ServiceFormPatchCoreContentionDict", {
+    "above": "Number | str | None",
+    "each": "Number | str | None",
+    "single_core": "Number | str | None",
+}, total=False)
+ServiceFormPatchDict = TypedDict("ServiceFormPatchDict", {
+    "accept_cpu": "Duration | None",
+    "autoscale": "ScalerPatch | None",
+    "backlog": "Integer | str | None",
+    "batch": "ServiceFormPatchBatchDict | None",
+    "calls": "Mapping[Any, CallPolicyFormPatch | None] | None",
+    "channels": "Mapping[Any, ChannelFormPatch | None] | None",
+    "concurrency": "Literal['event_loop', 'goroutines'] | ServiceFormPatchConcurrencyDict | None",
+    "consume": "Mapping[Any, ServiceFormPatchConsumeEntryDict | None] | None",
+    "core_contention": "ServiceFormPatchCoreContentionDict | None",
+    "cores": "Number | str | CgroupPatch | None",
+    "cpu": "DistributionPatch | None",
+    "cpu_scale": "Number | str | None",
+    "cpu_share": "Number | str | None",
+    "cpu_wait": "Number | str | None",
+    "disruption_budget": "ServiceFormPatchDisruptionBudgetDict | None",
+    "drain": "Duration | None",
+    "endpoints": "Mapping[Any, EndpointPatch | None] | None",
+    "fail": "Number | str | None",
+    "instances": "Integer | str | None",
+    "io": "DistributionPatch | None",
+    "io_scale": "Number | str | None",
+    "keep_alive": "Literal['none'] | Duration | None",
+    "leader_elected": "ElectedFormPatch | None",
+    "limit": "LimitsPatch | None",
+    "liveness_probe": "Literal['none'] | ServiceFormPatchLivenessProbeDict | None",
+    "max_connection_age": "Literal['none'] | Duration | None",
+    "max_connections": "Integer | str | None",
+    "max_requests_per_connection": "Integer | str | None",
+    "memory": "ServiceFormPatchMemoryDict | None",
+    "message_cpu": "Duration | None",
+    "nodes": "str | Sequence[str] | None",
+    "process": "ProcessPatch | None",
+    "readiness_probe": "Literal['none'] | ServiceFormPatchReadinessProbeDict | None",
+    "registry": "Literal['none'] | RegistryPatch | None",
+    "request": "Number | str | None",
+    "response": "Number | str | None",
+    "scheduler": """Literal[
+        'cpython',
+        'cpython@3.13',
+        'go',
+        'go@1.24',
+        'go@1.25',
+        'linux',
+        'linux@6.6',
+        'none',
+    ] | ServiceFormPatchSchedulerDict | SchedulerPatch | None""",
+    "shards": "Integer | str | ShardingPatch | None",
+    "slowdown": "Sequence[ServiceSlowdownItemDict] | None",
+    "slowdown_counts": "Literal['all', 'running'] | None",
+    "spare": "Integer | str | None",
+    "speed_variation": "ServiceFormPatchSpeedVariationDict | None",
+    "start": "ServiceFormPatchStartDict | None",
+    "startup_probe": "Literal['none'] | ServiceFormPatchLivenessProbeDict | None",
+    "steps": "Sequence[Step] | None",
+    "stop": "ServiceFormPatchStopDict | None",
+    "workers": "Mapping[Any, WorkersFormPatch | None] | None",
+    "zone": "str | None",
+}, total=False)
+ServiceFormPatchDisruptionBudgetDict = TypedDict("ServiceFormPatchDisruptionBudgetDict", {
+    "max_unavailable": "Number | str | Integer | None",
+    "min_available": "Number | str | Integer | None",
+}, total=False)
+ServiceFormPatchLivenessProbeDict = TypedDict("ServiceFormPatchLivenessProbeDict", {
+    "endpoint": "Literal['none'] | str | None",
+    "failures": "Integer | str | None",
+    "initial_delay": "Duration | None",
+    "period": "Duration | None",
+    "timeout": "Duration | None",
+}, total=False)
+ServiceFormPatchMemoryDict = TypedDict("ServiceFormPatchMemoryDict", {
+    "base": "Number | str | None",
+    "limit": "Number | str | None",
+    "per_request": "Number | str | None",
+}, total=False)
+ServiceFormPatchReadinessProbeDict = TypedDict("ServiceFormPatchReadinessProbeDict", {
+    "endpoint": "Literal['none'] | str | None",
+    "failures": "Integer | str | None",
+    "initial_delay": "Duration | None",
+    "period": "Duration | None",
+    "successes": "Integer | str | None",
+    "timeout": "Duration | None",
+}, total=False)
+ServiceFormPatchSchedulerDict = TypedDict("ServiceFormPatchSchedulerDict", {
+    "cpython": "SchedulerPatch | None",
+    "cpython@3.13": "SchedulerPatch | None",
+    "go": "SchedulerPatch | None",
+    "go@1.24": "SchedulerPatch | None",
+    "go@1.25": "SchedulerPatch | None",
+    "linux": "SchedulerPatch | None",
+    "linux@6.6": "SchedulerPatch | None",
+}, total=False)
+ServiceFormPatchSpeedVariationDict = TypedDict("ServiceFormPatchSpeedVariationDict", {
+    "cv": "Number | str | None",
+    "over": "Duration | None",
+}, total=False)
+ServiceFormPatchStartDict = TypedDict("ServiceFormPatchStartDict", {
+    "boot": "DistributionPatch | None",
+    "boot_cpu": "DistributionPatch | None",
+    "boot_threads": "Integer | str | None",
+    "warm_up": "ServiceFormPatchStartWarmUpDict | None",
+}, total=False)
+ServiceFormPatchStartWarmUpDict = TypedDict("ServiceFormPatchStartWarmUpDict", {
+    "for": "DistributionPatch | None",
+    "requests": "Integer | str | None",
+    "speed": "Number | str | None",
+}, total=False)
+ServiceFormPatchStopDict = TypedDict("ServiceFormPatchStopDict", {
+    "grace": "Duration | None",
+    "on_sigterm": "Literal['exit', 'finish', 'ignore'] | None",
+    "pre_stop": "Duration | None",
+}, total=False)
+ServiceLivenessProbeDict = TypedDict("ServiceLivenessProbeDict", {
+    "endpoint": "Literal['none'] | str",
+    "failures": "Integer | str",
+    "initial_delay": "Duration",
+    "period": "Duration",
+    "timeout": "Duration",
+}, total=False)
+ServiceMemoryDict = TypedDict("ServiceMemoryDict", {
+    "base": "Number | str",
+    "limit": "Number | str",
+    "per_request": "Number | str",
+}, total=False)
+ServiceReadinessProbeDict = TypedDict("ServiceReadinessProbeDict", {
+    "endpoint": "Literal['none'] | str",
+    "failures": "Integer | str",
+    "initial_delay": "Duration",
+    "period": "Duration",
+    "successes": "Integer | str",
+    "timeout": "Duration",
+}, total=False)
+ServiceSchedulerDict = TypedDict("ServiceSchedulerDict", {
+    "cpython": "Scheduler",
+    "cpython@3.13": "Scheduler",
+    "go": "Scheduler",
+    "go@1.24": "Scheduler",
+    "go@1.25": "Scheduler",
+    "linux": "Scheduler",
+    "linux@6.6": "Scheduler",
+}, total=False)
+ServiceSlowdownItemDict = TypedDict("ServiceSlowdownItemDict", {
+    "requests": "Integer | str",
+    "times": "Number | str",
+}, total=False)
+ServiceSpeedVariationDict = TypedDict("ServiceSpeedVariationDict", {
+    "cv": "Number | str",
+    "over": "Duration",
+}, total=False)
+ServiceStartDict = TypedDict("ServiceStartDict", {
+    "boot": "Distribution",
+    "boot_cpu": "Distribution",
+    "boot_threads": "Integer | str",
+    "warm_up": "ServiceStartWarmUpDict",
+}, total=False)
+ServiceStartWarmUpDict = TypedDict("ServiceStartWarmUpDict", {
+    "for": "Distribution",
+    "requests": "Integer | str",
+    "speed": "Number | str",
+}, total=False)
+ServiceStopDict = TypedDict("ServiceStopDict", {
+    "grace": "Duration",
+    "on_sigterm": "Literal['exit', 'finish', 'ignore']",
+    "pre_stop": "Duration",
+}, total=False)
 Sharding: TypeAlias = "ShardingDict"
-ShardingDict = TypedDict("ShardingDict", {"by": "Literal['directory', 'modulo', 'range', 'ring']", "count": "Integer | str", "dedicated": "Integer | str", "points": "Integer | str"}, total=False)
+ShardingDict = TypedDict("ShardingDict", {
+    "by": "Literal['directory', 'modulo', 'range', 'ring']",
+    "count": "Integer | str",
+    "dedicated": "Integer | str",
+    "points": "Integer | str",
+}, total=False)
 ShardingPatch: TypeAlias = "ShardingPatchDict"
-ShardingPatchDict = TypedDict("ShardingPatchDict", {"by": "Literal['directory', 'modulo', 'range', 'ring'] | None", "count": "Integer | str | None", "dedicated": "Integer | str | None", "points": "Integer | str | None"}, total=False)
+ShardingPatchDict = TypedDict("ShardingPatchDict", {
+    "by": "Literal['directory', 'modulo', 'range', 'ring'] | None",
+    "count": "Integer | str | None",
+    "dedicated": "Integer | str | None",
+    "points": "Integer | str | None",
+}, total=False)
 SloForm: TypeAlias = "SloFormDict"
-SloFormDict = TypedDict("SloFormDict", {"availability": "Number | str", "latency": "Duration"}, total=False)
+SloFormDict = TypedDict("SloFormDict", {
+    "availability": "Number | str",
+    "latency": "Duration",
+}, total=False)
 SloFormPatch: TypeAlias = "SloFormPatchDict"
-SloFormPatchDict = TypedDict("SloFormPatchDict", {"availability": "Number | str | None", "latency": "Duration | None"}, total=False)
+SloFormPatchDict = TypedDict("SloFormPatchDict", {
+    "availability": "Number | str | None",
+    "latency": "Duration | None",
+}, total=False)
 Sqs: TypeAlias = "SqsDict"
-SqsDict = TypedDict("SqsDict", {"nodes": "str | Sequence[str]", "queues": "Mapping[Any, SqsQueuesEntryDict]"}, total=False)
+SqsDict = TypedDict("SqsDict", {
+    "nodes": "str | Sequence[str]",
+    "queues": "Mapping[Any, SqsQueuesEntryDict]",
+}, total=False)
 SqsPatch: TypeAlias = "SqsPatchDict"
-SqsPatchDict = TypedDict("SqsPatchDict", {"nodes": "str | Sequence[str] | None", "queues": "Mapping[Any, SqsPatchQueuesEntryDict | None] | None"}, total=False)
-SqsPatchQueuesEntryDict = TypedDict("SqsPatchQueuesEntryDict", {"dead_letters": "Literal['none'] | str | None", "max_receives": "Literal['none'] | Integer | str | None", "old_receipts": "Literal['delete', 'ignore'] | None", "visibility_timeout": "Duration | None"}, total=False)
-SqsQueuesEntryDict = TypedDict("SqsQueuesEntryDict", {"dead_letters": "Literal['none'] | str", "max_receives": "Literal['none'] | Integer | str", "old_receipts": "Literal['delete', 'ignore']", "visibility_timeout": "Duration"}, total=False)
+SqsPatchDict = TypedDict("SqsPatchDict", {
+    "nodes": "str | Sequence[str] | None",
+    "queues": "Mapping[Any, SqsPatchQueuesEntryDict | None] | None",
+}, total=False)
+SqsPatchQueuesEntryDict = TypedDict("SqsPatchQueuesEntryDict", {
+    "dead_letters": "Literal['none'] | str | None",
+    "max_receives": "Literal['none'] | Integer | str | None",
+    "old_receipts": "Literal['delete', 'ignore'] | None",
+    "visibility_timeout": "Duration | None",
+}, total=False)
+SqsQueuesEntryDict = TypedDict("SqsQueuesEntryDict", {
+    "dead_letters": "Literal['none'] | str",
+    "max_receives": "Literal['none'] | Integer | str",
+    "old_receipts": "Literal['delete', 'ignore']",
+    "visibility_timeout": "Duration",
+}, total=False)
 StageForm: TypeAlias = "StageFormDict"
-StageFormDict = TypedDict("StageFormDict", {"compensate": "Sequence[Step]", "steps": "Sequence[Step]"}, total=False)
+StageFormDict = TypedDict("StageFormDict", {
+    "compensate": "Sequence[Step]",
+    "steps": "Sequence[Step]",
+}, total=False)
 StarForm: TypeAlias = "StarFormDict"
-StarFormDict = TypedDict("StarFormDict", {"bandwidth": "str", "jitter": "Distribution", "latency": "Distribution", "leaves": "Integer | str", "loss": "Number | str", "sharing": "Literal['fair', 'first_come']"}, total=False)
+StarFormDict = TypedDict("StarFormDict", {
+    "bandwidth": "str",
+    "jitter": "Distribution",
+    "latency": "Distribution",
+    "leaves": "Integer | str",
+    "loss": "Number | str",
+    "sharing": "Literal['fair', 'first_come']",
+}, total=False)
 StarFormPatch: TypeAlias = "StarFormPatchDict"
-StarFormPatchDict = TypedDict("StarFormPatchDict", {"bandwidth": "str | None", "jitter": "DistributionPatch | None", "latency": "DistributionPatch | None", "leaves": "Integer | str | None", "loss": "Number | str | None", "sharing": "Literal['fair', 'first_come'] | None"}, total=False)
+StarFormPatchDict = TypedDict("StarFormPatchDict", {
+    "bandwidth": "str | None",
+    "jitter": "DistributionPatch | None",
+    "latency": "DistributionPatch | None",
+    "leaves": "Integer | str | None",
+    "loss": "Number | str | None",
+    "sharing": "Literal['fair', 'first_come'] | None",
+}, total=False)
 Static: TypeAlias = "Mapping[Any, Any]"
 StaticPatch: TypeAlias = "Mapping[Any, Any]"
 Step: TypeAlias = "BuiltStep | CallFormMapping | ChooseForm | CrashStepForm | CoroutineForm | PurgeForm | ReadModelForm | CpuForm | IoForm | DiskStepForm | FailForm | GuardForm | LockForm | MutexForm | ParallelForm | PublishFormMapping | RepeatForm | SendForm | SelectForm | SagaForm | TwoPhaseCommitForm | EffectForm | UndoForm | OutboxForm | RelayForm | TransactionForm | IdempotentForm | ScatterForm | BroadcastForm"
 Stick: TypeAlias = "Literal['none'] | Literal['cookie', 'haproxy'] | str | StickDict | UserCode"
-StickCookieDict = TypedDict("StickCookieDict", {"expire": "Literal['none'] | Duration"}, total=False)
-StickDict = TypedDict("StickDict", {"cookie": "StickCookieDict", "haproxy": "StickHaproxyDict"}, total=False)
-StickHaproxyDict = TypedDict("StickHaproxyDict", {"expire": "Literal['none'] | Duration", "size": "Integer | str"}, total=False)
+StickCookieDict = TypedDict("StickCookieDict", {
+    "expire": "Literal['none'] | Duration",
+}, total=False)
+StickDict = TypedDict("StickDict", {
+    "cookie": "StickCookieDict",
+    "haproxy": "StickHaproxyDict",
+}, total=False)
+StickHaproxyDict = TypedDict("StickHaproxyDict", {
+    "expire": "Literal['none'] | Duration",
+    "size": "Integer | str",
+}, total=False)
 StickPatch: TypeAlias = "Literal['none'] | Literal['cookie', 'haproxy'] | str | StickPatchDict | UserCode"
-StickPatchCookieDict = TypedDict("StickPatchCookieDict", {"expire": "Literal['none'] | Duration | None"}, total=False)
-StickPatchDict = TypedDict("StickPatchDict", {"cookie": "StickPatchCookieDict | None", "haproxy": "StickPatchHaproxyDict | None"}, total=False)
-StickPatchHaproxyDict = TypedDict("StickPatchHaproxyDict", {"expire": "Literal['none'] | Duration | None", "size": "Integer | str | None"}, total=False)
-Store: TypeAlias = "Literal['cassandra', 'consul', 'consul@1.17', 'etcd', 'etcd@3.4', 'etcd@3.5', 'memcached', 'memcached@1.6', 'postgres', 'postgres@17', 'redis', 'redis@7.4', 'redis@8.8', 'redlock', 'redlock@1.3'] | StoreDict"
-StoreDict = TypedDict("StoreDict", {"cassandra": "Cassandra", "consul": "Consul", "consul@1.17": "Consul", "etcd": "Etcd", "etcd@3.4": "Etcd", "etcd@3.5": "Etcd", "kafka": "Kafka", "kafka@3.9": "Kafka", "kafka@4.0": "Kafka", "kafka@4.1": "Kafka", "kafka@4.2": "Kafka", "kafka@4.3": "Kafka", "memcached": "Memcached", "memcached@1.6": "Memcached", "postgres": "Postgres", "postgres@17": "Postgres", "rabbitmq": "Rabbitmq", "rabbitmq@4.2": "Rabbitmq", "rabbitmq@4.3": "Rabbitmq", "redis": "RedisCache", "redis@7.4": "RedisCache", "redis@8.8": "RedisCache", "redlock": "Redlock", "redlock@1.3": "Redlock", "sqs": "Sqs"}, total=False)
-StorePatch: TypeAlias = "Literal['cassandra', 'consul', 'consul@1.17', 'etcd', 'etcd@3.4', 'etcd@3.5', 'memcached', 'memcached@1.6', 'postgres', 'postgres@17', 'redis', 'redis@7.4', 'redis@8.8', 'redlock', 'redlock@1.3'] | StorePatchDict"
-StorePatchDict = TypedDict("StorePatchDict", {"cassandra": "CassandraPatch | None", "consul": "ConsulPatch | None", "consul@1.17": "ConsulPatch | None", "etcd": "EtcdPatch | None", "etcd@3.4": "EtcdPatch | None", "etcd@3.5": "EtcdPatch | None", "kafka": "KafkaPatch | None", "kafka@3.9": "KafkaPatch | None", "kafka@4.0": "KafkaPatch | None", "kafka@4.1": "KafkaPatch | None", "kafka@4.2": "KafkaPatch | None", "kafka@4.3": "KafkaPatch | None", "memcached": "MemcachedPatch | None", "memcached@1.6": "MemcachedPatch | None", "postgres": "PostgresPatch | None", "postgres@17": "PostgresPatch | None", "rabbitmq": "RabbitmqPatch | None", "rabbitmq@4.2": "RabbitmqPatch | None", "rabbitmq@4.3": "RabbitmqPatch | None", "redis": "RedisCachePatch | None", "redis@7.4": "RedisCachePatch | None", "redis@8.8": "RedisCachePatch | None", "redlock": "RedlockPatch | None", "redlock@1.3": "RedlockPatch | None", "sqs": "SqsPatch | None"}, total=False)
-Strategy: TypeAlias = "Literal['kubernetes', 'kubernetes@1.35', 'recreate', 'recreate@1.35', 'statefulset', 'statefulset@1.35'] | str | StrategyDict | UserCode"
-StrategyDict = TypedDict("StrategyDict", {"flagger": "StrategyFlaggerDict", "flagger@1.44": "StrategyFlaggerDict", "kubernetes": "StrategyKubernetesDict", "kubernetes@1.35": "StrategyKubernetesDict", "recreate": "Mapping[Any, Any]", "recreate@1.35": "Mapping[Any, Any]", "statefulset": "StrategyStatefulsetDict", "statefulset@1.35": "StrategyStatefulsetDict"}, total=False)
-StrategyFlaggerDict = TypedDict("StrategyFlaggerDict", {"interval": "Duration", "iterations": "Integer | str", "match": "str", "max": "Number | str", "step": "Number | str", "threshold": "Integer | str", "while": "Claim", "window": "Duration"}, total=False)
-StrategyKubernetesDict = TypedDict("StrategyKubernetesDict", {"min_ready": "Duration", "surge": "Number | str | Integer", "unavailable": "Number | str | Integer"}, total=False)
-StrategyPatch: TypeAlias = "Literal['kubernetes', 'kubernetes@1.35', 'recreate', 'recreate@1.35', 'statefulset', 'statefulset@1.35'] | str | StrategyPatchDict | UserCode"
-StrategyPatchDict = TypedDict("StrategyPatchDict", {"flagger": "StrategyPatchFlaggerDict | None", "flagger@1.44": "StrategyPatchFlaggerDict | None", "kubernetes": "StrategyPatchKubernetesDict | None", "kubernetes@1.35": "StrategyPatchKubernetesDict | None", "recreate": "Mapping[Any, Any] | None", "recreate@1.35": "Mapping[Any, Any] | None", "statefulset": "StrategyPatchStatefulsetDict | None", "statefulset@1.35": "StrategyPatchStatefulsetDict | None"}, total=False)
-StrategyPatchFlaggerDict = TypedDict("StrategyPatchFlaggerDict", {"interval": "Duration | None", "iterations": "Integer | str | None", "match": "str | None", "max": "Number | str | None", "step": "Number | str | None", "threshold": "Integer | str | None", "while": "ClaimPatch | None", "window": "Duration | None"}, total=False)
-StrategyPatchKubernetesDict = TypedDict("StrategyPatchKubernetesDict", {"min_ready": "Duration | None", "surge": "Number | str | Integer | None", "unavailable": "Number | str | Integer | None"}, total=False)
-StrategyPatchStatefulsetDict = TypedDict("StrategyPatchStatefulsetDict", {"min_ready": "Duration | None", "unavailable": "Number | str | Integer | None"}, total=False)
-StrategyStatefulsetDict = TypedDict("StrategyStatefulsetDict", {"min_ready": "Duration", "unavailable": "Number | str | Integer"}, total=False)
+StickPatchCookieDict = TypedDict("StickPatchCookieDict", {
+    "expire": "Literal['none'] | Duration | None",
+}, total=False)
+StickPatchDict = TypedDict("StickPatchDict", {
+    "cookie": "StickPatchCookieDict | None",
+    "haproxy": "StickPatchHaproxyDict | None",
+}, total=False)
+StickPatchHaproxyDict = TypedDict("StickPatchHaproxyDict", {
+    "expire": "Literal['none'] | Duration | None",
+    "size": "Integer | str | None",
+}, total=False)
+Store: TypeAlias = """Literal[
+        'cassandra',
+        'consul',
+        'consul@1.17',
+        'etcd',
+        'etcd@3.4',
+        'etcd@3.5',
+        'memcached',
+        'memcached@1.6',
+        'postgres',
+        'postgres@17',
+        'redis',
+        'redis@7.4',
+        'redis@8.8',
+        'redlock',
+        'redlock@1.3',
+    ] | StoreDict"""
+StoreDict = TypedDict("StoreDict", {
+    "cassandra": "Cassandra",
+    "consul": "Consul",
+    "consul@1.17": "Consul",
+    "etcd": "Etcd",
+    "etcd@3.4": "Etcd",
+    "etcd@3.5": "Etcd",
+    "kafka": "Kafka",
+    "kafka@3.9": "Kafka",
+    "kafka@4.0": "Kafka",
+    "kafka@4.1": "Kafka",
+    "kafka@4.2": "Kafka",
+    "kafka@4.3": "Kafka",
+    "memcached": "Memcached",
+    "memcached@1.6": "Memcached",
+    "postgres": "Postgres",
+    "postgres@17": "Postgres",
+    "rabbitmq": "Rabbitmq",
+    "rabbitmq@4.2": "Rabbitmq",
+    "rabbitmq@4.3": "Rabbitmq",
+    "redis": "RedisCache",
+    "redis@7.4": "RedisCache",
+    "redis@8.8": "RedisCache",
+    "redlock": "Redlock",
+    "redlock@1.3": "Redlock",
+    "sqs": "Sqs",
+}, total=False)
+StorePatch: TypeAlias = """Literal[
+        'cassandra',
+        'consul',
+        'consul@1.17',
+        'etcd',
+        'etcd@3.4',
+        'etcd@3.5',
+        'memcached',
+        'memcached@1.6',
+        'postgres',
+        'postgres@17',
+        'redis',
+        'redis@7.4',
+        'redis@8.8',
+        'redlock',
+        'redlock@1.3',
+    ] | StorePatchDict"""
+StorePatchDict = TypedDict("StorePatchDict", {
+    "cassandra": "CassandraPatch | None",
+    "consul": "ConsulPatch | None",
+    "consul@1.17": "ConsulPatch | None",
+    "etcd": "EtcdPatch | None",
+    "etcd@3.4": "EtcdPatch | None",
+    "etcd@3.5": "EtcdPatch | None",
+    "kafka": "KafkaPatch | None",
+    "kafka@3.9": "KafkaPatch | None",
+    "kafka@4.0": "KafkaPatch | None",
+    "kafka@4.1": "KafkaPatch | None",
+    "kafka@4.2": "KafkaPatch | None",
+    "kafka@4.3": "KafkaPatch | None",
+    "memcached": "MemcachedPatch | None",
+    "memcached@1.6": "MemcachedPatch | None",
+    "postgres": "PostgresPatch | None",
+    "postgres@17": "PostgresPatch | None",
+    "rabbitmq": "RabbitmqPatch | None",
+    "rabbitmq@4.2": "RabbitmqPatch | None",
+    "rabbitmq@4.3": "RabbitmqPatch | None",
+    "redis": "RedisCachePatch | None",
+    "redis@7.4": "RedisCachePatch | None",
+    "redis@8.8": "RedisCachePatch | None",
+    "redlock": "RedlockPatch | None",
+    "redlock@1.3": "RedlockPatch | None",
+    "sqs": "SqsPatch | None",
+}, total=False)
+Strategy: TypeAlias = """Literal[
+        'kubernetes',
+        'kubernetes@1.35',
+        'recreate',
+        'recreate@1.35',
+        'statefulset',
+        'statefulset@1.35',
+    ] | str | StrategyDict | UserCode"""
+StrategyDict = TypedDict("StrategyDict", {
+    "flagger": "StrategyFlaggerDict",
+    "flagger@1.44": "StrategyFlaggerDict",
+    "kubernetes": "StrategyKubernetesDict",
+    "kubernetes@1.35": "StrategyKubernetesDict",
+    "recreate": "Mapping[Any, Any]",
+    "recreate@1.35": "Mapping[Any, Any]",
+    "statefulset": "StrategyStatefulsetDict",
+    "statefulset@1.35": "StrategyStatefulsetDict",
+}, total=False)
+StrategyFlaggerDict = TypedDict("StrategyFlaggerDict", {
+    "interval": "Duration",
+    "iterations": "Integer | str",
+    "match": "str",
+    "max": "Number | str",
+    "step": "Number | str",
+    "threshold": "Integer | str",
+    "while": "Claim",
+    "window": "Duration",
+}, total=False)
+StrategyKubernetesDict = TypedDict("StrategyKubernetesDict", {
+    "min_ready": "Duration",
+    "surge": "Number | str | Integer",
+    "unavailable": "Number | str | Integer",
+}, total=False)
+StrategyPatch: TypeAlias = """Literal[
+        'kubernetes',
+        'kubernetes@1.35',
+        'recreate',
+        'recreate@1.35',
+        'statefulset',
+        'statefulset@1.35',
+    ] | str | StrategyPatchDict | UserCode"""
+StrategyPatchDict = TypedDict("StrategyPatchDict", {
+    "flagger": "StrategyPatchFlaggerDict | None",
+    "flagger@1.44": "StrategyPatchFlaggerDict | None",
+    "kubernetes": "StrategyPatchKubernetesDict | None",
+    "kubernetes@1.35": "StrategyPatchKubernetesDict | None",
+    "recreate": "Mapping[Any, Any] | None",
+    "recreate@1.35": "Mapping[Any, Any] | None",
+    "statefulset": "StrategyPatchStatefulsetDict | None",
+    "statefulset@1.35": "StrategyPatchStatefulsetDict | None",
+}, total=False)
+StrategyPatchFlaggerDict = TypedDict("StrategyPatchFlaggerDict", {
+    "interval": "Duration | None",
+    "iterations": "Integer | str | None",
+    "match": "str | None",
+    "max": "Number | str | None",
+    "step": "Number | str | None",
+    "threshold": "Integer | str | None",
+    "while": "ClaimPatch | None",
+    "window": "Duration | None",
+}, total=False)
+StrategyPatchKubernetesDict = TypedDict("StrategyPatchKubernetesDict", {
+    "min_ready": "Duration | None",
+    "surge": "Number | str | Integer | None",
+    "unavailable": "Number | str | Integer | None",
+}, total=False)
+StrategyPatchStatefulsetDict = TypedDict("StrategyPatchStatefulsetDict", {
+    "min_ready": "Duration | None",
+    "unavailable": "Number | str | Integer | None",
+}, total=False)
+StrategyStatefulsetDict = TypedDict("StrategyStatefulsetDict", {
+    "min_ready": "Duration",
+    "unavailable": "Number | str | Integer",
+}, total=False)
 Subset: TypeAlias = "Literal['none'] | Literal['cells', 'deterministic', 'random', 'shards', 'shuffle'] | str | SubsetDict | UserCode"
-SubsetCellsDict = TypedDict("SubsetCellsDict", {"count": "Integer | str"}, total=False)
-SubsetDeterministicDict = TypedDict("SubsetDeterministicDict", {"size": "Integer | str"}, total=False)
-SubsetDict = TypedDict("SubsetDict", {"cells": "SubsetCellsDict", "deterministic": "SubsetDeterministicDict", "random": "SubsetDeterministicDict", "shards": "SubsetDeterministicDict", "shuffle": "SubsetDeterministicDict"}, total=False)
+SubsetCellsDict = TypedDict("SubsetCellsDict", {
+    "count": "Integer | str",
+}, total=False)
+SubsetDeterministicDict = TypedDict("SubsetDeterministicDict", {
+    "size": "Integer | str",
+}, total=False)
+SubsetDict = TypedDict("SubsetDict", {
+    "cells": "SubsetCellsDict",
+    "deterministic": "SubsetDeterministicDict",
+    "random": "SubsetDeterministicDict",
+    "shards": "SubsetDeterministicDict",
+    "shuffle": "SubsetDeterministicDict",
+}, total=False)
 SubsetPatch: TypeAlias = "Literal['none'] | Literal['cells', 'deterministic', 'random', 'shards', 'shuffle'] | str | SubsetPatchDict | UserCode"
-SubsetPatchCellsDict = TypedDict("SubsetPatchCellsDict", {"count": "Integer | str | None"}, total=False)
-SubsetPatchDeterministicDict = TypedDict("SubsetPatchDeterministicDict", {"size": "Integer | str | None"}, total=False)
-SubsetPatchDict = TypedDict("SubsetPatchDict", {"cells": "SubsetPatchCellsDict | None", "deterministic": "SubsetPatchDeterministicDict | None", "random": "SubsetPatchDeterministicDict | None", "shards": "SubsetPatchDeterministicDict | None", "shuffle": "SubsetPatchDeterministicDict | None"}, total=False)
-SystemOriginsEntryDict = TypedDict("SystemOriginsEntryDict", {"basis": "Literal['assumed', 'configured', 'inferred', 'measured']", "source": "str"}, total=False)
-SystemUnknownsEntryDict = TypedDict("SystemUnknownsEntryDict", {"about": "str", "narrow": "str", "optimistic": "Any", "pessimistic": "Any"}, total=False)
+SubsetPatchCellsDict = TypedDict("SubsetPatchCellsDict", {
+    "count": "Integer | str | None",
+}, total=False)
+SubsetPatchDeterministicDict = TypedDict("SubsetPatchDeterministicDict", {
+    "size": "Integer | str | None",
+}, total=False)
+SubsetPatchDict = TypedDict("SubsetPatchDict", {
+    "cells": "SubsetPatchCellsDict | None",
+    "deterministic": "SubsetPatchDeterministicDict | None",
+    "random": "SubsetPatchDeterministicDict | None",
+    "shards": "SubsetPatchDeterministicDict | None",
+    "shuffle": "SubsetPatchDeterministicDict | None",
+}, total=False)
+SystemOriginsEntryDict = TypedDict("SystemOriginsEntryDict", {
+    "basis": "Literal['assumed', 'configured', 'inferred', 'measured']",
+    "source": "str",
+}, total=False)
+SystemUnknownsEntryDict = TypedDict("SystemUnknownsEntryDict", {
+    "about": "str",
+    "narrow": "str",
+    "optimistic": "Any",
+    "pessimistic": "Any",
+}, total=False)
 Targets: TypeAlias = "str | TargetsDict | Sequence[str | TargetsDict]"
-TargetsDict = TypedDict("TargetsDict", {"instance": "str", "leader": "str", "node": "str"}, total=False)
+TargetsDict = TypedDict("TargetsDict", {
+    "instance": "str",
+    "leader": "str",
+    "node": "str",
+}, total=False)
 TargetsPatch: TypeAlias = "str | TargetsPatchDict | Sequence[str | TargetsDict]"
-TargetsPatchDict = TypedDict("TargetsPatchDict", {"instance": "str | None", "leader": "str | None", "node": "str | None"}, total=False)
+TargetsPatchDict = TypedDict("TargetsPatchDict", {
+    "instance": "str | None",
+    "leader": "str | None",
+    "node": "str | None",
+}, total=False)
 Tcp: TypeAlias = "TcpDict"
-TcpDict = TypedDict("TcpDict", {"connect_cpu": "Duration", "connect_timeout": "Literal['none'] | Duration", "dial_retries": "Integer | str", "idle_timeout": "Duration", "initial_window": "Integer | str", "keep_alive": "Literal['none'] | Duration", "keep_alive_every": "Duration", "keep_alive_probes": "Integer | str", "local_ports": "Integer | str", "max_connection_age": "Literal['none'] | Duration", "max_connections": "Integer | str", "max_idle": "Integer | str", "max_reconnect_backoff": "Duration", "max_requests_per_connection": "Literal['none'] | Integer | str", "min_connections": "Integer | str", "ping": "Literal['none'] | Duration", "ping_timeout": "Duration", "receive_window": "Number | str", "reconnect_backoff": "Literal['none'] | Duration", "retries": "Integer | str", "rto_initial": "Duration", "rto_max": "Duration", "rto_min": "Duration", "segment": "Number | str", "streams": "Literal['none'] | Integer | str", "time_wait": "Duration", "tls": "bool | str", "user_timeout": "Literal['none'] | Duration"}, total=False)
+TcpDict = TypedDict("TcpDict", {
+    "connect_cpu": "Duration",
+    "connect_timeout": "Literal['none'] | Duration",
+    "dial_retries": "Integer | str",
+    "idle_timeout": "Duration",
+    "initial_window": "Integer | str",
+    "keep_alive": "Literal['none'] | Duration",
+    "keep_alive_every": "Duration",
+    "keep_alive_probes": "Integer | str",
+    "local_ports": "Integer | str",
+    "max_connection_age": "Literal['none'] | Duration",
+    "max_connections": "Integer | str",
+    "max_idle": "Integer | str",
+    "max_reconnect_backoff": "Duration",
+    "max_requests_per_connection": "Literal['none'] | Integer | str",
+    "min_connections": "Integer | str",
+    "ping": "Literal['none'] | Duration",
+    "ping_timeout": "Duration",
+    "receive_window": "Number | str",
+    "reconnect_backoff": "Literal['none'] | Duration",
+    "retries": "Integer | str",
+    "rto_initial": "Duration",
+    "rto_max": "Duration",
+    "rto_min": "Duration",
+    "segment": "Number | str",
+    "streams": "Literal['none'] | Integer | str",
+    "time_wait": "Duration",
+    "tls": "bool | str",
+    "user_timeout": "Literal['none'] | Duration",
+}, total=False)
 TcpPatch: TypeAlias = "TcpPatchDict"
-TcpPatchDict = TypedDict("TcpPatchDict", {"connect_cpu": "Duration | None", "connect_timeout": "Literal['none'] | Duration | None", "dial_retries": "Integer | str | None", "idle_timeout": "Duration | None", "initial_window": "Integer | str | None", "keep_alive": "Literal['none'] | Duration | None", "keep_alive_every": "Duration | None", "keep_alive_probes": "Integer | str | None", "local_ports": "Integer | str | None", "max_connection_age": "Literal['none'] | Duration | None", "max_connections": "Integer | str | None", "max_idle": "Integer | str | None", "max_reconnect_backoff": "Duration | None", "max_requests_per_connection": "Literal['none'] | Integer | str | None", "min_connections": "Integer | str | None", "ping": "Literal['none'] | Duration | None", "ping_timeout": "Duration | None", "receive_window": "Number | str | None", "reconnect_backoff": "Literal['none'] | Duration | None", "retries": "Integer | str | None", "rto_initial": "Duration | None", "rto_max": "Duration | None", "rto_min": "Duration | None", "segment": "Number | str | None", "streams": "Literal['none'] | Integer | str | None", "time_wait": "Duration | None", "tls": "bool | str | None", "user_timeout": "Literal['none'] | Duration | None"}, total=False)
+TcpPatchDict = TypedDict("TcpPatchDict", {
+    "connect_cpu": "Duration | None",
+    "connect_timeout": "Literal['none'] | Duration | None",
+    "dial_retries": "Integer | str | None",
+    "idle_timeout": "Duration | None",
+    "initial_window": "Integer | str | None",
+    "keep_alive": "Literal['none'] | Duration | None",
+    "keep_alive_every": "Duration | None",
+    "keep_alive_probes": "Integer | str | None",
+    "local_ports": "Integer | str | None",
+    "max_connection_age": "Literal['none'] | Duration | None",
+    "max_connections": "Integer | str | None",
+    "max_idle": "Integer | str | None",
+    "max_reconnect_backoff": "Duration | None",
+    "max_requests_per_connection": "Literal['none'] | Integer | str | None",
+    "min_connections": "Integer | str | None",
+    "ping": "Literal['none'] | Duration | None",
+    "ping_timeout": "Duration | None",
+    "receive_window": "Number | str | None",
+    "reconnect_backoff": "Literal['none'] | Duration | None",
+    "retries": "Integer | str | None",
+    "rto_initial": "Duration | None",
+    "rto_max": "Duration | None",
+    "rto_min": "Duration | None",
+    "segment": "Number | str | None",
+    "streams": "Literal['none'] | Integer | str | None",
+    "time_wait": "Duration | None",
+    "tls": "bool | str | None",
+    "user_timeout": "Literal['none'] | Duration | None",
+}, total=False)
 TrafficFormPatch: TypeAlias = "TrafficFormPatchDict"
-TrafficFormPatchDict = TypedDict("TrafficFormPatchDict", {"arrivals": "ArrivalsPatch | None", "balance": "BalancePatch | None", "balance_by": "Literal['connection', 'request'] | None", "breaker": "BreakerPatch | None", "cache": "CachePatch | None", "deadline": "Literal['none'] | Duration | None", "eject": "EjectPatch | None", "filters": "FiltersPatch | None", "from": "FromFormPatch | None", "health": "HealthPatch | None", "hedge": "HedgePatch | None", "key": "KeysPatch | None", "keys": "Mapping[Any, KeysPatch | None] | None", "labels": "str | Sequence[str] | None", "limit": "LimitPatch | None", "locality": "LocalityPatch | None", "long_lived": "LongLivedFormPatch | None", "mirror": "Literal['none'] | MirrorFormPatch | None", "on_timeout": "Literal['abandon', 'cancel'] | None", "over": "str | None", "priority": "Integer | Mapping[Any, Number | str | None] | None", "retry": "RetryPatch | None", "slo": "SloFormPatch | None", "stick": "StickPatch | None", "subset": "SubsetPatch | None", "tenants": "KeysPatch | None", "timeout": "Literal['none'] | Duration | None", "to": "str | Mapping[Any, Number | str | None] | Mapping[Any, Number | None] | None", "transport": "TransportPatch | None", "workload": "WorkloadPatch | None | UserCode"}, total=False)
+TrafficFormPatchDict = TypedDict("TrafficFormPatchDict", {
+    "arrivals": "ArrivalsPatch | None",
+    "balance": "BalancePatch | None",
+    "balance_by": "Literal['connection', 'request'] | None",
+    "breaker": "BreakerPatch | None",
+    "cache": "CachePatch | None",
+    "deadline": "Literal['none'] | Duration | None",
+    "eject": "EjectPatch | None",
+    "filters": "FiltersPatch | None",
+    "from": "FromFormPatch | None",
+    "health": "HealthPatch | None",
+    "hedge": "HedgePatch | None",
+    "key": "KeysPatch | None",
+    "keys": "Mapping[Any, KeysPatch | None] | None",
+    "labels": "str | Sequence[str] | None",
+    "limit": "LimitPatch | None",
+    "locality": "LocalityPatch | None",
+    "long_lived": "LongLivedFormPatch | None",
+    "mirror": "Literal['none'] | MirrorFormPatch | None",
+    "on_timeout": "Literal['abandon', 'cancel'] | None",
+    "over": "str | None",
+    "priority": "Integer | Mapping[Any, Number | str | None] | None",
+    "retry": "RetryPatch | None",
+    "slo": "SloFormPatch | None",
+    "stick": "StickPatch | None",
+    "subset": "SubsetPatch | None",
+    "tenants": "KeysPatch | None",
+    "timeout": "Literal['none'] | Duration | None",
+    "to": "str | Mapping[Any, Number | str | None] | Mapping[Any, Number | None] | None",
+    "transport": "TransportPatch | None",
+    "workload": "WorkloadPatch | None | UserCode",
+}, total=False)
 TransactionForm: TypeAlias = "TransactionFormDict"
-TransactionFormDict = TypedDict("TransactionFormDict", {"transaction": "TransactionSettingsForm"}, total=False)
+TransactionFormDict = TypedDict("TransactionFormDict", {
+    "transaction": "TransactionSettingsForm",
+}, total=False)
 TransactionSettingsForm: TypeAlias = "TransactionSettingsFormDict"
-TransactionSettingsFormDict = TypedDict("TransactionSettingsFormDict", {"by": "str", "steps": "Sequence[Step]", "store": "str", "table": "str"}, total=False)
-Transport: TypeAlias = "Literal['go-database-sql', 'go-database-sql@1.23', 'go-net-http', 'go-net-http@1.22', 'go-net-http@1.23', 'grpc-go', 'grpc-go@1.60', 'haproxy', 'haproxy@2.8', 'ideal', 'nginx', 'nginx@1.24', 'tcp', 'udp'] | TransportDict"
-TransportDict = TypedDict("TransportDict", {"go-database-sql": "Tcp", "go-database-sql@1.23": "Tcp", "go-net-http": "Tcp", "go-net-http@1.22": "Tcp", "go-net-http@1.23": "Tcp", "grpc-go": "Tcp", "grpc-go@1.60": "Tcp", "haproxy": "Tcp", "haproxy@2.8": "Tcp", "ideal": "Ideal", "nginx": "Tcp", "nginx@1.24": "Tcp", "tcp": "Tcp", "udp": "Udp"}, total=False)
-TransportPatch: TypeAlias = "Literal['go-database-sql', 'go-database-sql@1.23', 'go-net-http', 'go-net-http@1.22', 'go-net-http@1.23', 'grpc-go', 'grpc-go@1.60', 'haproxy', 'haproxy@2.8', 'ideal', 'nginx', 'nginx@1.24', 'tcp', 'udp'] | TransportPatchDict"
-TransportPatchDict = TypedDict("TransportPatchDict", {"go-database-sql": "TcpPatch | None", "go-database-sql@1.23": "TcpPatch | None", "go-net-http": "TcpPatch | None", "go-net-http@1.22": "TcpPatch | None", "go-net-http@1.23": "TcpPatch | None", "grpc-go": "TcpPatch | None", "grpc-go@1.60": "TcpPatch | None", "haproxy": "TcpPatch | None", "haproxy@2.8": "TcpPatch | None", "ideal": "IdealPatch | None", "nginx": "TcpPatch | None", "nginx@1.24": "TcpPatch | None", "tcp": "TcpPatch | None", "udp": "UdpPatch | None"}, total=False)
+TransactionSettingsFormDict = TypedDict("TransactionSettingsFormDict", {
+    "by": "str",
+    "steps": "Sequence[Step]",
+    "store": "str",
+    "table": "str",
+}, total=False)
+Transport: TypeAlias = """Literal[
+        'go-database-sql',
+        'go-database-sql@1.23',
+        'go-net-http',
+        'go-net-http@1.22',
+        'go-net-http@1.23',
+        'grpc-go',
+        'grpc-go@1.60',
+        'haproxy',
+        'haproxy@2.8',
+        'ideal',
+        'nginx',
+        'nginx@1.24',
+        'tcp',
+        'udp',
+    ] | TransportDict"""
+TransportDict = TypedDict("TransportDict", {
+    "go-database-sql": "Tcp",
+    "go-database-sql@1.23": "Tcp",
+    "go-net-http": "Tcp",
+    "go-net-http@1.22": "Tcp",
+    "go-net-http@1.23": "Tcp",
+    "grpc-go": "Tcp",
+    "grpc-go@1.60": "Tcp",
+    "haproxy": "Tcp",
+    "haproxy@2.8": "Tcp",
+    "ideal": "Ideal",
+    "nginx": "Tcp",
+    "nginx@1.24": "Tcp",
+    "tcp": "Tcp",
+    "udp": "Udp",
+}, total=False)
+TransportPatch: TypeAlias = """Literal[
+        'go-database-sql',
+        'go-database-sql@1.23',
+        'go-net-http',
+        'go-net-http@1.22',
+        'go-net-http@1.23',
+        'grpc-go',
+        'grpc-go@1.60',
+        'haproxy',
+        'haproxy@2.8',
+        'ideal',
+        'nginx',
+        'nginx@1.24',
+        'tcp',
+        'udp',
+    ] | TransportPatchDict"""
+TransportPatchDict = TypedDict("TransportPatchDict", {
+    "go-database-sql": "TcpPatch | None",
+    "go-database-sql@1.23": "TcpPatch | None",
+    "go-net-http": "TcpPatch | None",
+    "go-net-http@1.22": "TcpPatch | None",
+    "go-net-http@1.23": "TcpPatch | None",
+    "grpc-go": "TcpPatch | None",
+    "grpc-go@1.60": "TcpPatch | None",
+    "haproxy": "TcpPatch | None",
+    "haproxy@2.8": "TcpPatch | None",
+    "ideal": "IdealPatch | None",
+    "nginx": "TcpPatch | None",
+    "nginx@1.24": "TcpPatch | None",
+    "tcp": "TcpPatch | None",
+    "udp": "UdpPatch | None",
+}, total=False)
 TurnsForm: TypeAlias = "TurnsFormDict"
-TurnsFormDict = TypedDict("TurnsFormDict", {"steps": "Sequence[Step]", "times": "Integer | str | Mapping[Any, Number | str]"}, total=False)
+TurnsFormDict = TypedDict("TurnsFormDict", {
+    "steps": "Sequence[Step]",
+    "times": "Integer | str | Mapping[Any, Number | str]",
+}, total=False)
 TwoPhaseCommitForm: TypeAlias = "TwoPhaseCommitFormDict"
-TwoPhaseCommitFormDict = TypedDict("TwoPhaseCommitFormDict", {"two_phase_commit": "TwoPhaseSettingsForm"}, total=False)
+TwoPhaseCommitFormDict = TypedDict("TwoPhaseCommitFormDict", {
+    "two_phase_commit": "TwoPhaseSettingsForm",
+}, total=False)
 TwoPhaseSettingsForm: TypeAlias = "TwoPhaseSettingsFormDict"
-TwoPhaseSettingsFormDict = TypedDict("TwoPhaseSettingsFormDict", {"by": "str", "log": "str", "steps": "Sequence[Step]", "stores": "str | Sequence[str]"}, total=False)
+TwoPhaseSettingsFormDict = TypedDict("TwoPhaseSettingsFormDict", {
+    "by": "str",
+    "log": "str",
+    "steps": "Sequence[Step]",
+    "stores": "str | Sequence[str]",
+}, total=False)
 Udp: TypeAlias = "UdpDict"
-UdpDict = TypedDict("UdpDict", {"datagram": "Number | str"}, total=False)
+UdpDict = TypedDict("UdpDict", {
+    "datagram": "Number | str",
+}, total=False)
 UdpPatch: TypeAlias = "UdpPatchDict"
-UdpPatchDict = TypedDict("UdpPatchDict", {"datagram": "Number | str | None"}, total=False)
+UdpPatchDict = TypedDict("UdpPatchDict", {
+    "datagram": "Number | str | None",
+}, total=False)
 UndoForm: TypeAlias = "UndoFormDict"
-UndoFormDict = TypedDict("UndoFormDict", {"barrier": "bool | str", "undo": "str"}, total=False)
+UndoFormDict = TypedDict("UndoFormDict", {
+    "barrier": "bool | str",
+    "undo": "str",
+}, total=False)
 VertexForm: TypeAlias = "VertexFormDict"
-VertexFormDict = TypedDict("VertexFormDict", {"rack": "str", "zone": "str"}, total=False)
+VertexFormDict = TypedDict("VertexFormDict", {
+    "rack": "str",
+    "zone": "str",
+}, total=False)
 VertexFormPatch: TypeAlias = "VertexFormPatchDict"
-VertexFormPatchDict = TypedDict("VertexFormPatchDict", {"rack": "str | None", "zone": "str | None"}, total=False)
+VertexFormPatchDict = TypedDict("VertexFormPatchDict", {
+    "rack": "str | None",
+    "zone": "str | None",
+}, total=False)
 WorkersForm: TypeAlias = "WorkersFormDict"
-WorkersFormDict = TypedDict("WorkersFormDict", {"count": "Integer | str", "range": "str | Sequence[str]", "steps": "Sequence[Step]"}, total=False)
+WorkersFormDict = TypedDict("WorkersFormDict", {
+    "count": "Integer | str",
+    "range": "str | Sequence[str]",
+    "steps": "Sequence[Step]",
+}, total=False)
 WorkersFormPatch: TypeAlias = "WorkersFormPatchDict"
-WorkersFormPatchDict = TypedDict("WorkersFormPatchDict", {"count": "Integer | str | None", "range": "str | Sequence[str] | None", "steps": "Sequence[Step] | None"}, total=False)
-Workload: TypeAlias = "Literal['none'] | Literal['bank', 'broadcast', 'counter', 'delivery', 'key_value', 'list_append', 'membership', 'mutex', 'sell_out', 'stock', 'unique_ids'] | str | WorkloadDict | UserCode"
-WorkloadBankDict = TypedDict("WorkloadBankDict", {"accounts": "Integer | str", "balance": "Integer | str", "live_within": "Duration", "max_amount": "Integer | str", "reads": "Number | str", "script": "str | Sequence[str]", "sessions": "Integer | str", "settle": "Duration", "sticky": "bool | str"}, total=False)
-WorkloadBroadcastDict = TypedDict("WorkloadBroadcastDict", {"live_within": "Duration", "reads": "Number | str", "script": "str | Sequence[str]", "sessions": "Integer | str", "settle": "Duration", "sticky": "bool | str"}, total=False)
-WorkloadCounterDict = TypedDict("WorkloadCounterDict", {"live_within": "Duration", "max_amount": "Integer | str", "min_amount": "Integer | str", "reads": "Number | str", "script": "str | Sequence[str]", "sessions": "Integer | str", "settle": "Duration", "sticky": "bool | str"}, total=False)
-WorkloadDeliveryDict = TypedDict("WorkloadDeliveryDict", {"live_within": "Duration", "script": "str | Sequence[str]", "sessions": "Integer | str", "settle": "Duration", "sticky": "bool | str"}, total=False)
-WorkloadDict = TypedDict("WorkloadDict", {"bank": "WorkloadBankDict", "broadcast": "WorkloadBroadcastDict", "counter": "WorkloadCounterDict", "delivery": "WorkloadDeliveryDict", "key_value": "WorkloadKeyValueDict", "list_append": "WorkloadListAppendDict", "membership": "WorkloadDeliveryDict", "mutex": "WorkloadMutexDict", "sell_out": "WorkloadSellOutDict", "stock": "WorkloadSellOutDict", "unique_ids": "WorkloadDeliveryDict"}, total=False)
-WorkloadKeyValueDict = TypedDict("WorkloadKeyValueDict", {"cas": "Number | str", "keys": "Integer | str", "live_within": "Duration", "reads": "Number | str", "script": "str | Sequence[str]", "sessions": "Integer | str", "settle": "Duration", "sticky": "bool | str"}, total=False)
-WorkloadListAppendDict = TypedDict("WorkloadListAppendDict", {"keys": "Integer | str", "live_within": "Duration", "max_steps": "Integer | str", "reads": "Number | str", "script": "str | Sequence[str]", "sessions": "Integer | str", "settle": "Duration", "sticky": "bool | str"}, total=False)
-WorkloadMutexDict = TypedDict("WorkloadMutexDict", {"keys": "Integer | str", "live_within": "Duration", "script": "str | Sequence[str]", "sessions": "Integer | str", "settle": "Duration", "sticky": "bool | str"}, total=False)
-WorkloadPatch: TypeAlias = "Literal['none'] | Literal['bank', 'broadcast', 'counter', 'delivery', 'key_value', 'list_append', 'membership', 'mutex', 'sell_out', 'stock', 'unique_ids'] | str | WorkloadPatchDict | UserCode"
-WorkloadPatchBankDict = TypedDict("WorkloadPatchBankDict", {"accounts": "Integer | str | None", "balance": "Integer | str | None", "live_within": "Duration | None", "max_amount": "Integer | str | None", "reads": "Number | str | None", "script": "str | Sequence[str] | None", "sessions": "Integer | str | None", "settle": "Duration | None", "sticky": "bool | str | None"}, total=False)
-WorkloadPatchBroadcastDict = TypedDict("WorkloadPatchBroadcastDict", {"live_within": "Duration | None", "reads": "Number | str | None", "script": "str | Sequence[str] | None", "sessions": "Integer | str | None", "settle": "Duration | None", "sticky": "bool | str | None"}, total=False)
-WorkloadPatchCounterDict = TypedDict("WorkloadPatchCounterDict", {"live_within": "Duration | None", "max_amount": "Integer | str | None", "min_amount": "Integer | str | None", "reads": "Number | str | None", "script": "str | Sequence[str] | None", "sessions": "Integer | str | None", "settle": "Duration | None", "sticky": "bool | str | None"}, total=False)
-WorkloadPatchDeliveryDict = TypedDict("WorkloadPatchDeliveryDict", {"live_within": "Duration | None", "script": "str | Sequence[str] | None", "sessions": "Integer | str | None", "settle": "Duration | None", "sticky": "bool | str | None"}, total=False)
-WorkloadPatchDict = TypedDict("WorkloadPatchDict", {"bank": "WorkloadPatchBankDict | None", "broadcast": "WorkloadPatchBroadcastDict | None", "counter": "WorkloadPatchCounterDict | None", "delivery": "WorkloadPatchDeliveryDict | None", "key_value": "WorkloadPatchKeyValueDict | None", "list_append": "WorkloadPatchListAppendDict | None", "membership": "WorkloadPatchDeliveryDict | None", "mutex": "WorkloadPatchMutexDict | None", "sell_out": "WorkloadPatchSellOutDict | None", "stock": "WorkloadPatchSellOutDict | None", "unique_ids": "WorkloadPatchDeliveryDict | None"}, total=False)
-WorkloadPatchKeyValueDict = TypedDict("WorkloadPatchKeyValueDict", {"cas": "Number | str | None", "keys": "Integer | str | None", "live_within": "Duration | None", "reads": "Number | str | None", "script": "str | Sequence[str] | None", "sessions": "Integer | str | None", "settle": "Duration | None", "sticky": "bool | str | None"}, total=False)
-WorkloadPatchListAppendDict = TypedDict("WorkloadPatchListAppendDict", {"keys": "Integer | str | None", "live_within": "Duration | None", "max_steps": "Integer | str | None", "reads": "Number | str | None", "script": "str | Sequence[str] | None", "sessions": "Integer | str | None", "settle": "Duration | None", "sticky": "bool | str | None"}, total=False)
-WorkloadPatchMutexDict = TypedDict("WorkloadPatchMutexDict", {"keys": "Integer | str | None", "live_within": "Duration | None", "script": "str | Sequence[str] | None", "sessions": "Integer | str | None", "settle": "Duration | None", "sticky": "bool | str | None"}, total=False)
-WorkloadPatchSellOutDict = TypedDict("WorkloadPatchSellOutDict", {"live_within": "Duration | None", "products": "Integer | str | None", "script": "str | Sequence[str] | None", "sessions": "Integer | str | None", "settle": "Duration | None", "sticky": "bool | str | None", "units": "Integer | str | None"}, total=False)
-WorkloadSellOutDict = TypedDict("WorkloadSellOutDict", {"live_within": "Duration", "products": "Integer | str", "script": "str | Sequence[str]", "sessions": "Integer | str", "settle": "Duration", "sticky": "bool | str", "units": "Integer | str"}, total=False)
+WorkersFormPatchDict = TypedDict("WorkersFormPatchDict", {
+    "count": "Integer | str | None",
+    "range": "str | Sequence[str] | None",
+    "steps": "Sequence[Step] | None",
+}, total=False)
+Workload: TypeAlias = """Literal['none'] | Literal[
+        'bank',
+        'broadcast',
+        'counter',
+        'delivery',
+        'key_value',
+        'list_append',
+        'membership',
+        'mutex',
+        'sell_out',
+        'stock',
+        'unique_ids',
+    ] | str | WorkloadDict | UserCode"""
+WorkloadBankDict = TypedDict("WorkloadBankDict", {
+    "accounts": "Integer | str",
+    "balance": "Integer | str",
+    "live_within": "Duration",
+    "max_amount": "Integer | str",
+    "reads": "Number | str",
+    "script": "str | Sequence[str]",
+    "sessions": "Integer | str",
+    "settle": "Duration",
+    "sticky": "bool | str",
+}, total=False)
+WorkloadBroadcastDict = TypedDict("WorkloadBroadcastDict", {
+    "live_within": "Duration",
+    "reads": "Number | str",
+    "script": "str | Sequence[str]",
+    "sessions": "Integer | str",
+    "settle": "Duration",
+    "sticky": "bool | str",
+}, total=False)
+WorkloadCounterDict = TypedDict("WorkloadCounterDict", {
+    "live_within": "Duration",
+    "max_amount": "Integer | str",
+    "min_amount": "Integer | str",
+    "reads": "Number | str",
+    "script": "str | Sequence[str]",
+    "sessions": "Integer | str",
+    "settle": "Duration",
+    "sticky": "bool | str",
+}, total=False)
+WorkloadDeliveryDict = TypedDict("WorkloadDeliveryDict", {
+    "live_within": "Duration",
+    "script": "str | Sequence[str]",
+    "sessions": "Integer | str",
+    "settle": "Duration",
+    "sticky": "bool | str",
+}, total=False)
+WorkloadDict = TypedDict("WorkloadDict", {
+    "bank": "WorkloadBankDict",
+    "broadcast": "WorkloadBroadcastDict",
+    "counter": "WorkloadCounterDict",
+    "delivery": "WorkloadDeliveryDict",
+    "key_value": "WorkloadKeyValueDict",
+    "list_append": "WorkloadListAppendDict",
+    "membership": "WorkloadDeliveryDict",
+    "mutex": "WorkloadMutexDict",
+    "sell_out": "WorkloadSellOutDict",
+    "stock": "WorkloadSellOutDict",
+    "unique_ids": "WorkloadDeliveryDict",
+}, total=False)
+WorkloadKeyValueDict = TypedDict("WorkloadKeyValueDict", {
+    "cas": "Number | str",
+    "keys": "Integer | str",
+    "live_within": "Duration",
+    "reads": "Number | str",
+    "script": "str | Sequence[str]",
+    "sessions": "Integer | str",
+    "settle": "Duration",
+    "sticky": "bool | str",
+}, total=False)
+WorkloadListAppendDict = TypedDict("WorkloadListAppendDict", {
+    "keys": "Integer | str",
+    "live_within": "Duration",
+    "max_steps": "Integer | str",
+    "reads": "Number | str",
+    "script": "str | Sequence[str]",
+    "sessions": "Integer | str",
+    "settle": "Duration",
+    "sticky": "bool | str",
+}, total=False)
+WorkloadMutexDict = TypedDict("WorkloadMutexDict", {
+    "keys": "Integer | str",
+    "live_within": "Duration",
+    "script": "str | Sequence[str]",
+    "sessions": "Integer | str",
+    "settle": "Duration",
+    "sticky": "bool | str",
+}, total=False)
+WorkloadPatch: TypeAlias = """Literal['none'] | Literal[
+        'bank',
+        'broadcast',
+        'counter',
+        'delivery',
+        'key_value',
+        'list_append',
+        'membership',
+        'mutex',
+        'sell_out',
+        'stock',
+        'unique_ids',
+    ] | str | WorkloadPatchDict | UserCode"""
+WorkloadPatchBankDict = TypedDict("WorkloadPatchBankDict", {
+    "accounts": "Integer | str | None",
+    "balance": "Integer | str | None",
+    "live_within": "Duration | None",
+    "max_amount": "Integer | str | None",
+    "reads": "Number | str | None",
+    "script": "str | Sequence[str] | None",
+    "sessions": "Integer | str | None",
+    "settle": "Duration | None",
+    "sticky": "bool | str | None",
+}, total=False)
+WorkloadPatchBroadcastDict = TypedDict("WorkloadPatchBroadcastDict", {
+    "live_within": "Duration | None",
+    "reads": "Number | str | None",
+    "script": "str | Sequence[str] | None",
+    "sessions": "Integer | str | None",
+    "settle": "Duration | None",
+    "sticky": "bool | str | None",
+}, total=False)
+WorkloadPatchCounterDict = TypedDict("WorkloadPatchCounterDict", {
+    "live_within": "Duration | None",
+    "max_amount": "Integer | str | None",
+    "min_amount": "Integer | str | None",
+    "reads": "Number | str | None",
+    "script": "str | Sequence[str] | None",
+    "sessions": "Integer | str | None",
+    "settle": "Duration | None",
+    "sticky": "bool | str | None",
+}, total=False)
+WorkloadPatchDeliveryDict = TypedDict("WorkloadPatchDeliveryDict", {
+    "live_within": "Duration | None",
+    "script": "str | Sequence[str] | None",
+    "sessions": "Integer | str | None",
+    "settle": "Duration | None",
+    "sticky": "bool | str | None",
+}, total=False)
+WorkloadPatchDict = TypedDict("WorkloadPatchDict", {
+    "bank": "WorkloadPatchBankDict | None",
+    "broadcast": "WorkloadPatchBroadcastDict | None",
+    "counter": "WorkloadPatchCounterDict | None",
+    "delivery": "WorkloadPatchDeliveryDict | None",
+    "key_value": "WorkloadPatchKeyValueDict | None",
+    "list_append": "WorkloadPatchListAppendDict | None",
+    "membership": "WorkloadPatchDeliveryDict | None",
+    "mutex": "WorkloadPatchMutexDict | None",
+    "sell_out": "WorkloadPatchSellOutDict | None",
+    "stock": "WorkloadPatchSellOutDict | None",
+    "unique_ids": "WorkloadPatchDeliveryDict | None",
+}, total=False)
+WorkloadPatchKeyValueDict = TypedDict("WorkloadPatchKeyValueDict", {
+    "cas": "Number | str | None",
+    "keys": "Integer | str | None",
+    "live_within": "Duration | None",
+    "reads": "Number | str | None",
+    "script": "str | Sequence[str] | None",
+    "sessions": "Integer | str | None",
+    "settle": "Duration | None",
+    "sticky": "bool | str | None",
+}, total=False)
+WorkloadPatchListAppendDict = TypedDict("WorkloadPatchListAppendDict", {
+    "keys": "Integer | str | None",
+    "live_within": "Duration | None",
+    "max_steps": "Integer | str | None",
+    "reads": "Number | str | None",
+    "script": "str | Sequence[str] | None",
+    "sessions": "Integer | str | None",
+    "settle": "Duration | None",
+    "sticky": "bool | str | None",
+}, total=False)
+WorkloadPatchMutexDict = TypedDict("WorkloadPatchMutexDict", {
+    "keys": "Integer | str | None",
+    "live_within": "Duration | None",
+    "script": "str | Sequence[str] | None",
+    "sessions": "Integer | str | None",
+    "settle": "Duration | None",
+    "sticky": "bool | str | None",
+}, total=False)
+WorkloadPatchSellOutDict = TypedDict("WorkloadPatchSellOutDict", {
+    "live_within": "Duration | None",
+    "products": "Integer | str | None",
+    "script": "str | Sequence[str] | None",
+    "sessions": "Integer | str | None",
+    "settle": "Duration | None",
+    "sticky": "bool | str | None",
+    "units": "Integer | str | None",
+}, total=False)
+WorkloadSellOutDict = TypedDict("WorkloadSellOutDict", {
+    "live_within": "Duration",
+    "products": "Integer | str",
+    "script": "str | Sequence[str]",
+    "sessions": "Integer | str",
+    "settle": "Duration",
+    "sticky": "bool | str",
+    "units": "Integer | str",
+}, total=False)

@@ -4,13 +4,15 @@ from __future__ import annotations
 
 import json
 from pathlib import Path
-from typing import Annotated, Any
+from typing import Annotated
 
 import typer
 
 from sim.ui.cli import options
 from sim.ui.cli.errors import exit_status
 from sim.ui.cli.output import print_json
+
+_LONGEST_ENTRY = 120  # characters
 
 
 def schema(
@@ -35,14 +37,18 @@ def schema(
         if out is None:
             print_json(document)
         else:
-            write_atomically(out, _schema_text(document).encode())
+            write_atomically(out, f"{_json_text(document)}\n".encode())
 
 
-def _schema_text(schema: dict[str, Any]) -> str:
-    """Return the schema with one definition per line, which halves its size and keeps diffs small."""
-    lines = [
-        f"{json.dumps(name)}: {json.dumps(definition, ensure_ascii=False)}"
-        for name, definition in schema["$defs"].items()
-    ]
-    head = json.dumps({**schema, "$defs": {}}, ensure_ascii=False).removesuffix("}}")
-    return "\n".join([head, ",\n".join(lines), "}}\n"])
+def _json_text(value: object, indent: str = "") -> str:
+    """Return JSON with one entry on each line, so that diffs are small. A short mapping or list counts as one entry."""
+    text = json.dumps(value, ensure_ascii=False)
+    if len(text) <= _LONGEST_ENTRY or not isinstance(value, dict | list):
+        return text
+    inner = indent + " "
+    if isinstance(value, dict):
+        entries = [f"{json.dumps(key, ensure_ascii=False)}: {_json_text(item, inner)}" for key, item in value.items()]
+    else:
+        entries = [_json_text(item, inner) for item in value]
+    opening, closing = text[0], text[-1]
+    return opening + ",".join(f"\n{inner}{entry}" for entry in entries) + f"\n{indent}{closing}"
