@@ -1,10 +1,14 @@
-"""Digests of seeded results. `python -m tests.kernel.digests` (`make digests`) renews the stored ones."""
+"""Digests of seeded results. `python -m tests.kernel.digests` (`make digests`) renews the stored ones.
+
+With `--missing` (`make generated`), it only adds those of new runs, so that it hides no unintended change.
+"""
 
 from __future__ import annotations
 
 import hashlib
 import json
 import platform
+import sys
 from functools import cache
 from importlib.metadata import version
 from pathlib import Path
@@ -15,6 +19,7 @@ import llvmlite.binding as llvm
 import sim
 from sim.engine import Simulation
 from sim.model import Model
+from sim.model.balancing import POLICIES
 from sim.scenario import Scenario, load
 from tests.kernel.fingerprint import fingerprint, model_of
 
@@ -41,7 +46,8 @@ def scenarios() -> dict[str, Scenario]:
 
 def names() -> list[str]:
     variants = [f"{stem}:{variant}" for stem, scenario in scenarios().items() for variant in scenario.variants]
-    return [*variants, "every:policy", "everything:as_it_is"]
+    policies = [f"policy:{name}" for name in sorted(POLICIES) if POLICIES[name].__module__.startswith("sim.")]
+    return [*variants, *policies, "everything:as_it_is"]
 
 
 def model(name: str) -> Model:
@@ -74,6 +80,21 @@ def _hash(value: object) -> str:
     return hashlib.sha256(json.dumps(value, sort_keys=True).encode()).hexdigest()[:16]
 
 
+def stored_text(environment: dict[str, str], runs: dict[str, dict[str, str]]) -> str:
+    """Return the file's JSON, with one run on each line."""
+    lines = ",\n".join(f"    {json.dumps(name)}: {json.dumps(digest)}" for name, digest in runs.items())
+    head = json.dumps({"environment": environment}, indent=2).removesuffix("\n}")
+    return f'{head},\n  "runs": {{\n{lines}\n  }}\n}}\n'
+
+
+def main() -> None:
+    if "--missing" in sys.argv:
+        stored = json.loads(STORED.read_text())
+    else:
+        stored = {"environment": environment(), "runs": {}}
+    runs = {name: stored["runs"].get(name) or digests(name) for name in names()}
+    STORED.write_text(stored_text(stored["environment"], runs))
+
+
 if __name__ == "__main__":
-    stored = {"environment": environment(), "runs": {name: digests(name) for name in names()}}
-    STORED.write_text(json.dumps(stored, indent=2) + "\n")
+    main()

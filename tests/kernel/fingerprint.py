@@ -13,7 +13,7 @@ import json
 import os
 import subprocess
 import sys
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
 from functools import cache
 from pathlib import Path
@@ -51,18 +51,23 @@ def _read_everything() -> Scenario:
     return load(EVERYTHING / "everything.yaml", plugins=[EVERYTHING / "shop.py"])
 
 
-def every_policy() -> Model:
-    """A source for each balancing policy that is registered, in front of servers of which one fails."""
-    model = load(EVERYTHING / "policies.yaml").resolve("baseline")
+@cache
+def _policies_model() -> Model:
+    return load(EVERYTHING / "policies.yaml").resolve("baseline")
+
+
+def with_policies(names: Iterable[str]) -> Model:
+    """A source for each of these balancing policies, in front of servers of which one fails."""
+    model = _policies_model()
     (source,) = model.sources
     sources = tuple(
-        replace(source, name=name, policy=replace(source.policy, balance=usual_balance(name))) for name in POLICIES
+        replace(source, name=name, policy=replace(source.policy, balance=usual_balance(name))) for name in names
     )
     return replace(model, sources=sources)
 
 
 def model_of(name: str) -> Model:
-    """`everything:variant`, `random:seed`, `every:policy`, `named:keys`, or `digested:file` for its first variant."""
+    """`everything:variant`, `random:seed`, `policy:name`, `every:policy`, `named:keys`, or `digested:file`."""
     kind, _, which = name.partition(":")
     if kind == "digested":
         scenario = load(Path(__file__).parent / kind / f"{which}.yaml", {"run.duration": "3s"})
@@ -72,7 +77,9 @@ def model_of(name: str) -> Model:
         users = {"to": "api", "arrivals": "poisson(99/s)", "keys": {"user": "uniform(99)", "item": "zipf(9)"}}
         return load({"run": {"duration": "1s"}, "services": services, "traffic": {"users": users}}).resolve("baseline")
     if kind == "every":
-        return every_policy()
+        return with_policies(POLICIES)
+    if kind == "policy":
+        return with_policies([which])
     return everything().resolve(which) if kind == "everything" else random_model(int(which))
 
 

@@ -41,7 +41,7 @@ def test_seeded_results_are_unchanged(name: str) -> None:
 
 
 def test_every_scenario_has_a_digest() -> None:
-    assert names() == list(EXPECTED["runs"])
+    assert names() == list(EXPECTED["runs"]), "tests/kernel/digested/digests.json is incomplete; run make generated"
 
 
 def test_the_scenarios_use_every_registry_store_and_fault() -> None:
