@@ -1,12 +1,13 @@
 """`make results`: compare the variants of every gallery scenario, or of those that are named, and write `results/`.
 
-Each scenario gets the picture that `dsim compare` draws, a row in `results/README.md`, and a digest of its output.
-The same code writes the same bytes. The output is not committed: it goes to `build/reports`, where the manual finds it
-(`tools/site_gallery.py`). With `--reports` (`make reports`), write only the outputs and the interactive reports.
+Each scenario gets a row in `results/README.md` and a digest of its output. The output is not committed: it goes to
+`build/reports`, where the manual finds it (`tools/site_gallery.py`). A picture is drawn only if it is missing or
+`--pictures` is given, because every version of it stays in the history. The same code writes the same bytes.
 """
 
 from __future__ import annotations
 
+import argparse
 import json
 import re
 import sys
@@ -17,6 +18,7 @@ from io import StringIO
 from pathlib import Path
 from typing import Any
 
+import yaml
 from PIL import Image
 from rich.console import Console
 
@@ -47,7 +49,8 @@ The manual shows each picture with its explanation: run `make docs`, and open `b
 `make results` writes this index, from the scenarios and `results/answers.toml`.
 """
 DIGESTS_NOTE = """\
-# Written by `make results`: the digest of what `dsim compare` prints, and the answer's figures that occur in that text.
+# Written by `make results`: the digests of the scenario's file and of what `dsim compare` prints, and the figures of
+# the answer that occur in that text.
 """
 
 
@@ -96,7 +99,7 @@ def trim_report_state(name: str, state: dict[str, Any]) -> None:
 
 
 def committed() -> dict[str, dict[str, Any]]:
-    """Return the `fingerprint` of what each comparison printed when its picture was drawn, by scenario name."""
+    """Return the `fingerprint` of what each comparison printed when it was last run, by scenario name."""
     return tomllib.loads(DIGESTS.read_text("utf-8"))
 
 
@@ -104,7 +107,20 @@ def fingerprint(name: str, printed: str) -> dict[str, Any]:
     """Return the digest of a comparison's output, and the figures that the scenario's answer quotes from it."""
     (answer,) = (answers[name] for answers in answers_by_topic().values() if name in answers)
     figures = set(FIGURE.findall(answer)) & set(FIGURE.findall(printed))
-    return {"sha256": sha256(printed.encode()).hexdigest(), "figures": sorted(figures)}
+    return {"file": file_digest(name), "sha256": sha256(printed.encode()).hexdigest(), "figures": sorted(figures)}
+
+
+def file_digest(name: str) -> str:
+    """Return a digest of a scenario's file that ignores comments and layout."""
+    loader = getattr(yaml, "CBaseLoader", yaml.BaseLoader)  # both read every value as text
+    content = yaml.load(gallery_scenarios()[name].read_text("utf-8"), loader)
+    return sha256(json.dumps(content).encode()).hexdigest()[:16]
+
+
+def changed_scenarios() -> list[str]:
+    """Return the scenarios that are new, or have been edited since their output was recorded."""
+    recorded = committed()
+    return [name for name in gallery_scenarios() if recorded.get(name, {}).get("file") != file_digest(name)]
 
 
 def answers_by_topic() -> dict[str, dict[str, str]]:
@@ -126,7 +142,7 @@ def index() -> str:
 
 def write_index(fingerprints: dict[str, dict[str, Any]]) -> None:
     lines = (
-        f'{name} = {{sha256 = "{one["sha256"]}", figures = {json.dumps(one["figures"])}}}\n'
+        f'{name} = {{file = "{one["file"]}", sha256 = "{one["sha256"]}", figures = {json.dumps(one["figures"])}}}\n'
         for name, one in sorted(fingerprints.items())
         if name in gallery_scenarios()
     )
@@ -143,12 +159,13 @@ def run_and_save_output(name: str, folder: Path) -> tuple[Results, str]:
     return results, printed
 
 
-def write_results(names: list[str]) -> None:
+def write_results(names: list[str], *, renews_pictures: bool) -> None:
     fingerprints = committed()
     for name in names:
         results, printed = run_and_save_output(name, REPORTS)
         fingerprints[name] = fingerprint(name, printed)
-        write_answer_picture(name, results)
+        if renews_pictures or not (RESULTS / f"{name}.png").exists():
+            write_answer_picture(name, results)
     write_index(fingerprints)
 
 
@@ -159,11 +176,20 @@ def write_reports(names: list[str], folder: Path = REPORTS) -> None:
 
 
 def main(*arguments: str) -> None:
-    names = [argument for argument in arguments if argument != "--reports"] or list(gallery_scenarios())
+    parser = argparse.ArgumentParser(prog="python -m benchmarks.gallery", description=__doc__)
+    parser.add_argument("names", nargs="*", help="gallery scenarios; by default all")
+    parser.add_argument("--changed", action="store_true", help="only the scenarios whose files have changed")
+    parser.add_argument("--pictures", action="store_true", help="also redraw the pictures")
+    parser.add_argument("--reports", action="store_true", help="write only the outputs and the interactive reports")
+    options = parser.parse_args(arguments)
+    names = options.names or (changed_scenarios() if options.changed else list(gallery_scenarios()))
     answered = {name for answers in answers_by_topic().values() for name in answers}
     if missing := [name for name in names if name not in answered or name not in gallery_scenarios()]:
         sys.exit(f"{missing[0]}: must be a gallery scenario with an answer in results/{ANSWERS.name}")
-    (write_reports if "--reports" in arguments else write_results)(names)
+    if options.reports:
+        write_reports(names)
+    else:
+        write_results(names, renews_pictures=options.pictures)
 
 
 if __name__ == "__main__":

@@ -20,13 +20,17 @@ def read(page: str) -> str:
 
 
 def test_generated_pages_are_current() -> None:
-    stale = [str(path.relative_to(DOCS)) for path, text in generate().items() if path.read_text("utf-8") != text]
-    assert not stale, "run `make reference`"
+    stale = [str(path.relative_to(DOCS.parent)) for path, text in generate().items() if path.read_text("utf-8") != text]
+    assert not stale, f"{stale} are out of date; run make generated"
 
 
 def test_the_generated_builder_is_current() -> None:
-    stale = [path.name for path, text in builder.modules().items() if path.read_text("utf-8") != text]
-    assert not stale, "run `make reference`"
+    stale = [
+        str(path.relative_to(DOCS.parent))
+        for path, text in builder.modules().items()
+        if path.read_text("utf-8") != text
+    ]
+    assert not stale, f"{stale} are out of date; run make generated"
 
 
 def test_every_command_has_a_section_with_all_its_flags() -> None:

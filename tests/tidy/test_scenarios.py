@@ -40,4 +40,5 @@ def test_the_schema_is_up_to_date(monkeypatch: pytest.MonkeyPatch) -> None:
         if name != "live" and not any(name in kind.guarantees for kind in WORKLOADS.values()):
             monkeypatch.delitem(MEASURES, measure.name)
             monkeypatch.delitem(CLAIMED, measure.claim)
-    assert json.loads(SCHEMA.read_text()) == schema(), "run: dsim schema --out scenarios/schema.json"
+    is_current = json.loads(SCHEMA.read_text("utf-8")) == schema()  # pytest would take minutes to show the difference
+    assert is_current, "scenarios/schema.json is out of date; run make generated"

@@ -875,12 +875,8 @@ SLOW_STARTS = {
 }
 """Where a server returns."""
 POLICIES: dict[str, dict[str, tuple[str, str]]] = {
-    "round_robin": {},
     "random": {"weights": WEIGHTS},
-    "least_outstanding": {},
     "power_of_two": {"choices": ("1", "3")},
-    "rendezvous_hash": {},
-    "hash_slots": {},
     "weighted_round_robin": {"weights": WEIGHTS},
     "envoy_least_request": {
         "choices": ("2", "all"),
@@ -896,14 +892,9 @@ POLICIES: dict[str, dict[str, tuple[str, str]]] = {
     "nginx_least_conn": NGINX,
     "finagle_peak_ewma": {"decay": ("10ms", "10s")},
     "linkerd_peak_ewma": {"decay": ("10ms", "10s"), "start": ("1ms", "1s")},
-    "join_idle_queue": {},
-    "join_shortest_queue": {},
     "fewest_connections": {"weights": WEIGHTS},
     "pick_first": {"shuffle": ("false", "true"), "broken_after": ("1ms", "10s")},
     "stale_least_loaded": {"every": ("10ms", "1s")},
-    "join_idle_queue_reported": {},
-    "elasticsearch_adaptive@9.4": {},
-    "elasticsearch_adaptive@9.5": {},
     "grpc_weighted_round_robin": WEIGHED,
     "envoy_weighted_round_robin": WEIGHED,
     "prequal": {

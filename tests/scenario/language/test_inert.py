@@ -362,10 +362,8 @@ def test_parameters_of_named_kinds_have_an_effect(where: Case, ways: Sequence[st
 
 def test_every_balancing_policy_behaves_differently(folder: Path) -> None:
     """But for round robins: with equal weights they differ in where they begin, or after failures."""
-    assert set(cases.POLICIES) == {
-        name for name, cls in balancing.POLICIES.items() if cls.__module__.startswith("sim.")
-    }
-    names = [name for name in cases.POLICIES if not name.endswith("round_robin")]
+    built_in = [name for name, cls in balancing.POLICIES.items() if cls.__module__.startswith("sim.")]
+    names = [name for name in built_in if not name.endswith("round_robin")]
     values = (*names, "{weighted_round_robin: {weights: [1, 2, 3, 4]}}")
     also = ("services.api.instances=2",)  # a single client knows as much as one with perfect knowledge
     check(Case(cases.CALLING, "services.api.steps.0.balance", values, also=also), folder)

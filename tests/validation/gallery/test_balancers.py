@@ -2,17 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from itertools import pairwise
 
 import numpy as np
 import pytest
 
-import sim
-from sim.model import Model
-from sim.model.balancing import POLICIES
-from sim.model.steps.call import Call
-from tests.validation.gallery.gallery import FOLDER, latency_s, longer_s, results, utilization
+from tests.validation.gallery.gallery import latency_s, longer_s, results, utilization
 
 pytestmark = pytest.mark.slow
 
@@ -31,21 +26,6 @@ def test_weights_even_out_the_load(variant: str, old: float, new: float) -> None
     ran = results("balancers", 10, *SHORTER)
     assert utilization(ran, variant, "old-1") == pytest.approx(old, abs=0.05)
     assert utilization(ran, variant, "new-1") == pytest.approx(new, abs=0.05)
-
-
-def test_all_balancers_are_there() -> None:
-    """But for those that a scenario has to give something, such as weights."""
-    policies = {name for name, kind in POLICIES.items() if None not in [p.default for p in kind.parameters.values()]}
-    scenario = sim.load(FOLDER / "all-balancers.yaml")
-    used = {call.policy.balance.policy for name in scenario.variants for call in calls_of(scenario.resolve(name))}
-    assert {name.partition("@")[0] for name in policies if POLICIES[name].__module__.startswith("sim.")} <= {
-        name.partition("@")[0] for name in used
-    }
-
-
-def calls_of(model: Model) -> Iterator[Call]:
-    steps = [step for service in model.services for endpoint in service.endpoints for step in endpoint.steps]
-    yield from (call for step in steps for call in step.calls_made())
 
 
 @pytest.mark.parametrize("q", [None, 0.99], ids=["mean", "p99"])

@@ -1,0 +1,68 @@
+"""Whatever is registered also appears in the files that are written by hand. Each failure names the file to edit."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+
+import sim
+from benchmarks.gallery import changed_scenarios
+from sim.model import Model
+from sim.model.balancing import POLICIES
+from sim.model.filters import FILTERS
+from sim.model.limits import LIMITS
+from sim.model.steps.call import Call
+from tests.compatibility.interface import released_entries
+from tests.tidy.sources import ROOT
+
+
+def built_in(*registries: dict[str, type]) -> set[str]:
+    """Return the names of dsim's own kinds, without their versions."""
+    kinds = [entry for registry in registries for entry in registry.items()]
+    return {name.partition("@")[0] for name, kind in kinds if kind.__module__.startswith("sim.")}
+
+
+def missing_from(names: set[str], document: str) -> list[str]:
+    return sorted(names - set(re.findall(r"\w+", (ROOT / document).read_text("utf-8"))))
+
+
+def entry_of(kind: type) -> str:
+    """Return the line that stands for a class in the record of released interfaces."""
+    return f"{kind.__module__} {kind.__name__}"
+
+
+def calls_of(model: Model) -> Iterator[Call]:
+    steps = [step for service in model.services for endpoint in service.endpoints for step in endpoint.steps]
+    yield from (call for step in steps for call in step.calls_made())
+
+
+def test_all_balancers_are_there() -> None:
+    """Except those for which a scenario must give a value, such as weights."""
+    usable = {
+        name: kind for name, kind in POLICIES.items() if None not in [p.default for p in kind.parameters.values()]
+    }
+    scenario = sim.load(ROOT / "scenarios/all-balancers.yaml")
+    used = {call.policy.balance.policy for name in scenario.variants for call in calls_of(scenario.resolve(name))}
+    missing = sorted(built_in(usable) - {name.partition("@")[0] for name in used})
+    assert not missing, f"add a variant for each of {missing} to scenarios/all-balancers.yaml"
+
+
+def test_the_manual_describes_every_balancer_and_limit() -> None:
+    missing = missing_from(built_in(POLICIES, LIMITS), "docs/reference/policies.md")
+    assert not missing, f"describe {missing} in docs/reference/policies.md"
+
+
+def test_the_changelog_names_every_new_policy() -> None:
+    released = set(released_entries())
+    new = {
+        name
+        for registry in (POLICIES, LIMITS, *FILTERS.values())
+        for name in built_in({name: kind for name, kind in registry.items() if entry_of(kind) not in released})
+    }
+    missing = missing_from(new, "CHANGELOG.md")
+    assert not missing, f"announce {missing} in CHANGELOG.md"
+
+
+def test_the_recorded_outputs_belong_to_the_current_gallery_files() -> None:
+    changed = changed_scenarios()
+    assert not changed, f"results/digests.toml is out of date for {changed}; run make generated"
