@@ -31,6 +31,9 @@ OTHER_QUANTITY = re.compile(
     r"timestamp|std|mdev|jitter|bandwidth|bitrate|throughput|distance|bps|\b(?:date|id|index|unnamed|seq|n|num|count|"
     r"samples|pings|sent|received|packets|loss|lost|ttl|hops|sd|deviation|variance|bytes|size|km|miles|cost|price)\b"
 )
+QUANTITY = re.compile(r".*\b(?:latency|\w*rtt|ping|delay|avg|average|mean|median|min|max|mdev|ms|p \d+)\b.*")
+EXACT_SENDERS, EXACT_RECEIVERS = ("from", "source", "src"), ("to", "destination", "target", "dst")
+"""In the order of their precedence."""
 
 
 class ColumnChoice(NamedTuple):
@@ -78,6 +81,26 @@ def find_columns(frame: pd.DataFrame, path: Path, choice: ColumnChoice) -> Colum
         return Columns(sender, None, with_digits)
     candidates = [name for name in with_digits if name in numeric or LATENCY.search(name.lower())]
     return Columns(sender, receiver, [latency or _latency_column(candidates or with_digits or others, path)])
+
+
+def find_columns_by_exact_names(frame: pd.DataFrame) -> Columns | None:
+    """Return the columns by the simpler rule of the releases before 0.5.0, or None if that rule finds none.
+
+    The ends have one of a few exact names. The latencies are in the only other column with digits, or else in the only
+    one of those that is named like a latency.
+    """
+    headers = {plain_name(name): name for name in frame.columns}
+    sender = next((headers[name] for name in EXACT_SENDERS if name in headers), frame.columns[0])
+    receiver = next((headers[name] for name in EXACT_RECEIVERS if name in headers), None)
+    others = [name for name in frame.columns if name not in (sender, receiver)]
+    latencies = [name for name in others if frame[name].astype(str).str.contains(r"\d").any()]
+    if receiver is None:
+        # A list of pairs under other headers also looks like a matrix, but none of its columns is a place.
+        has_places = not all(QUANTITY.fullmatch(_words(name)) for name in latencies)
+        return Columns(sender, None, latencies) if has_places else None
+    if len(latencies) > 1:
+        latencies = [name for name in latencies if LATENCY.search(name.lower())]
+    return Columns(sender, receiver, latencies) if len(latencies) == 1 and sender != receiver else None
 
 
 def _words(header: str) -> str:

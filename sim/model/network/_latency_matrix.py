@@ -2,17 +2,25 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import suppress
 from pathlib import Path
 from statistics import median
 from typing import TYPE_CHECKING
 
 from sim.core.distributions.cells import header_unit
-from sim.core.distributions.files import cell_error, read_quantities
+from sim.core.distributions.files import cell_error, load_table, read_quantities
 from sim.core.errors import DsimError
 from sim.core.words import listed
 from sim.model.network._geography import plain_name
-from sim.model.network._latency_columns import MISSING, NUMBER, ColumnChoice, Columns, find_columns
+from sim.model.network._latency_columns import (
+    MISSING,
+    NUMBER,
+    ColumnChoice,
+    Columns,
+    find_columns,
+    find_columns_by_exact_names,
+)
 from sim.model.network._markdown_tables import load_tables
 
 if TYPE_CHECKING:
@@ -33,6 +41,17 @@ class LatencyMatrix(dict[Pair, float]):
     """The table's spelling of each plain name."""
     interpretation = ""
     """Which columns were read and how samples were combined; empty if the table left no choice."""
+    doubt = ""
+    """Why the table may have been misread, and how to settle that; empty if its headers are clear."""
+    alternative: LatencyMatrix | None = None
+    """The table as the releases before 0.5.0 read it, if they chose other columns."""
+
+    def for_places(self, names: Iterable[str]) -> LatencyMatrix:
+        """Return this reading of the table, unless only the alternative has a latency between two of these places."""
+        places = set(map(plain_name, names))
+        if self.alternative is None or any(map(places.issuperset, self)):
+            return self
+        return self.alternative if any(map(places.issuperset, self.alternative)) else self
 
 
 def read_latency_matrix(path: Path, unit_s: float | None, choice: ColumnChoice, *, round_trip: bool) -> LatencyMatrix:
@@ -40,9 +59,42 @@ def read_latency_matrix(path: Path, unit_s: float | None, choice: ColumnChoice, 
 
     Empty cells, zeros and the diagonal are left out. A missing direction gets the value of the opposite one.
     """
+    try:
+        tables = [(frame, find_columns(frame, path, choice)) for frame in _tables_with_numbers(path)]
+        for frame, columns in tables:
+            _check_single_quantity(frame, columns, path)
+        matrix = _build_matrix(tables, path, unit_s, round_trip=round_trip)
+    except DsimError as error:
+        if any(choice) or (released := _read_as_released(path, unit_s, round_trip=round_trip)) is None:
+            raise
+        released.doubt = str(error).removeprefix(f"{path}: ")
+        return released
+    if not any(choice) and any(columns != find_columns_by_exact_names(frame) for frame, columns in tables):
+        matrix.alternative = _read_as_released(path, unit_s, round_trip=round_trip)
+    return matrix
+
+
+def _read_as_released(path: Path, unit_s: float | None, *, round_trip: bool) -> LatencyMatrix | None:
+    """Return the table as the releases before 0.5.0 read it, whose scenarios must keep working; None if they refused
+    it. They allowed only one latency for each pair."""
+    with suppress(DsimError):
+        frame = _without_empty_columns(load_table(path))
+        if len(frame.columns) and (columns := find_columns_by_exact_names(frame)):
+            entries = {(plain_name(a), plain_name(b), value) for a, b, value in _entries(frame, columns, path, unit_s)}
+            pairs = [(a, b) for a, b, seconds in entries if seconds and a != b]
+            if len(pairs) == len(set(pairs)):
+                matrix = _build_matrix([(frame, columns)], path, unit_s, round_trip=round_trip)
+                if columns.receiver is None:
+                    matrix.interpretation = f"it is a matrix, with the senders in the column {columns.sender!r}"
+                return matrix
+    return None
+
+
+def _build_matrix(
+    tables: list[tuple[pd.DataFrame, Columns]], path: Path, unit_s: float | None, *, round_trip: bool
+) -> LatencyMatrix:
     samples: dict[Pair, list[float]] = {}
     places: dict[str, str] = {}
-    tables = [(frame, find_columns(frame, path, choice)) for frame in _tables_with_numbers(path)]
     for frame, columns in tables:
         for sender, receiver, seconds in _entries(frame, columns, path, unit_s):
             a, b = plain_name(sender), plain_name(receiver)
@@ -64,9 +116,18 @@ def _tables_with_numbers(path: Path) -> Iterator[pd.DataFrame]:
     frames = load_tables(path)
     for frame in frames:
         if len(frames) == 1 or any(isinstance(cell, str) and NUMBER.fullmatch(cell) for cell in frame.to_numpy().flat):
-            yield frame[
-                [name for name in frame.columns if not (name.startswith("Unnamed") and frame[name].isna().all())]
-            ]
+            yield _without_empty_columns(frame)
+
+
+def _without_empty_columns(frame: pd.DataFrame) -> pd.DataFrame:
+    return frame[[name for name in frame.columns if not (name.startswith("Unnamed") and frame[name].isna().all())]]
+
+
+def _check_single_quantity(frame: pd.DataFrame, columns: Columns, path: Path) -> None:
+    for name in frame.columns:
+        if plain_name(name) in KINDS_OF_VALUE and name not in columns.latencies and frame[name].nunique() > 1:
+            kinds = listed([str(kind) for kind in frame[name].dropna().unique()[:2]])
+            raise DsimError(f"{path}: the column {name} mixes values such as {kinds}; keep the rows of one")
 
 
 def _choices(tables: list[Columns], most_samples: int) -> Iterator[str]:
@@ -88,9 +149,6 @@ def _entries(
     for name in frame.columns:
         if name.endswith(".1") and name[:-2] in latencies:  # how pandas renames a repeated header
             raise DsimError(f"{path}: has the column {name[:-2]} twice; keep one")
-        if plain_name(name) in KINDS_OF_VALUE and name not in latencies and frame[name].nunique() > 1:
-            kinds = listed([str(kind) for kind in frame[name].dropna().unique()[:2]])
-            raise DsimError(f"{path}: the column {name} mixes values such as {kinds}; keep the rows of one")
     if sender is None:
         frame, sender = frame.assign(_sender=latencies), "_sender"
     for column in latencies:

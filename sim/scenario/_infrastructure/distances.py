@@ -11,7 +11,7 @@ from sim.model import Link
 from sim.model.forms import unknown
 from sim.model.network._geography import plain_name
 from sim.model.network._latency_matrix import Pair
-from sim.scenario._infrastructure.matrix_notes import Area, absence_text, is_absent
+from sim.scenario._infrastructure.matrix_notes import Area, absence_text, is_absent, matrix_for
 from sim.scenario._sections.machines import DEFAULT_ZONE, NetworkForm
 from sim.scenario.findings import Findings
 
@@ -30,7 +30,7 @@ def geographic_links(
     `areas` has the zone of each site, followed by its region if it has one. The `explicit` pairs are left out.
     """
     measured, estimated, falls_back = {}, {}, False
-    matrix: Mapping[Pair, float] = network.matrix or {}
+    matrix = matrix_for(network, areas.values())
     places = network.locations
     plain = {site: [plain_name(name) for name in names] for site, names in areas.items()}
     located = {site: next((name for name in names if name in places), None) for site, names in areas.items()}
@@ -60,8 +60,9 @@ def _check_fallback(network: NetworkForm, a: Area, b: Area, areas: Collection[Ar
     key = "across_regions" if are_regions else "across_zones"
     if getattr(network, key) is None and DEFAULT_ZONE not in (a[-1], b[-1]):
         text = f"gives no latency between {a[-1]} and {b[-1]}"
-        if network.matrix and (absent := [area for area in (a, b) if is_absent(network.matrix, area)]):
-            text += f", since {absence_text(network.matrix, absent, areas)}"
+        matrix = matrix_for(network, areas)
+        if matrix and (absent := [area for area in (a, b) if is_absent(matrix, area)]):
+            text += f", since {absence_text(matrix, absent, areas)}"
         text += f"; add them, or write {key}: {{latency: 40ms}} for such pairs"
         findings.add(network, ("matrix" if network.matrix else "locations",), text, ("network",))
     return are_regions

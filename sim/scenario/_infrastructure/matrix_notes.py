@@ -28,9 +28,10 @@ class Interpretation(Caveat):
 
 def matrix_notes(network: NetworkForm, model: Model) -> Iterator[Caveat]:
     """Yield a warning for the places and for the pairs that the table lacks, and then how it was read."""
-    if not (matrix := network.matrix) or network.topology is not None:
+    if not network.matrix or network.topology is not None:
         return
     areas = _areas(network, model)
+    matrix = matrix_for(network, areas)
     gaps = sorted(_unmeasured_pairs(network, matrix, areas))
     if absent := {area for pair in gaps for area in pair if is_absent(matrix, area)}:
         sources = _fallbacks(network, (pair for pair in gaps if absent.intersection(pair)))
@@ -40,8 +41,15 @@ def matrix_notes(network: NetworkForm, model: Model) -> Iterator[Caveat]:
         pairs = truncate_names(sorted({" – ".join(sorted((a[-1], b[-1]))) for a, b in gaps}))
         text = f"{matrix.file} has no latency for {listed(pairs)}, so it comes from {_fallbacks(network, gaps)}"
         yield Caveat(text, "", "Add measurements if the answer depends on them")
-    if matrix.interpretation:
+    if matrix.doubt:
+        yield Caveat(f"{matrix.file}: {matrix.interpretation}", "", f"Check this choice: {matrix.doubt}")
+    elif matrix.interpretation:
         yield Interpretation(f"{matrix.file}: {matrix.interpretation}", "")
+
+
+def matrix_for(network: NetworkForm, areas: Iterable[Area]) -> LatencyMatrix:
+    """Return the reading of `network.matrix` that fits these areas; an empty table without that key."""
+    return (network.matrix or LatencyMatrix()).for_places(name for area in areas for name in area)
 
 
 def is_absent(matrix: LatencyMatrix, area: Area) -> bool:

@@ -156,7 +156,8 @@ class NetworkForm(Form):
 
     def has_place(self, name: str) -> bool:
         """Return whether `locations` or `matrix` names a region or zone."""
-        return name in self.locations or plain_name(name) in {sender for sender, _ in self.matrix or ()}
+        readings = (self.matrix, self.matrix.alternative) if self.matrix else ()
+        return name in self.locations or any(plain_name(name) in table.places for table in readings if table)
 
     @property
     def region_by_zone(self) -> dict[str, str]:

@@ -92,8 +92,8 @@ def test_published_layouts(tmp_path: Path, table: str, note: str) -> None:
     [
         ("from,to,min,avg,max,mdev", "{0},{1},1,{2},999,2", "min, avg or max", "column: avg"),
         ("from,to,rtt_p99,rtt_p50", "{0},{1},999,{2}", "rtt_p99 or rtt_p50", "column: rtt_p50"),
-        ("from,to,max_rtt,median", "{0},{1},999,{2}", "max_rtt or median", "column: median"),
-        ("from,to,distance_km", "{0},{1},{2}", "no column of latencies", "column: distance_km"),
+        ("from_dc,to_dc,max_rtt,median", "{0},{1},999,{2}", "max_rtt or median", "column: median"),
+        ("from_dc,to_dc,distance_km", "{0},{1},{2}", "no column of latencies", "column: distance_km"),
         ("to,src_region,src_city,rtt", "{1},{0},Rome,{2}", "src_region or src_city", "from_column: src_region"),
         ("from,to_os,to_dc,to_az,rtt", "{0},bsd,{1},z,{2}", "column to_dc or to_az", "to_column: to_dc"),
     ],
@@ -102,6 +102,49 @@ def test_dsim_asks_which_column_is_meant(tmp_path: Path, header: str, row: str, 
     with pytest.raises(DsimError, match=f"{question}.*{answer}"):
         load(tmp_path, pairs(header, row))
     assert round_trips_ms(load(tmp_path, pairs(header, row), answer)) == [90, 94, 160, 210]
+
+
+@pytest.mark.parametrize(
+    "header, row, column",
+    [
+        ("from,to,p95_latency_ms,duration_s", "{0},{1},{2},60", "p95_latency_ms"),
+        ("from,to,min_rtt_ms,time", "{0},{1},{2},1700000000", "min_rtt_ms"),
+        ("from,to,pings_ms", "{0},{1},{2}", "pings_ms"),
+        ("from,to,distance_ms", "{0},{1},{2}", "distance_ms"),
+        ("src,dst,max_rtt,median", "{0},{1},{2},1", "max_rtt"),
+        ("source,target,2024", "{0},{1},{2}", "2024"),
+        ("from,to,rtt,metric", "{0},{1},{2},{0}", "rtt"),
+        ("time,to,rtt", "{0},{1},{2}", "rtt"),
+    ],
+)
+def test_doubtful_pairs_that_earlier_releases_read_get_a_warning(
+    tmp_path: Path, header: str, row: str, column: str
+) -> None:
+    scenario = load(tmp_path, pairs(header, row))
+    assert round_trips_ms(scenario) == [90, 94, 160, 210]
+    assert f"Warning: ping.txt: latencies are from the column {column}," in notes(scenario)
+    raise_notes_as_errors(scenario_notes(scenario))
+
+
+def test_naming_the_column_settles_the_doubt(tmp_path: Path) -> None:
+    table = pairs("from,to,max_rtt,median", "{0},{1},999,{2}")
+    assert "such as column: median" in notes(load(tmp_path, table))
+    scenario = load(tmp_path, table, "column: median")
+    assert round_trips_ms(scenario) == [90, 94, 160, 210] and "Warning" not in notes(scenario)
+
+
+@pytest.mark.parametrize(
+    "table, note",
+    [
+        (pairs("region,to,rtt,origin", "{0},{1},{2},probe"), "places from 'region' and 'to'"),
+        (pairs("source,destination,rtt,target", "{0},{1},{2},host"), "places from 'source' and 'destination'"),
+        ("ms,eu,us,asia,origin\neu,,90,160,lab\nus,94,,210,lab\n", "senders in the column 'ms'"),
+        ("time,eu,us,asia\neu,,90,160\nus,94,,210\n", "senders in the column 'time'"),
+    ],
+)
+def test_tables_of_earlier_releases_keep_their_places(tmp_path: Path, table: str, note: str) -> None:
+    scenario = load(tmp_path, table)
+    assert round_trips_ms(scenario) == [90, 94, 160, 210] and note in notes(scenario)
 
 
 @pytest.mark.parametrize(
