@@ -66,7 +66,7 @@ def _user_module_path(name: str) -> Path | None:
 
 def _imported_names(source: bytes, package: str | None) -> Iterator[str]:
     """Yield the names that may be imported modules. Running the code reports its errors."""
-    with suppress(SyntaxError, ImportError):
+    with suppress(SyntaxError, ImportError, RecursionError, MemoryError):  # the last two: deep nesting
         for node in ast.walk(ast.parse(source)):
             if isinstance(node, ast.Import):
                 yield from (alias.name for alias in node.names)

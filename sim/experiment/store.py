@@ -179,7 +179,7 @@ def _read_manifest(folder: Path) -> dict[str, Any]:
         written, by = int(facts["format"]), facts["versions"]["dsim"]
     except OSError as error:
         raise DsimError(f"{path}: cannot be read: {error.strerror}; check its permissions") from error
-    except (ValueError, KeyError, TypeError) as error:
+    except (ValueError, KeyError, RecursionError, TypeError) as error:
         raise DsimError(f"{path}: is damaged, or not a manifest of dsim ({error!r}); {REPAIR}") from error
     if written > FORMAT:
         raise DsimError(

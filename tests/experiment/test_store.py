@@ -192,6 +192,11 @@ def test_other_formats(tmp_path: Path) -> None:
     assert "run the scenario again" in refused(tmp_path)
 
 
+def test_a_deeply_nested_manifest_is_damaged(tmp_path: Path) -> None:
+    (tmp_path / "manifest.json").write_text("[" * 200_000)
+    assert refused(tmp_path).startswith("/manifest.json: is damaged, or not a manifest of dsim")
+
+
 @pytest.mark.parametrize("text", ["", "{", "[]", '{"format": null}', "null", '{"format": "2"}'])
 def test_a_damaged_manifest(tmp_path: Path, text: str) -> None:
     saved(tmp_path)

@@ -93,6 +93,38 @@ def test_a_mistake_is_named_with_its_line(right: str, wrong: str, problem: str, 
         steps_of(LESSON.replace(right, wrong), tmp_path)
 
 
+DEEP_TEXTS = {
+    "emphasis": "*a **b " * 500 + "c" + " b** a*" * 500,
+    "stars": "*" * 1500 + "a" + "*" * 1500,
+    "quotes": ">" * 1500 + " a",
+    "lists": "- " * 1500 + "a",
+    "emphasis in quotes": ">" * 30 + " " + "*" * 30 + "a" + "*" * 30,
+    "emphasis in an image": "![" + "*" * 1500 + "a" + "*" * 1500 + "](a.png)",
+}
+
+
+@pytest.mark.parametrize("kind", DEEP_TEXTS)
+def test_deep_nesting_is_refused_with_its_line(kind: str, tmp_path: Path) -> None:
+    with pytest.raises(sim.DsimError, match=r"speed\.md:18: is nested more than 40 deep"):
+        steps_of(LESSON.replace("Because.", DEEP_TEXTS[kind]), tmp_path)
+
+
+def test_deep_nesting_in_a_slider_is_refused(tmp_path: Path) -> None:
+    slider = f"slider: {{label: '{DEEP_TEXTS['stars']}', variants: {{slow: 1, fast: 2}}}}"
+    with pytest.raises(sim.DsimError, match=r"speed\.md:3: is nested more than 40 deep"):
+        steps_of(LESSON.replace("open: api", slider), tmp_path)
+
+
+def test_no_text_is_lost_below_the_limit_of_nesting() -> None:
+    assert list(map(plain_text, parse_blocks(">" * 38 + " deep\n\nafter"))) == ["deep", "after"]
+
+
+def test_a_deeply_nested_formula_is_shown_as_text() -> None:
+    formula = "$" + r"\frac{1}{1+" * 100 + "x" + "}" * 100 + "$"
+    with pytest.warns(UserWarning, match="nested too deeply; it is shown as text"):
+        assert to_prose(parse_blocks(formula), plain_text, Path())[0]["children"] == [formula]
+
+
 @pytest.mark.parametrize("text", ["From $5 to $10.", "$5-$10", "5$ or 6$", "$HOME/$USER", r"\$x\$"])
 def test_prices_are_not_formulas(text: str) -> None:
     assert to_prose(parse_blocks(text), plain_text, Path())[0]["children"] == [text.replace("\\", "")]

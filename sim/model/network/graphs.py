@@ -41,6 +41,8 @@ def read_graph(path: Path) -> nx.Graph:
 
     try:
         graph = {".edgelist": _read_edges, ".gml": read_gml, ".graphml": nx.read_graphml}[suffix](path)
+    except RecursionError:
+        raise GraphError(f"{path}: cannot be read as {suffix[1:]}: it is nested too deeply; must be flatter") from None
     except Exception as error:  # the readers raise whatever the parsers below them do
         reason = (str(error).splitlines() or [type(error).__name__])[0]
         raise GraphError(f"{path}: cannot be read as {suffix[1:]}: {reason}") from None

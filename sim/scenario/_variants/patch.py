@@ -16,7 +16,7 @@ from sim.scenario._variants.kinds import SchemaNode, scenario_node
 from sim.scenario._variants.renames import rename_path
 from sim.scenario._variants.shards import SECTIONS, add_shard_entry
 from sim.scenario._yaml.python_values import value_text
-from sim.scenario._yaml.reader import Problem, parse_yaml_value
+from sim.scenario._yaml.reader import MAX_DEPTH, Problem, parse_yaml_value
 from sim.scenario._yaml.tree import (
     Path,
     SourceMark,
@@ -138,6 +138,8 @@ def _apply_dotted_key(tree: YamlMapping, key: str, value: Any, mark: SourceMark,
     canonical = section, scenario_node().child_node(section).canonical_key(parts[1])
     if not all(parts):
         problems.append((mark, "has an empty part; write e.g. services.api.instances: 3"))
+    elif len(parts) > MAX_DEPTH:
+        problems.append((mark, f"nested more than {MAX_DEPTH} deep; must be flatter"))
     elif why := FIXED.get(canonical[:1]) or FIXED.get(canonical):
         problems.append((mark, f"cannot be changed by a variant: {why}; remove it"))
     else:

@@ -86,6 +86,13 @@ class Lesson:
 
 def read_lesson(path: Path) -> Lesson:
     """Read a lesson and its scenario. Raises: DsimError."""
+    try:
+        return _read_lesson(path)
+    except MarkdownError as error:
+        raise DsimError(f"{path}:{error}") from None
+
+
+def _read_lesson(path: Path) -> Lesson:
     sections: list[list[SyntaxTreeNode]] = [[]]
     text = re.sub(r"(?m)^(#+|[-*+])\xa0", r"\1 ", read_scenario(path))  # as word processors write them
     for block in parse_blocks(text):
@@ -94,14 +101,11 @@ def read_lesson(path: Path) -> Lesson:
         sections[-1].append(block)
     if len(sections) < 2 or not sections[0] or sections[0][0].tag != "h1":
         raise DsimError(f"{path}: a lesson starts with “# Title”, and has a heading “## …” for each step")
-    try:
-        settings, (title, *summary) = _split_settings(sections[0], ("scenario",))
-        if other := next((block for block in summary if block.tag != "p"), None):
-            raise MarkdownError(other, "only a summary in plain paragraphs may precede the first step")
-        scenario = load(_scenario_file(path, str(settings.get("scenario", path.stem)), title))
-        steps = [_read_step(blocks, scenario) for blocks in sections[1:]]
-    except MarkdownError as error:
-        raise DsimError(f"{path}:{error}") from None
+    settings, (title, *summary) = _split_settings(sections[0], ("scenario",))
+    if other := next((block for block in summary if block.tag != "p"), None):
+        raise MarkdownError(other, "only a summary in plain paragraphs may precede the first step")
+    scenario = load(_scenario_file(path, str(settings.get("scenario", path.stem)), title))
+    steps = [_read_step(blocks, scenario) for blocks in sections[1:]]
     if scenario.named_files:
         raise DsimError(f"{path}: its scenario needs a data file, which a site cannot load")
     _warn_of_plain_formulas(path, [title, *summary], steps)

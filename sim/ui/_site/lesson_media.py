@@ -55,6 +55,8 @@ def formula_element(tex: str, *, is_display: bool) -> dict[str, Any]:
         path = TextPath((0, 0), f"${source}$", size=1.15 * UNITS_PER_EM, prop=FontProperties(math_fontfamily="stix"))
     except ValueError as error:
         raise DsimError(f"cannot typeset {tex}: {str(error).strip().splitlines()[-1]}") from None
+    except RecursionError:
+        raise DsimError(f"cannot typeset {tex[:80]}: it is nested too deeply") from None
     outline = "".join(
         SVG_COMMANDS[int(code)] + " ".join(f"{value:.1f}" for value in points)
         for points, code in path.iter_segments(simplify=False)

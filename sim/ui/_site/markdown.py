@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import re
 import warnings
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from itertools import groupby
 from pathlib import Path
 from typing import Any
 
 from markdown_it import MarkdownIt
 from markdown_it.rules_inline import StateInline
+from markdown_it.token import Token
 from markdown_it.tree import SyntaxTreeNode
 
 from sim.core.errors import DsimError
@@ -18,6 +19,8 @@ from sim.ui._site.lesson_media import formula_element, image_element
 
 FORMULA = re.compile(r"\$\$[^$`]+\$\$|(?<![\w$])\$(?!\s|\{\{)[^$`]+(?<![\s\\])\$(?![\w{])")
 """No space may follow the opening `$` or precede the closing one, so that prices stay text."""
+MAX_NESTING = 40
+"""The most elements inside each other. A list takes two levels: itself and its item."""
 Prose = list[Any]
 """Texts, and elements with a `tag`, their `children`, and attributes such as `href`."""
 Fill = Callable[..., str]
@@ -34,18 +37,34 @@ class MarkdownError(Exception):
 
 
 def parse_blocks(text: str) -> list[SyntaxTreeNode]:
-    return SyntaxTreeNode(_parser().parse(text)).children
+    """Parse a Markdown file. Raises: MarkdownError."""
+    return _checked_tree(_parser().parse(text)).children
 
 
 def parse_inline(text: str, block: SyntaxTreeNode) -> SyntaxTreeNode:
-    """Parse the text of a setting. Its mistakes are reported at the line of `block`."""
+    """Parse the text of a setting. Its mistakes are reported at the line of `block`. Raises: MarkdownError."""
     (token,) = _parser().parseInline(text)
     token.map = list(block.map or ())
-    return SyntaxTreeNode([token]).children[0]
+    return _checked_tree([token]).children[0]
+
+
+def _checked_tree(tokens: Sequence[Token]) -> SyntaxTreeNode:
+    """Return the tree of the tokens, unless it is too deep for the recursive code that builds and reads it."""
+    pending = [(token, token.level, token) for token in reversed(tokens)]
+    while pending:
+        token, depth, block = pending.pop()
+        if depth > MAX_NESTING:
+            line = SyntaxTreeNode([Token("text", "", 0, map=block.map)]).children[0]
+            raise MarkdownError(line, f"is nested more than {MAX_NESTING} deep; use fewer lists, quotes or emphases")
+        for child in token.children or ():
+            depth += child.nesting
+            pending.append((child, depth + 1, block))
+    return SyntaxTreeNode(tokens)
 
 
 def _parser() -> MarkdownIt:
-    parser = MarkdownIt("commonmark", {"html": False}).enable("table")
+    # The parser silently drops blocks beyond its own limit, so that limit must be higher than ours.
+    parser = MarkdownIt("commonmark", {"html": False, "maxNesting": MAX_NESTING + 2}).enable("table")
     parser.inline.ruler.before("escape", "formula", _parse_formula)
     return parser
 

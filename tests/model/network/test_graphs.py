@@ -83,6 +83,12 @@ def test_a_value_that_is_not_a_graph_is_rejected(tmp_path: Path, name: str, text
     assert "\n" not in str(caught.value)
 
 
+def test_a_deeply_nested_graph_file_is_rejected(tmp_path: Path) -> None:
+    (tmp_path / "deep.gml").write_text(f"graph [ {'a [ ' * 5000}{']' * 5000} ]")
+    with pytest.raises(GraphError, match="nested too deeply"):
+        read_graph(tmp_path / "deep.gml")
+
+
 def test_files_that_networkx_wrote_are_read(tmp_path: Path) -> None:
     graph = leaf_spine(2, 2, 1)
     nx.set_edge_attributes(graph, "10us", "latency")

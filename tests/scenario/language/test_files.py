@@ -130,6 +130,11 @@ def test_deep_nesting(opening: str) -> None:
     assert time.perf_counter() - started < 5
 
 
+def test_the_dotted_key_of_a_variant_does_not_nest_deeper() -> None:
+    text = f"{PLAIN}variants: {{deep: {{? run{'.a' * 1500} : 1}}}}\n"
+    assert f"nested more than {MAX_DEPTH} deep" in refusal_of_text(text)
+
+
 def test_aliases_do_not_nest_deeper() -> None:
     levels = "\n".join(f"a{n}: &a{n} [*a{n - 1}]" for n in range(1, MAX_DEPTH + 2))
     assert "nested more than" in refusal_of_text(f"a0: &a0 [1]\n{levels}\n")
