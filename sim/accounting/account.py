@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
@@ -19,7 +19,7 @@ from sim.engine.observed.amplifiers import downstream_services
 from sim.engine.observed.outline import Outline
 from sim.engine.observed.run import CALLS, Run, Scope
 from sim.experiment.bottleneck import MeasuredStation
-from sim.model import CallPolicy, Model, Service
+from sim.model import CallPolicy, Model, Node, Service
 from sim.model.steps._effects.outbox import ROW_POLICY
 from sim.scenario._calls.calls import iter_calls_with_policies
 from sim.scenario._sections.document import ScenarioForm
@@ -106,6 +106,32 @@ class Account:
         edges = (Edge(*client, Endpoint(*to), policy) for client, to, policy in calls if policy is not ROW_POLICY)
         return [edge for edge in edges if any(scope.total.offered for scope in self.call_scopes([edge]))]
 
+    def _edges_to(self, service: str) -> list[Edge]:
+        """Return those of `edges` that lead to a service."""
+        return list(self._edges_by_end.get(("callee", service), ()))
+
+    def _edges_from(self, service: str) -> list[Edge]:
+        """Return those of `edges` that a service makes."""
+        return list(self._edges_by_end.get(("services", service), ()))
+
+    def _edges_between(self, client: str, service: str) -> list[Edge]:
+        """Return those of `edges` that lead from a service or a traffic class to a service."""
+        own = (edge for section in ("services", "traffic") for edge in self._edges_by_end.get((section, client), ()))
+        return [edge for edge in own if edge.to.service == service]
+
+    @cached_property
+    def _edges_by_end(self) -> dict[tuple[str, str], list[Edge]]:
+        """The edges by ("callee", service), and by the section and the name of their client."""
+        found = defaultdict(list)
+        for edge in self.edges:
+            found["callee", edge.to.service].append(edge)
+            found[edge.section, edge.client].append(edge)
+        return found
+
+    @cached_property
+    def _nodes(self) -> dict[str, Node]:
+        return {node.name: node for node in self.model.nodes}
+
     def edges_by_callee(self, applies: Callable[[CallPolicy], object]) -> list[tuple[str, list[Edge]]]:
         """Return each service with those calls to it whose policy passes a test, the most frequent first."""
         found = defaultdict[str, list[Edge]](list)
@@ -176,8 +202,16 @@ class Account:
 
     def station(self, kind: str, name: str) -> MeasuredStation | None:
         """Return the most utilized station of a kind that has this service or member."""
-        own = (one for one in self.stations() if one.kind == kind and name in (*one.services, *one.members))
-        return max(own, key=lambda station: station.busy, default=None)
+        return max(self._stations_by_part.get((kind, name), ()), key=lambda station: station.busy, default=None)
+
+    @cached_property
+    def _stations_by_part(self) -> dict[tuple[str, str], list[MeasuredStation]]:
+        """The stations by their kind and each of their services and members."""
+        found = defaultdict(list)
+        for station in self.stations():
+            for name in {*station.services, *station.members}:
+                found[station.kind, name].append(station)
+        return found
 
     def during_harm(
         self,
@@ -292,8 +326,12 @@ class Account:
     def events(self, service: str, *events: str) -> float:
         """Return the logged control-plane events of these types about a service's instances."""
         names = set(self.instances(service))
-        lines = (line for run in self.runs for line in run.journal if line.event in events and line.time_s > 0.0)
-        return sum(line.subject in names for line in lines) / len(self.runs)
+        return sum(self._event_counts[event, name] for event in set(events) for name in names) / len(self.runs)
+
+    @cached_property
+    def _event_counts(self) -> Counter[tuple[str, str]]:
+        """The number of events after the start in all runs, by type and subject."""
+        return Counter((line.event, line.subject) for run in self.runs for line in run.journal if line.time_s > 0.0)
 
     def significance(self, count: float) -> float:
         """Return a factor for a priority, from 0 to 1: how much of the harm this many failures per run can explain."""

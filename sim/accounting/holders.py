@@ -69,7 +69,7 @@ def dependency_text(account: Account, name: str, callee: str, callers: Sequence[
     """Return the name of a callee, and what the time of the calls goes to if that is not the callee's own work."""
     if callee == name:
         return f"{callee} itself, so that they starve or deadlock once all are taken"
-    edges = [edge for edge in account.edges if (edge.client, edge.to.service) == (name, callee)]
+    edges = account._edges_between(name, callee)
     if not edges or callee not in account.services:
         return callee
     call_s, inside_s = account.call_latency_s(edges), account.service_latency_s(callee)
@@ -155,7 +155,7 @@ def _calls_during_harm(account: Account, edges: Sequence[Edge]) -> list[tuple[Sc
 def main_client_suffix(account: Account, name: str) -> str:
     """Return `; crawler sends 77 % of its requests`, if a service has several callers and one sends most."""
     counts = defaultdict[str, float](float)
-    for scope, count in _calls_during_harm(account, [edge for edge in account.edges if edge.to.service == name]):
+    for scope, count in _calls_during_harm(account, account._edges_to(name)):
         counts[str(scope.call.caller).removesuffix(".main")] += count
     client = _majority(counts) if len(counts) > 1 else ""
     return f"; {client} sends {percent(counts[client] / sum(counts.values()))} of its requests" if client else ""
@@ -163,7 +163,7 @@ def main_client_suffix(account: Account, name: str) -> str:
 
 def demand_suffix(account: Account, name: str) -> str:
     """Return who sends most requests to a service, and how many each user request causes if those are several."""
-    own = [edge for edge in account.edges if edge.to.service == name]
+    own = account._edges_to(name)
     if len({edge.to for edge in own}) > 1:  # counts say little about requests of different cost
         return ""
     users = [edge for edge in account.edges if edge.section == "traffic"]

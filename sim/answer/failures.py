@@ -198,9 +198,9 @@ def _failures_by_detail(
 
 def _detailed_outcome(run: Run, outline: Outline, asked: Sequence[Scope], ended: str, at: str) -> tuple[str, str]:
     """Return the key of `WORDS` for an outcome of some calls, and the called service."""
-    servers = [scope for scope in run.scopes if (scope.kind, scope.name) == ("service", at)]
-    if ended == "shed" and servers and not servers[0].total.outcomes["shed"]:
-        ended = "throttled" if any(one.name == at and one.function_limit for one in outline.services) else "barred"
+    served = run.scope_of.get(("service", at))
+    if ended == "shed" and served and not served.total.outcomes["shed"]:
+        ended = "throttled" if outline.service(at).function_limit else "barred"
     for cause in (cause for cause, outcome in CAUSES.items() if outcome == ended):
         if sum(scope.causes.get(cause, 0) for scope in asked) > MOSTLY * sum(scope.attempts[ended] for scope in asked):
             return cause, at

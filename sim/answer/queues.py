@@ -13,7 +13,6 @@ from sim.core.names import BacklogName
 from sim.core.numbers import format_quantity
 from sim.engine.observed.backlog_growth import _prefetched_messages, backlog_by_window
 from sim.engine.observed.outline import Outline
-from sim.engine.observed.recovery import consumed_queues
 from sim.engine.observed.run import Run
 from sim.experiment import Results
 from sim.systems.roles import BrokerCounter
@@ -120,15 +119,16 @@ def _summarize_queue(runs: Sequence[Run], outline: Outline, name: str) -> QueueS
     def mean(counter: str) -> float:
         return float(np.mean([scope.attempts.get(counter, 0) for scope in scopes]))
 
+    series = [columns for run in runs for _, columns in run.windows.columns_of_scopes("queue", [name])]
     return QueueSummary(
         name,
         longest,
-        max(float(dict(run.windows.columns_of_kind("queue"))[name]["oldest_s"].max(initial=0.0)) for run in runs),
+        max(float(columns["oldest_s"].max(initial=0.0)) for columns in series),
         float(np.mean([_empty_after_s(run, backlog) for run, backlog in zip(runs, backlogs, strict=True)])),
         float(np.mean([scope.total.outcomes["error"] for scope in scopes])),
         mean("redeliveries"),
         mean("doubled"),
-        str(BacklogName.parse(name).queue) in consumed_queues(runs[0]),
+        str(BacklogName.parse(name).queue) in runs[0]._callers,
         mean("out_of_order"),
         mean("late"),
         mean("rebalances"),

@@ -217,11 +217,11 @@ class Cluster(FaultInjector):
 
     def clients_of(self, service: str) -> list[str]:
         """Return the callers of a service: instances by name, and traffic classes as `source:NAME`."""
-        return [client for client, services in self._tables.clients.items() if service in services]
+        return list(self._tables.clients_by_callee.get(service, ()))
 
     def instances_of(self, service: str, *, spare: bool = True) -> list[str]:
         """Return all instances of a service; with `spare=False`, only those that run from the start."""
-        found = next(known for known in self._tables.model.services if known.name == service)
+        found = self._tables.services[service]
         return [instance.name for instance in (found.all_instances if spare else found.instances)]
 
     def node_of(self, instance: str) -> str:

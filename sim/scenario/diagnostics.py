@@ -97,7 +97,7 @@ def _probed_providers(model: Model) -> Iterator[str]:
     entries = {target.service for source in model.sources for target in source.targets}
     groups = {group.name for group in model.billing.nodes}
     probes = {probe.name for probe in model.probes}
-    for service in model.services:
+    for service in model.services if probes else ():
         if service.name in entries or service.readiness or service.probes or not only_waits(service):
             continue
         is_placed = any(instance.node.rpartition("-")[0] in groups for instance in service.instances)

@@ -10,6 +10,7 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any, NamedTuple, Protocol, TypeAlias
 
+from sim.core._memory import paused_garbage_collection
 from sim.core.errors import DsimError, ScenarioErrors
 from sim.core.plugins import load_plugin
 from sim.model import Model
@@ -304,6 +305,7 @@ def scenario_of(given: ScenarioLike) -> Scenario:
     return given
 
 
+@paused_garbage_collection()
 def _load_document(
     document: Mapping[str, Any],
     folder: Path | None = None,
@@ -335,6 +337,7 @@ def load_untrusted_text(text: str, name: str, overrides: Overrides = ()) -> Scen
         return _build_scenario(file, override_texts(overrides))
 
 
+@paused_garbage_collection()
 def _build_scenario(
     file: ScenarioSource,
     given: tuple[str, ...],

@@ -223,11 +223,13 @@ class System(Settings, Component):
     def parties(self, cluster: Cluster) -> Iterator[RegistryUser]:
         """Yield the processes that are registered, or that call registered services."""
         members = {service: tuple(cluster.instances_of(service)) for service in self.registered}
-        callers = {service: dict.fromkeys(cluster.clients_of(service)) for service in self.registered}
         services = {instance: service for service, names in members.items() for instance in names}
-        for host in dict.fromkeys([*services, *(host for names in callers.values() for host in names)]):
-            called = {service: members[service] for service, names in callers.items() if host in names}
-            yield RegistryUser(host, services.get(host), called)
+        called: dict[str, dict[str, tuple[str, ...]]] = {instance: {} for instance in services}
+        for service, instances in members.items():
+            for host in cluster.clients_of(service):
+                called.setdefault(host, {})[service] = instances
+        for host, callees in called.items():
+            yield RegistryUser(host, services.get(host), callees)
 
     def probe_name(self, service: str) -> str:
         return f"{self.name}: {self.probed_as}{service}"

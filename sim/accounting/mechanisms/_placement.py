@@ -15,8 +15,7 @@ from sim.model import Node
 
 
 def _hosts(account: Account, name: str) -> list[Node]:
-    nodes = {node.name: node for node in account.model.nodes}
-    return [nodes[instance.node] for instance in account.services[name].instances]
+    return [account._nodes[instance.node] for instance in account.services[name].instances]
 
 
 def _spread(account: Account, name: str, domain: str, failed: str) -> dict[str, Any]:
@@ -60,9 +59,7 @@ def _moves(account: Account, name: str, neighbour: str, zones: list[str]) -> Ite
 
 def colocations(account: Account, name: str) -> Iterator[Relaxation]:
     """Yield the changes that put a service where one of its callers is, or that caller where the service is."""
-    callers = dict.fromkeys(
-        edge.client for edge in account.edges if edge.to.service == name and edge.section == "services"
-    )
+    callers = dict.fromkeys(edge.client for edge in account._edges_to(name) if edge.section == "services")
     zones = {one: list(dict.fromkeys(node.zone for node in _hosts(account, one))) for one in (name, *callers)}
     for caller in (caller for caller in callers if set(zones[caller]).isdisjoint(zones[name])):
         for moved, fixed in ((name, caller), (caller, name)) if zones[name] and zones[caller] else ():
@@ -82,7 +79,7 @@ def failure_domains(account: Account) -> Iterator[Resource]:
                 continue
             subject = f"{'all' if count == len(places) else f'{count} of the'} {len(places)} instances of {name}"
             spread = Relaxation(f"{name} spread over more {domain}s", _spread(account, name, domain, failed))
-            edges = [edge for edge in account.edges if edge.to.service == name and not edge.policy.health]
+            edges = [edge for edge in account._edges_to(name) if not edge.policy.health]
             checks = account.calls.change(edges, "health", {"haproxy": FAST_CHECKS})
             checked = Relaxation(f"{spread.text}, with health checks", {**spread.changes, **checks})
             needs_checks = checks and count == len(places) and name in account.form.services

@@ -75,7 +75,7 @@ def missing_retries(account: Account) -> Iterator[Resource]:
 @mechanism("calls to standbys")
 def standby_calls(account: Account) -> Iterator[Resource]:
     for name, service, written in account.written_services():
-        edges, count = [edge for edge in account.edges if edge.to.service == name], len(service.instances)
+        edges, count = account._edges_to(name), len(service.instances)
         if written.get("leader_elected") and count > 1 and (failed := account.attempts(edges, "error")):
             text = f"only the leader of {count} instances serves {calls(edges)}, and each attempt at a standby fails"
             policy = {"attempts": count, "server": "untried", "backoff": "none"}

@@ -24,7 +24,7 @@ MIN_SKEW = 1.3
 def uneven_shards(account: Account) -> Iterator[Resource]:
     for shard_map in shard_maps(account.model):
         name, first = shard_map.name, shard_map.stages[0]
-        calls = {one: account.call_count(e for e in account.edges if e.to.service == one) for one in shard_map.shards}
+        calls = {one: account.call_count(account._edges_to(one)) for one in shard_map.shards}
         if shard_map.stages[1:]:  # a share of the whole run would mix several layouts
             pairs = list(zip(account.runs, account.harm_by_window, strict=True))
             calls = {

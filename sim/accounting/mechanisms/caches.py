@@ -28,7 +28,7 @@ from sim.model.forms.scalar import to_inline_yaml
 def _cached_calls(account: Account) -> Iterator[tuple[CacheOutline, list[Edge], tuple[str, ...]]]:
     """Yield each cache with its calls and the services that it shields."""
     for cache in account.outline.caches:
-        edges = [edge for edge in account.edges if (edge.client, edge.to.service) == (cache.client, cache.service)]
+        edges = account._edges_between(cache.client, cache.service)
         if edges := [edge for edge in edges if isinstance(account.calls.written(edge, "cache"), Mapping)]:
             yield cache, edges, (cache.service, *sorted(account.downstream(cache.service) - {cache.service}))
 
@@ -124,7 +124,7 @@ def scattered_keys(account: Account) -> Iterator[Resource]:
     for cache, _, shielded in _cached_calls(account):
         from sim.scenario.analysis.spread import is_hashed  # a plain run does not load the analysis
 
-        edges = [one for one in account.edges if one.to.service == cache.client and not is_hashed(one.policy.balance)]
+        edges = [one for one in account._edges_to(cache.client) if not is_hashed(one.policy.balance)]
         if edges and not cache.store and cache.copies > 1:
             text = f"each of {cache.copies:,} instances of {cache.client} caches all keys separately"
             hashed = Relaxation("balance: maglev", account.calls.change(edges, "balance", "maglev"))

@@ -206,9 +206,7 @@ def health_checks(account: Account) -> Iterator[Resource]:
 def single_instances(account: Account) -> Iterator[Resource]:
     for name in _affected(account):
         if len(account.instances(name)) == 1 and account.events(name, "down", "paused"):
-            checks = account.calls.change(
-                [e for e in account.edges if e.to.service == name], "health", {"haproxy": FAST_CHECKS}
-            )
+            checks = account.calls.change(account._edges_to(name), "health", {"haproxy": FAST_CHECKS})
             text = f"2 instances of {name}, with health checks" if checks else f"2 instances of {name}"
             second = Relaxation(text, {**more_instances(account, name, 2).changes, **checks})
             yield Resource((name,), f"{name} has only one instance", [second], STRUCTURAL)

@@ -154,7 +154,7 @@ def starts(account: Account) -> Iterator[Resource]:
             text = f"a new instance of {name} works at {percent(warm_up.speed)} of its speed during its warm-up"
             rest = {one: value for one, value in written["start"].items() if one != "warm_up"}
             warm = Relaxation("instances that start warm", {key: rest or None})
-            edges = [edge for edge in account.edges if edge.to.service == name]
+            edges = account._edges_to(name)
             aware = Relaxation(
                 "a balancer that spares slow instances", account.calls.change(edges, "balance", "finagle_peak_ewma")
             )

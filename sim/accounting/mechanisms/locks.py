@@ -112,9 +112,11 @@ def _by_lock(account: Account, kind: str) -> dict[tuple[str, str], list[tuple[st
 def inversions(account: Account) -> Iterator[Resource]:
     for kind in ("lock", "mutex"):
         steps = [(lock, name, step) for lock, own in _by_lock(account, kind).items() for name, step in own]
-        nested = defaultdict(list)
-        for (first, name, outer), (second, _, inner) in permutations(steps, 2):
-            if inner.key.startswith(f"{outer.key}."):
+        locks_of, nested = defaultdict(list), defaultdict(list)
+        for lock, name, step in steps:
+            locks_of[name].append((lock, step))
+        for first, name, outer in steps:
+            for second, inner in (pair for pair in locks_of[name] if pair[1].key.startswith(f"{outer.key}.")):
                 nested[first, second].append((name, outer, inner))
         for (first, second), own in nested.items():
             if first <= second or not (opposite := nested.get((second, first))):

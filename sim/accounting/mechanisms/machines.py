@@ -83,7 +83,7 @@ def _is_pinned(edge: Edge) -> bool:
 def _cpu_text(account: Account, name: str) -> str:
     """Describe the load on a service's cores. A consumer's arrivals are its own pace, so it gets its queues' rate."""
     service = account.services[name]
-    edges = [edge for edge in account.edges if edge.to.service == name]
+    edges = account._edges_to(name)
     cores, cpu_s = sum(one.cores for one in service.instances), declared_time_s(service.steps, (Cpu,))
     if (
         service.consumes

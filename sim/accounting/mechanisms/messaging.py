@@ -164,7 +164,7 @@ def redeliveries(account: Account) -> Iterator[Resource]:
 def _impatient_consumers(account: Account) -> Iterator[Resource]:
     for one in _subscriptions(account):
         dropped = fmean(dropped_by_queue(run)[one.backlog] for run in account.runs)
-        own = (edge for edge in account.edges if (edge.section, edge.client) == ("services", one.service))
+        own = account._edges_from(one.service)
         edges = [edge for edge in own if (one.service, edge.to.service) not in account.outline.dispensable]
         if not dropped or not (edges := [edge for edge in edges if account.attempts([edge], *OUTCOMES)]):
             continue

@@ -67,7 +67,7 @@ def partition_limits(account: Account) -> Iterator[Resource]:
             continue
         limit, used = (
             store.partition_capacity,
-            {f"{edge.to.name}s" for edge in account.edges if edge.to.service == name},
+            {f"{edge.to.name}s" for edge in account._edges_to(name)},
         )
         rates = {
             key: getattr(limit, limit.parameters[key].attribute or key) for key in ("reads", "writes") if key in used
@@ -127,7 +127,7 @@ def replication(account: Account) -> Iterator[Resource]:
             for key, value in values.items()
             if value not in (ASYNCHRONOUS[key], False) and (key != "wait" or isinstance(value, Mapping))
         }
-        unused = {"read", "write"} - {edge.to.name for edge in account.edges if edge.to.service == name}
+        unused = {"read", "write"} - {edge.to.name for edge in account._edges_to(name)}
         strict = {key: value for key, value in strict.items() if key.removesuffix("_consistency") not in unused}
         changes = {key: ASYNCHRONOUS[key] for key in strict}
         for topic, settings in getattr(store, "topics", {}).items():
@@ -258,7 +258,7 @@ def _distant_leaders(account: Account) -> Iterator[Resource]:
     for name, store in account.stores("leader_zone"):
         if not store.leader_zone or name not in account.services:
             continue
-        callers = [edge.client for edge in account.edges if edge.section == "services" and edge.to.service == name]
+        callers = [edge.client for edge in account._edges_to(name) if edge.section == "services"]
         caller_zones = {zone_of.get(at.node) for caller in callers for at in account.services[caller].instances}
         nearby = [zone for at in account.services[name].instances if (zone := zone_of[at.node]) in caller_zones]
         if nearby and store.leader_zone not in caller_zones:

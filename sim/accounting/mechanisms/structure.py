@@ -16,7 +16,7 @@ from sim.accounting.mechanisms.machines import DEMAND_KEYS, faster_store
 from sim.accounting.phrases import duration, names, percent
 from sim.accounting.registry import mechanism
 from sim.accounting.resource import HELD, INHERENT, LIKELY, POSSIBLE, STRUCTURAL, Changes, Relaxation, Resource
-from sim.accounting.settings import called_services
+from sim.accounting.settings import Edge, called_services
 from sim.core.errors import DsimError
 from sim.core.units import ascii_duration, format_share, parse_count
 from sim.model.forms.scalar import to_inline_yaml
@@ -30,8 +30,10 @@ HEAVY_TAIL_CV = 1.9
 
 
 def _call_times_s(account: Account, caller: str, callees: Iterable[str]) -> list[float]:
-    own = [edge for edge in account.edges if (edge.section, edge.client) == ("services", caller)]
-    return [account.call_latency_s(edge for edge in own if edge.to.service == callee) for callee in callees]
+    edges_to: dict[str, list[Edge]] = {}
+    for edge in account._edges_from(caller):
+        edges_to.setdefault(edge.to.service, []).append(edge)
+    return [account.call_latency_s(edges_to.get(callee, ())) for callee in callees]
 
 
 def _latency_share(account: Account, name: str, time_s: float) -> float:
@@ -174,18 +176,18 @@ def heavy_tails(account: Account) -> Iterator[Resource]:
 def errors(account: Account) -> Iterator[Resource]:
     users = [scope for run in account.runs for scope in run.scopes if scope.kind in ("source", "done")]
     visible = any(scope.unsuccessful_count for scope in users)  # otherwise retries hide the errors
+    failing_steps: dict[str, dict[str, object]] = {}
+    for owner, step in account.steps("fail"):
+        if ".else." not in step.key:
+            failing_steps.setdefault(owner, {})[f"{step.key}.fail"] = step.body
     for name, _, written in account.written_services():
-        shares = {
-            f"{step.key}.fail": step.body
-            for owner, step in account.steps("fail")
-            if owner == name and ".else." not in step.key
-        }
+        shares = failing_steps.get(name, {})
         shares |= {f"services.{name}.fail": written["fail"]} if "fail" in written else {}
         if shares and (failed := account.outcomes(name, "error")):
             share = percent(failed / (failed + account.outcomes(name, "ok")))
             text = f"{name} answers {share} of its requests with an error (fail: {names(map(str, shares.values()))})"
             flawless = Relaxation(f"no errors in {name}", dict.fromkeys(shares, "0%"))
-            edges = [edge for edge in account.edges if edge.to.service == name and not edge.policy.retry]
+            edges = [edge for edge in account._edges_to(name) if not edge.policy.retry]
             retry = account.calls.change(edges, "retry", {"attempts": 3})
             retried = Relaxation(f"3 attempts at {name}, if the calls are idempotent", retry)
             yield Resource(

@@ -40,17 +40,17 @@ def add_replica_groups(S: Any, model: Model, replication: int) -> None:
         return
     check_table_capacity("group", len(groups))
     replicas = peers = 0
+    service_row = {service.name: row for row, service in enumerate(model.services)}
     for number, service in enumerate(groups):
         check_table_capacity("replica", replicas + len(service.instances))
         check_table_capacity("peer", peers + len(service.instances) ** 2)
-        _add_group(S, model, replication, service, (number, replicas, peers))
+        _add_group(S, model, replication, service, (service_row[service.name], number, replicas, peers))
         replicas += len(service.instances)
         peers += len(service.instances) ** 2
 
 
-def _add_group(S: Any, model: Model, replication: int, service: Service, rows: tuple[int, int, int]) -> None:
-    number, first, peers = rows
-    row = [known.name for known in model.services].index(service.name)
+def _add_group(S: Any, model: Model, replication: int, service: Service, rows: tuple[int, int, int, int]) -> None:
+    row, number, first, peers = rows
     S.service[row].group = number
     group, declared = S.group[number], service.log
     assert declared is not None

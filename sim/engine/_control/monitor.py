@@ -36,7 +36,7 @@ class LoadMonitor:
 
     def __init__(self, env: Environment, hosts: HostTable, service: str, instances: list[str]) -> None:
         self._env, self._hosts, self._names = env, hosts, instances
-        everyone = (instance for service in env.tables.model.services for instance in service.all_instances)
+        everyone = env.tables.services[service].all_instances
         self._requested = {
             instance.name: instance.cgroup.requested_cores for instance in everyone if instance.cgroup is not None
         }

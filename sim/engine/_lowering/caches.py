@@ -49,13 +49,15 @@ def allocate_cache_tables(S: Any, edges: Sequence[CallEdge], model: Model) -> tu
                 service = S.service[rows[edge.client]] if edge.client in rows else None
                 entries = _add_caches(S, service, use.params, entries, room)
             S.edge[row].cache = known[key]
+    stored_bytes: dict[str, list[float]] = {}
+    for row, edge in enumerate(edges):
+        if edge.endpoint == "set":
+            stored_bytes.setdefault(edge.service, []).append(S.edge[row].request_bytes + LEAST_BYTES)
     for service in model.services:
         if service.cache_bytes is not None:
             to = S.service[rows[service.name]]
             to.cache, to.is_cache = S.caches, 1
-            stores = (row for row, edge in enumerate(edges) if (edge.service, edge.endpoint) == (service.name, "set"))
-            sizes = [S.edge[row].request_bytes + LEAST_BYTES for row in stores]
-            room = _max_entries(service.cache_bytes, min(sizes, default=inf), sources)
+            room = _max_entries(service.cache_bytes, min(stored_bytes.get(service.name, ()), default=inf), sources)
             if any(isinstance(step, ServeCommand) for step in service.steps):
                 room += min(int(service.cache_bytes // LEAST_BYTES), MOST_PROCESS_KEYS)
             entries = _add_caches(S, to, {"entries": 0, "memory": inf, "ttl": 0.0, "evict": "lru"}, entries, room)

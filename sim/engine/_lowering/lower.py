@@ -173,15 +173,19 @@ class KernelTableBuilder(TopologyTableBuilder, SourceTableBuilder, BalancerTable
         _check("stat", len(self.endpoint_rows) + len(self.edges))
         S.edges = len(self.edges)
         other = len(self.endpoint_rows) + len(self.edges)
+        endpoints = {
+            (service.name, endpoint.name): (number, endpoint)
+            for service in self.model.services
+            for number, endpoint in enumerate(service.endpoints)
+        }
         for row, edge in enumerate(self.edges):
             to = S.edge[row]
             service = self.model.services[self.service_row[edge.service]]
             to.service = self.service_row[edge.service]
-            to.endpoint = [endpoint.name for endpoint in service.endpoints].index(edge.endpoint)
+            to.endpoint, called = endpoints[edge.service, edge.endpoint]
             to.entry = self.entries[edge.service, edge.endpoint]
             to.hooks = HIDES if service._has_canaries else 0
             to.channel, to.slo = edge.channel, edge.slo_s
-            called = next(endpoint for endpoint in service.endpoints if endpoint.name == edge.endpoint)
             to.request_bytes, to.response_bytes = called.request_bytes, called.response_bytes
             annex(S)["edge_sizing"][row] = _SIZING[called._unsized]
             to.about, to.asks, to.ttl = edge.about, edge.asks, edge.ttl_s

@@ -25,16 +25,16 @@ class SourceTableBuilder(TableBuilderState):
     def _fill_source_rows(self) -> None:
         groups = self.model.client_groups
         _check("source", len(groups))
-        users = 0
+        users, bits = 0, assign_label_bits(label for source in self.model.sources for label in source.labels)
         for row, source in enumerate(self.model.sources):
-            users += self._fill_source_row(row, source, users)
+            users += self._fill_source_row(row, source, users, bits)
         for row, (group, number) in enumerate(groups):
             self._fill_client_group_row(row, group, number)
         _check("branch", len(self.program.branches))
         for row, (pc, cumulative) in enumerate(self.program.branches):
             self.state.branch[row] = (pc, cumulative)
 
-    def _fill_source_row(self, row: int, source: Source, first_user: int) -> int:
+    def _fill_source_row(self, row: int, source: Source, first_user: int, label_bits: dict[str, int]) -> int:
         """Fill the table row of one traffic class, and return its number of closed-loop users."""
         to = self.state.source[row]
         to.key = stream_key(self.model.run.seed, self.replication, f"source:{source.name}")
@@ -44,8 +44,7 @@ class SourceTableBuilder(TableBuilderState):
         if isinstance(source.arrivals, Trace) and source.arrivals.sizes_bytes is not None:
             to.sizes = self.distributions.append(source.arrivals.sizes_bytes)
         to.priority_start, to.priority_count = self._store_priorities(source)
-        bits = assign_label_bits(label for each in self.model.sources for label in each.labels)
-        to.labels = sum(bits[label] for label in source.labels)
+        to.labels = sum(label_bits[label] for label in source.labels)
         to.first_user = first_user
         lower_arrivals(to.arrival, source.arrivals, to.key, self.distributions)
         if isinstance(source.arrivals, Closed):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
+from functools import cached_property
 from typing import Any
 
 from sim.core.distributions import Distribution, DistributionTable
@@ -96,7 +97,15 @@ class TableBuilderState:
 
     def queue(self, endpoint: str, edges: Sequence[int]) -> int:
         self.deliveries[endpoint] = list(edges)
-        return [str(BacklogName.parse(name).queue) for name in self.queue_row].index(endpoint)
+        return self._first_backlogs[endpoint]
+
+    @cached_property
+    def _first_backlogs(self) -> dict[str, int]:
+        """The position of each queue's first backlog in `queue_row`."""
+        first: dict[str, int] = {}
+        for position, name in enumerate(self.queue_row):
+            first.setdefault(str(BacklogName.parse(name).queue), position)
+        return first
 
     def go_channel(self, service: str, channel: str) -> int:
         return go_channels_of(self.model.services[self.service_row[service]]).index(channel)

@@ -9,6 +9,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from sim.engine._lowering.filters import resolve_call_filters
+from sim.engine._tables.lowered import CallEdge
 from sim.engine.cluster import Cluster
 from sim.model.filters.breaking import CircuitBreaker
 from sim.model.filters.ejection import EjectionFilter
@@ -28,14 +29,15 @@ def record_filter_events(cluster: Cluster) -> None:
 
 def _noted_times(cluster: Cluster) -> Iterator[tuple[tuple[str, str, str], float]]:
     tables = cluster.env.tables
-    state, services = tables.state, {service.name: service for service in tables.model.services}
+    state, services = tables.state, tables.services
+    hosts = _hosts_by_client(cluster) if any(map(_notes_times, tables.edges)) else {}
     for row, edge in enumerate(tables.edges):
-        if not (edge.policy.filters.get("breaker") or edge.policy.filters.get("eject")):
+        if not _notes_times(edge):
             continue
         callee = services[edge.service]
         for number, (kind, _) in enumerate(resolve_call_filters(edge.policy, callee._has_canaries)):
             ordinal = state["filter"][state["edge"][row]["filters"] + number]["cell"]
-            for cell in (state["cell"][host["cells"] + ordinal] for host in _hosts(cluster, edge.client)):
+            for cell in (state["cell"][host["cells"] + ordinal] for host in hosts.get(edge.client, ())):
                 if issubclass(kind, CircuitBreaker) and "first_rejection" in kind.client_state:
                     (client,) = _records(state, cell["client"], 1, kind.client_type())
                     yield ("breaker_open", callee.name, edge.client), client["first_rejection"]
@@ -50,10 +52,17 @@ def _records(state: Any, word: int, count: int, dtype: Any) -> Any:
     return state["arena"][word : word + count * dtype.itemsize // 8].view(dtype)
 
 
-def _hosts(cluster: Cluster, client: str) -> list[Any]:
-    """Return the kernel's rows of the instances of a service, or of the client groups of `source:NAME`."""
+def _notes_times(edge: CallEdge) -> bool:
+    return bool(edge.policy.filters.get("breaker") or edge.policy.filters.get("eject"))
+
+
+def _hosts_by_client(cluster: Cluster) -> dict[str, list[Any]]:
+    """Return the kernel's rows of the instances of each service, and of the client groups of each `source:NAME`."""
     tables, model = cluster.env.tables, cluster.env.tables.model
-    names = [one.name for service in model.services if service.name == client for one in service.all_instances]
-    groups = [row for row, (_, n) in enumerate(model.client_groups) if f"source:{model.sources[n].name}" == client]
-    instances = [tables.state["instance"][tables.instance_row[name]] for name in names]
-    return instances + [tables.state["source"][row] for row in groups]
+    hosts = {
+        service.name: [tables.state["instance"][tables.instance_row[one.name]] for one in service.all_instances]
+        for service in model.services
+    }
+    for row, (_, number) in enumerate(tables.client_groups):
+        hosts.setdefault(f"source:{model.sources[number].name}", []).append(tables.state["source"][row])
+    return hosts

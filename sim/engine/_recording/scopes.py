@@ -3,7 +3,7 @@ instances and nodes."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 from itertools import accumulate, pairwise
@@ -14,7 +14,7 @@ import numpy as np
 from sim.core.names import Endpoint
 from sim.engine._tables.lowered import KernelTables
 from sim.engine.observed.run import ScopeKind
-from sim.model import Service, total_prefetch_by_backlog
+from sim.model import total_prefetch_by_backlog
 
 
 @dataclass
@@ -111,15 +111,19 @@ def stat_groupings(tables: KernelTables) -> list[ScopeGrouping]:
         ),
         _group_by_label("done", [*no_server, *(e.name if e.counts == "done" else None for e in edges)]),
         _group_by_label("queue", [*no_server, *(e.name if e.counts == "queue" else None for e in edges)]),
-        *(_delivery_grouping(tables, service) for service in model.services if service.consumes),
+        *_delivery_groupings(tables),
     ]
 
 
-def _delivery_grouping(tables: KernelTables, consumer: Service) -> ScopeGrouping:
+def _delivery_groupings(tables: KernelTables) -> Iterator[ScopeGrouping]:
     """Group the deliveries of all backlogs that a service consumes. Competing services share their backlog's row."""
-    backlogs = {one.backlog(consumer.name) for one in consumer.consumes}
-    labels = [consumer.name if edge.counts == "delivery" and edge.name in backlogs else None for edge in tables.edges]
-    return _group_by_label("delivery", [*(None for _ in tables.endpoint_rows), *labels])
+    edges = enumerate(tables.edges, len(tables.endpoint_rows))
+    row_of = {edge.name: row for row, edge in edges if edge.counts == "delivery"}
+    for consumer in (service for service in tables.model.services if service.consumes):
+        rows = [row_of[backlog] for one in consumer.consumes if (backlog := one.backlog(consumer.name)) in row_of]
+        group = np.full(len(tables.endpoint_rows) + len(tables.edges), -1, np.int64)
+        group[rows] = 0
+        yield ScopeGrouping("delivery", [consumer.name] if rows else [], group)
 
 
 def gauged_names(tables: KernelTables) -> dict[ScopeKind, list[str]]:

@@ -20,9 +20,10 @@ from sim.kernel.state.hooks import set_array
 from sim.kernel.state.metric_tables import SIGNAL
 from sim.kernel.state.tables import NODES
 from sim.kernel.transport.entry import TRANSPORT_UNIT, handle_transport_operation
-from sim.model import CallPolicy, ClientGroup, Model
+from sim.model import CallPolicy, ClientGroup, Model, Service
 from sim.model.cache_protection import CacheProtection
 from sim.model.messaging import BrokerRules
+from sim.model.steps.lock import lock_steps_in
 
 
 @dataclass
@@ -133,6 +134,29 @@ class KernelTables:
         return self.node_row | {group.name: NODES + row for row, (group, _) in enumerate(self.client_groups)}
 
     @cached_property
+    def services(self) -> dict[str, Service]:
+        """The model's services by name."""
+        return {service.name: service for service in self.model.services}
+
+    @cached_property
+    def clients_by_callee(self) -> dict[str, list[str]]:
+        """For each called service, its callers among `clients`."""
+        found: dict[str, list[str]] = {}
+        for client, callees in self.clients.items():
+            for callee in callees:
+                found.setdefault(callee, []).append(client)
+        return found
+
+    @cached_property
+    def lock_users(self) -> dict[str, list[Service]]:
+        """For each store, the services that take locks in it or elect a leader with it."""
+        found: dict[str, list[Service]] = {}
+        for service in self.model.services:
+            for store in {lock.store for lock in lock_steps_in(service.steps)}:
+                found.setdefault(store, []).append(service)
+        return found
+
+    @cached_property
     def reserve_instances(self) -> frozenset[str]:
         """Names of the reserve instances, which get requests only while no other instance is healthy."""
         nodes = {node.name for node in self.model.nodes if node.reserve}
@@ -191,7 +215,7 @@ class KernelTables:
 
     def broker_rules_and_tables(self, name: str) -> tuple[BrokerRules, Any]:
         """Return a broker's rules and its own tables."""
-        rules = next(service.broker for service in self.model.services if service.name == name)
+        rules = self.services[name].broker
         assert rules is not None
         return rules, self.broker_tables[name]
 

@@ -95,6 +95,9 @@ def count_windows_meeting_slo(run: Run, kind: str, name: str, target: float = WI
 
 def pooled_availability(runs: Sequence[Run], source: str | None = None) -> float:
     """Return the availability of one traffic class, or of all traffic, without a confidence interval."""
-    scopes = [scope for run in runs for scope in run.scopes if scope.kind == "source" and source in (None, scope.name)]
+    if source is None:
+        scopes = [scope for run in runs for scope in run.scopes if scope.kind == "source"]
+    else:
+        scopes = [run.scope_of["source", source] for run in runs if ("source", source) in run.scope_of]
     offered = sum(scope.intended_request_count for scope in scopes)
     return sum(scope.cohort.good for scope in scopes) / offered if offered else math.nan

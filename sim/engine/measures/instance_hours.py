@@ -74,8 +74,8 @@ def running_instances(runs: Sequence[Run], service: ServiceOutline) -> float:
 
 def instance_lifetimes(run: Run, services: Sequence[ServiceOutline]) -> list[Span]:
     """Return the start and end of each instance's lifetime, without those of registries and outside providers."""
-    serving = {scope.name for scope in run.scopes if scope.kind == "service"}
-    counted = [s for s in services if s.name in serving and (s.has_changing_instances or not s.is_provider)]
+    serving = (service for service in services if ("service", service.name) in run.scope_of)
+    counted = [service for service in serving if service.has_changing_instances or not service.is_provider]
     since_s = {instance.name: 0.0 for service in counted for instance in service.instances}
     known = since_s.keys() | {instance.name for service in counted for instance in service.spare}
     ended = []

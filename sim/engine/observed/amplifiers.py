@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from sim.core.names import CallName
 from sim.core.traffic.keys import KEYS
-from sim.engine.observed.run import CALLS, Run
+from sim.engine.observed.run import Run, Scope
 from sim.model.balancing import POLICIES
 
 ClientCalls = Sequence[tuple[Any, str, int, Mapping[str, Any]]]
@@ -36,12 +37,12 @@ class CacheOutline:
         """Return whether entries expire within the run, and concurrent misses of one key each go to the service."""
         if self.is_protected:
             return False
-        own = (scope for scope in run.scopes if scope.cached and scope.call.to.service == self.service)
+        own = (scope for scope in run._calls_to.get(self.service, ()) if scope.cached)
         return self.ttl_s < run.stopped_at_s and not any(scope.cached.get("joined") for scope in own)
 
     def lookup_and_miss_rates(self, run: Run) -> tuple[float, float]:
         """Return the cache's lookups per second and misses per second in a run."""
-        calls = [scope for scope in run.scopes if scope.kind in CALLS and scope.call.caller.client == self.client]
+        calls = run._calls_from.get(self.client, ())
         own = [scope for scope in calls if scope.call.to.service == self.service]
         offered = sum(scope.cohort.offered for scope in own)
         if self.store:
@@ -116,13 +117,23 @@ def hottest_key_share(keys: Mapping[str, Any] | None) -> float:
 
 def downstream_services(run: Run, service: str) -> set[str]:
     """Return a service and all services that it calls, directly or not."""
-    callees: dict[str, set[str]] = {}
-    for scope in run.scopes:
-        if scope.kind == "call" and (call := scope.call).caller.handler:
-            callees.setdefault(call.caller.client, set()).add(call.to.service)
-    found, todo = {service}, [service]
+    return _reachable(service, lambda name: (call.to.service for call in _handler_calls(run._calls_from, name)))
+
+
+def _upstream_services(run: Run, service: str) -> set[str]:
+    """Return a service and all services that call it, directly or not."""
+    return _reachable(service, lambda name: (call.caller.client for call in _handler_calls(run._calls_to, name)))
+
+
+def _handler_calls(scopes: Mapping[str, Sequence[Scope]], service: str) -> Iterator[CallName]:
+    """Yield those of a service's calls that a handler makes, which excludes traffic and probes."""
+    return (scope.call for scope in scopes.get(service, ()) if scope.kind == "call" and scope.call.caller.handler)
+
+
+def _reachable(start: str, neighbours: Callable[[str], Iterable[str]]) -> set[str]:
+    found, todo = {start}, [start]
     while todo:
-        new = callees.get(todo.pop(), set()) - found
+        new = set(neighbours(todo.pop())) - found
         found |= new
         todo += new
     return found

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Sequence
-from dataclasses import replace
 
-from sim.engine.observed.demands import cpu_per_request_s
+from sim.engine.observed.demands import _cpu_without_faults_s
 from sim.engine.observed.outline import Outline, ServiceOutline
 from sim.engine.observed.run import Gauge, Run
 from sim.engine.observed.user_load import UserLoad
@@ -27,8 +27,7 @@ def declared_cpu_s(load: UserLoad, outline: Outline, service: ServiceOutline) ->
     """Return the declared CPU time of a request to a service; nan if it is not known, or a fault may change it."""
     outages = {fault.name for fault in outline.faults if fault.takes_down}  # these change no CPU time
     run = load.runs[0]
-    others = [episode for episode in run.faults if episode[0] not in outages]
-    return cpu_per_request_s(replace(run, faults=others) if run.faults else run, service.cpu_s)
+    return _cpu_without_faults_s(run, service.cpu_s) if all(name in outages for name, _, _ in run.faults) else math.nan
 
 
 def node_load_per_s(load: UserLoad, outline: Outline, nodes: Sequence[str]) -> float:

@@ -7,6 +7,7 @@ import math
 import sys
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from functools import cached_property
 from itertools import pairwise
 from typing import Any
 
@@ -176,7 +177,7 @@ class FaultOutline:
     """Kind of fault, such as `crash` or `slow`. Empty in results saved by older versions."""
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True)
 class Outline:
     """A summary of one variant's model, stored with the results: what was measured, and the settings of the run."""
 
@@ -203,11 +204,27 @@ class Outline:
     """The share of the call steps that are inside a transaction, by (calling endpoint, database endpoint)."""
 
     def service(self, name: str) -> ServiceOutline:
-        return next(service for service in self.services if service.name == name)
+        return self._services_by_name[name]
+
+    @cached_property
+    def _services_by_name(self) -> dict[str, ServiceOutline]:
+        return {service.name: service for service in self.services}
+
+    @cached_property
+    def _sources_by_name(self) -> dict[str, SourceOutline]:
+        return {source.name: source for source in self.sources}
 
     def consumers_of(self, backlog: str) -> list[ServiceOutline]:
         """Return the services that consume a backlog such as `jobs.mail` or `log.orders/billing`."""
-        return [service for service in self.services if backlog in service.consumes]
+        return list(self._consumers_by_backlog.get(backlog, ()))
+
+    @cached_property
+    def _consumers_by_backlog(self) -> dict[str, list[ServiceOutline]]:
+        found: dict[str, list[ServiceOutline]] = {}
+        for service in self.services:
+            for backlog in set(service.consumes):
+                found.setdefault(backlog, []).append(service)
+        return found
 
     @property
     def instances(self) -> dict[str, tuple[str, ...]]:

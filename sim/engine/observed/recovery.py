@@ -124,7 +124,7 @@ def end_of_impact_s(windows: OutcomeWindows, abnormal: np.ndarray, end_s: float,
 
 def consumed_queues(run: Run) -> set[str]:
     """Return the names of the queues that some service consumes."""
-    return {str(scope.call.caller) for scope in run.scopes if scope.kind == "call"}
+    return set(run._callers)
 
 
 def disturbance_intervals(run: Run, outline: Outline) -> list[tuple[float, float]]:

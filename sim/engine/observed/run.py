@@ -8,7 +8,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from pathlib import Path
-from typing import TYPE_CHECKING, Literal, NamedTuple
+from typing import TYPE_CHECKING, Literal, NamedTuple, TypeVar
 
 import numpy as np
 
@@ -23,6 +23,7 @@ if TYPE_CHECKING:
 
     from sim.engine.observed.traces import AttemptSample, Traced
 
+_Value = TypeVar("_Value")
 ScopeKind = Literal[
     "source",
     "request",
@@ -316,18 +317,52 @@ class Run:
         return {(scope.kind, scope.name): scope for scope in reversed(self.scopes)}
 
     @cached_property
+    def _calls_to(self) -> dict[str, list[Scope]]:
+        """The measurements of the calls and requests (the kinds in `CALLS`) to each service."""
+        return _grouped((scope.call.to.service, scope) for scope in self.scopes if scope.kind in CALLS)
+
+    @cached_property
+    def _calls_from(self) -> dict[str, list[Scope]]:
+        """The measurements of the calls of each service, and of the requests of each traffic class."""
+        return _grouped((scope.call.caller.client, scope) for scope in self.scopes if scope.kind in CALLS)
+
+    @cached_property
+    def _callers(self) -> frozenset[str]:
+        """The names of the endpoints and queues that make calls."""
+        return frozenset(str(scope.call.caller) for scope in self.scopes if scope.kind == "call")
+
+    @cached_property
     def gauge_of(self) -> dict[tuple[str, str], Gauge]:
         """The gauges (time averages) of this run, indexed by (kind, name)."""
         return {(gauge.kind, gauge.name): gauge for gauge in self.gauges}
 
     def logged(self, event: str, component: str | None = None) -> list[JournalEntry]:
         """Return the logged control-plane events of one type, optionally of one component only."""
-        return [line for line in self.journal if line.event == event and component in (None, line.component)]
+        return [line for line in self._journal_by_event().get(event, ()) if component in (None, line.component)]
+
+    @cached_property
+    def _journal_index(self) -> tuple[Sequence[JournalEntry], int, dict[str, list[JournalEntry]]]:
+        """The journal that was indexed, its length at that time, and its lines by type of event."""
+        return self.journal, len(self.journal), _grouped((line.event, line) for line in self.journal)
+
+    def _journal_by_event(self) -> dict[str, list[JournalEntry]]:
+        """Return the journal by type of event. The index is renewed if the journal was replaced or has grown."""
+        journal, length, _ = self._journal_index
+        if journal is not self.journal or length != len(journal):
+            del self._journal_index
+        return self._journal_index[2]
 
     def scope(self, kind: ScopeKind, name: str) -> Scope:
         if (kind, name) not in self.scope_of:
             raise KeyError(f"no {kind} called {name!r}; there are {[s.name for s in self.scopes if s.kind == kind]}")
         return self.scope_of[kind, name]
+
+
+def _grouped(pairs: Iterable[tuple[str, _Value]]) -> dict[str, list[_Value]]:
+    groups: dict[str, list[_Value]] = {}
+    for key, value in pairs:
+        groups.setdefault(key, []).append(value)
+    return groups
 
 
 def combine_scopes(scopes: Sequence[Scope]) -> Scope:

@@ -18,7 +18,7 @@ from sim.core.statistics import Estimate, availability, burn_rate, exact_rate, m
 from sim.core.statistics.availability import FEW
 from sim.core.statistics.estimate import withheld_estimate
 from sim.engine.observed.outline import Outline
-from sim.engine.observed.run import CALLS, Run
+from sim.engine.observed.run import Run
 from sim.engine.observed.windows import OutcomeWindows, ScopeId, windows_by_scope
 from sim.experiment._metrics.downtime import DOWN_BELOW, NO_FAULT, UptimeHistory, uptime_history
 from sim.experiment._metrics.estimates import stop_caveat, with_caveats
@@ -243,11 +243,7 @@ def _good_and_total(runs: Sequence[Run], subject: ScopeId) -> tuple[list[int], l
     """Return the numbers of good requests and of all requests, one of each per replication."""
     good, offered = [], []
     for run in runs:
-        scopes = (
-            [run.scope("source", subject[1])]
-            if subject[0] == "source"
-            else [scope for scope in run.scopes if scope.kind in CALLS and scope.call.to.service == subject[1]]
-        )
+        scopes = [run.scope("source", subject[1])] if subject[0] == "source" else run._calls_to.get(subject[1], [])
         good.append(sum(scope.cohort.good for scope in scopes))
         offered.append(
             sum(scope.intended_request_count - scope.cohort.outcomes.get("cancelled", 0) for scope in scopes)

@@ -49,12 +49,24 @@ def find_bimodal_outcome(
     variant: str, source: str, runs: Sequence[Run], outline: Outline | None = None
 ) -> BimodalOutcome | None:
     """Return the two groups into which a variant's replications fall, or None if they do not split."""
-    if any(run.stopped is not None for run in runs):
-        return None
+    return next(iter(find_bimodal_outcomes(variant, [source], runs, outline)), None)
+
+
+def find_bimodal_outcomes(
+    variant: str, sources: Sequence[str], runs: Sequence[Run], outline: Outline | None
+) -> list[BimodalOutcome]:
+    """Return the two groups of replications for each of the traffic classes in which they split."""
+    if not sources or any(run.stopped is not None for run in runs):
+        return []
+    collapsed = [index for index, run in enumerate(runs) if has_collapsed(run, outline)]
+    return [outcome for source in sources if (outcome := _split_runs(variant, source, runs, collapsed))]
+
+
+def _split_runs(variant: str, source: str, runs: Sequence[Run], collapsed: list[int]) -> BimodalOutcome | None:
     available = [pooled_availability([run], source) for run in runs]
     means = [run.scope("source", source).latency.mean_s for run in runs]
     tests = (
-        (_split_by_collapse(runs, source, outline), "did not recover", "availability"),
+        (_split_by_collapse(runs, source, collapsed), "did not recover", "availability"),
         (two_groups(available, _availability_gap(runs, source)), "had lower availability", "availability"),
         (_split_by_latency(means), "were much slower", "latency_mean_s"),
     )
@@ -87,9 +99,8 @@ def _split_by_latency(means_s: Sequence[float]) -> tuple[list[int], list[int]] |
     return None if split is None else (split[1], split[0])
 
 
-def _split_by_collapse(runs: Sequence[Run], source: str, outline: Outline | None) -> tuple[list[int], list[int]] | None:
+def _split_by_collapse(runs: Sequence[Run], source: str, collapsed: list[int]) -> tuple[list[int], list[int]] | None:
     """Return the indices of the collapsed and of the other replications, if they differ for this traffic class."""
-    collapsed = [index for index, run in enumerate(runs) if has_collapsed(run, outline)]
     others = [index for index in range(len(runs)) if index not in collapsed]
     if not collapsed or not others:
         return None

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Sequence
+from collections.abc import Collection, Iterable
 from dataclasses import dataclass
+from itertools import chain
 
 from sim.core.statistics.availability import exact_binomial_interval
 from sim.engine.measures import MeasureInput
@@ -72,11 +73,33 @@ class OutlierGroup:
         return self.failed_share + self.late_share
 
 
+@dataclass(frozen=True, slots=True)
+class _Totals:
+    """The requests of some groups. The rest of a total is found by subtraction, in constant time for each group."""
+
+    requests: int
+    bad: int
+    """The requests that failed or were late."""
+    failed: int
+
+    @classmethod
+    def of(cls, scopes: Collection[Scope]) -> _Totals:
+        requests = sum(scope.intended_request_count for scope in scopes)
+        good = sum(scope.cohort.good for scope in scopes)
+        return cls(requests, requests - good, sum(scope.unsuccessful_count for scope in scopes))
+
+    def __add__(self, other: _Totals) -> _Totals:
+        return _Totals(self.requests + other.requests, self.bad + other.bad, self.failed + other.failed)
+
+    def __sub__(self, other: _Totals) -> _Totals:
+        return _Totals(self.requests - other.requests, self.bad - other.bad, self.failed - other.failed)
+
+
 def endpoint_groups(results: Replications, variant: str, source: str) -> list[RequestGroup]:
     """Return a group for each endpoint of a traffic class; none if the class has only one."""
     scopes: dict[str, list[str]] = {}
-    for scope in results.of(variant)[0].scopes:
-        if scope.kind == "request" and scope.call.caller.client == source and scope.call.about is None:
+    for scope in results.of(variant)[0]._calls_from.get(source, ()):
+        if scope.kind == "request" and scope.call.about is None:
             scopes.setdefault(str(scope.call.to), []).append(scope.name)
     return (
         [RequestGroup(source, endpoint, tuple(names)) for endpoint, names in scopes.items()] if len(scopes) > 1 else []
@@ -98,33 +121,39 @@ def outlier_groups(results: Replications, variant: str) -> tuple[OutlierGroup, .
         return combine_scopes(group.estimates(results, variant).seen.scopes)
 
     classes = {source.name: pool(RequestGroup(source.name, "", (source.name,))) for source in sources}
+    all_classes = _Totals.of(classes.values())
     found: list[OutlierGroup] = []
     for source in sources:
-        others = [scope for name, scope in classes.items() if name != source.name]
+        whole = classes[source.name]
+        other_classes = all_classes - _Totals.of([whole])
         parts = {group.name: pool(group) for group in endpoints[source.name]}
-        suffering = []
+        all_parts, suffering = _Totals.of(parts.values()), []
         for name, part in parts.items():
-            siblings = [scope for scope in parts.values() if scope is not part]
-            if _outlier_group(name, source, part, siblings):
-                suffering.append(_outlier_group(name, source, part, [*siblings, *others]))
-        found += filter(
-            None, suffering if any(suffering) else [_outlier_group(source.name, source, classes[source.name], others)]
-        )
+            siblings = all_parts - _Totals.of([part])
+            if _outlier_group(name, source, part, siblings, _without(parts, name)):
+                others = chain(_without(parts, name), _without(classes, source.name))
+                suffering.append(_outlier_group(name, source, part, siblings + other_classes, others))
+        if not any(suffering):
+            suffering = [_outlier_group(source.name, source, whole, other_classes, _without(classes, source.name))]
+        found += filter(None, suffering)
     return tuple(sorted(found, key=lambda minority: -minority.bad_share))
 
 
-def _outlier_group(name: str, source: SourceOutline, own: Scope, others: Sequence[Scope]) -> OutlierGroup | None:
+def _without(scopes: dict[str, Scope], left_out: str) -> Iterable[Scope]:
+    return (scope for name, scope in scopes.items() if name != left_out)
+
+
+def _outlier_group(
+    name: str, source: SourceOutline, own: Scope, rest: _Totals, others: Iterable[Scope]
+) -> OutlierGroup | None:
     """Return the figures of a traffic class or endpoint if it performs much worse than the other requests, or else
-    None."""
-    other_count = sum(scope.intended_request_count for scope in others)
+    None. `rest` has the totals of `others`, which are read only if the group is slow."""
+    other_count = rest.requests
     if own.intended_request_count < LEAST_REQUESTS or not other_count:
         return None
-    bad, other_bad = (
-        own.intended_request_count - own.cohort.good,
-        sum(scope.intended_request_count - scope.cohort.good for scope in others),
-    )
+    bad, other_bad = own.intended_request_count - own.cohort.good, rest.bad
     least = min(LEAST_BAD_SHARE, 1.0 - (source.slo_availability or 0.0))
-    counts = ((bad, other_bad), (own.unsuccessful_count, sum(scope.unsuccessful_count for scope in others)))
+    counts = ((bad, other_bad), (own.unsuccessful_count, rest.failed))
     shares = (
         own.unsuccessful_count / own.intended_request_count,
         (bad - own.unsuccessful_count) / own.intended_request_count,
@@ -141,10 +170,11 @@ def _outlier_group(name: str, source: SourceOutline, own: Scope, others: Sequenc
         and traffic_share < 0.5
         and own.latency.count >= LEAST_REQUESTS
         and own.latency.max_s >= LEAST_SLOW_S
+        and (p50_s := own.latency.quantile_s(0.5)) >= LEAST_SLOW_S
     ):
-        rest = combine_scopes(others).latency
-        p50_s, other_p99_s = own.latency.quantile_s(0.5), rest.quantile_s(0.99) if rest.count else math.inf
-        if p50_s >= max(LEAST_SLOW_S, TIMES_SLOWER * other_p99_s):
+        latency = combine_scopes(list(others)).latency
+        other_p99_s = latency.quantile_s(0.99) if latency.count else math.inf
+        if p50_s >= TIMES_SLOWER * other_p99_s:
             return OutlierGroup(name, source.name, traffic_share, *shares, p50_s, other_p99_s)
     return None
 

@@ -191,11 +191,11 @@ def _requests_to_dead(run: Run, service: tuple[str, Sequence[str]]) -> int:
     """Return the number of requests that were sent to dead instances, excluding health probes."""
     name, instances = service
     met: dict[str, int] = dict.fromkeys(DEAD_SERVER_OUTCOMES, 0)
-    for scope in run.scopes:
-        if scope.kind == "instance" and scope.name in instances:
-            for outcome in DEAD_SERVER_OUTCOMES:
-                met[outcome] += scope.total.outcomes.get(outcome, 0)
-        elif scope.kind == "call" and scope.call.caller.probe and scope.call.to.service == name:
+    for scope in filter(None, (run.scope_of.get(("instance", instance)) for instance in instances)):
+        for outcome in DEAD_SERVER_OUTCOMES:
+            met[outcome] += scope.total.outcomes.get(outcome, 0)
+    for scope in run._calls_to.get(name, ()):
+        if scope.kind == "call" and scope.call.caller.probe:
             for outcome, seen_as in DEAD_SERVER_OUTCOMES.items():
                 met[outcome] -= scope.attempts.get(seen_as, 0)
     return sum(max(count, 0) for count in met.values())

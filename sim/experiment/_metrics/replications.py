@@ -16,7 +16,7 @@ from sim.engine.measures import MEASURES, Measure, MeasureInput, measures_of
 from sim.engine.measures.measure import WINDOW_TARGET
 from sim.engine.observed.outline import Outline
 from sim.engine.observed.run import Run
-from sim.experiment._metrics.bimodal import BimodalOutcome, find_bimodal_outcome
+from sim.experiment._metrics.bimodal import BimodalOutcome, find_bimodal_outcomes
 from sim.experiment._metrics.estimates import Estimates
 from sim.experiment._metrics.outlooks import outlook_if_shown
 from sim.experiment._running.warmup import Warmup
@@ -91,7 +91,7 @@ class Replications:
 
     def variants_with(self, source: str) -> list[str]:
         """Return the names of the variants that have this traffic class."""
-        return [v for v, model in self.models.items() if source in [s.name for s in model.sources]]
+        return [v for v, model in self.models.items() if source in model._sources_by_name]
 
     def of(self, variant: str) -> list[Run]:
         """Return the runs of a variant, one per replication. Raises: DsimError if the variant was not run."""
@@ -177,19 +177,17 @@ class Replications:
 
     def window_target(self, variant: str, source: str) -> float:
         """Return the share of good requests that a window needs to meet its objective: the declared one, or 99.9 %."""
-        declared = {outline.name: outline.slo_availability for outline in self.models[variant].sources}.get(source)
-        return WINDOW_TARGET if declared is None else declared
+        outline = self.models[variant]._sources_by_name.get(source)
+        return WINDOW_TARGET if outline is None or outline.slo_availability is None else outline.slo_availability
 
     def fates(self) -> tuple[BimodalOutcome, ...]:
         """Return the bimodal outcomes: variants and traffic classes whose replications fall into two distinct
         groups."""
-        found = (
-            find_bimodal_outcome(variant, source, self.of(variant), self.models[variant])
-            for variant in self.variants
-            for source in self.sources
-            if variant in self.variants_with(source)
-        )
-        return tuple(outcome for outcome in found if outcome is not None)
+        found: list[BimodalOutcome] = []
+        for variant, model in self.models.items():
+            sources = [source for source in self.sources if source in model._sources_by_name]
+            found += find_bimodal_outcomes(variant, sources, self.of(variant), model)
+        return tuple(found)
 
     def unstable(self) -> dict[str, str]:
         """Return, for each variant with a run that was aborted by a simulator limit such as `run.max_in_flight`, the

@@ -6,14 +6,14 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from statistics import fmean
 
 import numpy as np
 
 from sim.core.numbers import format_quantity
 from sim.core.station_kinds import resource_kind
-from sim.engine.observed.amplifiers import CacheOutline, RetryOutline, downstream_services
+from sim.engine.observed.amplifiers import CacheOutline, RetryOutline, _upstream_services, downstream_services
 from sim.engine.observed.backlog_growth import growing_backlogs
 from sim.engine.observed.outline import Outline
 from sim.engine.observed.run import CALLS, Run
@@ -141,18 +141,25 @@ def _cache_reasons(
     is_size_bound = eviction_age_s < min(cache.ttl_s, runs[0].warmup_s + TOLERANCE * runs[0].measured_s)
     # With a TTL, 1 % more lookups cause only (misses / lookups) % more misses. Merged misses have a ceiling.
     error = (lookups - misses) / misses * max(abs(growth - 1.0), 1.0 - FULL)
-    calls = (one for one in runs[0].scopes if one.kind in CALLS and one.cached and one.call.to.service in behind)
-    joined = sum(one.cached.get("joined", 0) for one in calls)
-    merges_misses = joined > TOLERANCE * misses * runs[0].measured_s
-    if backend is ranked[0] and (merges_misses or (not is_size_bound and error > TOLERANCE)):
+    if backend is ranked[0] and (
+        (not is_size_bound and error > TOLERANCE)
+        or _joined_calls(runs[0], behind) > TOLERANCE * misses * runs[0].measured_s
+    ):
         yield f"the hit ratio of the cache in front of {cache.service} changes with the load"
+
+
+def _joined_calls(run: Run, services: Iterable[str]) -> int:
+    """Return the number of calls to some services that a cache has merged with another call for the same key."""
+    return sum(call.cached.get("joined", 0) for service in services for call in run._calls_to.get(service, ()))
 
 
 def _retry_reasons(runs: Sequence[Run], retries: Sequence[RetryOutline], bottleneck: MeasuredStation) -> Iterator[str]:
     if bottleneck.busy >= FULL or bottleneck.kind == "queue" or resource_kind(bottleneck.kind).is_rate:
         return  # the capacity was observed, or holds with retries too; a queue absorbs what a timeout would repeat
-    for retry in (retry for retry in retries if math.isfinite(retry.timeout_s)):
-        if not (affected := downstream_services(runs[0], retry.service).intersection(bottleneck.services)):
+    with_timeout = [retry for retry in retries if math.isfinite(retry.timeout_s)]
+    callers = {name: _upstream_services(runs[0], name) for name in bottleneck.services} if with_timeout else {}
+    for retry in with_timeout:
+        if not (affected := [name for name, upstream in callers.items() if retry.service in upstream]):
             continue
         served = sum(rate for name in affected if (rate := finished_per_s(runs, name)) > 0.0)
         capacity = served / min(bottleneck.busy, FULL) / max(len(bottleneck.members), 1)

@@ -103,12 +103,13 @@ def _with_consumers(form: ScenarioForm, broker: Service, services: Sequence[Serv
     }
     last_resorts = set(broker.broker.last_resorts())
     endpoints, rules = [], broker.broker
+    named = {reference for service in form.services.values() for reference in service.consume}
+    consumers_of: dict[str, list[tuple[Service, Consumption]]] = {}
+    for reader, consumption in ((s, c) for s in services for c in s.consumes if c.broker == broker.name):
+        consumers_of.setdefault(consumption.queue, []).append((reader, consumption))
     for endpoint in broker.endpoints:
-        consumers = [
-            (s, c) for s in services for c in s.consumes if (c.broker, c.queue) == (broker.name, endpoint.name)
-        ]
-        is_named = any(f"{broker.name}.{endpoint.name}" in service.consume for service in form.services.values())
-        if not is_named and endpoint.name not in last_resorts | published:
+        consumers, is_named = consumers_of.get(endpoint.name, []), f"{broker.name}.{endpoint.name}" in named
+        if not is_named and endpoint.name not in last_resorts and endpoint.name not in published:
             text = "no service publishes or consumes its messages"
             findings.record_setting_effect(form, ("stores", broker.name), False, text, part=endpoint.name)
         elif not is_named and endpoint.name not in last_resorts:

@@ -159,6 +159,14 @@ class Placement:
         self.instances[name] = tuple(Instance(f"{name}-{node}", node, self.nodes[node].cores) for node in nodes)
         return self.instances[name]
 
+    def duplicate_instance_name(self, service: str) -> str | None:
+        """Return the first name of a service's instances that an instance of another service has too, or None."""
+        names = [instance.name for instance in self.instances[service]]
+        # The name of every instance starts with that of its service and a hyphen.
+        owners = {name[:end] for name in names for end, letter in enumerate(name) if letter == "-"} - {service}
+        taken = {instance.name for owner in owners for instance in self.instances.get(owner, ())}
+        return next((name for name in names if name in taken), None)
+
     def _check_pool(self, pool: str) -> None:
         if pool not in self.pools and self.findings.can_judge(("nodes", pool)):
             raise MistakeError(self._unknown_pool_message(pool))

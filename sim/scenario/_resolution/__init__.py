@@ -7,6 +7,7 @@
 - `default_drain`: Lengthen the default `run.drain` for slow work, so that the end of a run does not turn it into
   failures.
 - `registries`: Resolve service discovery and built-in stores: `registry`, `stores`, `invariants` and `health`.
+- `store_users`: Index the users of all stores in one pass, so that resolving a store does not search every service.
 - `faults`: Resolve `failures` and `chaos` into injected faults with their times and targets.
 - `versions`: Resolve the new versions of services that rollouts release: their behaviour, and the placement of their
   instances.

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
 from sim.core.words import listed
@@ -22,6 +22,7 @@ from sim.scenario._infrastructure.billing import provider_names
 from sim.scenario._infrastructure.placement import Placement
 from sim.scenario._resolution.custom_code import any_custom
 from sim.scenario._resolution.discovery import STATIC, declared_registries, regional_entry_services, registry_kinds
+from sim.scenario._resolution.store_users import StoreUsers
 from sim.scenario._sections.document import ScenarioForm
 from sim.scenario.findings import Findings
 from sim.systems._workloads.base import WORKLOADS
@@ -84,8 +85,7 @@ class RegistryContext:
         return name
 
     def _new_service(self, name: str, instances: tuple[Instance, ...]) -> Service:
-        others = {i.name for other, group in self.placement.instances.items() if other != name for i in group}
-        if twice := next((i.name for i in instances if i.name in others), None):
+        if twice := self.placement.duplicate_instance_name(name):
             raise MistakeError(f"adds an instance called {twice}, but that name is taken; rename the other service")
         return Service(name, Goroutines(), instances, ())
 
@@ -127,7 +127,8 @@ def resolve_registries(
     form: ScenarioForm, placement: Placement, services: Sequence[Service], sources: Sequence[Source], findings: Findings
 ) -> RegistryAdditions:
     """Resolve all registries and stores."""
-    called = {callee for _, (callee, _), _ in iter_calls_with_policies(services, sources)}
+    store_users = StoreUsers(services, sources)
+    called, cached = store_users.called, find_cached_endpoints(services, sources)
     registries, outside = declared_registries(form), _outside_providers(form, services, sources)
     listed_by: dict[Location, tuple[str, ...]] = {
         one.at: tuple(name for name in one.services if name not in outside) for one in registries
@@ -136,23 +137,23 @@ def resolve_registries(
     described = {service.name: service for service in services}
     added = RegistryAdditions({registries[0].name if registries else STATIC: ()})
     discoverable = tuple(name for name in described if form.services[name].registry != STATIC and name not in outside)
+    nodes_for_stores = _occupied_nodes(services, _with_callers(discoverable, services))  # they may need agents on any
     for at, name, registry in _declared_registries(form):
         is_registry = at in listed_by
         if not is_registry and name in added.clusters:
             text = f"got {name}, but the registry already provides a store of that name; remove it, or rename it"
             findings.add(form, at, text, ("registry",))
             continue
-        registered = listed_by.get(at, discoverable)  # a store may need agents beside any of them
-        callers = [s.name for s in services if any(callee in registered for callee, _ in callees_in(s.steps))]
-        concerned = dict.fromkeys([*registered, *callers])
-        occupied = tuple(dict.fromkeys(i.node for s in services if s.name in concerned for i in s.all_instances))
-        registry = replace(registry, name=name, registered=registered if is_registry else ())
+        registered = listed_by.get(at, ())
+        concerned = _with_callers(registered, services) if is_registry else {}
+        occupied = _occupied_nodes(services, concerned) if is_registry else nodes_for_stores
+        registry, using = replace(registry, name=name, registered=registered), store_users.services_using(name)
         scope = RegistryContext(name, placement, occupied, registry.uses_disk, described)
         try:
             own = registry.services(scope)
             if own and own[0].name in called:
-                servers = _callable_servers(registry, own[0], services, sources)
-                own = (_with_transaction_endpoint(servers, services), *own[1:])
+                servers = _callable_servers(registry, own[0], store_users.endpoints_called(name), cached)
+                own = (_with_transaction_endpoint(servers, using), *own[1:])
             probed = registry.probes(scope, own)
         except (MistakeError, MistakesError) as error:
             given = written[at] if is_registry else form.given["stores"][name]
@@ -160,10 +161,10 @@ def resolve_registries(
             continue
         added.probes += probed
         added.add(registry, own, called)
-        for text in registry.objections(services):
+        for text in registry.objections(services if any_custom([registry]) else using):  # a plugin may judge any
             findings.add(form, at, text, ("services",))
-        users = [s.name for s in services if any(lock.store == name for lock in lock_steps_in(s.steps))]
-        clients = [*(concerned if is_registry else ()), *users, *(service.name for service in own)]
+        users = [s.name for s in using if any(lock.store == name for lock in lock_steps_in(s.steps))]
+        clients = [*concerned, *users, *(service.name for service in own)]
         added.talks += [(one, other.name) for one in clients for other in own]
         if not is_registry:
             text = f"no service uses it; remove it, or write e.g. {registry.use()}"
@@ -182,18 +183,21 @@ def _outside_providers(form: ScenarioForm, services: Sequence[Service], sources:
     return {name for name in providers if not form.services[name].model_fields_set & {*POD_KEYS, "registry"}}
 
 
-def _callable_servers(
-    store: System, servers: Service, services: Sequence[Service], sources: Sequence[Source]
-) -> Service:
+def _with_callers(registered: Sequence[str], services: Sequence[Service]) -> dict[str, None]:
+    """Return the names of the registered services, and then those of their callers."""
+    found = dict.fromkeys(registered)
+    return found | dict.fromkeys(s.name for s in services if any(callee in found for callee, _ in callees_in(s.steps)))
+
+
+def _occupied_nodes(services: Sequence[Service], names: Collection[str]) -> tuple[str, ...]:
+    """Return the nodes on which the named services run."""
+    return tuple(dict.fromkeys(i.node for s in services if s.name in names for i in s.all_instances))
+
+
+def _callable_servers(store: System, servers: Service, called: set[str], all_cached: set[EndpointName]) -> Service:
     """Return a store's servers with their endpoints, adapted to the calls that they get."""
-    called = _called_endpoints(store.name, services, sources)
-    cached = {endpoint for callee, endpoint in find_cached_endpoints(services, sources) if callee == store.name}
+    cached = {endpoint for endpoint in called if (store.name, endpoint) in all_cached}
     return store.adapt_to_caches(store.adapt_to_calls(store.serving(servers), called), called, cached)
-
-
-def _called_endpoints(store: str, services: Sequence[Service], sources: Sequence[Source]) -> set[str]:
-    """Return the endpoints of a store that any traffic, service or new version of a service calls."""
-    return {endpoint for _, (callee, endpoint), _ in iter_calls_with_policies(services, sources) if callee == store}
 
 
 def _with_transaction_endpoint(servers: Service, services: Sequence[Service]) -> Service:
@@ -300,6 +304,7 @@ def _check_registry_effects(form: ScenarioForm, called: set[str], kinds: Mapping
         text = f"all called services have {'their own registry' if called & kinds.keys() else 'registry: static'}"
         is_used = bool(called & {*(kinds.keys() & default.services), default.name})
         findings._record_visible_effect(form, ("registry",), is_used, text)
+    entries = regional_entry_services(form)
     for name, service in form.services.items():
         if service.readiness_probe is not None:
             text = (
@@ -309,7 +314,7 @@ def _check_registry_effects(form: ScenarioForm, called: set[str], kinds: Mapping
             findings.record_setting_effect(form, ("services", name, "readiness_probe"), is_asked, text)
         if service.registry is not None:
             text = "there is no registry; remove it, or write e.g. registry: etcd at the top"
-            differs = has_default or name in kinds or (form.registry is None and name in regional_entry_services(form))
+            differs = has_default or name in kinds or (form.registry is None and name in entries)
             useful = differs and name in called
             if differs:
                 text = f"no service or traffic calls {name}"

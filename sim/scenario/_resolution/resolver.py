@@ -97,12 +97,12 @@ def resolve_with_shards(shards: ShardPlan, variant: str, findings: Findings) -> 
         findings,
         required_balancers_by_store(form),
     )
-    stores, sessions = lock_stores(form), session_stores(form)
+    stores, sessions, databases = lock_stores(form), session_stores(form), database_stores(form)
 
     def scope_of(name: str, service: ServiceForm) -> CallerScope:
         contention = contention_factor(service, placement.instances[name], placement.nodes)
         wait = cpu_wait_factor(service, placement.instances[name], placement.nodes)
-        return CallerScope(name, service, callees, policies, stores, findings, database_stores(form), contention, wait)
+        return CallerScope(name, service, callees, policies, stores, findings, databases, contention, wait)
 
     services = [
         _resolve_service(name, scope_of(name, service), placement, sessions) for name, service in form.services.items()

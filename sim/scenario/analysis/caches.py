@@ -43,13 +43,15 @@ def cache_hit_ratios(model: Model, traffic: TrafficFlows, rates_per_s: np.ndarra
         for use in edge.policy.filters.get("cache", ()):
             if use.params.get("entries"):
                 cache = CacheSize(use.params["entries"], use.params["ttl"], instances.get(edge.client, 1))
+        if cache is None:
+            continue
         asked = np.nan_to_num(traffic.calls_per_request(number) * rates_per_s, posinf=0.0)
         keyed = [
             (keys, rate)
             for keys, rate in zip(in_use.at((edge.caller, edge.callee)), asked, strict=True)
             if keys and rate
         ]
-        if cache is not None and keyed:
+        if keyed:
             per_s = sum(rate for _, rate in keyed)
             ranges, entries = _mixed_ranges(keyed), cache.entries
             if shard_map := maps.get(edge.service):

@@ -11,6 +11,7 @@ import numpy as np
 
 from sim.core.traffic import Closed, Keys
 from sim.model import Model
+from sim.model.messaging import BrokerRules
 from sim.model.steps._effects.reach import KeysInUse
 from sim.model.steps.cached import Cached
 from sim.model.steps.step import EndpointName, Step
@@ -119,15 +120,26 @@ class ModelFlows:
 
     def calls_to(self, service: str) -> Iterator[tuple[AnalysedCallEdge, InstanceLocations, np.ndarray]]:
         """Yield each edge into a service, with the callers' locations and its attempts per request of each source."""
+        for number in self._edges_to.get(service, ()):
+            edge, source = self.traffic.edges[number], self.traffic.source_index_of_edge(number)
+            callers = (
+                self.times.locations[edge.client]
+                if source is None
+                else self.times.client_locations(self.model.sources[source])
+            )
+            yield edge, callers, np.nan_to_num(self.traffic.attempts_per_request(number), nan=0.0)
+
+    @cached_property
+    def _brokers(self) -> dict[str, BrokerRules]:
+        return {service.name: service.broker for service in self.model.services if service.broker}
+
+    @cached_property
+    def _edges_to(self) -> dict[str, list[int]]:
+        """The numbers of the edges into each service."""
+        found: dict[str, list[int]] = {}
         for number, edge in enumerate(self.traffic.edges):
-            if edge.service == service:
-                source = self.traffic.source_index_of_edge(number)
-                callers = (
-                    self.times.locations[edge.client]
-                    if source is None
-                    else self.times.client_locations(self.model.sources[source])
-                )
-                yield edge, callers, np.nan_to_num(self.traffic.attempts_per_request(number), nan=0.0)
+            found.setdefault(edge.service, []).append(number)
+        return found
 
     def transactions(self) -> Iterator[tuple[AnalysedCallEdge, np.ndarray, float]]:
         """Yield the call that holds each transaction's connection, its number per request of each source, and the

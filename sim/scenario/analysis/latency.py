@@ -17,7 +17,7 @@ from typing import Any
 import numpy as np
 
 from sim.core.distributions import Distribution
-from sim.model import CallPolicy, Disk, EventLoop, Model, Retry, Service, Source
+from sim.model import CallPolicy, Disk, EventLoop, Model, Node, Retry, Service, Source
 from sim.model.steps.call import Call
 from sim.model.steps.disk import DiskOperation
 from sim.model.steps.step import EndpointName, FailureRates, Step, sequence_failure_rate, walk_steps
@@ -50,7 +50,8 @@ class UncontendedLatency:
             (s.name, e.name): (e.request_bytes, e.response_bytes) for s in model.services for e in s.endpoints
         }
         """The request and response size of each endpoint, in bytes."""
-        self.locations = {service.name: self._locate_instances(service, model) for service in model.services}
+        nodes = {node.name: (number, node) for number, node in enumerate(model.nodes)}
+        self.locations = {service.name: self._locate_instances(service, nodes) for service in model.services}
         programs = {(s.name, e.name): e.steps for s in model.services for e in s.endpoints}
         self.residence = {name: Moments.zero(len(self.locations[name[0]].site)) for name in programs}
         self._logs = {service.name: service.log for service in model.services if service.log is not None}
@@ -128,15 +129,14 @@ class UncontendedLatency:
         lasting = _repeated_time(attempt, retry, 1.0, retry.attempts)
         return mixture((1.0 - failing.lasting, failing.lasting), (transient, lasting))
 
-    def _locate_instances(self, service: Service, model: Model) -> InstanceLocations:
-        nodes = {node.name: (number, node) for number, node in enumerate(model.nodes)}
+    def _locate_instances(self, service: Service, nodes: Mapping[str, tuple[int, Node]]) -> InstanceLocations:
         rows = []
         for instance in service.instances:
             number, node = nodes[instance.node]
             speed = min(1.0, node.cores if instance.has_cpu_limit else instance.cores, node.cores) * node.speed
             rows.append((self.paths.number[node.site], number, 1.0 / speed))
         site, number_of, burst_s = zip(*rows, strict=True)
-        disks = tuple(model.nodes[number].disk for number in number_of)
+        disks = tuple(nodes[instance.node][1].disk for instance in service.instances)
         return InstanceLocations(np.array(site), np.array(number_of), np.array(burst_s), disks)
 
     def _transit_moments(

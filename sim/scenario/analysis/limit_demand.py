@@ -171,7 +171,7 @@ def busiest_consumer_share(flows: ModelFlows, backlog: str, consumers: int) -> n
     """Return, for each source, the share of a backlog's messages that its busiest consumer gets. In a consumer group,
     that one has the most partitions, and the hottest key."""
     queue, group = BacklogName.parse(backlog)
-    broker = next(s.broker for s in flows.model.services if s.name == queue.service and s.broker)
+    broker = flows._brokers[queue.service]
     if not group or math.isinf(broker.most_at_once(queue[1])):
         return np.full(len(flows.model.sources), 1.0 / consumers)
     partitions, hottest = broker.most_at_once(queue[1]), flows.key_shares_at(queue).max(axis=1)

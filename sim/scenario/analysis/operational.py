@@ -168,6 +168,18 @@ class OperationalAnalysis:
             found, verdict=sentences, limits=analysis_caveats(model, found, self.handlers, self.traffic.endless)
         )
 
+    @cached_property
+    def _demands(self) -> np.ndarray:
+        return self.stations.demands()
+
+    @cached_property
+    def _channels_to(self) -> dict[str, list[int]]:
+        """The numbers of the channels that lead to each service."""
+        found: dict[str, list[int]] = {}
+        for number, channel in enumerate(self.stations.channels):
+            found.setdefault(channel.service, []).append(number)
+        return found
+
     def _saturation_factor(self) -> float:
         return float("nan") if self.traffic.endless else self.saturation.factor
 
@@ -202,7 +214,7 @@ class OperationalAnalysis:
         if closed.all():
             held: np.ndarray = rates * self.saturation.factor
             return held
-        demands = self.stations.demands()
+        demands = self._demands
         left = np.maximum(self.stations.capacity - demands[:, ~closed] @ rates[~closed], 0.0)
         closed_demand = demands[:, closed] @ rates[closed]
         share = np.min(left[closed_demand > 0.0] / closed_demand[closed_demand > 0.0], initial=1.0)
@@ -233,24 +245,21 @@ class OperationalAnalysis:
             return float("nan")
         if len(self.rates) == 1 and self.wanted[0] > 0.0:  # churn makes demands depend on the load
             return float(self.wanted[0] * self.saturation.factor)
-        demands = self.stations.demands()
         others = np.where(np.arange(len(self.rates)) == number, 0.0, self.rates)
-        left = np.array(
-            [c - _weighted_load(row, others) for c, row in zip(self.stations.capacity, demands, strict=True)]
-        )
-        own = demands[:, number]
-        station_limits = left[own > 0.0] / own[own > 0.0]
+        used = np.flatnonzero(self._demands[:, number] > 0.0)
+        left = self.stations.capacity[used] - [_weighted_load(self._demands[row], others) for row in used]
+        station_limits = left / self._demands[used, number]
         return max(float(station_limits.min(initial=np.inf)), 0.0)
 
     def _station_loads(self) -> tuple[StationLoad, ...]:
-        demands = np.nan_to_num(self.stations.demands(), nan=np.inf, posinf=np.inf)
+        demands = np.nan_to_num(self._demands, nan=np.inf, posinf=np.inf)
         peaks = np.array([rate.peak_per_s for rate in self.asked])
         held = np.where(self.rates < self.wanted, self.rates, peaks)
-        found = []
+        found, saturated = [], set(self.saturation.full)
         for row, station in enumerate(self.stations.places):
             asked = dict(zip(self.traffic.source_names, demands[row].tolist(), strict=True))
             use, peak = (_weighted_load(demands[row], rates) / station.capacity for rates in (self.rates, held))
-            full = row in self.saturation.full and not self.traffic.endless
+            full = row in saturated and not self.traffic.endless
             found.append(
                 StationLoad(station.kind, station.name, station.capacity, asked, use, peak, full, station.worker_noun)
             )
@@ -305,16 +314,16 @@ class OperationalAnalysis:
     def _instance_shares(self, service: str, count: int) -> tuple[np.ndarray, np.ndarray]:
         """Return each instance's share of a service's attempts from all clients, both at low load and at saturation."""
         low, high, total = np.zeros(count), np.zeros(count), 0.0
-        for number, channel in enumerate(self.stations.channels):
-            if channel.service == service:
-                weight = _weighted_load(channel.attempts, self.rates)
-                even = self.stations.even_shares(channel)
-                if even.ndim > 1:
-                    by_source = np.nan_to_num(channel.attempts * self.rates)
-                    even = by_source @ even / max(by_source.sum(), 1e-300)
-                low += weight * even
-                high += weight * self.saturation.spread.get(number, even)
-                total += weight
+        for number in self._channels_to.get(service, ()):
+            channel = self.stations.channels[number]
+            weight = _weighted_load(channel.attempts, self.rates)
+            even = self.stations.even_shares(channel)
+            if even.ndim > 1:
+                by_source = np.nan_to_num(channel.attempts * self.rates)
+                even = by_source @ even / max(by_source.sum(), 1e-300)
+            low += weight * even
+            high += weight * self.saturation.spread.get(number, even)
+            total += weight
         if total == 0.0 or not np.isfinite(total):
             return np.full(count, 1.0 / count), np.full(count, 1.0 / count)
         return low / total, high / total

@@ -67,10 +67,9 @@ def _saturated_stations(use: np.ndarray, capacity: np.ndarray, slack: float) -> 
 
 def _instance_utilizations(stations: Stations, channel: BalancerFlow, use: np.ndarray) -> np.ndarray:
     """Return, for each instance that a load balancer sends to, the utilization of the instance's busiest resource."""
-    ratio = use / stations.capacity
     found = np.zeros(len(stations.by_service[channel.service].speed))
     for places, amount in stations.by_service[channel.service].station_demands(channel):
-        found = np.maximum(found, np.where((amount > 0.0).any(axis=0), ratio[places], 0.0))
+        found = np.maximum(found, np.where((amount > 0.0).any(axis=0), use[places] / stations.capacity[places], 0.0))
     return found
 
 
@@ -82,7 +81,8 @@ def _load_aware_saturation(stations: Stations, rates: np.ndarray, steering: list
     spread = program.most_even_distribution(factor)
     use = program.fixed * factor
     for number in steering:
-        use += _utilization_of(stations.channel_demands(stations.channels[number], spread[number]), rates) * factor
+        rows, demands = stations._used_stations(stations.channels[number], spread[number])
+        use[rows] += _utilization_of(demands, rates) * factor
     return Saturation(factor, even.factor, _saturated_stations(use, stations.capacity, SATURATED_SLACK), spread)
 
 
@@ -106,11 +106,13 @@ class _LinearProgram:
         """For each load balancer, the columns of the linear program that hold the load that it sends to each
         instance."""
         self.fixed = _utilization_of(stations.fixed, rates)
+        load_aware = set(steering)
         for number, channel in enumerate(stations.channels):
-            if number in steering:
+            if number in load_aware:
                 self._constrain_channel(number, channel, rates)
             else:
-                self.fixed += _utilization_of(stations.channel_demands(channel, stations.even_shares(channel)), rates)
+                rows, demands = stations._used_stations(channel, stations.even_shares(channel))
+                self.fixed[rows] += _utilization_of(demands, rates)
         for station, use in enumerate(self.fixed):
             self.at_most[station][0][0] = float(use)
 

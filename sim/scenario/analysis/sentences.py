@@ -6,6 +6,8 @@ from __future__ import annotations
 import math
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
+from graphlib import CycleError, TopologicalSorter
 
 from sim.core.names import Endpoint
 from sim.core.numbers import format_configured_duration
@@ -172,6 +174,21 @@ def _slow_without_contention(found: Explanation) -> Iterator[str]:
         )
 
 
+def _reentered_services(found: Explanation) -> set[str]:
+    """Return at least the services whose calls can lead back to themselves; none if there are no such cycles."""
+    callees: dict[str, set[str]] = {}
+    for call in found.calls:
+        callees.setdefault(Endpoint.parse(call.caller).service, set()).add(Endpoint.parse(call.callee).service)
+    graph = TopologicalSorter(callees)
+    with suppress(CycleError):  # the sorter still yields all services that do not lead to a cycle
+        graph.prepare()
+    acyclic: set[str] = set()
+    while ready := graph.get_ready():
+        acyclic.update(ready)
+        graph.done(*ready)
+    return callees.keys() - acyclic
+
+
 def _deadlock_risks(found: Explanation) -> Iterator[str]:
     """Yield a sentence for each call that may deadlock by waiting for itself (`sim.engine._locks.deadlocks`,
     `sim.engine._recording.unanswered`)."""
@@ -180,7 +197,8 @@ def _deadlock_risks(found: Explanation) -> Iterator[str]:
         callees.setdefault(call.caller, []).append(call.callee)
     service_of = {placed.instance: placed.service for placed in found.placement}
     workers = {service_of.get(s.name, s.name): s.capacity for s in found.stations if s.kind == "workers"}
-    for call in found.calls:
+    reentered = _reentered_services(found)
+    for call in (call for call in found.calls if Endpoint.parse(call.caller).service in reentered):
         reached, left = set[str](), [call.callee]
         while left:
             reached.add(name := left.pop())

@@ -14,7 +14,7 @@ from dataclasses import dataclass, field
 import numpy as np
 
 from sim.core.names import BacklogName
-from sim.model import BalancerChoice, EventLoop, Model, Tcp, Threads, total_prefetch_by_backlog
+from sim.model import BalancerChoice, EventLoop, Model, Service, Tcp, Threads, total_prefetch_by_backlog
 from sim.model.filters.filter import Bound, client_bounds
 from sim.model.limits import LIMITS
 from sim.model.steps.step import EndpointName
@@ -24,7 +24,7 @@ from sim.scenario.analysis.handlers import HandlerDemand
 from sim.scenario.analysis.latency import UncontendedLatency, disk_service_time, transfer_s, usable_cores
 from sim.scenario.analysis.limit_demand import busiest_consumer_share, limit_demands
 from sim.scenario.analysis.link_demand import link_demands, queue_replica_counts
-from sim.scenario.analysis.load_spread import attempt_shares, execution_shares
+from sim.scenario.analysis.load_spread import _attempt_shares_by_edge
 from sim.scenario.analysis.spread import compared_instance_count, low_load_instance_shares
 from sim.scenario.analysis.traffic import TrafficFlows
 from sim.systems.scaling.aws_lambda import _REQUESTS_PER_S, function_services
@@ -118,16 +118,26 @@ class Stations:
         load."""
         found = self.fixed.copy()
         for channel in self.channels:
-            found += self.channel_demands(channel, self.even_shares(channel))
+            rows, demands = self._used_stations(channel, self.even_shares(channel))
+            found[rows] += demands
         return found
 
     def channel_demands(self, channel: BalancerFlow, spread: np.ndarray) -> np.ndarray:
         """Return the resource demands that one load balancer's traffic causes, given each instance's share of that
         traffic."""
         found = np.zeros((len(self.places), self.sources))
-        for stations, amount in self.by_service[channel.service].station_demands(channel):
-            np.add.at(found, stations, (amount * spread).T)
+        rows, demands = self._used_stations(channel, spread)
+        found[rows] = demands
         return found
+
+    def _used_stations(self, channel: BalancerFlow, spread: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
+        """Return the indices of the stations that a load balancer's traffic uses, and their `channel_demands`."""
+        used = list(self.by_service[channel.service].station_demands(channel))
+        rows = np.array(sorted({row for stations, _ in used for row in stations.tolist()}), dtype=int)
+        demands = np.zeros((len(rows), self.sources))
+        for stations, amount in used:
+            np.add.at(demands, rows.searchsorted(stations), (amount * spread).T)
+        return rows, demands
 
     def compared_instance_count(self, channel: BalancerFlow) -> int:
         return (
@@ -215,15 +225,18 @@ def _consumer_stations(flows: ModelFlows) -> Iterator[tuple[QueueingStation, np.
     All consumers of a group count as being as busy as the busiest, since they cannot take over its partitions.
     """
     model, traffic, times = flows.model, flows.traffic, flows.times
+    readers_of: dict[str, dict[str, Service]] = {}
+    for service in model.services:
+        for consumption in service.consumes:
+            readers_of.setdefault(consumption.backlog(service.name), {})[service.name] = service
+    edges_from: dict[str, list[int]] = {}
+    for number, edge in enumerate(traffic.edges):
+        edges_from.setdefault(edge.caller, []).append(number)
     for queue, most in total_prefetch_by_backlog(model.services).items():
         held, (source, group) = np.zeros(len(model.sources)), BacklogName.parse(queue)
-        readers = {
-            service.name: service
-            for service in model.services
-            if any(one.backlog(service.name) == queue for one in service.consumes)
-        }
-        for number, edge in enumerate(traffic.edges):
-            if edge.caller == str(source) and edge.service in readers:
+        readers = readers_of.get(queue, {})
+        for number in edges_from.get(str(source), ()):
+            if (edge := traffic.edges[number]).service in readers:
                 once_s = float(
                     times.attempt_latency(times.locations[edge.client], edge.callee, edge.policy).mean.mean()
                 )
@@ -294,13 +307,13 @@ def _balancer_channels(
 ) -> list[BalancerFlow]:
     found: dict[tuple[str, ...], BalancerFlow] = {}
     is_even = all(times.routing.is_evenly_distributed(edge.callee, edge.policy) for edge in traffic.edges)
-    work = [] if is_even else [execution_shares(model, traffic, times, source) for source in range(len(model.sources))]
+    uneven_shares = None if is_even else _attempt_shares_by_edge(model, traffic, times)
 
     def reach(number: int) -> np.ndarray | None:
         edge = traffic.edges[number]
-        if times.routing.is_evenly_distributed(edge.callee, edge.policy):
+        if uneven_shares is None or times.routing.is_evenly_distributed(edge.callee, edge.policy):
             return None
-        return np.array([attempt_shares(model, traffic, times, number, known) for known in work])
+        return uneven_shares(number)
 
     sizes = {service.name: len(service.instances) for service in model.services}
     copies = queue_replica_counts(model)

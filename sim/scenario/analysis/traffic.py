@@ -9,6 +9,7 @@ average.
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from graphlib import CycleError, TopologicalSorter
 
 import numpy as np
 
@@ -17,6 +18,9 @@ from sim.scenario.analysis.handlers import AnalysedCallEdge, HandlerDemand
 
 ENDLESS = 1.0 - 1e-9
 """Spectral radius of the call matrix at or above which recursive calls never end on average."""
+_MOST_DENSE_ENDPOINTS = 256
+"""Up to this many endpoints, a source's equations are solved as a matrix, in cubic time. Beyond it, only if they have
+cycles."""
 
 
 class TrafficFlows:
@@ -41,7 +45,13 @@ class TrafficFlows:
         """Visits per request, with shape (sources, endpoints); NaN for a source whose requests recurse endlessly."""
         self.endless: dict[str, list[EndpointName]] = {}
         """For each traffic source, the endpoints on call cycles that its requests never leave."""
-        self._solve_visit_ratios(len(handlers))
+        self._edges_of_endpoint: list[list[int]] = [[] for _ in handlers]
+        self._edges_of_source: list[list[int]] = [[] for _ in names]
+        for number, caller in enumerate(self._caller_of):
+            own = self._edges_of_source[self._source_of[number]] if caller < 0 else self._edges_of_endpoint[caller]
+            own.append(number)
+        for source in range(len(names)):
+            self._solve_visit_ratios(source)
 
     def source_index_of_edge(self, number: int) -> int | None:
         """Return the index of the traffic source that makes the calls of edge `number`, or None if a handler makes
@@ -63,31 +73,70 @@ class TrafficFlows:
             return own
         return np.asarray(self.visits[:, self._caller_of[number]] * amount)
 
-    def _solve_visit_ratios(self, count: int) -> None:
-        entry, between = np.zeros((len(self.source_names), count)), np.zeros((count, count))
-        for number, edge in enumerate(self.edges):
-            callee, caller = self.number[edge.callee], self._caller_of[number]
-            if caller < 0:
-                entry[self._source_of[number], callee] += edge.attempts
-            else:
-                between[caller, callee] += edge.attempts
-        for source, name in enumerate(self.source_names):
-            reached = _reachable_mask(entry[source] > 0.0, between > 0.0)
-            inner = between[np.ix_(reached, reached)]
-            if _spectral_radius(inner) >= ENDLESS:
-                self.visits[source] = np.nan
-                self.endless[name] = self._endpoints_on_cycles(between, reached)
-            else:
-                self.visits[source, reached] = np.linalg.solve(np.eye(len(inner)) - inner.T, entry[source, reached])
+    def _attempts_of_source(self, source: int) -> dict[int, float]:
+        """Return the attempts per request of one source along each edge that has any, in the order of `edges`."""
+        attempts = {number: self.edges[number].attempts for number in self._edges_of_source[source]}
+        for endpoint in self._reached_endpoints(source):
+            for number in self._edges_of_endpoint[endpoint]:
+                attempts[number] = self.visits[source, endpoint] * self.edges[number].attempts
+        return {number: amount for number, amount in attempts.items() if amount > 0.0}
 
-    def _endpoints_on_cycles(self, between: np.ndarray, reached: np.ndarray) -> list[EndpointName]:
-        """Return the reached endpoints that lie on a cycle."""
-        names = list(self.number)
-        return [
-            names[number]
-            for number in np.flatnonzero(reached)
-            if _reachable_mask(between[number] > 0.0, between > 0.0)[number]
-        ]
+    def _attempts_by_callee(self, edges: Sequence[int]) -> dict[int, float]:
+        """Return the attempts along some edges by the number of their callee, without callees that get none."""
+        attempts: dict[int, float] = {}
+        for number in edges:
+            callee = self.number[self.edges[number].callee]
+            attempts[callee] = attempts.get(callee, 0.0) + self.edges[number].attempts
+        return {callee: amount for callee, amount in attempts.items() if amount > 0.0}
+
+    def _reached_endpoints(self, source: int) -> dict[int, dict[int, float]]:
+        """Return the endpoints that a source reaches, in order, each with the attempts of one execution by callee."""
+        calls: dict[int, dict[int, float]] = {}
+        pending = list(self._attempts_by_callee(self._edges_of_source[source]))
+        while pending:
+            if (endpoint := pending.pop()) not in calls:
+                calls[endpoint] = self._attempts_by_callee(self._edges_of_endpoint[endpoint])
+                pending += calls[endpoint]
+        return dict(sorted(calls.items()))
+
+    def _solve_visit_ratios(self, source: int) -> None:
+        entry, calls = self._attempts_by_callee(self._edges_of_source[source]), self._reached_endpoints(source)
+        reached = list(calls)
+        if len(reached) > _MOST_DENSE_ENDPOINTS and (visits := _acyclic_visits(entry, calls)):
+            self.visits[source, reached] = [visits[endpoint] for endpoint in reached]
+            return
+        between = _call_matrix(calls)
+        if _spectral_radius(between) >= ENDLESS:
+            self.visits[source] = np.nan
+            names, is_called = list(self.number), between > 0.0
+            on_cycles = (at for row, at in enumerate(reached) if _reachable_mask(is_called[row], is_called)[row])
+            self.endless[self.source_names[source]] = [names[endpoint] for endpoint in on_cycles]
+        else:
+            entering = np.array([entry.get(endpoint, 0.0) for endpoint in reached])
+            self.visits[source, reached] = np.linalg.solve(np.eye(len(reached)) - between.T, entering)
+
+
+def _acyclic_visits(entry: Mapping[int, float], calls: Mapping[int, Mapping[int, float]]) -> dict[int, float] | None:
+    """Return the visits of each endpoint, by passing them on from callers to callees; None if the calls have cycles."""
+    try:
+        callees_first = list(TopologicalSorter(calls).static_order())
+    except CycleError:
+        return None
+    visits = dict.fromkeys(calls, 0.0) | dict(entry)
+    for caller in reversed(callees_first):
+        for callee, attempts in calls[caller].items():
+            visits[callee] += visits[caller] * attempts
+    return visits
+
+
+def _call_matrix(calls: Mapping[int, Mapping[int, float]]) -> np.ndarray:
+    """Return the attempts from each endpoint (row) to each other (column), in the order of `calls`."""
+    position = {endpoint: row for row, endpoint in enumerate(calls)}
+    between = np.zeros((len(calls), len(calls)))
+    for caller, callees in calls.items():
+        for callee, attempts in callees.items():
+            between[position[caller], position[callee]] = attempts
+    return between
 
 
 def _reachable_mask(start: np.ndarray, between: np.ndarray) -> np.ndarray:

@@ -14,7 +14,6 @@ from math import inf
 from typing import TYPE_CHECKING, Any
 
 from sim.model.checks.events import UNKNOWN, LockLease, Operation
-from sim.model.steps.lock import lock_steps_in
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
@@ -196,9 +195,5 @@ class SessionHeldLock(HeldLock):
 
 def lock_user_instances(store: str, cluster: Cluster) -> list[str]:
     """Return the instances that take locks in `store` (in any version of their service) or elect a leader with it."""
-    return [
-        instance.name
-        for service in cluster.env.tables.model.services
-        if any(lock.store == store for lock in lock_steps_in(service.steps))
-        for instance in service.all_instances
-    ]
+    users = cluster.env.tables.lock_users.get(store, ())
+    return [instance.name for service in users for instance in service.all_instances]

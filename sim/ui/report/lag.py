@@ -55,6 +55,6 @@ def queues_in(run: Run) -> list[str]:
 
 def _mean_queue_series(runs: Sequence[Run], queue: str, column: str) -> np.ndarray:
     """Return a queue's column per window, averaged over the runs and cut to the shortest run."""
-    found = [dict(run.windows.columns_of_kind("queue"))[queue][column] for run in runs]
+    found = [dict(run.windows.columns_of_scopes("queue", [queue]))[queue][column] for run in runs]
     together: np.ndarray = np.mean([series[: min(map(len, found))] for series in found], axis=0)
     return together

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from sim.core.numbers import format_estimate
 from sim.core.statistics import Shares
-from sim.engine.observed.run import CALLS, Run
+from sim.engine.observed.run import Run
 from sim.experiment import Results
 
 FINISHED = ("ok", "error")
@@ -17,12 +17,10 @@ def wasted_requests(run: Run, service: str) -> tuple[int, int]:
 
     Responses in flight at the end of the run count as received, so the first number is a lower bound.
     """
-    finished = taken = 0
-    for scope in run.scopes:
-        if scope.kind == "service" and scope.name == service:
-            finished = sum(scope.total.outcomes.get(outcome, 0) for outcome in FINISHED)
-        elif scope.kind in CALLS and scope.call.to.service == service:
-            taken += sum(scope.attempts.get(outcome, 0) for outcome in (*FINISHED, "unfinished"))
+    served = run.scope_of.get(("service", service))
+    finished = sum(served.total.outcomes.get(outcome, 0) for outcome in FINISHED) if served else 0
+    calls = run._calls_to.get(service, ())
+    taken = sum(call.attempts.get(outcome, 0) for call in calls for outcome in (*FINISHED, "unfinished"))
     return max(0, finished - taken), finished
 
 
