@@ -1190,3 +1190,1172 @@ services:
   no: {io: 5ms}
 traffic:
   y: {to: on, arrivals: poisson(9/s)}
+---
+# shards-0.5.0
+scenario: shards
+run: {duration: 8s}
+network: {same_zone: {latency: 0.2ms}}
+stores:
+  db: {postgres: {shards: 4, read_cpu: exponential(4ms)}}
+  mc: {memcached: {shards: {count: 2, by: ring}}}
+  rd: {redis: {shards: 3, replicas: 1}}
+services:
+  api:
+    instances: 2
+    calls: {db: {timeout: 1s}}
+    endpoints:
+      get: [{call: db.read}]
+      cached: [{call: db.read, cache: {shared: {in: mc}}}]
+      find: [{scatter: idx, need: 50%, timeout: 10ms}, {broadcast: gw}, {scatter: rd.get}]
+      pay: [{two_phase_commit: {stores: [db], steps: [{scatter: db, keys: 2, steps: [{transaction: {store: db, steps: []}}]}]}}]
+  idx: {shards: {count: 3, by: range}, instances: 2, cpu: exponential(3ms)}
+  gw: {instances: 5, cpu: 1ms}
+traffic:
+  u: {to: {api.get: 70%, api.cached: 10%, api.find: 10%, api.pay: 10%}, arrivals: poisson(200/s), key: zipf(1000), slo: {latency: 50ms}}
+  d: {to: idx, arrivals: poisson(50/s), key: sequential(1000)}
+variants:
+  grow: {rollouts: {grow: {at: 2s, service: db, reshard: {shards: 5, dedicated: 1, data: 50MB}}}}
+  die: {failures: {x: {at: 2s, crash: idx-s2, for: 5s}, y: {at: 2s, crash: {leader: db-s2}}}}
+---
+# drain-of-nodes-0.5.0
+scenario: drain-of-nodes
+run: {duration: 1min}
+nodes: {app: {count: 3, cores: 2, autoscale: {max: 4, provision: 10s}}}
+services:
+  api: {nodes: app, instances: 3, cores: 2, cpu: 5ms, disruption_budget: {min_available: 50%}}
+traffic: {users: {to: api, arrivals: poisson(20/s)}}
+failures:
+  upgrade: {at: 10s, drain: app, at_once: 2, for: 20s, force_after: 30s}
+---
+# canary-0.5.0
+scenario: canary
+run: {duration: 3min, warmup: 10s, replications: 5}
+services:
+  stock: {instances: 4, cpu: exponential(3ms), start: {boot: 3s}, drain: 5s}
+traffic:
+  shoppers: {to: stock, arrivals: poisson(400/s)}
+rollouts:
+  version 2: {at: 1min, service: stock, change: {fail: 10%}}
+variants:
+  canary:
+    rollouts: {version 2: {by: {flagger@1.44: {step: 5%, interval: 20s, threshold: 2, while: errors < 1%}}}}
+  rolling: {rollouts: {version 2: {by: kubernetes@1.35}}}
+  all_at_once: {rollouts: {version 2: {by: {kubernetes@1.35: {surge: 100%, unavailable: 0%}}}}}
+expect:
+  - {variant: canary, that: errors < 0.3%, title: The canaries spare nearly everybody}
+  - {variant: canary, that: errors < 0.1%, after: 145s, title: The bad version is gone after 80 s}
+  - {variant: rolling, that: errors > 9%, after: 70s, title: A rolling update brings it to everybody}
+play:
+  New version fails: {rollouts.version 2.change.fail: 1%..50%}
+  Canaries get: {rollouts.version 2.by.flagger@1.44.step: 5%..50%:10}
+---
+# too-many-clients-0.5.0
+scenario: too-many-clients
+run: {duration: 5min, warmup: 20s, replications: 3, window: 5s}
+stores: {db: {postgres: {replicas: 0, max_connections: 100}}}
+services:
+  web:
+    cores: 1
+    steps: [{cpu: exponential(20ms)}, {call: db.read}]
+    calls: {db: {timeout: 1s, transport: {tcp: {min_connections: 25, max_connections: 25}}}}
+    autoscale: {kubernetes: {min: 2, max: 8, cpu: 60%}}
+traffic: {users: {to: web, arrivals: {ramp: {from: 40/s, to: 170/s, at: 30s, over: 3min}}}}
+variants:
+  large_pools: {}
+  small_pools: {services: {web: {calls: {db: {transport: {tcp: {min_connections: 10, max_connections: 10}}}}}}}
+  sessions: {stores: {db: {postgres: {pgbouncer: {pool_mode: session, default_pool_size: 100, max_client_conn: 1000}}}}}
+  transactions: {stores: {db: {postgres: {pgbouncer: {pool_mode: transaction, max_client_conn: 1000}}}}}
+expect:
+  - {variant: large_pools, that: availability < 85%, after: 4min}
+  - {variant: small_pools, that: availability > 99.9%}
+  - {variant: sessions, that: availability < 85%, after: 4min}
+  - {variant: transactions, that: availability > 99.9%}
+---
+# outbox-0.5.0
+scenario: outbox
+judge_by: violations
+run: {duration: 2min, warmup: 5s, replications: 6}
+network: {same_zone: {latency: 0.5ms}}
+stores:
+  db: {postgres@17: {replicas: 0}}
+  events: {rabbitmq: {queues: {orders: {}}}}
+services:
+  shop:
+    endpoints:
+      buy: [{transaction: {store: db, steps: [{effect: order}]}}, {io: 50ms}, {publish: events.orders}]
+  shipping:
+    instances: 2
+    consume: {events.orders: {prefetch: 20}}
+    steps: [{transaction: {store: db, steps: [{effect: ship}]}}]
+traffic:
+  buyers: {to: shop.buy, arrivals: poisson(200/s)}
+failures:
+  the shop crashes: {crash: shop-1, mtbf: 10s, mttr: 100ms}
+effects: {at_most_once: [ship], all_or_none: [order, ship]}
+variants:
+  dual_write: {}
+  outbox:
+    services:
+      shop: &polling
+        endpoints:
+          buy: &buy [{transaction: {store: db, steps: [{effect: order}, {outbox: shop.relay}]}}, {io: 50ms}]
+          relay: [{relay: {store: db, every: 1s, steps: [{publish: events.orders}]}}]
+  outbox_and_key:
+    services:
+      shop: *polling
+      shipping: &keyed {steps: [{idempotent: {store: db, steps: [{effect: ship}]}}]}
+  log_tailing_and_key:
+    services:
+      shop: {endpoints: {buy: *buy, relay: [{relay: {store: db, mode: tail, steps: [{publish: events.orders}]}}]}}
+      shipping: *keyed
+expect:
+  - {variant: dual_write, that: partial > 50}
+  - {variant: outbox, that: partial <= 0}
+  - {variant: outbox, that: duplicates > 10}
+  - {variant: outbox_and_key, that: violations <= 0}
+  - {variant: log_tailing_and_key, that: consistent_mean < 100ms}
+---
+# read-model-and-purge-0.5.0
+scenario: s
+services:
+  edge: {steps: [{call: origin, cache: {local: {entries: 9}}}]}
+  origin: {steps: [{read_model: {read: pages}}]}
+  cms: {steps: [{read_model: {outdate: pages}}, {io: 5ms}, {read_model: {update: pages}}, {purge: edge}]}
+traffic:
+  users: {to: {edge: 90%, cms: 10%}, arrivals: poisson(10/s), key: uniform(5)}
+---
+# run-every-key-0.5.0
+scenario: s
+run:
+  duration: 2min
+  warmup: 0s
+  drain: 5s
+  window: 500ms
+  seed: 7
+  replications: 10
+  record: all
+  max_in_flight: 20k
+  depth_limit: 8
+services:
+  api: {cpu: exponential(5ms)}
+traffic:
+  users: {to: api, arrivals: poisson(100/s)}
+---
+# stream-lag-0.5.0
+scenario: stream-lag
+run: {duration: 150s, warmup: 0s, replications: 4}
+stores:
+  stream: {kafka@4.0: {topics: {views: {partitions: 2}, clicks: {}}}}
+services:
+  phone: {steps: [{io: exponential(2s)}, {publish: stream.clicks}]}
+  join:
+    io: 1ms
+    consume: {stream.views: {window: {size: 10s}}, stream.clicks: {window: {size: 10s}}}
+traffic:
+  views: {to: stream.views, arrivals: poisson(200/s)}
+  clicks: {to: phone, arrivals: poisson(200/s)}
+variants:
+  no-grace: {}
+  grace-4s:
+    services: {join: {consume: {stream.views: {window: {grace: 4s}}, stream.clicks: {window: {grace: 4s}}}}}
+  grace-10s:
+    services: {join: {consume: {stream.views: {window: {grace: 10s}}, stream.clicks: {window: {grace: 10s}}}}}
+  burst: {traffic: {clicks: {arrivals: {spike: {base: 200/s, peak: 2000/s, at: 30s, for: 30s}}}}}
+expect:
+  - {variant: no-grace, that: clicks.done > 80% and clicks.done < 85% and views.done_p50 < 6s}
+  - {variant: grace-4s, that: clicks.done > 97% and clicks.done < 98.5% and views.done_p50 > 8.5s}
+  - {variant: burst, that: views.done_p99 > 30s}
+play:
+  run.load: 50%..200%
+---
+# daily-peak-0.5.0
+scenario: daily-peak
+run: {duration: 24h, warmup: 0s, window: 10min, replications: 3}
+services:
+  pdf: {instances: 7, cpu: exponential(200ms), start: {boot: 40s}, drain: 30s}
+traffic:
+  users:
+    to: pdf
+    arrivals: {diurnal: {mean: 12/s, amplitude: 75%, period: 24h, phase: 75%}}
+    slo: {latency: 1500ms}
+variants:
+  peak: {}
+  mean: {services: {pdf: {instances: 4}}}
+  autoscaled: {services: {pdf: {instances: 2, autoscale: {kubernetes@1.35: {min: 2, max: 12, cpu: 60%}}}}}
+expect:
+  - {variant: autoscaled, that: instance_hours < 75% of peak and availability > 98%}
+  - {variant: mean, that: availability < 70%}
+play:
+  services.pdf.instances: 2..12
+  run.load: 50%..200%
+---
+# resharding-0.5.0
+scenario: resharding
+run: {duration: 110s, warmup: 5s, replications: 4}
+stores:
+  db: {postgres: {shards: {count: 4, by: modulo}, replicas: 0, read_cpu: exponential(5ms)}}
+services:
+  api: {instances: 4, steps: [{call: db.read}]}
+traffic:
+  users:
+    to: api
+    arrivals: poisson(360/s)
+    key: {hot: {keys: 10000, few: 1, share: 20%}}
+    slo: {latency: 250ms}
+rollouts:
+  grow: {at: 15s, service: db, reshard: {shards: 5, data: 4GB, rate: 60MB/s, batch: 4MB, cpu: 15ms}}
+variants:
+  modulo: {}
+  ring: {stores.db.postgres.shards.by: ring}
+  move_tenant: {rollouts: {grow: {reshard: {shards: 4, dedicated: 1}}}}
+expect:
+  - {variant: move_tenant, that: p99 < 60% of modulo}
+  - {variant: ring, that: availability > 99%}
+---
+# dead-connection-0.5.0
+scenario: dead-connection
+run: {duration: 20min, warmup: 30s, replications: 4, window: 10s}
+registry: kubernetes
+services:
+  client: {instances: 10, registry: static, steps: [{call: api}],
+           calls: {api: {timeout: 5s, balance: fewest_connections, transport: {grpc-go: {connect_timeout: 3s}}}}}
+  api: {instances: 2, io: 50ms}
+traffic: {jobs: {to: client, arrivals: constant(5/s)}}
+failures: {machine dies: {at: 2min, crash: api-host-1}}
+variants:
+  defaults: {}
+  keep_alive: {services: {client: {calls: {api: {transport: {grpc-go: {keep_alive: 15s, keep_alive_every: 5s}}}}}}}
+  ping: {services: {client: {calls: {api: {transport: {grpc-go: {ping: 15s, ping_timeout: 15s}}}}}}}
+  user_timeout: {services: {client: {calls: {api: {transport: {grpc-go: {user_timeout: 30s}}}}}}}
+expect:
+  - {variant: defaults, that: availability < 60%, after: 4min, before: 17min}
+  - {variant: defaults, that: availability > 99%, after: 18min}
+  - {variant: keep_alive, that: availability < 60%, after: 4min, before: 17min}
+  - {variant: ping, that: availability > 99%, after: 4min}
+  - {variant: user_timeout, that: availability > 99%, after: 4min}
+---
+# slow-lookups-0.5.0
+scenario: slow-lookups
+run: {duration: 3min, warmup: 10s, replications: 4}
+nodes: {app: {zones: [a]}, names: {zones: [b]}}
+network: {across_zones: {latency: 0.3ms, loss: 0.4%}}
+registry: {dns: {nodes: names, ndots: 5}}
+services:
+  web: {nodes: app, registry: static, steps: [{call: api}], calls: {api: {transport: {tcp: {max_idle: 0}}}}}
+  api: {nodes: app, io: exponential(10ms)}
+traffic: {users: {to: web, arrivals: poisson(100/s)}}
+variants:
+  glibc: {}
+  musl: {registry: {dns: {resolver: musl}}}
+  one_name: {registry: {dns: {ndots: 1}}}
+  node_cache: {registry: {dns: {cache: node}}}
+  kept: {services: {web: {calls: {api: {transport: {tcp: {max_idle: 100}}}}}}}
+expect:
+  - {variant: glibc, that: p99 > 4.9s}
+  - {variant: musl, that: p99 > 2.4s and p99 < 2.7s}
+  - {variant: one_name, that: p99 < 200ms}
+  - {variant: node_cache, that: p99 < 60ms}
+  - {variant: kept, that: p99 < 60ms}
+---
+# redis-failover-0.5.0
+scenario: redis-failover
+run: {duration: 1min, warmup: 0s, replications: 4}
+nodes: {here: {zones: [a]}, there: {zones: [b]}, watchers: {count: 3, zones: [c]}}
+network: {across_zones: {latency: 1ms}}
+stores:
+  sessions: {redis@7.4: {nodes: [here, there], memory: 20MB, replicas: 1, sentinel_nodes: watchers, down_after: 5s}}
+traffic:
+  users: {to: sessions.set, from: {zone: a}, arrivals: poisson(100/s), timeout: 2s}
+failures:
+  cut off: {at: 10s, for: 20s, partition: [{zone: a}, {zone: [b, c]}]}
+variants:
+  cut_off: {}
+  dies: {failures: {cut off: null, primary dies: {at: 10s, crash: sessions-1}}}
+  needs_a_replica: {stores: {sessions: {redis@7.4: {min_replicas_to_write: 1, min_replicas_max_lag: 2s}}}}
+  waits: {stores: {sessions: {redis@7.4: {wait: {replicas: 1, timeout: 1s}}}}}
+expect:
+  - {variant: cut_off, that: lost > 1900}
+  - {variant: dies, that: lost < 1}
+  - {variant: needs_a_replica, that: lost > 200 and lost < 300}
+  - {variant: waits, that: lost < 1}
+---
+# quorums-0.5.0
+scenario: quorums
+run: {duration: 1min, warmup: 0s, replications: 3}
+nodes: {db: {count: 6, zones: [eu-1, us-1]}}
+network:
+  regions: {eu: [eu-1], us: [us-1]}
+  same_zone: {latency: 250us}
+  across_regions: {latency: 40ms}
+stores: {db: {cassandra: {members: 6, nodes: db, read_consistency: one, write_consistency: one}}}
+traffic:
+  writers: {to: db.write, from: {zone: eu-1}, arrivals: poisson(5/s), key: uniform(20)}
+  readers: {to: db.read, from: {zone: us-1}, arrivals: poisson(15/s), key: uniform(20)}
+failures:
+  the link is cut: {at: 15s, for: 30s, partition: [{zone: eu-1}, {zone: us-1}]}
+variants:
+  one: {}
+  local_quorum: {stores: {db: {cassandra: {read_consistency: local_quorum, write_consistency: local_quorum}}}}
+  quorum: {stores: {db: {cassandra: {read_consistency: quorum, write_consistency: quorum}}}}
+expect:
+  - {variant: local_quorum, that: stale > 30%}
+  - {variant: local_quorum, that: errors < 1%}
+  - {variant: quorum, that: stale < 1%}
+  - {variant: quorum, that: errors > 40%}
+---
+# topology-fat-tree-0.5.0
+scenario: s
+nodes: {app: {count: 16}}
+network: {topology: {fat_tree: {k: 4, latency: 10us, bandwidth: 10Gbps}}}
+services:
+  api: {nodes: app, instances: 16, steps: [{call: db}]}
+  db: {nodes: app, instances: 4, cpu: 5ms}
+traffic:
+  users: {to: api, arrivals: poisson(100/s)}
+---
+# slow-disk-elections-0.5.0
+scenario: slow-disk-elections
+run: {duration: 10min, warmup: 30s, replications: 6, window: 5s}
+nodes:
+  db: {count: 3, zones: [a, b, c], disk: {fsync: {buckets: {32ms: 53, 256ms: 55, 512ms: 80, 1024ms: 99, 2048ms: 100}}}}
+network: {across_zones: {latency: 0.5ms}}
+stores: {config: {etcd: {nodes: db, members: 3}}}
+services: {api: {steps: [{call: config.put}], calls: {config: {timeout: 7s}}}}
+traffic: {writers: {to: api, arrivals: poisson(5/s)}}
+variants:
+  slow_disk: {}
+  longer_election: {stores: {config: {etcd: {heartbeat: 500ms, election: 5s}}}}
+  ssd: {nodes: {db: {disk: {fsync: exponential(2ms)}}}}
+expect:
+  - {variant: slow_disk, that: errors > 0.3%}
+  - {variant: longer_election, that: errors < 0.1% and p50 > 500ms}
+  - {variant: ssd, that: errors < 0.1% and p50 < 10ms}
+---
+# node-upgrade-0.5.0
+scenario: node-upgrade
+run: {duration: 12min, warmup: 30s, replications: 5, window: 5s}
+nodes: {app: {count: 4, cores: 4}}
+registry: {kubernetes: {period: 5s}}
+services:
+  web: {nodes: app, instances: 4, cores: 1, cpu: exponential(20ms), start: {boot: 90s}, stop: {pre_stop: 5s}}
+traffic: {users: {to: web, arrivals: poisson(100/s), timeout: 2s}}
+failures: {upgrade: {at: 1min, drain: app, for: 15s}}
+variants:
+  no_budget: {}
+  one_at_a_time: {services: {web: {disruption_budget: {max_unavailable: 1}}}}
+  all_must_stay: {services: {web: {disruption_budget: {min_available: 100%}}}}
+expect:
+  - {variant: no_budget, that: availability < 95% and drain_time < 2min}
+  - {variant: one_at_a_time, that: availability > 99.9% and drain_time < 8min}
+  - {variant: all_must_stay, that: availability > 99.9%}
+---
+# stuck-breaker-0.5.0
+scenario: stuck-breaker
+run: {duration: 10min, warmup: 30s, replications: 4, window: 5s}
+services:
+  shop:
+    steps: [{call: price}]
+    calls: {price: {breaker: {resilience4j: {failures: 70%, seconds: 60, minimum: 10, trials: 5, open_for: 2min}}}}
+  price: {io: 20ms}
+traffic: {users: {to: shop, arrivals: poisson(10/s)}}
+failures:
+  process dies: {at: 1min, crash: {instance: price-1}, for: 50s}
+  host is silent: {at: 3min, crash: price-host-1, for: 1min}
+variants:
+  no_timeout: {}
+  timeout: {services: {shop: {calls: {price: {timeout: 2s}}}}}
+  limited_trials: {services: {shop: {calls: {price: {breaker: {resilience4j: {trials_for: 10s}}}}}}}
+expect:
+  - {variant: no_timeout, that: availability < 1%, after: 7min}
+  - {variant: timeout, that: availability > 99%, after: 7min}
+  - {variant: limited_trials, that: availability > 99%, after: 7min}
+---
+# retry-and-timeout-under-failure-0.5.0
+scenario: retry-and-timeout-under-failure
+run: {duration: 3min, warmup: 20s, replications: 6, seed: 8}
+nodes:
+  app: {count: 6, zones: [a, b, c], cores: 2}
+network:
+  same_zone: {latency: {lognormal: {mean: 0.25ms, cv: 0.3}}}
+  across_zones: {latency: {lognormal: {mean: 1ms, cv: 0.3}}}
+  transport: go-net-http@1.22
+services:
+  api:
+    nodes: app
+    instances: 6
+    concurrency: goroutines
+    cpu: exponential(10ms)
+    io: exponential(10ms)
+traffic:
+  users:
+    to: api
+    from: {zone: a}
+    arrivals: poisson(400/s)
+    balance: round_robin
+    slo: {latency: 1s, availability: 99.9%}
+failures:
+  a host dies: {at: 40s, crash: app-2, for: 30s}
+  zone b goes dark: {at: 100s, outage: {zone: b}, for: 30s}
+variants:
+  patient: {}
+  retries: {traffic: {users: {retry: {attempts: 3}}}}
+  timeout: {traffic: {users: {timeout: 250ms}}}
+  timeout_and_retries: {traffic: {users: {timeout: 250ms, retry: {attempts: 3}}}}
+  too_short: {traffic: {users: {timeout: 30ms, retry: {attempts: 3}}}}
+  connect_timeout:
+    network: {transport: {go-net-http@1.22: {connect_timeout: 250ms}}}
+    traffic: {users: {retry: {attempts: 3}}}
+  grpc:
+    network: {transport: grpc-go@1.60}
+    traffic: {users: {timeout: 250ms, retry: {attempts: 3}}}
+  least_outstanding: {traffic: {users: {balance: least_outstanding}}}
+expect:
+  - {variant: patient, that: availability < 90%}
+  - {variant: timeout_and_retries, that: availability > 98.5%}
+  - {variant: least_outstanding, that: availability > 99.8%}
+---
+# websocket-deploy-0.5.0
+scenario: websocket-deploy
+judge_by: disconnected
+run: {duration: 150s, warmup: 10s, replications: 4}
+registry: kubernetes
+services:
+  gateway:
+    instances: 4
+    start: {boot: 10s}
+    endpoints: {connect: [{cpu: 200us}, {call: tokens}], message: [{cpu: 100us}], health: []}
+  tokens: {cores: 2, concurrency: {threads: {workers: 2}}, cpu: exponential(5ms)}
+traffic:
+  sockets:
+    to: gateway.connect
+    arrivals: {closed: {users: 12000, think: exponential(1h)}}
+    timeout: 2s
+    long_lived: {backoff: {initial: 1s, max: 30s}}
+  chat: {to: gateway.message, arrivals: poisson(500/s), over: sockets}
+rollouts:
+  version 2: {at: 20s, service: gateway, by: {kubernetes: {surge: 1, unavailable: 0}}}
+variants:
+  drop_at_once: {}
+  longer_backoff: {traffic: {sockets: {long_lived: {backoff: {initial: 40s, max: 60s}}}}}
+  close_gradually: {services: {gateway: {drain: 40s}}, traffic: {sockets: {long_lived: {close_over: 40s}}}}
+expect:
+  - {variant: drop_at_once, that: disconnected > 50%}
+  - {variant: longer_backoff, that: disconnected < 25%}
+  - {variant: close_gradually, that: disconnected < 1%}
+---
+# saga-0.5.0
+scenario: saga
+judge_by: violations
+run: {duration: 45s, warmup: 5s, replications: 6}
+network: {same_zone: {latency: 0.5ms}}
+stores:
+  stock-db: {postgres@17: {replicas: 0}}
+  ledger: {postgres@17: {replicas: 0}}
+services:
+  orders: {instances: 2, steps: [{call: stock.reserve}, {io: 100ms}, {call: payments.charge}]}
+  stock:
+    endpoints:
+      reserve: [{lock: {store: stock-db, key: items, wait: 1s, steps: [{effect: reserve}, {call: stock-db.write}]}}]
+  payments:
+    endpoints:
+      charge: [{fail: 5%}, {transaction: {store: ledger, steps: [{effect: charge}]}}]
+traffic:
+  buyers: {to: orders, arrivals: poisson(50/s), key: uniform(20), retry: {attempts: 2, on: [refused], server: another}}
+failures:
+  a coordinator is down: {crash: orders-1, at: 20s, for: 15s}
+effects: {exactly_once: [reserve, charge], all_or_none: [reserve, charge]}
+variants:
+  plain_calls: {}
+  monolith:
+    stores: {ledger: null}
+    services:
+      stock: null
+      payments: null
+      orders:
+        steps:
+          - lock:
+              store: stock-db
+              key: items
+              wait: 1s
+              steps: [{effect: reserve}, {io: 100ms}, {fail: 5%}, {effect: charge}, {call: stock-db.write}]
+  saga:
+    services:
+      stock: &stock {endpoints: {release: [{transaction: {store: stock-db, steps: [{undo: reserve, barrier: true}]}}]}}
+      payments: &payments {endpoints: {refund: [{transaction: {store: ledger, steps: [{undo: charge, barrier: true}]}}]}}
+      orders:
+        steps:
+          - saga:
+              stages: &stages
+                - {steps: [{call: stock.reserve}], compensate: [{call: stock.release}]}
+                - {steps: [{io: 100ms}, {call: payments.charge}], compensate: [{call: payments.refund}]}
+  saga_with_log:
+    services: {stock: *stock, payments: *payments, orders: {steps: [{saga: {log: ledger, stages: *stages}}]}}
+  two_phase_commit:
+    services:
+      orders:
+        steps: [{two_phase_commit: {stores: [stock-db, ledger], steps: [{call: stock.reserve}, {io: 100ms}, {call: payments.charge}]}}]
+expect:
+  - {variant: plain_calls, that: partial > 50}
+  - {variant: monolith, that: violations <= 0}
+  - {variant: saga, that: partial > 0}
+  - {variant: saga_with_log, that: violations <= 0}
+  - {variant: two_phase_commit, that: violations <= 0}
+  - {variant: two_phase_commit, that: availability < 94%}
+---
+# range-or-hash-0.5.0
+scenario: range-or-hash
+run: {duration: 40s, warmup: 5s, replications: 4}
+stores:
+  db: {postgres: {shards: {count: 4, by: range}, replicas: 0, write_cpu: exponential(2ms), read_cpu: exponential(4ms)}}
+services:
+  api: {endpoints: {insert: [{call: db.write}], scan: [{call: db.read}]}}
+traffic:
+  inserts: {to: api.insert, arrivals: poisson(420/s), key: sequential(1000000)}
+  scans: {to: api.scan, arrivals: poisson(40/s), key: uniform(1000000)}
+variants:
+  range: {}
+  hash: {stores.db.postgres.shards.by: modulo, services.api.endpoints.scan: [{scatter: db.read}]}
+expect:
+  - {variant: hash, that: inserts.p99 < 40% of range}
+  - {variant: hash, that: scans.p50 > 150% of range}
+---
+# mutex-0.5.0
+scenario: s
+services:
+  api:
+    steps:
+      - mutex: {key: sessions, wait: 50ms, steps: [{cpu: 1ms}]}
+traffic:
+  users: {to: api, arrivals: poisson(1/s)}
+---
+# larger-answers-0.5.0
+scenario: larger-answers
+run: {duration: 4min, warmup: 3min, replications: 4}
+nodes: {app: {cores: 4}, db: {cores: 2}}
+stores: {hot: {memcached@1.6: {memory: 16MiB}}}
+services:
+  shop: {nodes: app, steps: [{cpu: 1ms}, {call: db, cache: {shared: {in: hot}}}]}
+  db: {nodes: db, cpu: exponential(7ms), response: 1120B}
+traffic:
+  users: {to: shop, arrivals: {ramp: {from: 50/s, to: 1000/s, over: 2min}}, key: uniform(15000)}
+variants:
+  before: {services: {db: {response: 1100B}}}
+  larger: {}
+  finer_chunks: {stores: {hot: {memcached@1.6: {growth: 1.08}}}}
+  more_memory: {stores: {hot: {memcached@1.6: {memory: 20MiB}}}}
+expect:
+  - {variant: larger, that: p99 > 300% of before}
+  - {variant: finer_chunks, that: p99 < 150% of before}
+  - {variant: more_memory, that: p99 < 110% of before}
+play:
+  run.load: 10%..150%
+---
+# pinned-client-0.5.0
+scenario: pinned-client
+run: {duration: 6min, warmup: 20s, replications: 3, window: 5s}
+services:
+  client:
+    steps: [{call: work}]
+    calls: {work: {transport: grpc-go, balance: random, balance_by: connection, timeout: 2s}}
+  work: {cores: 1, cpu: exponential(10ms), autoscale: {kubernetes: {min: 1, max: 8, cpu: 60%}}, start: {boot: 10s}}
+traffic: {jobs: {to: client, arrivals: {ramp: {from: 25/s, to: 130/s, at: 30s, over: 3min}}}}
+variants:
+  one_connection: {}
+  greatest_age: {services: {work: {max_connection_age: 1min}}}
+  by_request: {services: {client: {calls: {work: {balance: round_robin, balance_by: request}}}}}
+expect:
+  - {variant: one_connection, that: availability < 10%, after: 5min}
+  - {variant: greatest_age, that: availability < 60%, after: 4min}
+  - {variant: by_request, that: availability > 99.9%, after: 4min}
+---
+# cache-stampede-0.5.0
+scenario: cache-stampede
+run: {duration: 3min, warmup: 10s, replications: 6}
+stores: {hot: redis}
+services:
+  web:
+    instances: 4
+    steps: [{cpu: 1ms}, {call: db}]
+    calls: {db: {cache: {shared: {in: hot, ttl: 10s}}}}
+  db: {cores: 4, cpu: 500ms}
+traffic:
+  readers: {to: web, arrivals: poisson(20/s), key: uniform(1), slo: {latency: 300ms}}
+variants:
+  unprotected: {}
+  lock: {services: {web: {calls: {db: {cache: {shared: {in: hot, ttl: 10s, single_flight: true}}}}}}}
+  nginx_lock: {services: {web: {calls: {db: {cache: {shared: {in: hot, ttl: 10s, single_flight: nginx}}}}}}}
+  serve_stale: {services: {web: {calls: {db: {cache: {shared: {in: hot, ttl: 10s, stale_while_revalidate: 30s}}}}}}}
+expect:
+  - {variant: unprotected, that: p99 > 1s}
+  - {variant: lock, that: p99 < 510ms}
+  - {variant: nginx_lock, that: p99 > 1s}
+  - {variant: serve_stale, that: p99 < 10ms}
+---
+# variant-replaces-a-list-0.5.0
+scenario: s
+nodes: {app: {count: 2, zones: [a, b]}}
+services:
+  api: {nodes: app, cpu: 5ms}
+traffic:
+  users: {to: api, arrivals: poisson(100/s)}
+variants: {two: {}, one: {nodes: {app: {zones: [a]}}}}
+---
+# leader-placement-0.5.0
+scenario: leader-placement
+run: {duration: 30s, warmup: 5s, replications: 4}
+judge_by: mean
+network:
+  regions: {ca: [montreal], ie: [dublin], us: [california], br: [sao-paulo], sg: [singapore]}
+  locations: {ca: Montreal, ie: Dublin, us: San Francisco, br: Sao Paulo, sg: Singapore}
+nodes:
+  host: {count: 5, zones: [montreal, dublin, california, sao-paulo, singapore], cores: 2}
+stores:
+  kv: {etcd: {members: 5, nodes: host, leader_zone: montreal, election: 3s}}
+services:
+  api: {nodes: host, instances: 5, steps: [{call: kv.put, locality: envoy}]}   # the local member forwards the write
+traffic:
+  writers: {to: api, arrivals: poisson(50/s), balance: round_robin}
+variants:
+  montreal: {}
+  dublin: {stores.kv.etcd.leader_zone: dublin}
+  singapore: {stores.kv.etcd.leader_zone: singapore}
+expect:
+  - {variant: singapore, that: mean > 150% of montreal}
+  - {variant: dublin, that: mean > 110% of montreal}
+---
+# cache-0.5.0
+scenario: cache
+run: {duration: 3min, warmup: 1min, replications: 4, seed: 3}
+nodes: {app: {cores: 8}, db: {cores: 4}}
+services:
+  shop:
+    nodes: app
+    steps: [{cpu: exponential(1ms)}, {call: db}]
+    calls: {db: {timeout: 500ms, cache: {local: {entries: 10k}}}}
+  db: {nodes: db, concurrency: {threads: {workers: 4}}, cpu: exponential(10ms)}
+traffic:
+  users: {to: shop, arrivals: {ramp: {from: 50/s, to: 1000/s, over: 50s}}, key: {zipf: {keys: 100k, exponent: 1}}}
+variants:
+  cache: {}
+  no_cache: {services: {shop: {calls: {db: {cache: none}}}}}
+  cold_start: {failures: {shop restarts: {at: 70s, crash: shop-1, for: 1s}}}
+  short_queue:
+    failures: {shop restarts: {at: 70s, crash: shop-1, for: 1s}}
+    services: {db: {concurrency: {threads: {queue: 40}}}}
+  redis:
+    stores: {hot: {redis@7.4: {memory: 12MB, evict: allkeys-lru}}}
+    services: {shop: {calls: {db: {cache: {shared: {in: hot}}}}}}
+    failures: {shop restarts: {at: 70s, crash: shop-1, for: 1s}}
+  redis_cold:
+    stores: {hot: {redis@7.4: {memory: 12MB, evict: allkeys-lru}}}
+    services: {shop: {calls: {db: {cache: {shared: {in: hot}}}}}}
+    failures: {redis restarts: {at: 70s, crash: hot-1, for: 1s}}
+expect:
+  - {variant: cache, that: availability > 99.9%}
+  - {variant: no_cache, that: availability < 1%}
+  - {variant: cold_start, that: availability < 70%, after: 80s}
+  - {variant: short_queue, that: availability > 99%, after: 90s}
+  - {variant: redis, that: availability > 99.9%, after: 80s}
+  - {variant: redis_cold, that: availability < 70%, after: 80s}
+play:
+  run.load: 10%..200%
+  Cache entries: {services.shop.calls.db.cache.local.entries: {log: 100..100k}}
+---
+# balance-with-parameters-0.5.0
+scenario: s
+services:
+  api: {instances: 3, cpu: 5ms}
+traffic:
+  users: {to: api, arrivals: poisson(9/s), balance: {power_of_two: {choices: 3}}}
+  robots: {to: api, arrivals: poisson(9/s), balance: {weighted_round_robin: {weights: [3, 1, 1]}}}
+---
+# clocks-0.5.0
+scenario: clocks
+nodes:
+  fast: {clock: {drift: 50ppm}}
+  slow: {clock: {drift: -20ppm}}
+services:
+  api: {nodes: [fast, slow], instances: 2, steps: [{call: db, timeout: 50ms}]}
+  db: {io: 5ms}
+traffic:
+  users: {to: api, arrivals: poisson(50/s)}
+---
+# variant-switches-concurrency-0.5.0
+scenario: s
+services:
+  api: {concurrency: {threads: {workers: 8, queue: 9}}, cpu: 5ms}
+traffic:
+  users: {to: api, arrivals: poisson(100/s)}
+variants:
+  pool: {}
+  loop: {services: {api: {concurrency: event_loop}}}
+  fewer: {services: {api: {concurrency: {threads: {workers: 4}}}}}
+---
+# shuffle-sharding-0.5.0
+scenario: shuffle-sharding
+judge_by: tenants_down
+run: {duration: 40s, warmup: 10s, replications: 4}
+services:
+  router:
+    calls: {workers: {balance: random, retry: {attempts: 2, server: another}}}
+    endpoints: {query: [{call: workers.query}], poison: [{call: workers.poison}]}
+  workers:
+    instances: 8
+    endpoints: {query: [{cpu: 1ms}], poison: [{crash: 100%}]}
+traffic:
+  customers: {to: router.query, arrivals: poisson(1500/s), tenants: uniform(2000)}
+  culprit: {to: router.poison, arrivals: poisson(20/s), key: uniform(1)}
+variants:
+  shared: {}
+  fixed_shards: {services: {router: {calls: {workers: {subset: {shards: {size: 2}}}}}}}
+  shuffle_sharding: {services: {router: {calls: {workers: {subset: {shuffle: {size: 2}}}}}}}
+  shuffle_without_retries: {services: {router: {calls: {workers: {subset: {shuffle: {size: 2}}, retry: none}}}}}
+expect:
+  - {variant: shared, that: tenants_down > 90%}
+  - {variant: fixed_shards, that: tenants_down > 22%}
+  - {variant: shuffle_sharding, that: tenants_affected < 5%}
+  - {variant: shuffle_without_retries, that: tenants_affected > 42%}
+---
+# slow-consumer-0.5.0
+scenario: slow-consumer
+run: {duration: 1h, warmup: 0s, drain: 20min, replications: 4}
+stores:
+  log: {kafka@4.0: {topics: {orders: {partitions: 3}}}}
+services:
+  billing: {instances: 3, io: 1s, consume: {log.orders: {max_poll_records: 500, max_poll_interval: 5min}}}
+traffic:
+  orders: {to: log.orders, arrivals: {spike: {base: 1.5/s, peak: 30/s, at: 5min, for: 1min}}}
+variants:
+  defaults: {}
+  small-polls: {services: {billing: {consume: {log.orders: {max_poll_records: 100}}}}}
+  long-interval: {services: {billing: {consume: {log.orders: {max_poll_interval: 10min}}}}}
+  six-consumers: {services: {billing: {instances: 6, consume: {log.orders: {max_poll_records: 100}}}}}
+  six-partitions: {services: {billing: {instances: 6}}, stores: {log: {kafka@4.0: {topics: {orders: {partitions: 6}}}}}}
+expect:
+  - {variant: defaults, that: done < 60%}
+  - {variant: small-polls, that: done_p99 > 490s and done_p99 < 590s}
+  - {variant: six-consumers, that: done_p99 > 490s and done_p99 < 590s}
+  - {variant: six-partitions, that: done_p99 > 210s and done_p99 < 280s}
+play:
+  services.billing.instances: 1..6
+  run.load: 50%..200%
+---
+# distributions-every-one-0.5.0
+scenario: s
+services:
+  api:
+    steps:
+      - {cpu: {constant: 2ms}}
+      - {cpu: {exponential: {mean: 2ms}}}
+      - {cpu: {uniform: {low: 1ms, high: 3ms}}}
+      - {cpu: {normal: {mean: 2ms, sd: 1ms}}}
+      - {cpu: {lognormal: {mean: 2ms, cv: 150%}}}
+      - {cpu: {gamma: {mean: 2ms, cv: 0.5}}}
+      - {cpu: {erlang: {mean: 2ms, stages: 3}}}
+      - {cpu: {weibull: {mean: 2ms, shape: 0.7}}}
+      - {cpu: {pareto: {mean: 2ms, shape: 2.5}}}
+      - {cpu: {hyperexponential: {mean: 2ms, cv: 2}}}
+      - {cpu: {bimodal: {low: 1ms, high: 11ms, share: 10%}}}
+      - {cpu: {shifted: {of: constant(3ms), plus: -1ms}}}
+      - {cpu: {scaled: {of: {mixture: [{weight: 100%, of: 1ms}]}, times: 2}}}
+      - {cpu: {mixture: [{weight: 50%, of: 1ms}, {weight: 50%, of: exponential(3ms)}]}}
+      - {cpu: {pareto: {minimum: 1ms, shape: 3}}}
+      - {cpu: {hyperexponential: {probabilities: [50%, 50%], means: [1ms, 3ms]}}}
+      - {cpu: {empirical: {values: [1ms, 3ms]}}}
+      - {cpu: {replay: {values: [1ms, 3ms]}}}
+      - {cpu: {p50: 2ms, p99: 9ms}}
+      - {cpu: {buckets: {1ms: 5, 3ms: 9, inf: 10}}}
+traffic:
+  users: {to: api, arrivals: poisson(9/s)}
+---
+# timeline-fan-out-0.5.0
+scenario: timeline-fan-out
+run: {duration: 60s, warmup: 5s, drain: 30s, replications: 4}
+stores:
+  bus: {kafka: {topics: {posts: {partitions: 2}}}}
+services:
+  api:
+    endpoints:
+      post: [{call: store}, {read_model: {outdate: timelines}}, {publish: bus.posts}]
+      timeline: [{call: store}, {read_model: {read: timelines}}]
+  copier:
+    consume: {bus.posts: {consumers: 2}}
+    steps:
+      - &twenty {parallel: {times: 20, of: [{call: store}]}}
+      - &update {read_model: {update: timelines}}
+  store: {instances: 4, cores: 1, cpu: 0.5ms, io: exponential(5ms)}
+traffic:
+  readers: {to: api.timeline, arrivals: poisson(100/s), key: uniform(50)}
+  authors: {to: api.post, arrivals: poisson(20/s), key: uniform(50)}
+variants:
+  on_read:
+    stores: null
+    services.copier: null
+    services.api.endpoints: {post: [{call: store}], timeline: [*twenty]}
+  on_write: {}
+  celebrities:
+    services.copier.steps: [{repeat: {times: {1: 99.5%, 100: 0.5%}, steps: [*twenty]}}, *update]
+baseline: on_read
+expect:
+  - {variant: on_write, that: readers.p50 < 40% of on_read and copier.delivery_p99 < 200ms}
+  - {variant: celebrities, that: copier.delivery_p99 > 1s and readers.stale > 1%}
+---
+# idle-race-0.5.0
+scenario: idle-race
+run: {duration: 30min, warmup: 1min, replications: 4}
+network: {same_zone: {latency: 1ms}}
+services:
+  balancer: {instances: 10, steps: [{call: app}], calls: {app: {balance: random, transport: {tcp: {idle_timeout: 60s}}}}}
+  app: {instances: 20, io: exponential(20ms), keep_alive: 5s}
+traffic: {users: {to: balancer, arrivals: poisson(40/s)}}
+variants:
+  server_first: {}
+  balancer_first: {services: {app: {keep_alive: 65s}}}
+expect:
+  - {variant: server_first, that: availability < 99.997%}
+  - {variant: balancer_first, that: availability > 99.997%}
+---
+# leader-reads-0.5.0
+scenario: leader-reads
+run: {duration: 20s, warmup: 2s, replications: 3}
+stores: {kv: {consul@1.17: {servers: 3, read_cpu: 200us, raft_multiplier: 1}}}
+services: {monitor: {steps: [{call: kv.get, timeout: 1s}]}}
+traffic: {discovery: {to: monitor, arrivals: poisson(7000/s)}}
+variants:
+  default_reads: {}
+  five_servers: {stores: {kv: {consul@1.17: {servers: 5}}}}
+  stale_reads: {services: {monitor: {steps: [{call: kv.get_stale, timeout: 1s}]}}}
+expect:
+  - {variant: default_reads, that: availability < 70%}
+  - {variant: five_servers, that: availability < 70%}
+  - {variant: stale_reads, that: p99 < 5ms}
+---
+# watch-raft-0.5.0
+scenario: watch-raft
+run: {duration: 20s, warmup: 0s, window: 0.5s, replications: 3}
+network: {same_zone: {latency: 20ms}}
+nodes: {host: {count: 3}}
+stores: {etcd: {etcd@3.4: {members: 3, nodes: host}}}
+traffic:
+  users: {to: etcd.put, from: {zone: default}, arrivals: constant(4/s), timeout: 1s, retry: {attempts: 4, server: another}, slo: {latency: 500ms}}
+failures:
+  the leader crashes: {at: 5s, crash: {leader: etcd}, for: 7s}
+variants:
+  leader_crashes: {}
+  no_majority: {failures: {the next leader crashes: {at: 8s, crash: {leader: etcd}, for: 4s}}}
+expect:
+  - {variant: leader_crashes, that: errors < 5%}
+x-canvas: {view: {open: [etcd], at: 4.7, speed: 0.1, hide: [listener]}}
+---
+# partial-outage-0.5.0
+scenario: partial-outage
+run: {duration: 3min, warmup: 10s, replications: 5}
+services:
+  shop:
+    instances: 4
+    steps: [{cpu: 1ms}, {call: stock}]
+  stock: {instances: 10, cpu: exponential(4ms)}
+traffic:
+  users: {to: shop, arrivals: poisson(400/s)}
+failures:
+  one of ten is dead: {at: 30s, crash: stock-3, for: 2min}
+variants:
+  nothing: {}
+  breaker: {services: {shop: {calls: {stock: {breaker: polly}}}}}
+  ejection: {services: {shop: {calls: {stock: {eject: envoy}}}}}
+expect:
+  - {variant: nothing, that: availability > 89% and availability < 91%, after: 30s, before: 150s}
+  - {variant: breaker, that: availability < 20%, after: 70s, before: 150s, title: The breaker refuses the good calls too}
+  - {variant: ejection, that: availability > 99.8%}
+play:
+  Servers: {services.stock.instances: 5..20}
+  run.load: 50%..200%
+---
+# hot-row-0.5.0
+scenario: hot-row
+run: {duration: 40s, warmup: 5s, replications: 6}
+nodes: {db: {cores: 8, disk: {fsync: 1ms}}}
+stores: {pg: {postgres@17: {nodes: db, replicas: 0, write_cpu: 1ms}}}
+services:
+  booking:
+    instances: 2
+    steps: [{lock: {store: pg, key: events, steps: [{io: 20ms}, {call: pg.write}]}}]
+traffic:
+  fans: {to: booking, arrivals: poisson(40/s), timeout: 2s}
+variants:
+  pay_under_the_lock: {}
+  more_instances: {services: {booking: {instances: 8}}}
+  optimistic:
+    services: {booking: {steps: [{lock: {store: pg, key: events, mode: optimistic, steps: [{io: 20ms}, {call: pg.write}]}}]}}
+  pay_first:
+    services: {booking: {steps: [{io: 20ms}, {lock: {store: pg, key: events, steps: [{call: pg.write}]}}]}}
+expect:
+  - {variant: more_instances, that: p99 > 150ms}
+  - {variant: optimistic, that: errors > 5%}
+  - {variant: pay_first, that: p99 < 40ms}
+---
+# read-your-writes-0.5.0
+scenario: read-your-writes
+run: {duration: 1min, warmup: 0s, replications: 6}
+nodes: {db: {count: 2, zones: [a, b]}, app: {zones: [a]}}
+network: {across_zones: {latency: 1ms}}
+stores: {orders: {postgres@17: {nodes: db}}}
+services:
+  shop: {nodes: app, steps: [{call: orders.write}, {io: 100ms}, {call: orders.read_stale}]}
+traffic:
+  buyers: {to: shop, arrivals: poisson(20/s), key: uniform(100000)}
+failures:
+  the replica lags: {at: 20s, for: 20s, latency: 500ms, from: {node: db-1}, to: {node: db-2}}
+variants:
+  asynchronous: {}
+  remote_apply: {stores: {orders: {postgres@17: {synchronous: remote_apply}}}}
+  read_the_primary: {services: {shop: {steps: [{call: orders.write}, {io: 100ms}, {call: orders.read}]}}}
+expect:
+  - {variant: asynchronous, that: stale > 25%}
+  - {variant: remote_apply, that: stale < 1%}
+  - {variant: remote_apply, that: p99 > 500ms}
+  - {variant: read_the_primary, that: stale < 1%}
+---
+# failover-far-away-0.5.0
+scenario: failover-far-away
+run: {duration: 5min, warmup: 30s, replications: 4, window: 5s}
+nodes:
+  east: {count: 4, zones: [east], cores: 8}
+  db: {count: 2, zones: [east, west], cores: 16, disk: {fsync: 1ms}}
+  third: {zones: [third]}
+network: {same_zone: {latency: 0.2ms}, across_zones: {latency: 30ms}}
+stores: {main: {postgres: {nodes: db, dcs_nodes: third}}}
+services:
+  app: {nodes: east, instances: 4, steps: [{repeat: {times: 10, steps: [{call: main.read}]}}, {call: main.write}],
+        calls: {main: {timeout: 5s}}}
+traffic: {users: {to: app, from: {zone: east}, arrivals: poisson(50/s), timeout: 10s}}
+failures: {cable: {at: 90s, partition: [{zone: east}, {zone: [west, third]}], for: 43s}}
+variants:
+  quick: {}
+  patient: {stores: {main: {postgres: {ttl: 2min, retry_timeout: 50s}}}}
+expect:
+  - {variant: quick, that: p50 > 600ms, after: 3min}
+  - {variant: quick, that: lost > 100}
+  - {variant: patient, that: p50 < 10ms and lost < 1}
+---
+# probes-under-load-0.5.0
+scenario: probes-under-load
+run: {duration: 10min, warmup: 30s, replications: 5, window: 5s}
+registry: {kubernetes: {period: 10s, timeout: 1s, failures: 3}}     # the readiness probe
+services:
+  web:
+    instances: 4
+    concurrency: event_loop
+    cpu: exponential(10ms)
+    start: {boot: 10s, warm_up: {for: 30s, speed: 0.5}}
+    liveness_probe: {period: 10s, timeout: 1s, failures: 3}
+traffic: {users: {to: web, arrivals: {spike: {base: 330/s, peak: 420/s, at: 2min, for: 90s}}, timeout: 10s}}
+variants:
+  default_probes: {}
+  readiness_only: {services: {web: {liveness_probe: null, start: null}}}
+  patient: {registry: {kubernetes: {timeout: 5s, failures: 6}}, services: {web: {liveness_probe: {timeout: 5s, failures: 6}}}}
+expect:
+  - {variant: default_probes, that: availability < 50%, after: 6min}
+  - {variant: default_probes, that: restarts > 10}
+  - {variant: readiness_only, that: availability < 98%}
+  - {variant: patient, that: availability > 99.5% and restarts < 1}
+---
+# where-to-balance-0.5.0
+scenario: where-to-balance
+run: {duration: 60s, warmup: 10s, replications: 5, seed: 8}
+nodes:
+  web: {count: 40}
+  proxy: {count: 1, cores: 8}
+  api: {count: 10}
+network: {same_zone: {latency: 0.3ms}}
+services:
+  web: {nodes: web, instances: 40, steps: [{call: api}], calls: {default: {transport: grpc-go}}}
+  proxy: {nodes: proxy, steps: [{cpu: 50us}, {call: api}], calls: {default: {transport: grpc-go}}}
+  api: {nodes: api, instances: 10, concurrency: {threads: {workers: 1}}, cpu: exponential(4ms)}
+traffic:
+  users: {to: web, arrivals: poisson(1600/s)}
+variants:
+  callers: {}
+  connections: {services: {web: {calls: {default: {balance: random, balance_by: connection}}}}}
+  proxy: {services: {web: {steps: [{call: proxy}]}}}
+  proxy_shortest: {services: {web: {steps: [{call: proxy}]}, proxy: {calls: {default: {balance: least_outstanding}}}}}
+expect:
+  - {variant: connections, that: p99 > 500% of callers}
+  - {variant: proxy, that: p99 < 95% of callers}
+  - {variant: proxy_shortest, that: p99 < 80% of proxy}
+play:
+  run.load: 50%..140%
+---
+# all-balancers-0.5.0
+scenario: all-balancers
+run: {duration: 40s, warmup: 10s, replications: 10, seed: 5}
+nodes:
+  web: {count: 8}
+  equal: {count: 10}
+  fast: {count: 9}
+  slow: {speed: 0.75}
+services:
+  web:
+    nodes: web
+    instances: 8
+    endpoints:
+      equal: [{call: equal}]
+      mixed: [{call: mixed}]
+  equal: {nodes: equal, instances: 10, concurrency: {threads: {workers: 1}}, cpu: exponential(10ms)}
+  mixed: {nodes: [fast, slow], instances: 10, concurrency: {threads: {workers: 1}}, cpu: exponential(10ms)}
+traffic:
+  equal: {to: web.equal, arrivals: poisson(700/s), key: uniform(100000)}
+  mixed: {to: web.mixed, arrivals: poisson(700/s), key: uniform(100000)}
+variants:
+  random: {defaults: {calls: {balance: random}}}
+  round_robin: {defaults: {calls: {balance: round_robin}}}
+  power_of_two: {defaults: {calls: {balance: power_of_two}}}
+  least_outstanding: {defaults: {calls: {balance: least_outstanding}}}
+  rendezvous_hash: {defaults: {calls: {balance: rendezvous_hash}}}
+  envoy_least_request: {defaults: {calls: {balance: envoy_least_request}}}
+  envoy_round_robin: {defaults: {calls: {balance: envoy_round_robin}}}
+  haproxy_roundrobin: {defaults: {calls: {balance: haproxy_roundrobin}}}
+  haproxy_leastconn: {defaults: {calls: {balance: haproxy_leastconn}}}
+  haproxy_random: {defaults: {calls: {balance: haproxy_random}}}
+  haproxy_random_2_6: {defaults: {calls: {balance: haproxy_random@2.6}}}
+  nginx_least_conn: {defaults: {calls: {balance: nginx_least_conn}}}
+  nginx_round_robin: {defaults: {calls: {balance: nginx_round_robin}}}
+  finagle_peak_ewma: {defaults: {calls: {balance: finagle_peak_ewma}}}
+  linkerd_peak_ewma: {defaults: {calls: {balance: linkerd_peak_ewma}}}
+  join_idle_queue: {defaults: {calls: {balance: join_idle_queue}}}
+  join_shortest_queue: {defaults: {calls: {balance: join_shortest_queue}}}
+  join_idle_queue_reported: {defaults: {calls: {balance: join_idle_queue_reported}}}
+  grpc_weighted_round_robin: {defaults: {calls: {balance: grpc_weighted_round_robin}}}
+  prequal: {defaults: {calls: {balance: prequal}}}
+  elasticsearch_adaptive: {defaults: {calls: {balance: elasticsearch_adaptive}}}
+  stale_least_loaded: {defaults: {calls: {balance: stale_least_loaded}}}
+  envoy_weighted_round_robin: {defaults: {calls: {balance: envoy_weighted_round_robin}}}
+  ring_hash: {defaults: {calls: {balance: ring_hash}}}
+  maglev: {defaults: {calls: {balance: maglev}}}
+  hash_slots: {defaults: {calls: {balance: hash_slots}}}
+  fewest_connections: {defaults: {calls: {balance: fewest_connections}}}
+  pick_first: {defaults: {calls: {balance: {pick_first: {shuffle: true}}}}}
+baseline: random
+expect:
+  - {variant: random, that: mixed.p99 > 150% of power_of_two}
+  - {variant: nginx_round_robin, that: p50 > 150% of round_robin}
+  - {variant: join_shortest_queue, that: p50 < 60% of least_outstanding}
+  - {variant: stale_least_loaded, that: p99 > 1s}
+  - {variant: pick_first, that: availability < 99%}
+---
+# channels-0.5.0
+scenario: channels
+run: {duration: 1min, warmup: 10s, replications: 10, seed: 11}
+nodes:
+  box: {cores: 8}
+services:
+  photos:
+    nodes: box
+    channels: {uploads: {buffer: 100}, resized: {buffer: 0}}
+    workers:
+      resizers: {count: 4, range: uploads, steps: [{cpu: exponential(10ms)}, {send: resized}]}
+      writers: {count: 4, range: resized, steps: [{io: exponential(10ms)}]}
+    steps:                                  # select with default: a full channel means 503 at once
+      - select: {send: uploads, reply: true, else: [{fail: 100%}]}
+traffic:
+  users: {to: photos, arrivals: poisson(350/s), slo: {latency: 250ms}}
+variants:
+  unbuffered: {}
+  buffered: {services: {photos: {channels: {resized: {buffer: 16}}}}}
+  no_select: {services: {photos: {steps: [{send: uploads, reply: true}]}}}    # no rejections: all handlers wait
+  threads:
+    services:
+      photos:
+        channels: null
+        workers: null
+        concurrency: {threads: {workers: 8, queue: 100}}
+        steps: [{cpu: exponential(10ms)}, {io: exponential(10ms)}]
+expect:
+  - {variant: threads, that: errors < 0.1%}
+  - {variant: unbuffered, that: errors > 5%}
+  - {variant: buffered, that: errors < 1%}
+  - {variant: no_select, that: p99 > 1s}
+---
+# two-regions-0.5.0
+scenario: two-regions
+run: {duration: 4min, warmup: 10s, replications: 8}
+nodes:
+  eu: {count: 2, zones: [eu-1, eu-2], cores: 2}
+  us: {count: 2, zones: [us-1, us-2], cores: 2}
+  db: {count: 2, zones: [eu-1, us-1], disk: {fsync: 1ms}}
+network:
+  regions: {eu: [eu-1, eu-2], us: [us-1, us-2]}
+  across_zones: {latency: 1ms}
+  across_regions: {latency: 40ms}
+registry: {dns: {ttl: 30s, health: {route53@2024: {interval: 10s}}}}
+stores: {orders: {postgres@17: {nodes: db}}}
+services:
+  shop:
+    nodes: [eu, us]
+    instances: 4
+    endpoints:
+      browse: [{cpu: exponential(8ms)}]
+      buy: [{cpu: exponential(8ms)}, {call: orders.write, timeout: 500ms}]
+traffic:
+  users:
+    to: {shop.browse: 90%, shop.buy: 10%}
+    from: {region: {eu: 60%, us: 40%}}
+    arrivals: poisson(400/s)
+    timeout: 1s
+failures: {europe dies: {at: 1min, outage: {region: eu}}}
+variants:
+  both_active: {}
+  reserve: {nodes: {us: {reserve: true}}}
+  too_small: {nodes: {us: {cores: 1}}}
+expect:
+  - {variant: reserve, that: mean > 250% of both_active, before: 1min}
+  - {variant: both_active, that: availability > 99% and lost < 1, after: 135s}
+  - {variant: reserve, that: availability > 99%, after: 135s}
+  - {variant: too_small, that: availability < 50%, after: 135s}
+play:
+  run.load: 50%..200%
+  DNS answers last: {registry.dns.ttl: 5s..2min}
+  Between regions: {network.across_regions.latency: 10ms..200ms}
+---
+# cdn-0.5.0
+scenario: cdn
+run: {duration: 150s, warmup: 60s, replications: 8}
+judge_by: stale
+network:
+  regions: {us: [us-a], eu: [eu-a], asia: [asia-a], brazil: [brazil-a]}
+  locations: {us: Ashburn, eu: Frankfurt, asia: Singapore, brazil: Sao Paulo}
+  across_zones: {latency: 5ms}                        # also from readers to their edge
+nodes:
+  pop: {count: 4, zones: [us-a, eu-a, asia-a, brazil-a]}
+  home: {zones: [us-a], cores: 4}
+stores:
+  db: {postgres: {nodes: home, replicas: 0}}
+services:
+  edge:
+    nodes: pop
+    instances: 4
+    steps: [{call: origin, cache: &cache {local: {entries: 1000, ttl: 30s, inherit_ttl: true}}}]
+  origin: {nodes: home, steps: [{cpu: exponential(20ms)}, {call: db.read}]}
+  cms: {nodes: home, steps: [{call: db.write}, {io: 150ms}]}
+traffic:
+  readers:
+    to: edge
+    from: {region: {us: 25%, eu: 25%, asia: 25%, brazil: 25%}}
+    arrivals: poisson(100/s)
+    key: zipf(300)
+  editors: {to: cms, arrivals: poisson(2/s), key: uniform(300)}
+variants:
+  no_cache: {services.edge.steps: [{call: origin}]}
+  edges: {}
+  shield:
+    services.edge.steps: &shielded [{call: shield, cache: *cache}]
+    services.shield: &shield {nodes: home, steps: [{call: origin, cache: *cache}]}
+  purges:
+    services.edge.steps: *shielded
+    services.shield: *shield
+    services.cms.steps: [{call: db.write}, {purge: shield}, {io: 150ms}, {purge: edge}]
+baseline: no_cache
+expect:
+  - {variant: edges, that: readers.p50 < 20% of no_cache}
+  - {variant: shield, that: readers.stale > 5%}
+  - {variant: purges, that: readers.stale < 1%}

@@ -1,10 +1,11 @@
-"""What was written for the releases (40521cba and 6d931c04): scenario files, programs, scripts and plugins."""
+"""What was written for the releases (40521cba to 30509f43): scenario files, programs, scripts and plugins."""
 
 from __future__ import annotations
 
 import inspect
 import subprocess
 import sys
+from dataclasses import replace
 from importlib import import_module
 from importlib.util import find_spec
 from pathlib import Path
@@ -15,6 +16,7 @@ import pytest
 from sim.core.moved import MOVED, MOVED_CLASSES, MOVED_MEMBERS, MOVED_PACKAGES
 from sim.core.plugins import load_plugin
 from sim.engine import Simulation, simulate
+from sim.engine.observed._processes import RAISED
 from sim.scenario import load_text
 from tests.compatibility.surface import surface
 
@@ -94,6 +96,17 @@ def test_plugins() -> None:
         load_plugin(file)
     scenario = load_text((HERE / "plugins" / "shop.yaml").read_text(), "shop.yaml")
     assert not scenario.without_plugin
+
+
+@pytest.mark.parametrize("file", sorted((HERE / "programs").glob("*.py")), ids=lambda file: file.stem)
+def test_programs_with_store_clients_run(file: Path) -> None:
+    """These are from the gallery of 30509f43. The clients' modules are internal, so no list of names covers them."""
+    load_plugin(file)
+    scenario = load_text(file.with_suffix(".yaml").read_text(), "released.yaml")
+    for model in scenario.models.values():
+        run = simulate(replace(model, run=replace(model.run, duration_s=2.0, warmup_s=0.0, drain_s=1.0, spans=())))
+        assert any(scope.total.outcomes["ok"] for scope in run.scopes if scope.kind == "source")
+        assert not run.logged(RAISED)
 
 
 @pytest.mark.slow

@@ -1,7 +1,7 @@
 """Folders of results that older versions wrote open, and offer all that those of today do.
 
 `format4` and `format5` hold the same small system with the same random numbers: what is read of them is equal.
-`6d931c04` and `54cff5c2` are that system as those releases wrote it; `summaries` has the numbers that they gave.
+The folders in `RELEASES` are that system as those releases wrote it; `summaries` has the numbers that they gave.
 """
 
 from __future__ import annotations
@@ -28,6 +28,7 @@ from tests.ui.cli.command import CachingRunner
 
 FOLDER = Path(__file__).parent / "results"
 FORMATS = sorted(int(folder.name.removeprefix("format")) for folder in FOLDER.glob("format*"))
+RELEASES = "6d931c04", "54cff5c2", "30509f43"
 by_folder = pytest.mark.parametrize("folder", sorted(FOLDER.iterdir()), ids=lambda folder: folder.name)
 
 
@@ -65,7 +66,7 @@ def test_old_results_give_tables(table: Callable[[Results], pd.DataFrame]) -> No
     assert set(newest) <= set(latest_release)
 
 
-@pytest.mark.parametrize("release", ["6d931c04", "54cff5c2"])
+@pytest.mark.parametrize("release", RELEASES)
 def test_old_results_give_the_numbers_of_their_release(release: str) -> None:
     expected = (
         pd.read_csv(FOLDER.with_name("summaries") / f"{release}.csv").select_dtypes("number").dropna(axis=1, how="all")
@@ -74,7 +75,7 @@ def test_old_results_give_the_numbers_of_their_release(release: str) -> None:
     assert_frame_equal(loaded(FOLDER / release).summary().reset_index()[expected.columns], expected, rtol=1e-9)
 
 
-@pytest.mark.parametrize("release", ["6d931c04", "54cff5c2"])
+@pytest.mark.parametrize("release", RELEASES)
 def test_an_old_run_store_gives_the_numbers_of_its_results(release: str, tmp_path: Path) -> None:
     (tmp_path / "a").mkdir()
     (tmp_path / "a" / "b").write_bytes(lzma.decompress(FOLDER.with_name(f"stored-run-{release}.xz").read_bytes()))
