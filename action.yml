@@ -43,7 +43,7 @@ runs:
         "$PYTHON" -P -m venv "$RUNNER_TEMP/dsim-venv"
         "$RUNNER_TEMP/dsim-venv/bin/python" -P -m pip install --quiet "$GITHUB_ACTION_PATH"
 
-    # The name of the folder is a hash of what the machine code depends on.
+    # The folder's name is a hash of the CPU and the versions of Python and Numba. Each file's name has its unit's hash.
     - id: kernel
       name: Locate the compiled kernel
       shell: bash

@@ -8,19 +8,20 @@ from __future__ import annotations
 
 import argparse
 import hashlib
-import os
 import platform
 import subprocess
 import sys
 from base64 import urlsafe_b64encode
+from collections.abc import Iterable
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from zipfile import ZIP_DEFLATED, ZipFile, ZipInfo
 
-from sim.core.compiled import jit, prebuilt
+from sim.core.compiled import prebuilt
 from sim.experiment._running.jobs import available_cores
-from tests.compile_all import PARTS
+from sim.systems._compiled_units import COMMAND, build_variables, built_in_units
+from tests.compile_all import split_into_parts
 
 ROOT = Path(__file__).resolve().parents[1]
 PURE_TAG = "py3-none-any"
@@ -43,25 +44,16 @@ def platform_tag() -> str:
     sys.exit(f"no prebuilt wheel for {platform.platform()}; `python -m hatchling build` makes one that compiles on use")
 
 
-def compile_object_files(cache: Path) -> dict[str, bytes]:
-    """Compile all built-in units into the empty folder `cache`, and return the object files by path in the wheel."""
-    variables = {name: value for name, value in os.environ.items() if not name.startswith(("NUMBA_", "DSIM_"))}
-    variables |= {"NUMBA_CPU_NAME": BASELINE_CPUS[platform.machine()], "NUMBA_CPU_FEATURES": ""}
-    variables |= {"DSIM_CACHE_DIR": str(cache), prebuilt.VARIABLE: "off", "PYTHONHASHSEED": "0"}
+def compile_object_files(units: Iterable[str]) -> dict[str, bytes]:
+    """Compile the named built-in units for the baseline CPU, and return their prebuilt files by file name."""
+    variables = build_variables({"NUMBA_CPU_NAME": BASELINE_CPUS[platform.machine()], "NUMBA_CPU_FEATURES": ""})
+    with TemporaryDirectory() as scratch, ThreadPoolExecutor(available_cores()) as pool:
 
-    def compile_part(part: str) -> None:
-        subprocess.run([sys.executable, "-m", "tests.compile_all", part], cwd=ROOT, env=variables, check=True)
+        def compile_part(names: list[str]) -> None:
+            subprocess.run([*COMMAND, scratch, *names], env=variables, check=True)
 
-    with ThreadPoolExecutor(available_cores()) as pool:
-        list(pool.map(compile_part, PARTS))
-    folder = f"sim/{prebuilt.FOLDER.name}/{prebuilt.folder_name(jit.package_sources())}"
-    files = {f"{folder}/{path.stem.rpartition('-')[0]}.o": path.read_bytes() for path in cache.rglob("*.o")}
-    units = [path.stem.rpartition("-")[0] for path in cache.rglob("*.o")]
-    if shared := sorted({unit for unit in units if units.count(unit) > 1}):
-        sys.exit(f"several compilation units share a name, so one would replace the other: {', '.join(shared)}")
-    if not files:
-        sys.exit("this version of Numba makes no object files; see sim/core/compiled/internals.py")
-    return files
+        list(pool.map(compile_part, filter(None, split_into_parts(units).values())))
+        return {path.name: path.read_bytes() for path in Path(scratch).iterdir()}
 
 
 def add_files_to_wheel(pure: Path, files: dict[str, bytes], tag: str, out: Path) -> Path:
@@ -97,7 +89,8 @@ def main() -> None:
     with TemporaryDirectory() as scratch:
         build = [sys.executable, "-m", "hatchling", "build", "--target", "wheel", "--directory", scratch]
         subprocess.run(build, cwd=ROOT, check=True, stdout=subprocess.DEVNULL)
-        files = compile_object_files(Path(scratch, "cache"))
+        folder = f"sim/{prebuilt.FOLDER.name}/{prebuilt._PLATFORM}"
+        files = {f"{folder}/{name}": data for name, data in compile_object_files(built_in_units()).items()}
         print(add_files_to_wheel(next(Path(scratch).glob("*.whl")), files, tag, out))
 
 

@@ -1,5 +1,6 @@
 """Released names that dsim no longer uses and that have no direct successor. `sim/core/moved.json` points here.
 
 `constants` has their values, `budget` earlier budgets, `cassandra` that store's request path in Python,
-`startup` a cache of compiled code, and `fitting` and `configured` steps of `dsim fit`.
+`startup` a cache of compiled code, `source_hashes` hashes of its sources, and `fitting` and `configured` steps of
+`dsim fit`.
 """

@@ -34,9 +34,11 @@ def read_cached(path: Path) -> bytes | None:
     """Return the contents of a cache file, or None if it is missing or its checksum does not match."""
     try:
         data = path.read_bytes()
-        os.utime(path.parent)  # the least recently used caches are evicted first
     except OSError:
         return None
+    with suppress(OSError):  # the least recently used folders and files are evicted first
+        os.utime(path.parent)
+        os.utime(path)
     return verified_content(data)
 
 
@@ -45,13 +47,28 @@ def verified_content(data: bytes) -> bytes | None:
     return data[32:] if hashlib.sha256(data[32:]).digest() == data[:32] else None
 
 
+def _with_checksum(data: bytes) -> bytes:
+    return hashlib.sha256(data).digest() + data
+
+
 def write_cached(path: Path, data: bytes) -> None:
     """Write a cache file atomically, with a checksum. Errors such as a full disk are ignored."""
     with suppress(OSError):
         path.parent.mkdir(parents=True, exist_ok=True)
         partial = path.with_suffix(f".{os.getpid()}")
         try:
-            partial.write_bytes(hashlib.sha256(data).digest() + data)
+            partial.write_bytes(_with_checksum(data))
             os.replace(partial, path)
         finally:
             partial.unlink(missing_ok=True)
+
+
+def _evict_files(folder: Path, kept_bytes: int) -> None:
+    """Delete the least recently used files of a folder, until the others take at most `kept_bytes`."""
+    with suppress(OSError):  # another process may be evicting too
+        files = sorted(((path.stat(), path) for path in folder.iterdir()), key=lambda file: -file[0].st_mtime_ns)
+        total_bytes = 0
+        for status, path in files:
+            total_bytes += status.st_size
+            if total_bytes > kept_bytes:
+                path.unlink(missing_ok=True)

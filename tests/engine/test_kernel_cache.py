@@ -2,20 +2,30 @@
 
 from __future__ import annotations
 
+import math
 import os
 import tempfile
 from pathlib import Path
 
 import pytest
 
-from sim.core.compiled import compiler, jit, prebuilt
-from sim.core.compiled.jit import CompilationUnit, i8
+from sim.core.compiled import _code_summaries, compiler, jit, prebuilt
+from sim.core.compiled._unit_hash import UnitHasher
+from sim.core.compiled.jit import CompilationUnit, i8, kernel
 
 pytestmark = pytest.mark.skipif(jit.INTERPRETED, reason="nothing is compiled")
 
 
+FACTOR = 2
+
+
+@kernel(i8, i8)
+def multiply(number: int) -> int:
+    return FACTOR * number
+
+
 def double(number: int) -> int:
-    return 2 * number
+    return multiply(number)
 
 
 def triple(number: int) -> int:
@@ -40,8 +50,8 @@ def compilations(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> list[str]:
 
     monkeypatch.setattr(compiler, "compile_entries", count)
     monkeypatch.setattr(jit, "cache_folder", jit.cache_folder.__wrapped__)
-    monkeypatch.setattr(jit, "hook_sources_hash", lambda: "hooks")
-    monkeypatch.setattr(jit, "source_key", lambda: "first")  # in an empty cache it would parse all sources
+    summaries = _code_summaries._cache_folder()  # with an empty one, each test would parse the compiler's sources
+    monkeypatch.setattr(_code_summaries, "_cache_folder", lambda: summaries)
     monkeypatch.setenv("DSIM_CACHE_DIR", str(tmp_path / "cache"))
     return counted
 
@@ -59,13 +69,13 @@ def test_entry_points_that_come_later(compilations: list[str]) -> None:
 
 
 def test_an_edit_is_compiled_anew(compilations: list[str], monkeypatch: pytest.MonkeyPatch) -> None:
-    """Of a source of the package, which changes the key of all, and of a plugin, which changes its own unit's."""
+    """Of a constant in a function that this process has already compiled, and of a plugin's source."""
     for compiled in (1, 1):
         assert unit().callable(double)(21) == 42
         assert len(compilations) == compiled
-    monkeypatch.setattr(jit, "source_key", lambda: "edited")
+    monkeypatch.setitem(globals(), "FACTOR", 4)
     for compiled in (2, 2):
-        assert unit().callable(double)(21) == 42
+        assert unit().callable(double)(21) == 84
         assert len(compilations) == compiled
     plugin = CompilationUnit("small", b"triple")
     plugin.entry(i8, i8)(double)
@@ -83,6 +93,43 @@ def test_a_damaged_file_is_compiled_anew(compilations: list[str], damage: bytes)
     assert unit().callable(double)(21) == 42
     assert len(compilations) == 2
     assert os.listdir(path.parent) == [path.name]
+
+
+def test_a_unit_without_data_can_call_the_c_library() -> None:
+    """Loading it needs writable memory for the function's address."""
+
+    def logarithm(number: int) -> int:
+        return int(math.log(number))
+
+    calling = CompilationUnit("calling", b"logarithm")
+    calling.entry(i8, i8)(logarithm)
+    assert calling.callable(logarithm)(100) == 4
+
+
+def test_the_least_recently_used_units_are_evicted(monkeypatch: pytest.MonkeyPatch) -> None:
+    unit().address(double)
+    used = unit().path
+    size = used.stat().st_size
+    used.with_name("unused.o").write_bytes(bytes(size))
+    os.utime(used, (1, 1))
+    os.utime(used.with_name("unused.o"), (2, 2))
+    unit().address(double)
+    monkeypatch.setattr(jit, "_CACHE_FOLDER_BYTES", 2 * size)
+    jit._write_object_file(used.with_name("new.o"), b"code")
+    assert set(os.listdir(used.parent)) == {used.name, "new.o"}
+
+
+def test_code_is_not_cached_if_the_compiler_was_edited_meanwhile(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(jit, "current_generator_hash", lambda: "edited")
+    assert unit().callable(double)(21) == 42
+    assert not unit().path.exists()
+
+
+def test_a_unit_has_the_same_bytes_whatever_was_compiled_before(monkeypatch: pytest.MonkeyPatch) -> None:
+    """So `make prebuilt` can compile one unit alone, and `make prebuilt-check` all together."""
+    first = unit()._compile(UnitHasher())
+    monkeypatch.setattr(compiler, "_compiled_versions", dict(compiler.INTRINSICS))
+    assert unit()._compile(UnitHasher()) == first
 
 
 def test_the_cache_tolerates_a_full_disk(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -118,13 +165,11 @@ def test_the_cache_tolerates_a_user_without_a_home_directory(tmp_path: Path, mon
 
 @pytest.fixture
 def wheel_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, compilations: list[str]) -> Path:
-    """The prebuilt object files of an installed wheel whose only source is that of `unit`. The cache is empty."""
-    monkeypatch.setattr(jit, "package_sources", lambda: {b"double"})
+    """The prebuilt object files of an installed wheel that has only `unit`. The cache is empty."""
     monkeypatch.setattr(prebuilt, "FOLDER", tmp_path / "prebuilt")
-    unit().address(double)
-    folder = prebuilt.FOLDER / prebuilt.folder_name([b"double"])
+    folder, hasher = prebuilt.FOLDER / prebuilt._PLATFORM, UnitHasher()
     folder.mkdir(parents=True)
-    unit().path.rename(folder / "small.o")
+    (folder / "small.o").write_bytes(prebuilt._pack(unit()._hash(hasher), unit()._compile(hasher)))
     compilations.clear()
     return folder
 
@@ -142,7 +187,7 @@ def test_a_prebuilt_unit_that_does_not_match_is_compiled(
     used = CompilationUnit("small", b"a plugin" if change == "plugin" else b"double")
     used.entry(i8, i8)(double)
     if change == "source":
-        monkeypatch.setattr(jit, "package_sources", lambda: {b"double", b"edited"})
+        monkeypatch.setitem(globals(), "FACTOR", 2.0)
     elif change == "entry point":
         used.entry(i8, i8)(triple)
     elif change == "damage":

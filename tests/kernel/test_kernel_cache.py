@@ -3,9 +3,7 @@ file."""
 
 from __future__ import annotations
 
-import ast
 import os
-import re
 import shutil
 import subprocess
 import sys
@@ -16,7 +14,6 @@ import pytest
 
 import sim
 from sim.core.compiled import jit
-from tests.tidy.sources import nodes_of
 
 ROOT = Path(__file__).resolve().parents[2]
 ANNOUNCEMENT = "Compiling the kernel"
@@ -108,56 +105,13 @@ def test_edits_take_effect(copy: Path) -> None:
         assert edited.loc["api-1", "latency_mean_s"] == pytest.approx(0.006)
 
 
-def test_the_key_covers_every_source_of_compiled_code() -> None:
-    """Every file that imports Numba, or the decorator of kernel functions, and every file of the policies."""
-    covered = {*jit.kernel_sources(), *jit.source_files_in(jit.HOOK_FOLDERS)}
-    compiled = {
-        path
-        for path in (ROOT / "sim").rglob("*.py")
-        if path.parent.name != "_legacy"  # frozen, and part of no unit of dsim
-        if re.search("numba|llvmlite|compiled.jit", path.read_text())  # far quicker than parsing every file
-        if imports(path) & {"numba", "llvmlite", "sim.core.compiled.jit.kernel"}
-    }
-    assert len(compiled) > 20
-    assert compiled <= covered
-    assert set((ROOT / "sim/model/balancing").glob("*.py")) <= covered
-
-
-def imports(path: Path) -> set[str]:
-    """Modules that a file imports, and the packages that they belong to."""
-    found = set()
-    for node in nodes_of(path):
-        if isinstance(node, ast.Import):
-            found |= {alias.name for alias in node.names}
-        elif isinstance(node, ast.ImportFrom) and node.module:
-            found |= {node.module, *(f"{node.module}.{alias.name}" for alias in node.names)}
-    return found | {name.partition(".")[0] for name in found}
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("number", [9, *(pytest.param(number, marks=pytest.mark.slow) for number in (0, 40, 80))])
-def test_the_key_changes_with_the_code_and_not_with_comments(number: int, tmp_path: Path) -> None:
-    paths = jit.kernel_sources()
-    changed = tmp_path / paths[number].name
-    changed.write_bytes(paths[number].read_bytes())
-    same = [*paths[:number], changed, *paths[number + 1 :]]
-    assert jit.source_key(same) == jit.source_key()
-    changed.write_bytes(b"# A comment.\n" + paths[number].read_bytes().replace(b'"""', b'"""More. ', 1))
-    assert jit.source_key(same) == jit.source_key()
-    changed.write_bytes(paths[number].read_bytes() + b"ONE = 1\n")
-    assert jit.source_key(same) != jit.source_key()
-    assert jit.source_key(paths[:number] + paths[number + 1 :]) != jit.source_key()
-
-
-def test_the_kernel_uses_no_code_of_hooks() -> None:
-    """It is not compiled anew when they change."""
-    hooks = tuple(f"sim.{folder}" for folder in jit.HOOK_FOLDERS)
-    for path in jit.kernel_sources():
-        if path.parent.name != "engine" or "sim.core.compiled.jit" in imports(path):
-            assert not any(name.startswith(hooks) for name in imports(path)), path
-
-
-def test_checked_and_unchecked_indices_have_caches_of_their_own(monkeypatch: pytest.MonkeyPatch) -> None:
-    before = jit.source_key()
-    monkeypatch.setattr(jit, "BOUNDS_CHECKED", not jit.BOUNDS_CHECKED)
-    assert jit.source_key() != before
+@pytest.mark.parametrize(
+    "setting, value",
+    [("BOUNDS_CHECKED", not jit.BOUNDS_CHECKED), ("DISABLED_INTERNALS", ("other",)), ("target_processor", tuple)],
+)
+def test_each_setting_and_cpu_has_a_cache_of_its_own(
+    setting: str, value: object, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    before = jit.cache_folder.__wrapped__()
+    monkeypatch.setattr(jit, setting, value)
+    assert jit.cache_folder.__wrapped__() != before

@@ -6,7 +6,6 @@ import asyncio
 import json
 import textwrap
 from contextlib import nullcontext
-from hashlib import sha256
 from pathlib import Path
 from typing import Any
 
@@ -15,7 +14,7 @@ import pytest
 from typer.testing import CliRunner
 
 import sim
-from sim.core.compiled import jit, prebuilt
+from sim.core.compiled import _wasm, prebuilt
 from sim.core.compiled._wasm_memory import GAP_WORDS
 from sim.engine import Simulation
 from sim.kernel.state._wasm_tables import DENSE
@@ -108,16 +107,34 @@ def test_an_environment_without_pip_finds_one_or_names_the_remedy(
     assert [Path(program).stem for program in programs.pip_command(tmp_path)] == ["pip3"]
 
 
-def test_an_outdated_kernel_is_never_used(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_outdated_kernel_is_never_used_and_only_its_stale_units_are_compiled(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    hashes, compiled = {"kernel": "a", "policy": "b"}, []
+
+    def compile_units(names: list[str]) -> dict[str, bytes]:
+        compiled.extend(names)
+        return {f"{name}.o": prebuilt._pack(hashes[name], hashes[name].encode()) for name in names}
+
+    def concatenate(purpose: str, command: list[str], folder: Path) -> None:
+        (folder / command[-1]).write_bytes(b"".join(path.read_bytes() for path in sorted(folder.iterdir())))
+
     monkeypatch.setattr(prebuilt, "FOLDER", tmp_path)
     monkeypatch.setenv("DSIM_CACHE_DIR", str(tmp_path))
-    monkeypatch.setattr(kernel, "compile_library", iter([b"second", b"third"]).__next__)
-    runtime.write_files(tmp_path, {str(kernel.prebuilt_path()): sha256(b"first").digest() + b"first"})
-    sources, used = jit.package_sources(), []
-    for edits in ([], [b"a"], [b"a"], [b"b"]):
-        monkeypatch.setattr(jit, "package_sources", lambda edits=edits: sources.union(edits))
+    monkeypatch.setattr(_wasm, "object_file", lambda ir: b"")
+    monkeypatch.setattr(kernel, "current_hashes", lambda: hashes)
+    monkeypatch.setattr(kernel, "find_linker", lambda: "linker")
+    monkeypatch.setattr(kernel, "_compile_units", compile_units)
+    monkeypatch.setattr(kernel, "run_program", concatenate)
+    runtime.write_files(tmp_path, {str(kernel.prebuilt_path()): kernel.pack_archive(kernel.build_files(hashes, {}))})
+    compiled.clear()
+    used = []
+    for edits in ({}, {"policy": "c"}, {}, {"second": "d"}):
+        hashes |= edits
         used.append(kernel.library())
-    assert used == [b"first", b"second", b"second", b"third"]
+    del hashes["policy"]
+    assert [*used, kernel.library()] == [b"ab", b"ac", b"ac", b"acd", b"ad"]
+    assert compiled == ["policy", "second"]
 
 
 @pytest.mark.slow

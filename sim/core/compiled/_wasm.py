@@ -14,7 +14,7 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
-from sim.core.compiled.target import _on_raise
+from sim.core.compiled.target import _emit_object_file, _on_raise
 
 IN_BROWSER: bool = sys.platform == "emscripten"
 CROSS_COMPILING = os.environ.get("DSIM_TARGET") == "wasm32"
@@ -37,8 +37,6 @@ define void @dsim_raise(ptr %pickle, i32 %length) {
 }
 """
 """Forwards the exceptions of compiled code to Python, which cannot define a symbol for the dynamic linker."""
-compiled_units: dict[str, bytes] = {}
-"""The object file of each unit that a cross-compiling process has used, by name."""
 
 
 def table_rows(native: int, divisor: int = 2) -> int:
@@ -67,7 +65,7 @@ def object_file(ir: str) -> bytes:
             symbol.linkage = llvm.Linkage.internal
     builder = llvm.create_pass_builder(machine, llvm.create_pipeline_tuning_options(speed_level=3))
     builder.getModulePassManager().run(module, builder)
-    return bytes(machine.emit_object(module))
+    return _emit_object_file(module, machine)
 
 
 def function_address(name: str) -> int:

@@ -9,7 +9,7 @@ from __future__ import annotations
 import gc
 import sys
 import warnings
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from dis import get_instructions
 from functools import cache
 from types import CellType, CodeType, FunctionType, ModuleType
@@ -43,6 +43,14 @@ def compile_entries(entries: Entries) -> bytes | list[int]:
     finally:
         if was_enabled:
             gc.enable()
+
+
+def _forget_changed_functions(hashes: Mapping[FunctionType, str]) -> None:
+    """Drop the compiled versions of functions whose hash has changed, because they have frozen the earlier values."""
+    for function, current in hashes.items():
+        if _compiled_hashes.get(function, current) != current:
+            _compiled_versions.pop(function, None)
+    _compiled_hashes.update(hashes)
 
 
 def _compile(entries: Entries) -> bytes | list[int]:
@@ -307,3 +315,5 @@ INTRINSICS = {
 }
 _compiled_versions: dict[Any, Any] = dict(INTRINSICS)
 """Compiled version of each Python function."""
+_compiled_hashes: dict[FunctionType, str] = {}
+"""The hash that each function had when it was last part of a compilation."""

@@ -28,7 +28,7 @@ from numba import types
 
 from sim.core.compiled import _hints, _wasm
 from sim.core.compiled.declarations import DISABLED_INTERNALS, KernelSignature
-from sim.core.compiled.target import target_machine
+from sim.core.compiled.target import _emit_object_file, target_machine
 
 TESTED = "0.68"
 """Numba version that these optimizations were written for."""
@@ -278,6 +278,7 @@ def linking() -> Any:
     with everything that it calls. At each step it would format all argument types (the state has 400 fields), colour
     error messages that it discards, and resolve operators such as integer `+` again.
     """
+    from numba.core.callconv import CPUCallConv
     from numba.core.codegen import JITCodeLibrary, JITCPUCodegen
     from numba.core.errors import termcolor
     from numba.core.types.functions import BaseFunction
@@ -327,6 +328,8 @@ def linking() -> Any:
         (types.Record, "__repr__", lambda self: "Record"),
         (BaseFunction, "get_call_type", call_type),
         (type(termcolor()), "errmsg", lambda self, msg: msg),
+        # An exception's location is a path and a line, which would differ between clones and after a new comment.
+        (CPUCallConv, "build_excinfo_struct", lambda self, kind, arguments, place, function: (kind, arguments, None)),
     )
     only_optimized: Methods = (
         (JITCodeLibrary, "_optimize_final_module", optimize_whole_unit),
@@ -392,6 +395,9 @@ def patched_methods(methods: Methods) -> Iterator[None]:
 
 Entries = Mapping[str, tuple[Callable[..., Any], KernelSignature]]
 """Entry points by name: functions that take and return plain C numbers, with their signatures."""
+_WRITABLE_DATA = "\n@dsim_writable = global i64 0\n"
+"""Makes the loader reserve a writable page. LLVM puts the addresses of C functions there without having reserved room
+for them, and llvmlite's memory manager aborts if there is none."""
 
 
 @register_optimization
@@ -416,13 +422,8 @@ def objects() -> Any:
             if _wasm.CROSS_COMPILING:
                 assert linking(), "this version of Numba optimizes for the host's pointers"
                 return _wasm.object_file(unit.get_llvm_str())
-            return bytes(machine.emit_object(llvm.parse_assembly(unit.get_llvm_str())))
+            return _emit_object_file(llvm.parse_assembly(unit.get_llvm_str() + _WRITABLE_DATA), machine)
 
-    if _wasm.CROSS_COMPILING:
-        from numba.core.callconv import CPUCallConv
-
-        # An exception's location is a path, whose hash and length would differ between clones.
-        CPUCallConv.build_excinfo_struct = lambda self, kind, arguments, *location: (kind, arguments, None)
     return object_file
 
 

@@ -2,38 +2,48 @@
 
 `kernel` records the types of a function. A `CompilationUnit` holds entry points. When the first is needed, the unit is
 loaded from an object file in the cache, or compiled by `sim.core.compiled.compiler` (which alone needs Numba) and kept
-there. The cache's folder is named by a hash of every source that ends up in compiled code. The object files of a
-platform wheel (`prebuilt`) come before the cache.
+there. The object files in `prebuilt` come before the cache. Both are identified by the unit's own hash (`_unit_hash`),
+so an edit recompiles only the units that contain the edited code. The kernel calls policies and stores by address, and
+contains none of their code.
 """
 
 from __future__ import annotations
 
-import ast
 import ctypes
-import hashlib
 import shutil
 import sys
 from collections.abc import Callable
 from contextlib import suppress
 from functools import cache
-from importlib.metadata import version
+from importlib import import_module
 from pathlib import Path
 from typing import Any
 
-from sim.core.cache import read_cached, writable_root, write_cached
+from sim.core.cache import _evict_files, read_cached, writable_root, write_cached
 from sim.core.compiled import _wasm, prebuilt
+from sim.core.compiled._code_summaries import text_hash
+from sim.core.compiled._unit_hash import UnitHasher, current_generator_hash, generator_hash
 from sim.core.compiled.declarations import BOUNDS_CHECKED, DISABLED_INTERNALS, INTERPRETED, KernelSignature, declared
 from sim.core.compiled.target import _HAS_NEAR_CALLS, raised, target_machine, target_processor  # noqa: F401 (re-exported)
 
 PACKAGE = Path(__file__).resolve().parents[2]
-KERNEL_FOLDERS = ("core/compiled", "kernel", "core/distributions", "core/traffic", "model/steps")
-KERNEL_LOOP = "engine/loop.py"
-KERNEL_FILES = (KERNEL_LOOP, "engine/arrivals.py", "engine/dispatch.py")
-"""Source files of the compiled simulation kernel that lie outside the folders in `KERNEL_FOLDERS`."""
-HOOK_FOLDERS = ("model/balancing", "model/filters", "model/limits", "systems/stores")
-"""Folders with compiled policy functions (hooks), which the kernel calls by address. Editing them recompiles the hooks
-but not the kernel."""
 CACHES_KEPT = 32
+"""The number of cache folders that are kept. Each combination of CPU, versions and settings has one."""
+_CACHE_FOLDER_BYTES = 32 << 20
+"""The size up to which a cache folder grows. All built-in units together take about 2 MB."""
+_KERNEL_MODULES = (
+    "sim.core.distributions.sampling",
+    "sim.engine.loop",
+    "sim.kernel.metrics.measure",
+    "sim.kernel.metrics.windows",
+    "sim.kernel.resources._calendar_tuning",
+    "sim.kernel.rpc._shards",
+    "sim.kernel.rpc.versions",
+    "sim.kernel.state.requests",
+    "sim.kernel.state.traces",
+    "sim.kernel.transport.control_messages",
+)
+"""The modules with entry points of KERNEL. It imports them before use, so that it is the same in every process."""
 
 void, i8, f8, u8, b1 = "void", "int64", "float64", "uint64", "boolean"
 f8s, u4s = "float64[::1]", "uint32[::1]"
@@ -65,9 +75,11 @@ class CompilationUnit:
     No compiled code runs in such a process."""
 
     def __init__(self, name: str, source: bytes = b"") -> None:
-        """Create a unit. `source` is the code to compile if it is not one of the package's own files."""
+        """Create a unit. `source` is the code to compile if it is not in the package's own files. It becomes part of
+        the unit's hash, and the entry points are then compiled like hooks, not like kernel functions."""
         self.name = name
         self._source = source
+        self._modules: tuple[str, ...] = ()
         self._entries: dict[Callable[..., Any], KernelSignature] = {}
         self._addresses: dict[Callable[..., Any], int] = {}
         self._callables: dict[Callable[..., Any], Callable[..., Any]] = {}
@@ -86,17 +98,16 @@ class CompilationUnit:
 
     @property
     def path(self) -> Path:
-        """Path of the cached object file. It depends on the set of entry points, which grows as modules are
-        imported."""
-        names = ",".join(sorted(function.__name__ for function in self._entries))
-        hooks = hook_sources_hash() if self._source else ""
-        key = hashlib.sha256(self._source + hooks.encode() + names.encode()).hexdigest()[:16]
-        return cache_folder() / f"{self.name}-{key}.o"
+        """Path of the cached object file."""
+        return self._cache_path(self._hash(UnitHasher()))
 
     @property
     def needs_compiling(self) -> bool:
         """Whether using this unit would start the compiler."""
-        return not (INTERPRETED or _wasm.IN_BROWSER or self._addresses or self._prebuilt_code() or self.path.exists())
+        if INTERPRETED or _wasm.IN_BROWSER or self._addresses:
+            return False
+        unit_hash = self._hash(UnitHasher())
+        return not (self._prebuilt_code(unit_hash) or self._cache_path(unit_hash).exists())
 
     def address(self, function: Callable[..., Any]) -> int:
         """Return the address of an entry point, loading or compiling the unit if necessary."""
@@ -121,36 +132,59 @@ class CompilationUnit:
             from sim.core.compiled.addresses import address_in_python
 
             return {function: address_in_python(function) for function in self._entries}
-        names = {function: f"{self.name}_{function.__name__}" for function in self._entries}
         if _wasm.IN_BROWSER:
-            return {function: _wasm.function_address(name) for function, name in names.items()}
+            return {function: _wasm.function_address(self._symbol(function)) for function in self._entries}
         if self.compiles_only and not self.compiles_only(self.name):
-            return dict.fromkeys(names, 1)
-        if (code := self._prebuilt_code()) and all(addresses := _load_object_file(code, names.values())):
-            return dict(zip(names, addresses, strict=True))
-        code = read_cached(self.path)
-        if code is None:
-            from sim.core.compiled.compiler import compile_entries
+            return dict.fromkeys(self._entries, 1)
+        code = self._machine_code()
+        addresses = _load_object_file(code, map(self._symbol, self._entries)) if isinstance(code, bytes) else code
+        return dict(zip(self._entries, addresses, strict=True))
 
-            self.before_compiling()
-            made = compile_entries({name: (function, self._entries[function]) for function, name in names.items()})
-            if not isinstance(made, bytes):
-                return dict(zip(names, made, strict=True))
-            _write_object_file(self.path, code := made)
-        if _wasm.CROSS_COMPILING:
-            _wasm.compiled_units[self.name] = code
-            return dict.fromkeys(names, 1)
-        return dict(zip(names, _load_object_file(code, names.values()), strict=True))
+    def _machine_code(self) -> bytes | list[int]:
+        """Return the unit's object file: prebuilt, cached or newly compiled. See `_compile` for the other result."""
+        hasher = UnitHasher()
+        unit_hash = self._hash(hasher)
+        if stored := self._prebuilt_code(unit_hash) or read_cached(self._cache_path(unit_hash)):
+            return stored
+        self.before_compiling()
+        code = self._compile(hasher)
+        # The compiler is imported late, and may have been edited since this process hashed it.
+        if isinstance(code, bytes) and hasher.is_complete and current_generator_hash() == generator_hash():
+            _write_object_file(self._cache_path(unit_hash), code)
+        return code
 
-    def _prebuilt_code(self) -> bytes | None:
-        """Return the wheel's object file for this unit. A plugin gets none, even if it takes a built-in name."""
-        if not prebuilt.is_enabled() or (self._source and self._source not in package_sources()):
-            return None
-        return prebuilt.read_object_file(self.name, package_sources())
+    def _compile(self, hasher: UnitHasher) -> bytes | list[int]:
+        """Compile the unit, which `hasher` has hashed. Return an object file, or the addresses of the entry points if
+        this version of Numba makes none."""
+        from sim.core.compiled import compiler
+
+        compiler._forget_changed_functions(hasher.functions)
+        return compiler.compile_entries(self._entries_by_symbol())
+
+    def _hash(self, hasher: UnitHasher) -> str:
+        """Return the hash of all that is compiled into this unit. It does not depend on the machine."""
+        return hasher.hash_entries(self._entries_by_symbol(), self._source)
+
+    def _entries_by_symbol(self) -> dict[str, tuple[Callable[..., Any], KernelSignature]]:
+        """Return all entry points, sorted so that the order of imports does not affect the machine code."""
+        for module in self._modules:
+            import_module(module)
+        self._entries = dict(sorted(self._entries.items(), key=lambda entry: entry[0].__name__))
+        return {self._symbol(function): (function, signature) for function, signature in self._entries.items()}
+
+    def _symbol(self, function: Callable[..., Any]) -> str:
+        return f"{self.name}_{function.__name__}"
+
+    def _cache_path(self, unit_hash: str) -> Path:
+        return cache_folder() / f"{self.name}-{unit_hash[:32]}.o"
+
+    def _prebuilt_code(self, unit_hash: str) -> bytes | None:
+        return prebuilt._read_code(self.name, unit_hash) if prebuilt.is_enabled() else None
 
 
 KERNEL = CompilationUnit("kernel")
 """The compilation unit with the entry points of the simulation kernel, which every simulation needs."""
+KERNEL._modules = _KERNEL_MODULES
 
 
 def _load_object_file(code: bytes, names: Any) -> list[int]:
@@ -171,63 +205,25 @@ _engines: list[Any] = []
 # The cache ----------------------------------------------------------------------------------------------------------
 
 
-def source_files_in(folders: tuple[str, ...]) -> list[Path]:
-    return sorted(path for folder in folders for path in (PACKAGE / folder).rglob("*.py"))
+def _environment_hash() -> str:
+    """Return a hash of what machine code depends on besides the unit: the versions, the settings and the CPU."""
+    from importlib.metadata import version  # a run of prebuilt code does without this slow import
 
-
-def kernel_sources() -> list[Path]:
-    return [*source_files_in(KERNEL_FOLDERS), *(PACKAGE / name for name in KERNEL_FILES)]
-
-
-@cache
-def package_sources() -> frozenset[bytes]:
-    """Return the contents of all of the package's files that hold compiled code."""
-    return frozenset(path.read_bytes() for path in (*kernel_sources(), *source_files_in(HOOK_FOLDERS)))
-
-
-@cache
-def hook_sources_hash() -> str:
-    """Return a hash of all built-in hooks' sources, since hooks may call each other's functions."""
-    return source_key(source_files_in(HOOK_FOLDERS))
-
-
-def source_key(paths: list[Path] | None = None) -> str:
-    """Return a hash of the source files (by default the kernel's) and of everything else that compiled code depends on,
-    such as the processor model."""
-    digest, processor = hashlib.sha256(), _wasm.TRIPLE if _wasm.CROSS_COMPILING else "".join(target_processor())
-    for flag in (version("numba"), sys.version, str(BOUNDS_CHECKED), str(DISABLED_INTERNALS), processor):
-        digest.update(flag.encode())
-    digest.update(_meaning([path.read_bytes() for path in (kernel_sources() if paths is None else paths)]))
-    return digest.hexdigest()[:20]
-
-
-def _meaning(sources: list[bytes]) -> bytes:
-    """Return a hash of Python sources that ignores comments, docstrings and layout. It is cached, as parsing takes a
-    second."""
-    digest = hashlib.sha256(b"\0".join([sys.version.encode(), *sources]))
-    path = writable_root() / "meanings" / digest.hexdigest()[:20]
-    if meaning := read_cached(path):
-        return meaning
-    digest = hashlib.sha256()
-    for source in sources:
-        tree = ast.parse(source)
-        for node in ast.walk(tree):
-            if isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant):
-                node.value.value = None
-        digest.update(ast.dump(tree).encode())
-    _write_object_file(path, digest.digest())
-    return digest.digest()
+    processor = _wasm.TRIPLE if _wasm.CROSS_COMPILING else target_processor()
+    settings = sys.flags.optimize, BOUNDS_CHECKED, DISABLED_INTERNALS
+    return text_hash(repr((version("numba"), sys.version, settings, processor)))[:20]
 
 
 @cache
 def cache_folder() -> Path:
-    """Return the cache folder for the current kernel sources."""
-    return writable_root() / f"kernel-{source_key()}"
+    """Return the cache folder for this CPU, these versions of Python and Numba, and the compiler's settings."""
+    return writable_root() / f"kernel-{_environment_hash()}"
 
 
 def _write_object_file(path: Path, code: bytes) -> None:
-    """Write an object file to the cache, and delete the oldest cache folders beyond CACHES_KEPT."""
+    """Write an object file to the cache, and evict the least recently used files and folders beyond its bounds."""
     write_cached(path, code)
+    _evict_files(path.parent, _CACHE_FOLDER_BYTES)
     with suppress(OSError):
         others = sorted(path.parent.parent.glob("kernel-*"), key=lambda p: p.stat().st_mtime, reverse=True)
         for stale in others[CACHES_KEPT:]:

@@ -1,24 +1,24 @@
-"""Object files that a platform wheel ships, so that the first run needs no compiler (`make wheel` builds them).
+"""Object files that a clone or a platform wheel ships, so that the first run needs no compiler.
 
 They are built for the architecture's baseline CPU and call only the C library, so they do not depend on the versions of
-Python or Numba. They are used only if the installed sources are exactly those from which they were built.
+Python or Numba. `<platform>/<unit>.o` holds a checksum, the unit's hash, and the machine code. It is used only if the
+unit still has that hash.
 """
 
 from __future__ import annotations
 
-import hashlib
 import os
 import platform
 import sys
-from collections.abc import Iterable
 from pathlib import Path
 
-from sim.core.cache import verified_content
+from sim.core.cache import _with_checksum, verified_content
 from sim.core.compiled.declarations import BOUNDS_CHECKED, DISABLED_INTERNALS
 
 FOLDER = Path(__file__).resolve().parents[2] / "prebuilt"
 VARIABLE = "DSIM_PREBUILT"
 """The environment variable whose value `off` makes dsim compile for this machine's own CPU."""
+_PLATFORM = f"{sys.platform}-{platform.machine().lower()}"
 
 
 def is_enabled() -> bool:
@@ -26,16 +26,20 @@ def is_enabled() -> bool:
     return os.environ.get(VARIABLE) != "off" and not BOUNDS_CHECKED and not DISABLED_INTERNALS and FOLDER.is_dir()
 
 
-def folder_name(sources: Iterable[bytes]) -> str:
-    """Return the name of the subfolder for this platform and these sources of compiled code, in any order."""
-    digest = hashlib.sha256(b"\0".join(sorted(sources))).hexdigest()[:20]
-    return f"{sys.platform}-{platform.machine().lower()}-{digest}"
+def _pack(unit_hash: str, code: bytes) -> bytes:
+    """Return the contents of a prebuilt file."""
+    return _with_checksum(f"{unit_hash}\n".encode() + code)
 
 
-def read_object_file(unit: str, sources: Iterable[bytes]) -> bytes | None:
-    """Return the prebuilt object file of a compilation unit, or None if there is none for these sources or it is
-    damaged."""
+def _unpack(data: bytes, unit_hash: str) -> bytes | None:
+    """Return the machine code in a prebuilt file's contents, or None if they are damaged or have another hash."""
+    stored_hash, _, code = (verified_content(data) or b"").partition(b"\n")
+    return code if stored_hash == unit_hash.encode() else None
+
+
+def _read_code(unit: str, unit_hash: str) -> bytes | None:
+    """Return this platform's machine code for a unit, or None if it is missing, stale or damaged."""
     try:
-        return verified_content((FOLDER / folder_name(sources) / f"{unit}.o").read_bytes())
+        return _unpack((FOLDER / _PLATFORM / f"{unit}.o").read_bytes(), unit_hash)
     except OSError:
         return None

@@ -1,4 +1,4 @@
-"""The LLVM target machine, and the callback through which compiled code reports an exception."""
+"""The LLVM target machine, its object files, and the callback through which compiled code reports an exception."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ import ctypes
 import os
 import pickle
 import platform
+import re
 import sys
 from contextlib import suppress
 from typing import Any
@@ -38,6 +39,34 @@ def target_machine() -> Any:
         return target.create_target_machine(*target_processor(), opt=3, reloc="pic", codemodel="small", jit=True)
     relocation = "static" if target.name.startswith("x86") else "default"
     return target.create_target_machine(*target_processor(), opt=3, reloc=relocation, codemodel="jitdefault", jit=True)
+
+
+def _emit_object_file(module: Any, machine: Any) -> bytes:
+    """Return the machine code of an LLVM module. It is the same whatever else the process has compiled.
+
+    That requires removing Numba's unused variables, and the counters and module paths in its names of symbols.
+    """
+    import llvmlite.binding as llvm
+
+    for variable in module.global_variables:
+        if variable.linkage == llvm.Linkage.common:  # the Python environment of a function, which is never set
+            variable.linkage = llvm.Linkage.internal
+    passes = llvm.create_new_module_pass_manager()
+    passes.add_global_dead_code_eliminate_pass()
+    passes.run(module, llvm.create_pass_builder(machine, llvm.create_pipeline_tuning_options()))
+    for number, symbol in enumerate([*module.functions, *module.global_variables]):
+        if symbol.linkage in (llvm.Linkage.internal, llvm.Linkage.private):
+            symbol.name = f"{_plain_name(symbol.name)}.{number}"
+    return bytes(machine.emit_object(module))
+
+
+def _plain_name(symbol: str) -> str:
+    """Return the function's name in a mangled symbol, such as `word` in `_ZN5draws4wordB3v83`. Profilers show it."""
+    name, rest = "local", symbol.removeprefix("_ZN")
+    while length := re.match(r"\d+", rest):
+        end = length.end() + int(length.group())
+        name, rest = rest[length.end() : end], rest[end:]
+    return name
 
 
 @ctypes.CFUNCTYPE(None, ctypes.c_void_p, ctypes.c_int32)

@@ -11,18 +11,19 @@ import re
 from collections.abc import Mapping
 from dis import get_instructions
 from pathlib import Path
+from types import FunctionType
 from typing import Any, ClassVar, NamedTuple, TypeVar
 
 import numpy as np
 
 from sim.core._user_files import is_user_file
+from sim.core.compiled._code_summaries import GENERATED_SOURCE
 from sim.core.compiled._user_hooks import fingerprint, is_users
 from sim.core.compiled.draws import derive
 from sim.core.compiled.jit import CompilationUnit, kernel
 from sim.core.compiled.keys import LIMIT
 from sim.core.compiled.row_types import row
 from sim.core.errors import PluginError
-from sim.core.plugins import class_source_code
 from sim.kernel.rpc._server_lists import view_identity
 from sim.kernel.rpc.client_queues import count_in_flight, count_other_waiters, count_queued_ahead, time_queued_s
 from sim.kernel.rpc.filters import _PEERS, SCRATCH, SCRATCH_START, _filter_inputs, attempt_server_ordinal
@@ -255,7 +256,7 @@ _fingerprints: dict[type[HookPlugin], bytes] = {}
 
 def compiled_hook_addresses(kind: type[HookPlugin]) -> dict[str, int]:
     """Return the address of each hook (0 if undefined), compiling on first use. Raise PluginError if that fails."""
-    own = [hook for hook in kind.hooks if getattr(kind, hook, None) is not None]
+    own = _defined_hooks(kind)
     if not own:
         return dict.fromkeys(kind.hooks, 0)
     if is_users(kind):
@@ -268,16 +269,27 @@ def compiled_hook_addresses(kind: type[HookPlugin]) -> dict[str, int]:
             _address_cache.pop(kind, None)
         _fingerprints[kind] = source
     if kind not in _address_cache:
-        # Prebuilt code is found by this name, and filters of different stages can share theirs, such as `envoy`.
-        name = re.sub(r"\W", "-", f"{kind.noun}-{kind.name}-{kind.__name__}", flags=re.ASCII)
-        unit = CompilationUnit(name, _fingerprints.get(kind) or class_source_code(kind))
-        entries = {hook: unit.entry(*HOOK)(_make_hook_adapter(kind, hook)) for hook in own}
+        unit, entries = _hook_unit(kind)
         try:
             _address_cache[kind] = {hook: unit.address(entries[hook]) if hook in entries else 0 for hook in kind.hooks}
         except Exception as error:  # Numba leaks internal errors, such as KeyError for an unknown field
             reason = _explain_compile_error(error, [getattr(kind, hook) for hook in own])
             raise PluginError(f"{kind.noun} {kind.name}: {reason}") from error
     return _address_cache[kind]
+
+
+def _defined_hooks(kind: type[HookPlugin]) -> list[str]:
+    return [hook for hook in kind.hooks if getattr(kind, hook, None) is not None]
+
+
+def _hook_unit(kind: type[HookPlugin]) -> tuple[CompilationUnit, dict[str, FunctionType]]:
+    """Return a new compilation unit with the hooks of a class, and the entry point of each hook."""
+    adapters = {hook: _make_hook_adapter(kind, hook) for hook in _defined_hooks(kind)}
+    source = "\n".join(getattr(adapter, GENERATED_SOURCE) for adapter in adapters.values()).encode()
+    # Prebuilt code is found by this name, and filters of different stages can share theirs, such as `envoy`.
+    name = re.sub(r"\W", "-", f"{kind.noun}-{kind.name}-{kind.__name__}", flags=re.ASCII)
+    unit = CompilationUnit(name, source + _fingerprints.get(kind, b""))
+    return unit, {hook: unit.entry(*HOOK)(adapter) for hook, adapter in adapters.items()}
 
 
 def _make_hook_adapter(kind: type[HookPlugin], hook: str) -> Any:
@@ -292,7 +304,9 @@ def _make_hook_adapter(kind: type[HookPlugin], hook: str) -> Any:
     asked = ", ".join(found).format(request=kind.request)
     lines = f"def {hook}(address, row, seed, place, seconds, code):\n    S = state_at(address)\n    "
     names = NAMES | {"function": function, "client_type": kind.client_type(), "server_type": kind.server_type()}
-    exec(lines + RETURNS[kind.hooks[hook].returns].format(f"function({asked})"), names)
+    source = lines + RETURNS[kind.hooks[hook].returns].format(f"function({asked})")
+    exec(compile(source, "<string>", "exec", dont_inherit=True), names)
+    setattr(names[hook], GENERATED_SOURCE, source)
     return names[hook]
 
 

@@ -1,95 +1,121 @@
 """Build the kernel and all built-in policies and stores as one WebAssembly library.
 
-A library is named by the hash of its sources, so an outdated one is never used. `make prebuilt` renews ours.
+The library is kept in a ZIP archive, with the object files that it was linked from and a manifest of their hashes. So
+an outdated library is never used, and renewing it compiles only the stale units. `make prebuilt` renews ours.
 """
 
 from __future__ import annotations
 
-import gc
-import hashlib
-import os
 import shutil
-import sys
 from collections.abc import Callable, Mapping
-from importlib import import_module
+from io import BytesIO
 from pathlib import Path
 from tempfile import TemporaryDirectory
+from zipfile import BadZipFile, ZipFile, ZipInfo
 
-from sim.core.cache import read_cached, verified_content, writable_root, write_cached
-from sim.core.compiled import _wasm, jit, prebuilt
+from sim.core.cache import read_cached, writable_root, write_cached
+from sim.core.compiled import _wasm, prebuilt
 from sim.core.errors import DsimError
+from sim.systems._compiled_units import COMMAND, build_variables, stale_units
 from sim.ui._site.programs import run_program
 
 LINKERS = (*(f"wasm-ld-{version}" for version in range(30, 18, -1)), "wasm-ld")
 LINK_OPTIONS = ("--experimental-pic", "-shared", "-Bsymbolic", "--unresolved-symbols=import-dynamic", "--strip-all")
+LINKER_ADVICE = "install LLD 19 or newer, such as Debian's package lld-19"
+MANIFEST = "manifest.txt"
+ARCHIVE = "kernel.zip"
+_TARGET = {"DSIM_TARGET": "wasm32"}
+
+Files = dict[str, bytes]
+"""The contents of an archive's files, by name."""
 
 
 def prebuilt_path() -> Path:
-    """Return where the package keeps the library of the current sources."""
-    sources = sorted(source.replace(b"\r\n", b"\n") for source in jit.package_sources())
-    digest = hashlib.sha256(b"\0".join([*sources, *map(str.encode, LINK_OPTIONS)])).hexdigest()[:20]
-    return prebuilt.FOLDER / f"wasm32-{digest}" / _wasm.LIBRARY.name
+    """Return where the package keeps the archive."""
+    return prebuilt.FOLDER / "wasm32" / ARCHIVE
 
 
 def library(progress: Callable[[str], None] = lambda text: None) -> bytes:
     """Return the library of the current sources: prebuilt, cached, or newly compiled. Raises: DsimError."""
-    shipped = prebuilt_path()
-    cached = writable_root() / "site" / shipped.parent.name
-    if code := (shipped.exists() and verified_content(shipped.read_bytes())) or read_cached(cached):
-        return code
-    progress("compiling the kernel to WebAssembly, which takes a minute or two")
-    write_cached(cached, code := compile_library())
-    return code
+    hashes, cache_path = current_hashes(), writable_root() / "site" / ARCHIVE
+    archives = [prebuilt_files(), unpack_archive(read_cached(cache_path) or b"")]
+    for files in archives:
+        if is_current(files, hashes):
+            return files[_wasm.LIBRARY.name]
+    progress("compiling the changed parts of the kernel to WebAssembly, which takes up to two minutes")
+    files = build_files(hashes, min(archives, key=lambda files: len(stale_units(hashes, files))))
+    write_cached(cache_path, pack_archive(files))
+    return files[_wasm.LIBRARY.name]
 
 
-def compile_library(cache: Path | None = None) -> bytes:
-    """Compile and link the library, with the object files in `cache` or in the user's cache. Raises: DsimError."""
-    linker = next(filter(None, map(shutil.which, LINKERS)), None)
+def current_hashes() -> dict[str, str]:
+    """Return the hash of each unit in WebAssembly, where the tables are smaller. Raises: DsimError."""
+    lines = run_program("list the kernel's units", COMMAND, variables=build_variables(_TARGET)).splitlines()
+    return dict(map(str.split, lines))
+
+
+def is_current(files: Files, hashes: Mapping[str, str]) -> bool:
+    """Return whether an archive's library was linked from exactly the units with these hashes."""
+    return files.get(MANIFEST) == _manifest(hashes)
+
+
+def find_linker() -> str | None:
+    return next(filter(None, map(shutil.which, LINKERS)), None)
+
+
+def build_files(hashes: Mapping[str, str], earlier: Files) -> Files:
+    """Return the files of a new archive. Only the units that are stale in `earlier` are compiled. Raises: DsimError."""
+    linker = find_linker()
     if linker is None:
-        raise DsimError(
-            "the kernel's sources have changed, and linking them needs wasm-ld; install LLD 19 or newer, such as "
-            "Debian's package lld-19"
-        )
-    variables = {name: value for name, value in os.environ.items() if not name.startswith(("NUMBA_", "DSIM_NUMBA"))}
-    variables |= {"DSIM_TARGET": "wasm32", prebuilt.VARIABLE: "off", "PYTHONHASHSEED": "0"}
-    variables |= {"PYTHONPATH": str(jit.PACKAGE.parent)} | ({"DSIM_CACHE_DIR": str(cache)} if cache else {})
-    with TemporaryDirectory(prefix="dsim-wasm-") as name:
-        folder = Path(name)
-        run_program("compile the kernel", [sys.executable, "-P", "-m", __name__, name], variables=variables)
-        objects = sorted(path.name for path in folder.iterdir())
-        run_program("link the kernel", [linker, *LINK_OPTIONS, *objects, "-o", _wasm.LIBRARY.name], folder)
-        return (folder / _wasm.LIBRARY.name).read_bytes()
+        raise DsimError(f"the kernel's sources have changed, and linking them needs wasm-ld; {LINKER_ADVICE}")
+    files = earlier | _compile_units(stale_units(hashes, earlier))
+    objects = {f"{name}.o": prebuilt._unpack(files[f"{name}.o"], unit_hash) for name, unit_hash in hashes.items()}
+    with TemporaryDirectory(prefix="dsim-wasm-") as scratch:
+        folder = Path(scratch)
+        for name, code in {**objects, "support.o": _wasm.object_file(_wasm.SUPPORT_IR)}.items():
+            if code is None:
+                raise DsimError(f"the sources of {name} changed while they were compiled; try again")
+            (folder / name).write_bytes(code)
+        inputs = sorted(path.name for path in folder.iterdir())
+        run_program("link the kernel", [linker, *LINK_OPTIONS, *inputs, "-o", _wasm.LIBRARY.name], folder)
+        linked = (folder / _wasm.LIBRARY.name).read_bytes()
+    return {name: files[name] for name in objects} | {_wasm.LIBRARY.name: linked, MANIFEST: _manifest(hashes)}
 
 
-def _compile_units() -> None:
-    """Compile every unit that a module with compiled code defines, and the hooks of every registered class."""
-    from sim.kernel.rpc.hooked import HookPlugin, compiled_hook_addresses
-    from sim.model.balancing.policy import _SPECIALIZED, POLICIES
-    from sim.model.filters import FILTERS
-    from sim.model.filters.eviction import EVICTIONS
-    from sim.model.limits import LIMITS
-    from sim.model.steps.hooked import STEPS
-
-    files = (*jit.kernel_sources(), *jit.source_files_in(jit.HOOK_FOLDERS))
-    names = (".".join(file.relative_to(jit.PACKAGE.parent).with_suffix("").parts) for file in files)
-    modules = [import_module(name.removesuffix(".__init__")) for name in names]
-    for unit in [one for module in modules for one in vars(module).values() if isinstance(one, jit.CompilationUnit)]:
-        unit.address(next(iter(unit._entries)))
-    registries: list[Mapping[str, type[HookPlugin]]] = [
-        POLICIES,
-        _SPECIALIZED,
-        *FILTERS.values(),
-        EVICTIONS,
-        LIMITS,
-        STEPS,
-    ]
-    for kinds in registries:
-        for kind in kinds.values():
-            compiled_hook_addresses(kind)
+def _compile_units(names: list[str]) -> Files:
+    if not names:
+        return {}
+    with TemporaryDirectory(prefix="dsim-wasm-") as scratch:
+        run_program("compile the kernel", [*COMMAND, scratch, *names], variables=build_variables(_TARGET))
+        return {path.name: path.read_bytes() for path in Path(scratch).iterdir()}
 
 
-if __name__ == "__main__":
-    gc.disable()  # a collection after each unit would scan everything that the compiler keeps
-    _compile_units()
-    for unit_name, unit_code in {**_wasm.compiled_units, "support": _wasm.object_file(_wasm.SUPPORT_IR)}.items():
-        Path(sys.argv[1], f"{unit_name}.o").write_bytes(unit_code)
+def _manifest(hashes: Mapping[str, str]) -> bytes:
+    lines = [" ".join(LINK_OPTIONS), *(f"{name} {hashes[name]}" for name in sorted(hashes))]
+    return "".join(f"{line}\n" for line in lines).encode()
+
+
+# The archive --------------------------------------------------------------------------------------------------------
+
+
+def prebuilt_files() -> Files:
+    """Return the files of the package's archive, or none if it is missing or damaged."""
+    return unpack_archive(prebuilt_path().read_bytes()) if prebuilt_path().exists() else {}
+
+
+def pack_archive(files: Files) -> bytes:
+    """Return an archive without dates. It is not compressed, so that Git stores only what differs between versions."""
+    data = BytesIO()
+    with ZipFile(data, "w") as archive:
+        for name in sorted(files):
+            archive.writestr(ZipInfo(name), files[name])
+    return data.getvalue()
+
+
+def unpack_archive(data: bytes) -> Files:
+    """Return the files of an archive, or none if it is damaged."""
+    try:
+        with ZipFile(BytesIO(data)) as archive:
+            return {name: archive.read(name) for name in archive.namelist()}
+    except BadZipFile:
+        return {}

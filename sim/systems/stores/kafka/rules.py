@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from pathlib import Path
-
 import numpy as np
 
 from sim.core.compiled.jit import CompilationUnit, i8, kernel, void
@@ -136,7 +134,7 @@ def shut_down_broker(S, K, instance):
     controller.reconcile_cluster(S, K)
 
 
-RULES = CompilationUnit("kafka", Path(__file__).read_bytes())
+RULES = CompilationUnit("kafka")
 
 
 @RULES.entry(*HOOK)

@@ -20,8 +20,6 @@ takes no time; a standby reports its position every 5 s, which is also its recon
 
 from __future__ import annotations
 
-from pathlib import Path
-
 import numpy as np
 
 from sim.core.compiled.draws import derive, uniform
@@ -358,7 +356,7 @@ def set_synchronous_standbys(S, r, needed, names):
     acknowledge_commits(S, r)
 
 
-WAL = CompilationUnit("wal", Path(__file__).read_bytes())
+WAL = CompilationUnit("wal")
 
 
 @WAL.entry(*HOOK)

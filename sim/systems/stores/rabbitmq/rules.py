@@ -15,7 +15,6 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
-from pathlib import Path
 from typing import Any
 
 import numpy as np
@@ -112,7 +111,7 @@ def _init_consumer_connection(S: Any, c: int) -> None:
         append_idle(S.queue[consumer.queue], S.consumer, c)
 
 
-RULES = CompilationUnit("rabbitmq", Path(__file__).read_bytes())
+RULES = CompilationUnit("rabbitmq")
 
 
 @RULES.entry(*HOOK)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
-from pathlib import Path
 from typing import Any
 
 import numpy as np
@@ -100,7 +99,7 @@ def store_of_queue(S, q):
     return store_state(S, S.queue[q].broker)
 
 
-RULES = CompilationUnit("sqs", Path(__file__).read_bytes())
+RULES = CompilationUnit("sqs")
 
 
 @RULES.entry(*HOOK)

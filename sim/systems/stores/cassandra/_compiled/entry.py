@@ -6,8 +6,6 @@ of the store's tables as its key. The other members are the servers.
 
 from __future__ import annotations
 
-from pathlib import Path
-
 import numpy as np
 
 from sim.core.compiled.jit import CompilationUnit, i8, kernel, u8, void
@@ -127,7 +125,7 @@ def control(S, store, server, operation, other, key):
         hints.deliver_batch(S, store, first_peer + other)
 
 
-RULES = CompilationUnit("cassandra", Path(__file__).read_bytes())
+RULES = CompilationUnit("cassandra")
 
 
 @RULES.entry(*HOOK)
