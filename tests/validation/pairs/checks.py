@@ -7,6 +7,7 @@ import json
 import math
 import re
 from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from dataclasses import replace
 from functools import cache, reduce
 from operator import getitem
@@ -29,6 +30,7 @@ from sim.scenario.diagnostics import scenario_notes
 from sim.scenario.notes import Note
 from sim.systems.failures import FAULT_FORMS
 from sim.systems.scaling import Autoscaling
+from tests.validation.pairs.covering import recorded_rows
 from tests.validation.pairs.features import (
     FRAGMENTS,
     NEUTRAL,
@@ -40,15 +42,14 @@ from tests.validation.pairs.features import (
     substitute,
     tree_of,
 )
-from tests.validation.swarm.conservation import accounts_of, unbalanced
+from tests.validation.pairs.healing import check_healing, expected_failures
+from tests.validation.swarm.conservation import Accounts, accounts_of, unbalanced
 
 Tree = dict[str, Any]
 MOVING_STEPS = {"neutral=one shard", "neutral=one branch", "neutral=shared mutex"}
 LAST_PERIOD_S = 10
-HEALED_SHARE = 0.8
-"""Of about 40 requests. A third of the instances or one shard failing is below it; `fail` twice over is far above."""
-LONGER_RUNS = "100s", "300s"
-"""For systems that have not healed yet. Eureka needs up to 4 minutes to forget an instance."""
+WITHOUT_FAULTS = {"failures": None, "traffic": {"burst": None}}
+"""The patch that removes the faults of a row, and the load spike of the early incident."""
 
 
 def refusal(row: Row) -> str | None:
@@ -74,19 +75,26 @@ def run_tree(tree: Tree, duration: str = "20s", load: str = "100%") -> Run:
 
 
 def outbox_rows(simulation: Simulation) -> Iterator[int]:
-    """Yield the edge of each row that waits in an outbox. The log is released at the end of the run."""
+    """Yield the edge of each row that waits in an outbox. The log is released at the end of the run.
+
+    A relay keeps the order, so an unhandled row before a handled one does not wait: it is lost.
+    """
     if recorder := simulation.cluster.effects:
         for row in annex(simulation.tables.state)["effect_block"]["first"].tolist():
+            waiting: list[int] = []
             while row:
                 entry = recorder._log[row]
                 if entry["ended"] == math.inf:
-                    yield int(entry["position"])
+                    waiting.append(int(entry["position"]))
+                else:
+                    waiting.clear()
                 row = entry["next"]
+            yield from waiting
 
 
-def conserving_run(tree: Tree) -> tuple[Scenario, Run, float]:
-    """Run a scenario and check its accounts. Also return the share of its last requests that succeeded."""
-    scenario = load_tree(merged(tree, {"run": {"record": "all"}}))
+@contextmanager
+def accounts_of_run(scenario: Scenario) -> Iterator[Accounts]:
+    """Run a scenario that records all requests. Its tables are released afterwards."""
     with TemporaryDirectory() as folder:
         simulation = Simulation(scenario.resolve("baseline"), requests_path=Path(folder) / "rows")
         waiting: list[int] = []
@@ -94,14 +102,19 @@ def conserving_run(tree: Tree) -> tuple[Scenario, Run, float]:
         run = simulation.run()
         scalers = [one for one in simulation.model.components if isinstance(one, Autoscaling)]
         activated = [one.service for one in scalers if one.scaler.name.startswith("knative")]
-        accounts = replace(accounts_of(simulation, run), outbox_rows=waiting, activated=activated)
-        # A relay handles a row again after a failure, so more can arrive at its endpoint than were sent.
-        problems = [text for text in unbalanced(accounts) if not re.search(r"\.relay: \d+ sent", text)]
+        yield replace(accounts_of(simulation, run), outbox_rows=waiting, activated=activated)
     simulation.tables.release_memory()
     run.requests = None
+
+
+def conserving_run(tree: Tree) -> tuple[Scenario, Run, float]:
+    """Run a scenario and check its accounts. Also return the share of its last requests that succeeded."""
+    scenario = load_tree(merged(tree, {"run": {"record": "all"}}))
+    with accounts_of_run(scenario) as accounts:
+        problems = unbalanced(accounts)
+    run, rows = accounts.run, accounts.rows
     assert not problems, f"conservation: {problems[0]}"
     assert run.stopped is None, f"stopped: {run.stopped}"
-    rows = accounts.rows
     last = rows[(rows.source == "users") & (rows.intended_s > run.duration_s - LAST_PERIOD_S)]
     return scenario, run, (last.outcome == "ok").mean()
 
@@ -121,30 +134,6 @@ def check_notes(row: Row) -> None:
     assert measurements(run_tree(tree)) == measurements(run), f"false note: one of {sorted(paths)}"
 
 
-def must_heal(row: Row, scenario: Scenario) -> bool:
-    """Return False if the design itself keeps failing requests."""
-    is_fanned_out = matches(row, ["entry=broadcast", "entry=scatter"])
-    copies_share_a_server = "hedge=tied" in row and matches(row, ["stick", "balance=pick_first"])
-    uses_nginx = any(feature.startswith("balance=nginx") for feature in row)
-    return not (
-        "service=leader_elected" in row  # a policy can keep a caller with the standbys, which answer with errors
-        or ("eject=grpc" in row and matches(row, ["hedge"]))  # gRPC counts each cancelled copy as a failure
-        or ("block=saga" in row and matches(row, ["queue", "entry=scatter", "entry=broadcast"]))  # one saga per request
-        or ("service=memory" in row and matches(row, ["queue"]))  # the backlog exhausts the memory after each restart
-        # Broadcasts and the processes' messages keep each instance near its limit, which rejects calls and probes.
-        or row >= {"limit=fixed_window", "entry=broadcast", "code=process"}
-        # All instances poll for the same lock at once. Five of them fail a fifth of the requests without any fault.
-        or (row >= {"store=redlock", "entry=broadcast", "block=lock"} and matches(row, ["autoscale"]))
-        # Likewise with Consul, whose client sleeps for 5 s if the winner has released the lock before it looks again.
-        or ("store=consul" in row and is_fanned_out and matches(row, ["block=lock", "step=guard"]))
-        # The breaker counts the failure of a tied copy: nginx tries no server twice, and a saga does not start twice.
-        or (copies_share_a_server and matches(row, ["breaker"]) and (uses_nginx or "block=saga" in row))
-        # An instance that is replaced while it is down never deregisters, and self-preservation keeps it listed.
-        or (row >= {"registry=eureka", "fault=crash"} and matches(row, ["rollout"]))
-        or any(re.search("keys without a server|broadcasts to", str(note)) for note in scenario_notes(scenario))
-    )
-
-
 def check_row(row: Row) -> None:
     """The system conserves requests and heals, and it can be explained and answered."""
     tree = tree_of(row)
@@ -152,9 +141,14 @@ def check_row(row: Row) -> None:
     print_explanation(explain_scenario(scenario, "baseline"), Console(file=io.StringIO()))
     answer = str(build_results(scenario, Experiment([scenario.resolve("baseline")], [run], None), 0.0))
     assert "users" in answer and not re.search(r"\bnan\b", answer), f"answer: {answer}"
-    if not share >= HEALED_SHARE and must_heal(row, scenario):
-        later = (conserving_run(merged(tree, {"run": {"duration": duration}}))[2] for duration in LONGER_RUNS)
-        assert any(one >= HEALED_SHARE for one in later), f"healing: {share:.0%} of the last requests succeed"
+
+    @cache
+    def final_share(duration: str, has_faults: bool) -> float:
+        if has_faults and duration == tree["run"]["duration"]:
+            return share
+        return conserving_run(merged(tree, {"run": {"duration": duration}} | ({} if has_faults else WITHOUT_FAULTS)))[2]
+
+    check_healing(final_share, expected_failures().get(row, ()), is_recorded=row in recorded_rows())
 
 
 def renumbered(tree: Tree, depth: int) -> Tree:

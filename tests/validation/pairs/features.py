@@ -94,6 +94,14 @@ NEUTRAL = [feature for feature in FRAGMENTS if dimension_of(feature) == "neutral
 FEATURES = [feature for feature in FRAGMENTS if feature not in NEUTRAL]
 
 
+def parse_row(text: str) -> Row:
+    return Row(text.split(" + "))
+
+
+def format_row(row: Row) -> str:
+    return " + ".join(sorted(row))
+
+
 def matches(row: Iterable[str], names: Iterable[str]) -> bool:
     """Return whether a row has any of the given features or dimensions."""
     return any(name in (feature, dimension_of(feature)) for name in names for feature in row)

@@ -1,4 +1,7 @@
-"""The combinations that dsim refuses. `python -m tests.validation.pairs.refusals` finds them, and renews their list."""
+"""The combinations that dsim refuses.
+
+`python -m tests.validation.pairs.refusals` finds them, renews their list, and records the rows that cover all others.
+"""
 
 from __future__ import annotations
 
@@ -7,8 +10,8 @@ from collections import defaultdict
 from collections.abc import Iterator
 
 from tests.validation.pairs.checks import refusal, shrink
-from tests.validation.pairs.covering import all_pairs, covering_rows, is_allowed
-from tests.validation.pairs.features import FEATURES, FOLDER, Row, completed, dimension_of
+from tests.validation.pairs.covering import all_pairs, covering_rows, is_allowed, record_rows
+from tests.validation.pairs.features import FEATURES, FOLDER, Row, completed, dimension_of, format_row, parse_row
 
 FILE = FOLDER / "refused.json"
 """Each error, with the smallest sets of features that cause it. `make reference` turns it into the manual's table."""
@@ -16,12 +19,12 @@ FILE = FOLDER / "refused.json"
 
 def read_refusals() -> dict[Row, str]:
     listed = json.loads(FILE.read_text("utf-8"))
-    return {Row(text.split(" + ")): error for error, texts in listed.items() for text in texts}
+    return {parse_row(text): error for error, texts in listed.items() for text in texts}
 
 
 def write_refusals(refused: dict[Row, str]) -> None:
     listed = defaultdict(list)
-    for text, error in sorted((" + ".join(sorted(row)), error) for row, error in refused.items()):
+    for text, error in sorted((format_row(row), error) for row, error in refused.items()):
         listed[error].append(text)
     FILE.write_text(json.dumps(listed, indent=1, ensure_ascii=False) + "\n", "utf-8")
 
@@ -46,5 +49,6 @@ if __name__ == "__main__":
     while find_refusals(found):
         write_refusals(found)
     write_refusals(found)
+    record_rows(list(covering_rows(found)))
     allowed = [is_allowed(pair, found) for pair in all_pairs()]
     print(f"{len(FEATURES)} features, {len(allowed)} pairs, {allowed.count(False)} refused")

@@ -8,8 +8,8 @@ from itertools import combinations
 
 import pytest
 
-from tests.validation.pairs import checks
-from tests.validation.pairs.covering import all_pairs, covering_rows, is_allowed
+from tests.validation.pairs import checks, covering
+from tests.validation.pairs.covering import all_pairs, covering_rows, is_allowed, recorded_rows
 from tests.validation.pairs.features import (
     FEATURES,
     FILTERS,
@@ -19,8 +19,10 @@ from tests.validation.pairs.features import (
     built_in,
     completed,
     dimension_of,
+    format_row,
     matches,
 )
+from tests.validation.pairs.healing import expected_failures
 from tests.validation.pairs.refusals import read_refusals
 
 REFUSED = read_refusals()
@@ -49,7 +51,7 @@ def check_each(check, chosen: list[Row]) -> list[object]:
         try:
             results.append(check(row))
         except Exception as error:
-            error.add_note(f"features, which checks.shrink can reduce: {sorted(row)}")
+            error.add_note(f"features, which checks.shrink can reduce: {format_row(row)}")
             raise
     return results
 
@@ -66,6 +68,19 @@ def test_every_registered_step_store_and_filter_stage_has_a_fragment():
     names += [stage for stage, kinds in FILTERS.items() if built_in(kinds)]
     written = json.dumps(FRAGMENTS)
     assert len(names) >= 45 and not [name for name in names if f'"{name}":' not in written]
+
+
+def test_each_expected_failure_is_a_recorded_row_that_runs():
+    assert not [format_row(row) for row in expected_failures() if row not in recorded_rows()]
+    assert all(is_allowed(row, REFUSED) for row in expected_failures())
+
+
+def test_a_new_feature_only_adds_rows(monkeypatch):
+    monkeypatch.setitem(FRAGMENTS, "balance=new", {})
+    monkeypatch.setattr(covering, "FEATURES", ["balance=new", *FEATURES])
+    kept = [row for row in recorded_rows() if is_allowed(row, REFUSED)]
+    extended = list(covering_rows(REFUSED))
+    assert extended[: len(kept)] == kept and any("balance=new" in row for row in extended[len(kept) :])
 
 
 def test_one_combination_of_each_listed_error_is_refused():

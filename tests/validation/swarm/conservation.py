@@ -14,6 +14,7 @@ from sim.core.compiled.histogram import bin_edges
 from sim.engine import Simulation
 from sim.engine.observed.run import Counts, Run, Scope
 from sim.kernel.state.codes import FLYING, NONE
+from sim.model.steps._effects.outbox import ROW_POLICY
 from sim.systems.stores.cassandra._compiled.deployment import CompiledDeployment
 from tests.validation.swarm.snapshot import ROUNDING, Snapshot
 
@@ -41,6 +42,14 @@ class Accounts:
         """The services on a function platform, which throttles an attempt before it reaches an instance."""
         tables = self.simulation.tables
         return {one.name for row, one in enumerate(tables.model.services) if tables.state.service[row].function_slots}
+
+    @property
+    def relays(self) -> dict[str, int]:
+        """The endpoint of each outbox's relay, with the number of rows that wait for it."""
+        edges = self.simulation.tables.edges
+        waiting = Counter(f"{edges[row].service}.{edges[row].endpoint}" for row in self.outbox_rows)
+        names = (f"{edge.service}.{edge.endpoint}" for edge in edges if edge.policy is ROW_POLICY)
+        return {name: waiting[name] for name in names}
 
     def may_be_unsent(self, scope: Scope) -> int:
         """Return how many calls may have ended, or still wait, in a client-side queue or for a function's start."""
@@ -156,6 +165,7 @@ def edges_and_endpoints(a: Accounts) -> Iterator[str]:
         if edge.policy.filters.keys() & {"filters", "breaker", "limit"}
     }
     proxied = {s.name for s in a.simulation.tables.model.services if s.has_primary or s.replicas}
+    relays = a.relays
     for name, scope in a.of("endpoint").items():
         if name in filtered:
             continue  # what a filter refused never left
@@ -167,7 +177,11 @@ def edges_and_endpoints(a: Accounts) -> Iterator[str]:
                 had[name][outcome] -= unsent
         elif name.partition(".")[0] in a.activated:
             lost -= min(max(lost, 0), had[name]["timeout"])
-        if lost < 0 or (lost and not a.tables.is_wired):
+        if name in relays:  # it handles a row again after a failure, so more may arrive than were sent
+            handled, waiting = scope.total.outcomes["ok"], relays[name]
+            if handled + waiting < sent[name]:
+                yield f"relay {name}: {sent[name]} rows committed, {handled} handled, {waiting} waiting"
+        elif lost < 0 or (lost and not a.tables.is_wired):
             yield f"endpoint {name}: {sent[name]} sent, {scope.total.offered} arrived, {flying[name]} on the wire"
         answers = {"ok": "ok", "error": "error", "shed": "shed"}
         if not a.tables.is_wired:  # there, hosts refuse and reset without the process
