@@ -1,16 +1,21 @@
 """The clients of stores that a `sim.Process` gets, as from `self.redis`, and their results and errors."""
 
 from sim.engine._processes.deliveries import QueueMessage
-from sim.systems._data.cassandra import Cassandra
-from sim.systems._data.consul.client import Consul, ConsulError
-from sim.systems._data.etcd.client import Etcd
-from sim.systems._data.etcd.locks import EtcdError
-from sim.systems._data.memcached import Memcached
-from sim.systems._data.postgres.client import Postgres, Transaction
-from sim.systems._data.postgres.errors import DatabaseError, DeadlockDetected, SerializationFailure, UniqueViolation
 from sim.systems._data.queues import Producer
-from sim.systems._data.redis.client import Redis
-from sim.systems._data.redis.errors import LockError, LockNotOwnedError, ResponseError, WatchError
+from sim.systems.registries.consul._data.client import Consul, ConsulError
+from sim.systems.registries.etcd._data.client import Etcd
+from sim.systems.registries.etcd._data.locks import EtcdError
+from sim.systems.stores.cassandra._data.client import Cassandra
+from sim.systems.stores.memcached._data.client import Memcached
+from sim.systems.stores.postgres._data.client import Postgres, Transaction
+from sim.systems.stores.postgres._data.errors import (
+    DatabaseError,
+    DeadlockDetected,
+    SerializationFailure,
+    UniqueViolation,
+)
+from sim.systems.stores.redis._data.client import Redis
+from sim.systems.stores.redis._data.errors import LockError, LockNotOwnedError, ResponseError, WatchError
 
 __all__ = [
     "Cassandra",

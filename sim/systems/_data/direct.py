@@ -13,12 +13,12 @@ from sim.core.names import _ShardName
 from sim.engine._inspection.values import SHOWN_KEYS
 from sim.engine._processes.commands import Command
 from sim.model.forms import unknown
-from sim.systems._data.cassandra import Cassandra
-from sim.systems._data.consul.client import ENDPOINTS, Consul
-from sim.systems._data.etcd.client import Etcd
-from sim.systems._data.memcached import Memcached
-from sim.systems._data.postgres.client import Postgres
-from sim.systems._data.redis.client import Redis
+from sim.systems.registries.consul._data.client import ENDPOINTS, Consul
+from sim.systems.registries.etcd._data.client import Etcd
+from sim.systems.stores.cassandra._data.client import Cassandra
+from sim.systems.stores.memcached._data.client import Memcached
+from sim.systems.stores.postgres._data.client import Postgres
+from sim.systems.stores.redis._data.client import Redis
 
 TABLE, TABLE_KINDS = "key_value", ("postgres", "cassandra")
 CLIENTS: dict[str, Any] = {one.__name__.lower(): one for one in (Cassandra, Consul, Etcd, Memcached, Postgres, Redis)}

@@ -18,7 +18,7 @@ from sim.engine._processes.messages import CallError, freeze, thaw
 from sim.systems._data.client import encode, refusal
 from sim.systems._data.direct import TABLE_KINDS, DirectAccess
 from sim.systems._data.endpoints import STORE_ENDPOINTS
-from sim.systems._data.redis.strings import ACCESS
+from sim.systems.stores.redis._data.strings import ACCESS
 
 COMMANDS = {
     "cassandra": ("get", "put", "delete"),

@@ -13,15 +13,15 @@ from sim.engine._processes.operations import Operations, attributes_of
 from sim.kernel.rpc.hooked import HookPlugin
 from sim.model import Service
 from sim.model.steps._process import PROCESSES
-from sim.systems._data.cassandra import Cassandra
-from sim.systems._data.consul.client import Consul
-from sim.systems._data.etcd.client import Etcd
-from sim.systems._data.memcached import Memcached
 from sim.systems._data.plain import as_command
-from sim.systems._data.postgres.client import Postgres
 from sim.systems._data.queues import Producer
-from sim.systems._data.redis.client import Redis
 from sim.systems._python.base import Simulated, adapter, create
+from sim.systems.registries.consul._data.client import Consul
+from sim.systems.registries.etcd._data.client import Etcd
+from sim.systems.stores.cassandra._data.client import Cassandra
+from sim.systems.stores.memcached._data.client import Memcached
+from sim.systems.stores.postgres._data.client import Postgres
+from sim.systems.stores.redis._data.client import Redis
 
 
 class Process(Operations, Simulated, Extension):

@@ -12,8 +12,8 @@ from inspect import signature
 import numpy as np
 import pytest
 
-from sim.systems._data.redis.commands import Commands
-from sim.systems._data.redis.strings import ACCESS
+from sim.systems.stores.redis._data.commands import Commands
+from sim.systems.stores.redis._data.strings import ACCESS
 from tests.systems.data.programs import simulated
 from tests.validation.real.servers import redis_server
 

@@ -1,4 +1,4 @@
-"""Let the commands of processes (`sim.systems._data.memcached`) use a server's items."""
+"""Let the commands of processes (`sim.systems.stores.memcached._data`) use a server's items."""
 
 from __future__ import annotations
 

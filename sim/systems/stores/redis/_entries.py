@@ -1,4 +1,4 @@
-"""Let the commands of processes (`sim.systems._data.redis`) use a server's entries, memory and role."""
+"""Let the commands of processes (`sim.systems.stores.redis._data`) use a server's entries, memory and role."""
 
 from __future__ import annotations
 

@@ -12,7 +12,7 @@ from typing import Any, Protocol
 
 from sim.model.balancing.hash_slots import SLOTS
 from sim.systems._data.client import encode
-from sim.systems._data.redis.errors import ResponseError
+from sim.systems.stores.redis._data.errors import ResponseError
 
 INTEGER, INT64 = re.compile(r"0|-?[1-9][0-9]{0,18}"), range(-(1 << 63), 1 << 63)
 MEMBER_BYTES = 16

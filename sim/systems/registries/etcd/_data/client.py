@@ -15,9 +15,9 @@ from sim.engine._processes.commands import Command
 from sim.engine._processes.host import Life
 from sim.engine._processes.messages import CallError
 from sim.systems._data.client import Client, StoreConnection, encode, refusal
-from sim.systems._data.etcd import transactions as member
-from sim.systems._data.etcd.locks import Election, EtcdError, EtcdLock
-from sim.systems._data.etcd.transactions import EtcdEntry, Step, Transaction
+from sim.systems.registries.etcd._data import transactions as member
+from sim.systems.registries.etcd._data.locks import Election, EtcdError, EtcdLock
+from sim.systems.registries.etcd._data.transactions import EtcdEntry, Step, Transaction
 from sim.systems.registries.etcd.client import WATCH_RETRY_S
 from sim.systems.registries.etcd.group import PREFIX
 from sim.systems.registries.etcd.server import LeaseKeepAlive, WriteRequest

@@ -24,9 +24,9 @@ from sim.kernel.state.codes import NONE
 from sim.model.forms._initial_data import initial_rows
 from sim.model.steps.step import walk_steps
 from sim.model.steps.transaction import Transaction
-from sim.systems._data.postgres.errors import DatabaseError, DeadlockDetected
-from sim.systems._data.postgres.rows import Row, Timeline
-from sim.systems._data.postgres.statements import READ_COMMITTED, ServerTransaction, Statement, index_name
+from sim.systems.stores.postgres._data.errors import DatabaseError, DeadlockDetected
+from sim.systems.stores.postgres._data.rows import Row, Timeline
+from sim.systems.stores.postgres._data.statements import READ_COMMITTED, ServerTransaction, Statement, index_name
 
 CHECK_S, VACUUM_EVERY = 0.05, 32
 """How often a waiting statement checks that its request is alive, and after how many commits old versions go."""

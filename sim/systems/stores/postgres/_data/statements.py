@@ -13,8 +13,8 @@ from typing import Any, TypeVar
 
 from sim.core.errors import DsimError
 from sim.engine._locks.lock_table import LockName, LockOwner, LockRequest, LockTable
-from sim.systems._data.postgres.errors import SerializationFailure, UniqueViolation
-from sim.systems._data.postgres.rows import ALL_ROWS, Row, Timeline, Version, Writer, copy_row
+from sim.systems.stores.postgres._data.errors import SerializationFailure, UniqueViolation
+from sim.systems.stores.postgres._data.rows import ALL_ROWS, Row, Timeline, Version, Writer, copy_row
 
 Result = TypeVar("Result")
 Statement = Generator[LockRequest, None, Result]

@@ -11,9 +11,9 @@ from typing import Any
 
 from sim.core.errors import DsimError
 from sim.systems._data.client import encode
-from sim.systems._data.redis.errors import ResponseError
-from sim.systems._data.redis.keyspace import added, inclusive, integer, listed, real
-from sim.systems._data.redis.strings import GROWS, READS, SHRINKS, StringCommands, command, require_some
+from sim.systems.stores.redis._data.errors import ResponseError
+from sim.systems.stores.redis._data.keyspace import added, inclusive, integer, listed, real
+from sim.systems.stores.redis._data.strings import GROWS, READS, SHRINKS, StringCommands, command, require_some
 
 Scored = list[tuple[str, float]]
 

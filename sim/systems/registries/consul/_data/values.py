@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import Any, NamedTuple
 
 from sim.model.forms._initial_data import initial_values
-from sim.systems._data.consensus import MemberData
+from sim.systems.registries._member_data import MemberData
 from sim.systems.registries.consul.catalog import AcquireLock, Catalog
 
 INVALID_SESSION = "invalid session"

@@ -12,12 +12,12 @@ from sim.core.errors import DsimError
 from sim.engine._processes.commands import Command
 from sim.engine._processes.host import Life
 from sim.systems._data.client import StoreConnection, encode
-from sim.systems._data.redis.commands import Commands
-from sim.systems._data.redis.errors import ErrorReply, ResponseError, WatchError, redis_error
-from sim.systems._data.redis.keyspace import hash_slot, listed
-from sim.systems._data.redis.lock import RedisLock
-from sim.systems._data.redis.server import Batch, Operation, RedisData, Watch
-from sim.systems._data.redis.strings import ACCESS, GROWS, READS, refuse
+from sim.systems.stores.redis._data.commands import Commands
+from sim.systems.stores.redis._data.errors import ErrorReply, ResponseError, WatchError, redis_error
+from sim.systems.stores.redis._data.keyspace import hash_slot, listed
+from sim.systems.stores.redis._data.lock import RedisLock
+from sim.systems.stores.redis._data.server import Batch, Operation, RedisData, Watch
+from sim.systems.stores.redis._data.strings import ACCESS, GROWS, READS, refuse
 
 KEY_ARGUMENTS = {"ping": 0, "keys": 0, "lmove": 2} | dict.fromkeys(
     ("exists", "delete", "unlink", "mget", "sinter", "sunion", "sdiff")

@@ -20,10 +20,10 @@ from sim.engine._processes.keys import key_in_table, key_number
 from sim.engine._processes.messages import CallError
 from sim.model.steps.transaction import TRANSACTION_ENDPOINT
 from sim.systems._data.client import Client, StoreConnection, refusal
-from sim.systems._data.postgres.errors import DatabaseError
-from sim.systems._data.postgres.rows import ALL_ROWS, Row, Timeline, copy_row
-from sim.systems._data.postgres.server import ErrorReply, PostgresData, Query, Session
-from sim.systems._data.postgres.statements import LEVELS, READ_COMMITTED, Predicate
+from sim.systems.stores.postgres._data.errors import DatabaseError
+from sim.systems.stores.postgres._data.rows import ALL_ROWS, Row, Timeline, copy_row
+from sim.systems.stores.postgres._data.server import ErrorReply, PostgresData, Query, Session
+from sim.systems.stores.postgres._data.statements import LEVELS, READ_COMMITTED, Predicate
 
 Where = Mapping[str, Any] | Predicate | None
 

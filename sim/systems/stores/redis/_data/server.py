@@ -19,12 +19,12 @@ from sim.engine.observed._processes import COMPONENT, WARNING
 from sim.kernel.rpc.hooked import compiled_hook_addresses
 from sim.model.forms._initial_data import initial_values
 from sim.systems._data.client import entry_key
-from sim.systems._data.redis.commands import Commands
-from sim.systems._data.redis.errors import ErrorReply, ResponseError
-from sim.systems._data.redis.keyspace import Entry, hash_slot
-from sim.systems._data.redis.strings import GROWS, READS
 from sim.systems.registries.locks import lock_user_instances
 from sim.systems.stores.redis import _entries as table
+from sim.systems.stores.redis._data.commands import Commands
+from sim.systems.stores.redis._data.errors import ErrorReply, ResponseError
+from sim.systems.stores.redis._data.keyspace import Entry, hash_slot
+from sim.systems.stores.redis._data.strings import GROWS, READS
 from sim.systems.stores.redis.deployment import _shard_of
 
 FEWEST_SWEPT = 1024

@@ -8,7 +8,7 @@ from typing import Any, NamedTuple
 
 from sim.core.errors import DsimError
 from sim.model.forms._initial_data import initial_values
-from sim.systems._data.consensus import MemberData
+from sim.systems.registries._member_data import MemberData
 from sim.systems.registries.etcd.group import PREFIX
 from sim.systems.registries.etcd.state import KeyValueStore, PutKey
 

@@ -14,8 +14,8 @@ from sim.engine._processes.commands import Command
 from sim.engine._processes.host import Life
 from sim.engine._processes.messages import CallError
 from sim.systems._data.client import Client, StoreConnection, encode, refusal
-from sim.systems._data.consul import values
 from sim.systems.registries.consul import MAX_WAIT_S
+from sim.systems.registries.consul._data import values
 from sim.systems.registries.consul.calls import RPC_TIMEOUT_S, RpcFailed
 from sim.systems.registries.consul.catalog import CreateSession, DestroySession, _CreateDeletingSession
 from sim.systems.registries.consul.locks import LOCK_DELAY_S

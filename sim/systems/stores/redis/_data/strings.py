@@ -15,8 +15,8 @@ from typing import Any, NoReturn, TypeVar
 from sim.core.errors import DsimError
 from sim.model.forms import suggestion
 from sim.systems._data.client import UnsupportedCommandError, encode
-from sim.systems._data.redis.errors import ResponseError
-from sim.systems._data.redis.keyspace import Entry, Keyspace, added, integer, listed, seconds
+from sim.systems.stores.redis._data.errors import ResponseError
+from sim.systems.stores.redis._data.keyspace import Entry, Keyspace, added, integer, listed, seconds
 
 READS, SHRINKS, GROWS = range(3)
 ACCESS: dict[str, int] = {}

@@ -6,13 +6,12 @@ from math import inf
 from typing import Any
 
 from sim.core.errors import DsimError
-from sim.engine._processes.commands import Command, Delivery
-from sim.engine._processes.host import Life
+from sim.engine._processes.commands import Delivery
 from sim.engine._processes.keys import key_number
 from sim.engine.cluster import Cluster
 from sim.kernel.rpc.hooked import compiled_hook_addresses
 from sim.model.forms._initial_data import initial_values
-from sim.systems._data.client import Client, StoreConnection, encode, entry_key
+from sim.systems._data.client import entry_key
 from sim.systems.stores.memcached import _entries as table
 
 FEWEST_SWEPT = 1024
@@ -64,34 +63,3 @@ class MemcachedData:
 
     def value_at(self, host: str, name: str) -> str | None:
         return self._values.get(name) if self._commands.is_cached(host, entry_key(name)) else None
-
-
-class Memcached(Client):
-    """A client of a memcached store. Values are strings."""
-
-    def __init__(self, life: Life, store: str) -> None:
-        self._connection = StoreConnection(life, store, "memcached", MemcachedData)
-
-    async def get(self, key: str) -> str | None:
-        value: str | None = await self._send("get", "get", key)
-        return value
-
-    async def set(self, key: str, value: Any, exptime: float = 0) -> bool:
-        """Store a value, for `exptime` seconds unless that is 0. Return False if it is too large."""
-        return bool(await self._send("set", "set", key, encode(value), exptime))
-
-    put = set
-
-    async def add(self, key: str, value: Any, exptime: float = 0) -> bool:
-        """Store a value unless the key exists, and return whether it was stored."""
-        return bool(await self._send("add", "set", key, encode(value), exptime))
-
-    async def delete(self, key: str) -> bool:
-        """Return whether the key existed."""
-        return bool(await self._send("delete", "delete", key))
-
-    def _send(self, command: str, endpoint: str, key: str, *args: Any) -> Any:
-        args, number = (name := encode(key), *args), key_number(name) or 0
-        return self._connection.call(
-            self._connection.part_with(number), endpoint, Command(command, args, number, args, name)
-        )

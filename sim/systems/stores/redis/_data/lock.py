@@ -7,8 +7,8 @@ import math
 from dataclasses import dataclass
 from typing import Any, Self
 
-from sim.systems._data.redis.errors import LockError, LockNotOwnedError, redis_error
-from sim.systems._data.redis.strings import SHRINKS
+from sim.systems.stores.redis._data.errors import LockError, LockNotOwnedError, redis_error
+from sim.systems.stores.redis._data.strings import SHRINKS
 
 
 def release_lock(redis: Any, keys: list[str], args: list[str]) -> bool:

@@ -1,0 +1,1 @@
+"""Cassandra for processes: its `client`, and the `server` that keeps the values."""

@@ -1,0 +1,37 @@
+"""The client of Cassandra."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from sim.core.errors import DsimError
+from sim.engine._processes.commands import Command
+from sim.engine._processes.host import Life
+from sim.engine._processes.keys import key_number
+from sim.engine._processes.messages import freeze
+from sim.systems._data.client import Client, StoreConnection
+from sim.systems.stores.cassandra._data.server import CassandraData, row_key
+
+
+class Cassandra(Client):
+    """A client of a Cassandra store, at the store's consistency levels. The last write of a key wins."""
+
+    def __init__(self, life: Life, store: str) -> None:
+        self._connection = StoreConnection(life, store, "cassandra", CassandraData)
+
+    async def get(self, table: str, key: Any) -> Any:
+        """Return a copy of the value, or None."""
+        return await self._send("get", "read", table, key)
+
+    async def put(self, table: str, key: Any, value: Any) -> None:
+        await self._send("put", "write", table, key, value)
+
+    async def delete(self, table: str, key: Any) -> None:
+        await self._send("delete", "write", table, key)
+
+    def _send(self, name: str, endpoint: str, table: str, key: Any, *value: Any) -> Any:
+        if not isinstance(table, str) or key_number(key) is None:
+            raise DsimError(f"{name}: got {table!r:.40}, {key!r:.40}; must be a table's name and an immutable key")
+        content, number = freeze(value[0] if value else None), row_key(table, key)
+        command = Command(name, (table, key, *value), number, content, (table, key))
+        return self._connection.call(self._connection.store, endpoint, command)

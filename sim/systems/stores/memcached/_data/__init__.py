@@ -1,0 +1,1 @@
+"""memcached for processes: its `client`, and the `server` that keeps the values."""
