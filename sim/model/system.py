@@ -6,6 +6,7 @@ from abc import ABC, abstractmethod
 from dataclasses import dataclass, field
 from typing import Any, Literal
 
+from sim.model._auxiliaries import AuxiliaryService
 from sim.model._effect_rules import EffectRules
 from sim.model.billing import Billing
 from sim.model.calls import (
@@ -99,6 +100,13 @@ class Component(ABC):
         """Whether the component is a planned change, such as a rollout, and not part of the normal state."""
         return False
 
+    def _auxiliary_services(self) -> tuple[AuxiliaryService, ...]:
+        """Return the services that the component adds to the model under other names than its own.
+
+        This is no field, because saved results are explained only while their scenario resolves to the same fields.
+        """
+        return ()
+
     @abstractmethod
     def start(self, cluster: Any) -> None:
         """Create the component's daemons and give clients their initial server lists, before time 0."""
@@ -130,6 +138,21 @@ class Model:
     def _consumers(self) -> list[str]:
         """The names of the services that consume a queue."""
         return [service.name for service in self.services if service.consumes]
+
+    @property
+    def _auxiliaries(self) -> dict[str, AuxiliaryService]:
+        """The auxiliary services of all stores, registries and other components, by name."""
+        owners = *(one.settings for one in self.directories if one.settings), *self.components
+        found = {service.name: service for owner in owners for service in owner._auxiliary_services()}
+        # The store of a plugin declares none, but its services follow the naming rule of `RegistryScope`. Unlike the
+        # scenario's own services, they have no endpoints.
+        stores = {one.name for one in self.directories}
+        for name in (one.name for one in self.services if not one.endpoints):
+            if name not in found and name not in stores:
+                prefixes = [store for store in stores if name.startswith(f"{store}-")]
+                if owner := max(prefixes, key=len, default=""):
+                    found[name] = AuxiliaryService(owner, name.removeprefix(f"{owner}-"))
+        return found
 
     @property
     def _listed_across_regions(self) -> set[str]:

@@ -3,5 +3,6 @@
 `registries` (service discovery), `stores` (databases, caches, brokers), `scaling` (autoscalers), `rollouts` and
 `failures` have one file or folder per kind. `protocols` has Raft and SWIM as pure state machines. A kind declares its
 scenario keys, becomes part of the `Model`, and acts on the running simulation through `sim.engine.cluster`.
-Registries and stores share the class `System` (`base`), and declare what they can do as `roles`.
+Registries and stores share the class `System` (`base`), and declare what they can do as `roles`. A store's folder also
+has its client and its data; `_data` has only what all stores share.
 """

@@ -97,11 +97,18 @@ class System(Settings, Component):
         """Load-balancing policy that overrides that of every call to these servers; empty for no override."""
         return ""
 
+    @property
+    def _unused_timers(self) -> tuple[str, ...]:
+        """The scenario keys of failover timers that have no effect with these settings."""
+        return ()
+
     kind: ClassVar[str]
     is_registry: ClassVar[bool] = False
     """Whether the kind is allowed under `registry`."""
     _holds_data: ClassVar[bool] = False
     """Whether processes have a client for it (`sim.systems._data`)."""
+    _has_client_while_resharded: ClassVar[bool] = True
+    """Whether processes can use its client in a run that changes its shards."""
     _reads_last: ClassVar[tuple[str, ...]] = ()
     """The endpoints at which the command of a process gets its value after all other steps."""
     is_store: ClassVar[bool] = False

@@ -220,7 +220,9 @@ def _class(level: str, title: str, cls: type) -> Iterator[str]:
     public = {name: member for name, member in members.items() if not name.startswith("_")}
     methods = {name: member for name, member in public.items() if _is_method(member[0])}
     attributes = [
-        (f"`{name}`", _type(node), from_docstring(text)) for name, (node, text) in public.items() if name not in methods
+        (f"`{name}`", _type(node) or _wrapped_signature(inspect.getattr_static(cls, name, None)), from_docstring(text))
+        for name, (node, text) in public.items()
+        if name not in methods
     ]
     yield table(("attribute", "type", "meaning"), attributes)
     for name, method in methods.items():
@@ -264,6 +266,14 @@ def _is_method(node: ast.stmt) -> bool:
 def _type(node: ast.stmt) -> str:
     annotation = getattr(node, "annotation", None) or getattr(node, "returns", None)
     return f"`{ast.unparse(annotation)}`" if annotation else ""
+
+
+def _wrapped_signature(attribute: object) -> str:
+    """Return the signature of the method that an attribute wraps, as a command of the Redis client does, or nothing."""
+    if not inspect.isfunction(method := getattr(attribute, "__wrapped__", None)):
+        return ""
+    node = ast.parse(textwrap.dedent(inspect.getsource(method))).body[0]
+    return f"`({', '.join(_parameters(node.args))}) -> {ast.unparse(node.returns)}`"
 
 
 def _definition(value: Any) -> Definition:

@@ -28,7 +28,7 @@ class ValueInspector:
         cluster = self._writer.cluster
         for store, names in self._names.items():
             data = self._stores[store]
-            for host in getattr(data, "hosts", None) or cluster.instances_of(store):
+            for host in data.hosts:
                 values = ((name, data.value_at(host, name)) for name in names if cluster.is_up(host))
                 state = {_label(name): _text(value) for name, value in values if value is not None}
                 self._writer.set_state(host, f"{store}.values", state)

@@ -1,11 +1,11 @@
-"""Carry the commands of processes to the data of stores (`sim.systems._data`), and their replies back.
+"""Carry the commands of processes to the data of stores (see `sim.systems._data`), and their replies back.
 
 A command is an ordinary call to one of a store's endpoints. There the step `ServeCommand` hands it to Python.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Hashable, Iterable
+from collections.abc import Callable, Hashable, Iterable, Sequence
 from functools import cached_property
 from itertools import count
 from typing import Any, NamedTuple, Protocol
@@ -14,11 +14,11 @@ import numpy as np
 
 from sim.core._user_files import user_error
 from sim.core.compiled.jit import KERNEL
-from sim.core.names import _ShardName
 from sim.engine import loop as kernel
 from sim.engine._processes.messages import CallError, Message
 from sim.kernel.state import codes
 from sim.kernel.state.tables import annex
+from sim.model import Component
 from sim.model.steps._commands import APPENDED, SERVE
 
 IN_TRANSACTION = " in a transaction"
@@ -118,6 +118,10 @@ class Delivery:
 
 
 class StoreData(Protocol):
+    @property
+    def hosts(self) -> Sequence[str]:
+        """The servers that keep values."""
+
     def serve(self, delivery: Delivery) -> None:
         """Run a command, and reply now or later."""
 
@@ -148,12 +152,12 @@ class StoreCommands:
         self._servers = [(service.name, one.name) for service in model.services for one in service.all_instances]
 
     @cached_property
-    def destinations(self) -> dict[str, Any]:
+    def destinations(self) -> dict[str, Component]:
         """The settings of each store that holds data, by its own name and by those of its shards and servers."""
         found = {}
         for one in self._network.env.tables.model.directories:
             if getattr(one.settings, "_holds_data", False):
-                group = shard.group if (shard := _ShardName.parse(one.name)) else one.name
+                group = self._network.keys.unsharded_name(one.name)
                 hosts = [host for store, host in self._servers if store == one.name]
                 found.update(dict.fromkeys((group, one.name, *hosts), one.settings))
         return found

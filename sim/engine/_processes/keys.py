@@ -51,6 +51,10 @@ class CallKeys:
         """The current map of each sharded service and store."""
         return dict(self._cluster.components.get(ROUTER, {}))
 
+    def unsharded_name(self, name: str) -> str:
+        """Return the service or store of which `name` is a shard. Any other name stands for itself."""
+        return next((whole for whole, shard_map in self.shard_maps.items() if name in shard_map.shards), name)
+
     def of_call(self, to: str, endpoint: str | None, args: Sequence[Any], kwargs: Mapping[str, Any]) -> int | None:
         """Return the key that the arguments of a call to a service, shard or instance give, or None."""
         if (to, endpoint) not in self._positions:

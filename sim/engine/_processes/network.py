@@ -143,7 +143,8 @@ class Routes:
 class MessageNetwork:
     def __init__(self, cluster: Cluster) -> None:
         self.cluster, self.env, self.scheduler = cluster, cluster.env, Scheduler(cluster.env)
-        self.keys, self.reports, self.columns = CallKeys(cluster), Reports(cluster), cluster.env.tables._columns
+        self.keys, self.columns = CallKeys(cluster), cluster.env.tables._columns
+        self.reports = Reports(cluster, self.keys)
         self._new_bytes = 0
         cluster.env.tables.state["has_payloads"] = 1
         self.commands = StoreCommands(self)

@@ -14,8 +14,8 @@ from typing import Any
 import numpy as np
 
 from sim.core.errors import DsimError
-from sim.core.names import _ShardName
 from sim.engine._processes.deliveries import value_and_key
+from sim.engine._processes.keys import CallKeys
 from sim.engine._processes.messages import Message
 from sim.engine.cluster import Cluster
 from sim.engine.observed._processes import COMPONENT, RECORDED, WARNING, Recorded
@@ -31,7 +31,8 @@ sending would take if it cost as much as receiving."""
 
 
 class Reports:
-    def __init__(self, cluster: Cluster) -> None:
+    def __init__(self, cluster: Cluster, keys: CallKeys) -> None:
+        self._keys = keys
         self._cluster, self._env, self._model = cluster, cluster.env, cluster.env.tables.model
         self._values = defaultdict[str, "array[float]"](lambda: array("d"))
         self.sent, self.served = Counter[str](), Counter[str]()
@@ -55,7 +56,7 @@ class Reports:
         takes_key = "key" not in kwargs and not is_broker
         if len(args) > takes_key or kwargs.keys() - {"key"}:
             del self.store_edges[edge]
-            name = shard.group if (shard := _ShardName.parse(store.name)) else store.name
+            name = self._keys.unsharded_name(store.name)
             has_client = getattr(store.settings, "_holds_data", False)
             advice = f'Use the client self.{store.kind}("{name}")' if has_client else "Keep the data in a process"
             self.warn(

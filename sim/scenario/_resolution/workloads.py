@@ -20,7 +20,7 @@ from sim.scenario._calls.endpoints import EndpointDirectory
 from sim.scenario._sections.document import ScenarioForm
 from sim.scenario._sections.traffic import TrafficForm
 from sim.scenario.findings import Findings
-from sim.systems._data.endpoints import store_mix
+from sim.systems._data.value_store import store_mix
 from sim.systems._python.base import class_of, create
 from sim.systems._workloads.base import WORKLOADS
 from sim.systems._workloads.clients import ServiceWorkload
@@ -49,7 +49,7 @@ def workload_targets(form: TrafficForm, callees: EndpointDirectory, findings: Fi
         if not (0.0 < (total := sum(mix.values())) < inf and min(mix.values()) >= 0.0):
             raise DsimError(f"mix returned {mix}; must be weights of at least 0, with a positive sum")
         if store:
-            mix = store_mix(store.kind, mix, reads_at, issubclass(class_of(kind.definition), KeyValue))
+            mix = store_mix(store, mix, reads_at, issubclass(class_of(kind.definition), KeyValue))
         if missing := [endpoint for endpoint in mix if endpoint not in callees.endpoints(first)]:
             advice = (
                 f"async def {missing[0]}(self, …)" if first in callees.processes else "endpoints that call a process"

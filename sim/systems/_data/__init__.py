@@ -1,6 +1,10 @@
-"""The data of built-in stores, and the clients with which processes use it.
+"""What the clients and the data of all stores share. No module here names a kind of store.
 
-A store's model (`sim.systems.stores`) decides when and where a command is served, and whether its effect survives.
-This package only adds the values. Each store has its `client`, the semantics of its commands, and a `server` that joins
-them to the model. `sim.engine._processes.commands` carries the commands.
+A store's model decides when and where a command is served, and whether its effect survives. The package `_data` in the
+store's folder only adds the values: its `client`, the data that its servers keep, and its `access`.
+`sim.engine._processes.commands` carries the commands.
+
+`value_store` has the base class with which a store declares that it keeps values. `client` has the base of clients, and
+`direct` that of a store's `access`, which uses the client without a process. With it, `plain` runs plain calls as
+commands, and `initial` loads the declared `data`. `queues` has the producer that all brokers share.
 """

@@ -15,29 +15,18 @@ from sim.engine._processes.commands import Command
 from sim.engine._processes.event_loop import ACTIVITY
 from sim.engine._processes.host import Life
 from sim.engine._processes.messages import CallError, freeze, thaw
-from sim.systems._data.client import encode, refusal
-from sim.systems._data.direct import TABLE_KINDS, DirectAccess
-from sim.systems._data.endpoints import STORE_ENDPOINTS
-from sim.systems.stores.redis._data.strings import ACCESS
-
-COMMANDS = {
-    "cassandra": ("get", "put", "delete"),
-    "consul": ("delete", "delete_prefix"),
-    "etcd": ("get_prefix", "delete", "delete_prefix", "transaction", "compact"),
-    "memcached": ("add", "delete"),
-    "postgres": ("get", "put", "insert", "update", "delete", "nextval"),
-    "redis": ACCESS,
-}
-"""The further commands that are always one request."""
+from sim.systems._data.client import encode
+from sim.systems._data.direct import DirectAccess, TableAccess
+from sim.systems._data.value_store import ValueEndpoints, ValueStore, open_access
 
 
 class TypedText(str):
     """What a store of strings keeps for another value. Clients read the text, and plain calls the value."""
 
-    snapshot: Any
+    snapshot: object
 
 
-def _as_text(value: Any) -> str:
+def _as_text(value: object) -> str:
     if type(value) is str:
         return value
     text = TypedText(encode(value) if isinstance(value, bytes) else value)
@@ -74,22 +63,21 @@ def as_command(
         return None
     to, name = Endpoint.parse(to) if name is None else (to, name)
     commands = life.network.commands
-    if (settings := commands.destinations.get(to)) is None or settings.kind not in COMMANDS:
+    if not isinstance(settings := commands.destinations.get(to), ValueStore) or not isinstance(name, str):
         return None
-    is_endpoint = name in STORE_ENDPOINTS[settings.kind] or (
-        name == "delete" and settings.kind in ("redis", "memcached")
-    )
-    if not (is_endpoint or (isinstance(name, str) and name in COMMANDS[settings.kind])):
+    endpoints = settings._value_endpoints
+    is_endpoint = endpoints.serves(name)
+    if not (is_endpoint or name in settings._access_class().plain_commands):
         return None
     if is_endpoint and len(args) + len(kwargs) == 1 and settings.name not in commands.stores:
         return None  # without any values, the key means what it does in a `call` step
     routes, is_server = ACTIVITY.get(life.background).routes, to in life.network.env.tables.instance_row
-    if routes.caches(settings.name) or (routes.is_in_transaction and settings.kind == "postgres"):
+    if routes.caches(settings.name) or (routes.is_in_transaction and settings.has_transactions):
         return None
     try:
         if (access := commands.accesses.get((to, name))) is None:
-            access = commands.accesses[to, name] = DirectAccess(life.network, settings.name if is_server else to, name)
-        part, endpoint, command = (rest := _run(access, name, args, dict(kwargs))).send(None)
+            access = commands.accesses[to, name] = open_access(life.network, settings.name if is_server else to, name)
+        part, endpoint, command = (rest := _run(access, endpoints, name, args, dict(kwargs))).send(None)
     except (TypeError, DsimError, CallError):
         if is_endpoint:
             return None  # it still costs its time, and the run warns about its arguments
@@ -97,15 +85,17 @@ def as_command(
     return PlainCall(to if is_server else part, endpoint, command, rest)
 
 
-async def _run(access: DirectAccess, name: str, args: Sequence[Any], options: dict[str, Any]) -> Any:
-    writes_at, *reads_at = STORE_ENDPOINTS[access.kind]
+async def _run(
+    access: DirectAccess, endpoints: ValueEndpoints, name: str, args: Sequence[Any], options: dict[str, Any]
+) -> Any:
+    writes_at, reads_at = endpoints.write, endpoints.reads
     if name != writes_at and name not in reads_at:
         return await getattr(access.client, name)(*args, **options)
     if "key" in options:  # it comes before the value
         at = max(len(args) - (name == writes_at and "value" not in options), 0)
         args = *args[:at], options.pop("key"), *args[at:]
     args = (*args, options.pop("value")) if "value" in options else args
-    has_tables = access.kind in TABLE_KINDS
+    has_tables = isinstance(access, TableAccess)
     if args and not has_tables:
         args = encode(args[0]), *args[1:]
     match args:
@@ -114,9 +104,8 @@ async def _run(access: DirectAccess, name: str, args: Sequence[Any], options: di
             return thaw(found.snapshot) if isinstance(found, TypedText) else found
         case (key, value) if name == writes_at:
             result = await access.put(key, value if has_tables else _as_text(value), **options)
-            if result is False and access.kind == "memcached":
-                raise refusal(CallError, "the value is too large for the cache")
+            access.check_put(result)
             return result if options else None
-    if not has_tables:
+    if not isinstance(access, TableAccess):
         raise TypeError(f"{name} takes a key, and a value if it writes")
     return await (access.client.put if name == writes_at else access.reader.get)(*args, **options)

@@ -9,13 +9,14 @@ from sim.engine._processes.commands import Command
 from sim.engine._processes.host import Life
 from sim.engine._processes.keys import key_number
 from sim.systems._data.client import Client, StoreConnection
+from sim.systems.base import STORES
 
 
 class Producer(Client):
     """A producer of a broker. A service receives the messages through `consume`."""
 
     def __init__(self, life: Life, store: str, kind: str) -> None:
-        self._connection = StoreConnection(life, store, kind, None)
+        self._connection = StoreConnection(life, store, STORES[kind], None)
 
     async def send(self, queue: str, value: Any, key: Any = None) -> None:
         """Publish a copy of a value, and wait for the confirmation. The key, or else that of the current request,

@@ -5,7 +5,7 @@ from __future__ import annotations
 from abc import abstractmethod
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
-from typing import Any, ClassVar
+from typing import TYPE_CHECKING, Any, ClassVar
 
 from sim.core._user_code import Extension
 from sim.core.parameters import Parameter
@@ -13,6 +13,9 @@ from sim.engine.measures._workloads import register_guarantee
 from sim.kernel.rpc.hooked import HookPlugin
 from sim.systems._python.base import Simulated, adapter
 from sim.systems._workloads.history import Operation
+
+if TYPE_CHECKING:
+    from sim.systems._data.direct import DirectAccess
 
 WORKLOADS: dict[str, Any] = {}
 """The adapter of each class, by its name in scenarios."""
@@ -38,7 +41,7 @@ class Workload(Simulated, Extension):
     _bounds: ClassVar[Mapping[str, Mapping[str, Any]]] = {"sessions": {"at_least": 0}, "settle": {"at_least": 0.0}}
     _builtin_name: ClassVar[str]
     _values: Iterator[int]
-    _access: Callable[[str], Any]
+    _access: Callable[[str], DirectAccess]
     _starts_with_key: ClassVar[bool] = False
     """Whether the first argument of each operation is its key, whatever the endpoint calls it."""
 
@@ -64,8 +67,7 @@ class Workload(Simulated, Extension):
     def stored(self, store: str, table: str | None = None, *, instance: str | None = None) -> dict[Any, Any]:
         """Return a copy of a store's values by key, as its primaries or one `instance` have them now. It takes no
         simulated time. PostgreSQL and Cassandra need a table."""
-        contents: dict[Any, Any] = self._access(store).contents(table, instance)
-        return contents
+        return self._access(store).contents(table, instance)
 
     def _repeated_reads(self, history: Sequence[Operation]) -> Iterable[tuple[Any, ...]]:
         """Return the final reads whose results are inconclusive."""

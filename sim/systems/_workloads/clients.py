@@ -16,6 +16,7 @@ from sim.model import Component, Model, PluginChoice
 from sim.model.balancing import POLICIES
 from sim.model.filters import FILTERS
 from sim.model.filters._sharding import KeySubset
+from sim.systems._data.value_store import open_access
 from sim.systems._python.base import create
 from sim.systems._workloads.base import WORKLOADS, Workload
 from sim.systems._workloads.checking import Checker, user_code
@@ -24,6 +25,7 @@ from sim.systems._workloads.script import FINAL_SESSION, PROBE_SESSION, Scripted
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
+    from sim.systems._data.direct import DirectAccess
 
 FINAL_READS_S = 10.0
 """The time after which unanswered final reads are abandoned."""
@@ -109,10 +111,8 @@ class WorkloadRun:
             self.env.tables.state["cohort_open"] += 1  # the run goes on until `_finish`
             self.env.call_later(nextafter(model.run.duration_s + settings.settle_s, inf), self._begin_final_reads)
 
-    def _open_store(self, store: str, reads_at: str = "") -> Any:
-        from sim.systems._data.direct import DirectAccess  # reading a scenario needs no engine
-
-        return DirectAccess(self.runtime.network, store, reads_at)
+    def _open_store(self, store: str, reads_at: str = "") -> DirectAccess:
+        return open_access(self.runtime.network, store, reads_at)
 
     def shard_of(self, key: int) -> str:
         """Return the shard that has a key, or the service if it has no shards."""

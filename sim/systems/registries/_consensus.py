@@ -16,6 +16,7 @@ from sim.model.forms import MistakeError, inside, unknown
 from sim.model.forms._initial_data import data_setting
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.replicate import Replicate
+from sim.systems._data.value_store import ValueStore
 from sim.systems.registries.form import Registry, RegistryScope
 
 if TYPE_CHECKING:
@@ -41,8 +42,7 @@ def _cost(meaning: str, default_s: float) -> float | None:
 
 
 @dataclass(frozen=True, kw_only=True)
-class ConsensusRegistry(Registry):
-    _holds_data = True
+class ConsensusRegistry(Registry, ValueStore):
     _reads_last = "get", "get_consistent", "get_stale"
 
     read_cpu_s: float | None = _cost("CPU time of a read; if left out, etcd's `get` takes 30 µs more", MEASURED.read_s)

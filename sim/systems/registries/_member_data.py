@@ -2,28 +2,37 @@
 
 from __future__ import annotations
 
-from typing import Any
+from abc import ABC, abstractmethod
+from typing import Generic, TypeVar
 
 from sim.engine._processes.commands import Delivery
 from sim.engine._processes.messages import CallError
 from sim.engine.cluster import Cluster
-from sim.systems.registries.consul.calls import RpcFailed
-from sim.systems.registries.etcd.server import RequestFailed
+from sim.engine.daemons import Daemon
+from sim.systems.registries._consensus import ConsensusRegistry
+
+Server = TypeVar("Server", bound=Daemon)
 
 
-class MemberData:
+class MemberData(ABC, Generic[Server]):
     """The content of a command is a request of the model's server, or a function that reads that server's state."""
 
-    def __init__(self, cluster: Cluster, settings: Any) -> None:
+    def __init__(self, cluster: Cluster, settings: ConsensusRegistry) -> None:
         self._cluster, self._name, self._settings = cluster, settings.name, settings
+        self.hosts = cluster.instances_of(settings.name)
 
-    def server(self, host: str) -> Any:
-        return self._cluster.component(self._name).servers[host]
+    @abstractmethod
+    def _failure(self, result: object) -> str | None:
+        """Return why a request has failed, or None if the server's result is its reply."""
+
+    def server(self, host: str) -> Server:
+        server: Server = self._cluster.component(self._name).servers[host]
+        return server
 
     def serve(self, delivery: Delivery) -> None:
-        def reply(result: Any) -> None:
-            if isinstance(result, RequestFailed | RpcFailed):
-                delivery.fail(CallError(result.why))
+        def reply(result: object) -> None:
+            if (reason := self._failure(result)) is not None:
+                delivery.fail(CallError(reason))
             else:
                 delivery.reply(result, skips_rest=True)
 

@@ -5,6 +5,12 @@ from __future__ import annotations
 import sim
 from sim.engine import Simulation
 from sim.engine.observed._processes import WARNING
+from sim.systems._data.value_store import value_stores
+
+STORE_ENDPOINTS = {
+    name: (kind._value_endpoints.write, *kind._value_endpoints.reads) for name, kind in value_stores().items()
+}
+"""The endpoint for writes, and those for reads."""
 
 
 def run_once(scenario):

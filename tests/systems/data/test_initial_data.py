@@ -6,8 +6,7 @@ import pytest
 
 import sim
 from sim.engine._event_log import record_events
-from sim.systems._data.endpoints import STORE_ENDPOINTS
-from tests.systems.data.programs import simulated
+from tests.systems.data.programs import STORE_ENDPOINTS, simulated
 from tests.systems.data.test_plain_calls import STORES
 
 

@@ -5,8 +5,7 @@ import asyncio
 import pytest
 
 import sim
-from sim.systems._data.endpoints import STORE_ENDPOINTS
-from tests.systems.data.programs import run_once, simulated, warnings
+from tests.systems.data.programs import STORE_ENDPOINTS, run_once, simulated, warnings
 
 VALUES = [5, "5", {"a": [1]}, b"\xff", False]
 STORES = [(kind, {}) for kind in STORE_ENDPOINTS] + [(one, {"shards": 3}) for one in ("redis", "postgres", "memcached")]
@@ -67,3 +66,18 @@ def test_a_consumer_gets_the_value_of_a_call(kind):
     services = {"app": {"process": Both, "consume": {"bus.jobs": {}}}}
     run = run_once({"run": {"duration": "2s"}, "stores": stores, "services": services})
     assert sorted(received, key=str) == [(8, "a"), ({"id": 7}, None), None] and not warnings(run)
+
+
+def test_a_store_named_like_a_shard_does_not_take_the_calls_of_a_service():
+    class Echo(sim.Process):
+        async def set(self, key, value):
+            return key, value
+
+    class Caller(sim.Process):
+        async def on_start(self):
+            replies.append(await self.call("db", "set", "a", 1))
+
+    replies = []
+    services = {"app": {"process": Caller}, "db": {"process": Echo}}
+    run = run_once({"run": {"duration": "1s", "warmup": "0s"}, "stores": {"db-s1": "redis"}, "services": services})
+    assert replies == [("a", 1)] and not warnings(run)

@@ -21,15 +21,18 @@ from typing import TYPE_CHECKING, Any, ClassVar
 from sim.core.parameters import NEVER, choice_setting, setting
 from sim.core.units import format_duration
 from sim.model import Endpoint, Probe, ReplicatedLog, Service
+from sim.model._auxiliaries import AuxiliaryService
 from sim.model.forms.base import InputProblem
 from sim.model.services import _LEADER_ROLE as LEADER_ROLE
 from sim.model.steps.replicate import Replicate
+from sim.systems._data.value_store import ValueEndpoints
 from sim.systems.registries._consensus import ConsensusRegistry
 from sim.systems.registries.consul.consistency import Consistency
 from sim.systems.registries.form import MAX_SERVERS, RegistryScope
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
+    from sim.systems._data.direct import DirectAccess
 MIN_SESSION_TTL_S = 10.0
 _VALUE_BYTES = 1000.0
 MIN_DEREGISTER_S = 60.0
@@ -49,6 +52,7 @@ class Consul(ConsensusRegistry):
     kind = "consul"
     versions: ClassVar = {"1.17": {}}
     is_store = True
+    _value_endpoints = ValueEndpoints(write="put", reads=("get", "get_consistent", "get_stale"))
     of_discovery = ("check", *CHECK_KEYS, "consistency", "wait", "sync_interval", "reap_interval")
     has_locks = True
     keeps_alive = True
@@ -92,6 +96,9 @@ class Consul(ConsensusRegistry):
                     (key,), "check: false disables the health checks; remove one of the two", is_idle=True
                 )
 
+    def _auxiliary_services(self) -> tuple[AuxiliaryService, ...]:
+        return (AuxiliaryService(self.name, "agent"),)
+
     def services(self, scope: RegistryScope) -> tuple[Service, ...]:
         log = ReplicatedLog(HEARTBEAT_S * self.raft_multiplier, broken_after_s=10.0, asks_again=False)
         servers = self.leader_first(scope, scope.servers(self.servers, self.nodes))
@@ -109,6 +116,12 @@ class Consul(ConsensusRegistry):
 
     def probes(self, scope: RegistryScope, services: tuple[Service, ...]) -> tuple[Probe, ...]:
         return self.probes_from(scope, services[1], self.timeout_s) if self.check else ()
+
+    @classmethod
+    def _access_class(cls) -> type[DirectAccess]:
+        from sim.systems.registries.consul._data.access import ConsulAccess
+
+        return ConsulAccess
 
     def start(self, cluster: Cluster) -> None:
         from sim.systems.registries.consul._caller import ConsulCaller

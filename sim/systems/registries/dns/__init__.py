@@ -22,6 +22,7 @@ from typing import TYPE_CHECKING, ClassVar, Literal
 
 from sim.core.parameters import choice_setting, setting, words
 from sim.model import HealthCheck, Probe, Service
+from sim.model._auxiliaries import AuxiliaryService
 from sim.systems.registries.dns.constants import DOTS, FOR_EVER_S, SEARCH_DOMAINS
 from sim.systems.registries.form import MAX_SERVERS, Registry, RegistryScope
 
@@ -92,6 +93,9 @@ class Dns(Registry):
     def retry_interval_s(self) -> float:
         """Interval between a client's attempts, in seconds."""
         return self.timeout_s / (self.attempts if self.resolver == "musl" else 1)
+
+    def _auxiliary_services(self) -> tuple[AuxiliaryService, ...]:
+        return (AuxiliaryService(self.name, "resolver" if self.cache == "shared" else "cache"),)
 
     def services(self, scope: RegistryScope) -> tuple[Service, ...]:
         servers = scope.servers(self.members, self.nodes)

@@ -27,12 +27,14 @@ from sim.model import Endpoint, ReplicatedLog, Service
 from sim.model.forms.base import InputProblem
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.replicate import Replicate
+from sim.systems._data.value_store import ValueEndpoints
 from sim.systems.registries._consensus import ConsensusRegistry
 from sim.systems.registries.etcd.state import minimum_ttl_s
 from sim.systems.registries.form import MAX_SERVERS, RegistryScope
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
+    from sim.systems._data.direct import DirectAccess
 
 LONGEST_ELECTION_S = 50.0
 ELECTION_OVER_HEARTBEAT = 5
@@ -51,6 +53,8 @@ class Etcd(ConsensusRegistry):
     kind = "etcd"
     versions: ClassVar = {"3.5": {}, "3.4": {"pre_vote": False, "asks_again": False}}
     is_store = True
+    _value_endpoints = ValueEndpoints(write="put", reads=("get", "get_stale"))
+    _has_compare_and_set = True
     of_discovery = ("lease", "reads", "retry")
     has_locks = True
     keeps_alive = True
@@ -111,6 +115,12 @@ class Etcd(ConsensusRegistry):
         if self.read_cpu_s is None:
             get = Replicate(None), Cpu(Constant(self.costs.read_s + _READ_WAIT_CPU_S))
         return Endpoint("put", put), Endpoint("get", get), Endpoint("get_stale", self.read_work)
+
+    @classmethod
+    def _access_class(cls) -> type[DirectAccess]:
+        from sim.systems.registries.etcd._data.access import EtcdAccess
+
+        return EtcdAccess
 
     def start(self, cluster: Cluster) -> None:
         from sim.systems.registries.etcd._caller import EtcdCaller

@@ -29,6 +29,7 @@ from typing import TYPE_CHECKING, Any, ClassVar
 
 from sim.core.parameters import NEVER, setting
 from sim.model import Probe, ReplicatedLog, Service
+from sim.model._auxiliaries import AuxiliaryService
 from sim.model.forms.base import InputProblem
 from sim.model.machines import ReadinessProbe
 from sim.systems.registries.form import MAX_SERVERS, Registry, RegistryScope, check_outlasts_renewal
@@ -69,6 +70,9 @@ class Kubernetes(Registry):
 
     def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
         yield from check_outlasts_renewal("grace", self.grace_s, "lease", self.lease_s)
+
+    def _auxiliary_services(self) -> tuple[AuxiliaryService, ...]:
+        return (AuxiliaryService(self.name, "node"),)
 
     def services(self, scope: RegistryScope) -> tuple[Service, ...]:
         servers = replace(scope.servers(self.servers, self.nodes), log=ReplicatedLog())

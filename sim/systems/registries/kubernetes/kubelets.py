@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from sim.model import BalancerChoice, CallPolicy, Component, Probe, Service
+from sim.model._auxiliaries import AuxiliaryService
 from sim.systems.registries.form import RegistryScope
 from sim.systems.registries.kubernetes.names import KUBELETS
 
@@ -20,6 +21,9 @@ class Kubelets(Component):
 
     agents: tuple[str, ...]
     name: str = KUBELETS
+
+    def _auxiliary_services(self) -> tuple[AuxiliaryService, ...]:
+        return (AuxiliaryService(self.name, "prober"),)
 
     def start(self, cluster: Cluster) -> None:
         from sim.systems.registries.kubernetes.probes import ContainerProber, ProbedContainer

@@ -18,6 +18,7 @@ from typing import TYPE_CHECKING, Any, ClassVar, Literal
 
 from sim.core.parameters import choice_setting, setting
 from sim.model import Service
+from sim.model._auxiliaries import AuxiliaryService
 from sim.model.forms.base import InputProblem
 from sim.systems.registries.form import MAX_SERVERS, Registry, RegistryScope, check_outlasts_renewal
 
@@ -72,6 +73,9 @@ class Redis(Registry):
             if given.get(key, "primary") != "primary":
                 yield InputProblem((key,), alone, is_idle=True)
         yield from check_outlasts_renewal("ttl", self.ttl_s, "refresh", self.refresh_s)
+
+    def _auxiliary_services(self) -> tuple[AuxiliaryService, ...]:
+        return (AuxiliaryService(self.name, "sentinel", has_internal_elections=True),)
 
     def services(self, scope: RegistryScope) -> tuple[Service, ...]:
         servers = scope.servers(self.servers, self.nodes)

@@ -21,11 +21,13 @@ from typing import TYPE_CHECKING, Any
 from sim.core.distributions import Constant, Distribution
 from sim.core.parameters import Settings, choice_setting, setting
 from sim.model import BalancerChoice, CallPolicy, Endpoint, Probe, Service
+from sim.model._auxiliaries import AuxiliaryService
 from sim.model.forms._initial_data import data_setting
 from sim.model.forms.base import InputProblem, MistakesError
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.io import Io
 from sim.model.steps.step import Step
+from sim.systems._data.value_store import ValueEndpoints, ValueStore
 from sim.systems.registries.form import MAX_SERVERS, RegistryScope
 from sim.systems.roles import PartitionedOperation, PartitionLayout
 from sim.systems.stores.cassandra import failures  # noqa: F401 (registers its measure)
@@ -36,6 +38,7 @@ from sim.systems.stores.store import Store
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
+    from sim.systems._data.direct import DirectAccess
 
 LEVEL: Mapping[str, Any] = {"at_least": 1, "words": LEVELS, "example": "quorum"}
 SPECULATIONS = {"none": "none", "always": "always", "all": "all"}
@@ -51,11 +54,11 @@ class PartitionCapacity(Settings):
 
 
 @dataclass(frozen=True)
-class Cassandra(Store):
+class Cassandra(Store, ValueStore):
     """A cluster in which each key has several replicas, all of which accept reads and writes."""
 
     kind = "cassandra"
-    _holds_data = True
+    _value_endpoints = ValueEndpoints(write="write", reads=("read",))
     _reads_last = ("read",)
     keeps = "rows"
     is_partitioned = True
@@ -132,6 +135,9 @@ class Cassandra(Store):
             text = f"{self.replication_factor} replicas of each key need as many servers, but members is {self.servers}"
             yield InputProblem((key,), f"{text}; raise members, or write replication_factor: {self.servers}")
 
+    def _auxiliary_services(self) -> tuple[AuxiliaryService, ...]:
+        return (AuxiliaryService(self.name, "data"),) if self.coordinators else ()
+
     def services(self, scope: RegistryScope) -> tuple[Service, ...]:
         """Return the servers; with `coordinators`, these first and then the data servers NAME-data."""
         data = scope.servers(self.servers, self.nodes, role="data" if self.coordinators else "")
@@ -198,6 +204,12 @@ class Cassandra(Store):
         """Return the requests by which a replica runs its work in the kernel, where it competes for the CPU."""
         data, policy = services[-1].name, CallPolicy(BalancerChoice("round_robin"))
         return tuple(Probe(self.probe_name(one), data, data, f"replica_{one}", policy) for one in OPERATIONS)
+
+    @classmethod
+    def _access_class(cls) -> type[DirectAccess]:
+        from sim.systems.stores.cassandra._data.access import CassandraAccess
+
+        return CassandraAccess
 
     def start(self, cluster: Cluster) -> None:
         from sim.systems.stores.cassandra._compiled.deployment import CompiledDeployment

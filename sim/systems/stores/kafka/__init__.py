@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, Any, ClassVar
 from sim.core.distributions import Constant
 from sim.core.parameters import required_setting, setting
 from sim.model import Endpoint, Service
+from sim.model._auxiliaries import AuxiliaryService
 from sim.model.forms.base import InputProblem
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.enqueue import Enqueue
@@ -132,6 +133,9 @@ class Kafka(BrokerStore):
             )
             for name, topic in self.topics.items()
         }
+
+    def _auxiliary_services(self) -> tuple[AuxiliaryService, ...]:
+        return (AuxiliaryService(self.name, "controller"),)
 
     def services(self, scope: RegistryScope) -> tuple[Service, ...]:
         brokers = scope.servers(self.brokers, self.nodes)

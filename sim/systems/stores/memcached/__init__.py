@@ -16,7 +16,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
-from typing import Any, ClassVar
+from typing import TYPE_CHECKING, Any, ClassVar
 
 from sim.core.distributions import Constant
 from sim.core.parameters import SIZE, setting
@@ -29,6 +29,7 @@ from sim.model.machines import Threads
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.hooked import Hooked
 from sim.model.steps.step import Step
+from sim.systems._data.value_store import ValueEndpoints, ValueStore
 from sim.systems.registries.form import RegistryScope
 from sim.systems.stores.memcached import _entries  # noqa: F401 (registers its hook)
 from sim.systems.stores.memcached.commands import MemcachedDelete, MemcachedGet, MemcachedSet
@@ -43,11 +44,14 @@ from sim.systems.stores.memcached.slabs import (
 )
 from sim.systems.stores.store import CacheStore
 
+if TYPE_CHECKING:
+    from sim.systems._data.direct import DirectAccess
+
 
 @dataclass(frozen=True)
-class Memcached(CacheStore):
+class Memcached(CacheStore, ValueStore):
     kind = "memcached"
-    _holds_data = True
+    _value_endpoints = ValueEndpoints(write="set", reads=("get",), commands=("delete",))
     versions: ClassVar = {"1.6": {}}
     traced_as = images = "memcached"
     exporter_port = 9150
@@ -80,6 +84,12 @@ class Memcached(CacheStore):
 
     def services(self, scope: RegistryScope) -> tuple[Service, ...]:
         return (replace(scope.servers(1, self.nodes), concurrency=Threads(workers=self.threads)),)
+
+    @classmethod
+    def _access_class(cls) -> type[DirectAccess]:
+        from sim.systems.stores.memcached._data.access import MemcachedAccess
+
+        return MemcachedAccess
 
     @property
     def room_bytes(self) -> float:

@@ -25,6 +25,7 @@ from sim.core.distributions import Constant, Distribution
 from sim.core.parameters import SIZE, choice_setting, setting
 from sim.core.units import format_duration
 from sim.model import Endpoint, Log, Service
+from sim.model._auxiliaries import AuxiliaryService
 from sim.model.clients import MAX_COUNT, ServerConnectionLimits
 from sim.model.forms._initial_data import data_setting
 from sim.model.forms._sharding import Sharding, shards_setting
@@ -33,6 +34,7 @@ from sim.model.machines import Threads
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.io import Io
 from sim.model.steps.replicate import Replicate
+from sim.systems._data.value_store import ValueEndpoints, ValueStore
 from sim.systems.registries.form import MAX_SERVERS, RegistryScope
 from sim.systems.stores.postgres import row_versions, wal
 from sim.systems.stores.postgres._tables import Table
@@ -42,6 +44,7 @@ from sim.systems.stores.store import Store
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
+    from sim.systems._data.direct import DirectAccess
 REPLAY_S = 20e-6
 """Seconds that a replica's startup process takes to replay one write."""
 Commit = Literal["off", "local", "remote_write", "on", "remote_apply"]
@@ -74,7 +77,7 @@ class StreamedLog(Log):
 
 
 @dataclass(frozen=True)
-class Postgres(Store):
+class Postgres(Store, ValueStore):
     """A PostgreSQL database in which one primary at a time serves reads and writes."""
 
     kind = "postgres"
@@ -85,7 +88,9 @@ class Postgres(Store):
     usual_call = "read"
     has_leader = True
     has_transactions = True
-    _holds_data = True
+    _value_endpoints = ValueEndpoints(write="write", reads=("read", "read_stale"))
+    _has_compare_and_set = True
+    _has_client_while_resharded = False
     uses_disk = True
     keeps = "rows"
 
@@ -183,6 +188,9 @@ class Postgres(Store):
             text = f"got {format_duration(self.ttl_s)}; must be at least {format_duration(least_s)}"
             yield InputProblem(("ttl",), f"{text}, which is loop_wait + 2 × retry_timeout, as Patroni demands")
 
+    def _auxiliary_services(self) -> tuple[AuxiliaryService, ...]:
+        return (AuxiliaryService(self.name, "dcs", explains_outages=True),) if self.replicas else ()
+
     def services(self, scope: RegistryScope) -> tuple[Service, ...]:
         servers = scope.servers(self.members, self.nodes)
         if self.replicas == 0:
@@ -232,6 +240,12 @@ class Postgres(Store):
         begin = row_versions.BeginWrite(row_versions.BEGIN_WRITE)
         end = row_versions.TrackVersion(row_versions.ACKNOWLEDGE_WRITE)
         return replace(servers, endpoints=(read, replace(write, steps=(work, begin, *commit, end)), read_stale))
+
+    @classmethod
+    def _access_class(cls) -> type[DirectAccess]:
+        from sim.systems.stores.postgres._data.access import PostgresAccess
+
+        return PostgresAccess
 
     def start(self, cluster: Cluster) -> None:
         from sim.systems.stores.postgres.patroni import Database

@@ -21,12 +21,14 @@ from sim.core.distributions import Constant
 from sim.core.parameters import SIZE, Settings, choice_setting, setting
 from sim.core.units import format_size
 from sim.model import Service
+from sim.model._auxiliaries import AuxiliaryService
 from sim.model.forms._initial_data import data_setting
 from sim.model.forms.base import InputProblem
 from sim.model.machines import EventLoop, Threads
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.hooked import Hooked
 from sim.model.steps.step import Step
+from sim.systems._data.value_store import ValueEndpoints, ValueStore
 from sim.systems.registries.form import MAX_SERVERS, RegistryScope
 from sim.systems.stores.redis import _entries  # noqa: F401 (registers its hook)
 from sim.systems.stores.redis.commands import (
@@ -44,6 +46,7 @@ from sim.systems.stores.store import CacheStore
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
+    from sim.systems._data.direct import DirectAccess
 
 MIN_FREE_BYTES = 10_000.0
 """Minimum number of bytes by which a Redis server's memory limit must exceed the memory of an empty server."""
@@ -64,9 +67,10 @@ class Wait(Settings):
 
 
 @dataclass(frozen=True)
-class RedisCache(CacheStore):
+class RedisCache(CacheStore, ValueStore):
     kind = "redis"
-    _holds_data = True
+    _value_endpoints = ValueEndpoints(write="set", reads=("get",), commands=("delete",))
+    _has_compare_and_set = True
     versions: ClassVar = {"7.4": {}, "8.8": {"own_bytes": 0.785e6, "entry_bytes": 40.0, "expiry_bytes": 12.0}}
     traced_as = "redis"
     has_locks = has_leader = _lacks_fencing_tokens = True
@@ -189,8 +193,15 @@ class RedisCache(CacheStore):
         return self.shards == 1 and self.replicas > 0 and self.sentinels > 0
 
     @property
+    def _unused_timers(self) -> tuple[str, ...]:
+        return ("down_after",) if self.shards > 1 else ("node_timeout",)
+
+    @property
     def balance(self) -> str:
         return "hash_slots" if self.members > 1 else ""
+
+    def _auxiliary_services(self) -> tuple[AuxiliaryService, ...]:
+        return (AuxiliaryService(self.name, "sentinel", has_internal_elections=True),) if self.has_sentinels else ()
 
     def services(self, scope: RegistryScope) -> tuple[Service, ...]:
         """Return the server and sentinel services. Primaries come first, then one replica of each, and so on.
@@ -206,6 +217,12 @@ class RedisCache(CacheStore):
             if self.has_sentinels
             else (servers,)
         )
+
+    @classmethod
+    def _access_class(cls) -> type[DirectAccess]:
+        from sim.systems.stores.redis._data.access import RedisAccess
+
+        return RedisAccess
 
     def start(self, cluster: Cluster) -> None:
         from sim.systems.stores.redis.deployment import RedisStoreDeployment

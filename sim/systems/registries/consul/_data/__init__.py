@@ -1,1 +1,1 @@
-"""Consul for processes: `client`, and the `values` that servers keep."""
+"""Consul for processes: its `client`, the `values` that servers keep, and the `access` without a process."""

@@ -3,27 +3,30 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
 from functools import partial
-from typing import Any
+from typing import Any, TypeVar
 
 from sim.core.errors import DsimError
 from sim.core.words import listed
 from sim.engine._processes.commands import Command
 from sim.engine._processes.host import Life
 from sim.engine._processes.messages import CallError
-from sim.systems._data.client import Client, StoreConnection, encode, refusal
+from sim.systems._data.client import Client, Encodable, StoreConnection, encode, refusal
 from sim.systems.registries.consul import MAX_WAIT_S
+from sim.systems.registries.consul import Consul as ConsulSettings
 from sim.systems.registries.consul._data import values
 from sim.systems.registries.consul.calls import RPC_TIMEOUT_S, RpcFailed
-from sim.systems.registries.consul.catalog import CreateSession, DestroySession, _CreateDeletingSession
+from sim.systems.registries.consul.catalog import Catalog, CreateSession, DestroySession, _CreateDeletingSession
+from sim.systems.registries.consul.datacenter import ConsulClient, Datacenter
 from sim.systems.registries.consul.locks import LOCK_DELAY_S
 from sim.systems.registries.consul.server import CatalogWrite, RenewSession, _ValueQuery
 
 ENDPOINTS = {"default": "get", "consistent": "get_consistent", "stale": "get_stale"}
 BEHAVIORS = {"release": CreateSession, "delete": _CreateDeletingSession}
 MIN_TTL_S, MAX_LOCK_DELAY_S = 10.0, 60.0
+Found = TypeVar("Found")
 
 
 class ConsulError(CallError):
@@ -51,29 +54,33 @@ class Consul(Client):
     `consistency` is `default`, `consistent` or `stale`.
     """
 
-    def __init__(self, life: Life, store: str) -> None:
-        self._connection, self._life = StoreConnection(life, store, "consul", values.ConsulData), life
+    _connection: StoreConnection[ConsulSettings]
 
-    async def get(self, key: str, *, index: int | None = None, wait: float = 300, consistency: str = "default") -> Any:
+    def __init__(self, life: Life, store: str) -> None:
+        self._connection, self._life = StoreConnection(life, store, ConsulSettings, values.ConsulData), life
+
+    async def get(
+        self, key: str, *, index: int | None = None, wait: float = 300, consistency: str = "default"
+    ) -> tuple[int, values.ConsulEntry | None]:
         """Return the index, and the key's entry or None."""
         return await self._read("get", values.read_key, encode(key), index, wait, consistency)
 
     async def get_prefix(
         self, prefix: str, *, index: int | None = None, wait: float = 300, consistency: str = "default"
-    ) -> Any:
+    ) -> tuple[int, list[values.ConsulEntry]]:
         """Return the index, and a list of entries."""
         return await self._read("get_prefix", values.read_prefix, encode(prefix), index, wait, consistency)
 
     async def service(
         self, name: str, *, index: int | None = None, wait: float = 300, consistency: str = "default"
-    ) -> Any:
+    ) -> tuple[int, list[str]]:
         """Return the index, and the names of a service's passing instances."""
         return await self._read("service", values.read_service, name, index, wait, consistency)
 
     async def put(
         self,
         key: str,
-        value: Any,
+        value: Encodable,
         *,
         cas: int | None = None,
         acquire: Session | None = None,
@@ -121,17 +128,24 @@ class Consul(Client):
         """Ask the agent to remove this instance, so that callers stop using it."""
         self._connection.soon(self._registered_client().stopping)
 
-    def _registered_client(self) -> Any:
-        client = self._connection.model.clients.get(self._life.name)
+    @property
+    def _datacenter(self) -> Datacenter:
+        datacenter: Datacenter = self._life.network.cluster.component(self._connection.store)
+        return datacenter
+
+    def _registered_client(self) -> ConsulClient:
+        client = self._datacenter.clients.get(self._life.name)
         if client is None or client._entry is None:
             raise DsimError(f"{self._connection.store} is not the registry of this service; write registry: consul")
         return client
 
-    def _send(self, name: str, shown: tuple[Any, ...], endpoint: str, content: Any, key: str | None = None) -> Any:
+    def _send(
+        self, name: str, shown: tuple[object, ...], endpoint: str, content: object, key: str | None = None
+    ) -> Awaitable[Any]:
         command = Command(name, shown, None, content, key)
         return self._connection.call(self._connection.store, endpoint, command, RPC_TIMEOUT_S)
 
-    async def _write(self, name: str, shown: tuple[Any, ...], command: Any) -> bool:
+    async def _write(self, name: str, shown: tuple[object, ...], command: Any) -> bool:
         if isinstance(
             reply := await self._send(name, shown, "put", CatalogWrite(command), getattr(command, "key", None)), str
         ):
@@ -139,15 +153,18 @@ class Consul(Client):
         return bool(reply)
 
     async def _read(
-        self, name: str, read: Callable[..., Any], key: str, index: int | None, wait_s: float, mode: str
-    ) -> Any:
+        self, name: str, read: Callable[[str, Catalog], Found], key: str, index: int | None, wait_s: float, mode: str
+    ) -> Found:
         if mode not in ENDPOINTS:
             raise DsimError(f"got the consistency {mode!r}; must be {listed(ENDPOINTS, 'or')}")
         if not index:
-            return await self._send(name, (key,), ENDPOINTS[mode], lambda server: read(key, server.catalog), key)
-        query, replies = _ValueQuery(key, index, min(wait_s, MAX_WAIT_S)), asyncio.Queue[Any]()
+            found: Found = await self._send(
+                name, (key,), ENDPOINTS[mode], lambda server: read(key, server.catalog), key
+            )
+            return found
+        query, replies = _ValueQuery(key, index, min(wait_s, MAX_WAIT_S)), asyncio.Queue[Found | RpcFailed]()
         query.read, query.consistency = partial(read, key), mode
-        model, then = self._connection.model, self._connection.callback(replies.put_nowait)
+        model, then = self._datacenter, self._connection.callback(replies.put_nowait)
         self._connection.soon(lambda: model._client_at(self._life.name).request(query, then, query.wait_s))
         if isinstance(reply := await replies.get(), RpcFailed):
             raise CallError(reply.why)

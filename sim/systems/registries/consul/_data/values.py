@@ -5,11 +5,13 @@ Departure: one index stands for all tombstones, so any deletion wakes the querie
 
 from __future__ import annotations
 
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from sim.model.forms._initial_data import initial_values
 from sim.systems.registries._member_data import MemberData
+from sim.systems.registries.consul.calls import RpcFailed
 from sim.systems.registries.consul.catalog import AcquireLock, Catalog
+from sim.systems.registries.consul.server import ConsulServer
 
 INVALID_SESSION = "invalid session"
 
@@ -32,9 +34,9 @@ def read_key(key: str, catalog: Catalog) -> tuple[int, ConsulEntry | None]:
     return held.changed, ConsulEntry(key, value, created, held.changed, held.lock_index, held.holder)
 
 
-def read_prefix(prefix: str, catalog: Catalog) -> tuple[int, list[Any]]:
+def read_prefix(prefix: str, catalog: Catalog) -> tuple[int, list[ConsulEntry]]:
     found = [read_key(key, catalog) for key in sorted(catalog.keys) if key.startswith(prefix)]
-    return max([catalog._last_deletion, *(index for index, _ in found)]), [entry for _, entry in found]
+    return max([catalog._last_deletion, *(index for index, _ in found)]), [entry for _, entry in found if entry]
 
 
 def read_service(service: str, catalog: Catalog) -> tuple[int, list[str]]:
@@ -83,15 +85,18 @@ class Delete(NamedTuple):
         return True
 
 
-class ConsulData(MemberData):
+class ConsulData(MemberData[ConsulServer]):
+    def _failure(self, result: object) -> str | None:
+        return result.why if isinstance(result, RpcFailed) else None
+
     def load(self) -> None:
         for catalog in (self.server(host).catalog for host in self._settings.hosts):
             catalog.index = max(catalog.index, 1)  # 0 would mean that a key is missing
-            for key, value in initial_values(self._settings.data).items():
+            for key, value in initial_values(self._settings.data or {}).items():
                 Put(key, value).apply_to(catalog)
 
-    def names_at(self, host: str) -> Any:
+    def names_at(self, host: str) -> dict[str, tuple[str, int]]:
         return self.server(host).catalog._values
 
-    def value_at(self, host: str, name: str) -> Any:
-        return self.names_at(host).get(name, [None])[0]
+    def value_at(self, host: str, name: str) -> str | None:
+        return self.names_at(host).get(name, (None, 0))[0]

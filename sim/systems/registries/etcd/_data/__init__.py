@@ -1,1 +1,2 @@
-"""etcd for processes: `client`, its `locks` and elections, and the `transactions` that members apply."""
+"""etcd for processes: its `client` with `locks` and elections, the `transactions` that members apply, and the `access`
+without a process."""

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncGenerator, Sequence
+from collections.abc import AsyncGenerator, Callable, Sequence
 from dataclasses import dataclass, field
 from functools import partial
 from math import inf
@@ -14,14 +14,15 @@ from sim.core.words import listed
 from sim.engine._processes.commands import Command
 from sim.engine._processes.host import Life
 from sim.engine._processes.messages import CallError
-from sim.systems._data.client import Client, StoreConnection, encode, refusal
+from sim.systems._data.client import Client, Encodable, StoreConnection, encode, refusal
+from sim.systems.registries.etcd import Etcd as EtcdSettings
 from sim.systems.registries.etcd._data import transactions as member
 from sim.systems.registries.etcd._data.locks import Election, EtcdError, EtcdLock
 from sim.systems.registries.etcd._data.transactions import EtcdEntry, Step, Transaction
 from sim.systems.registries.etcd.client import WATCH_RETRY_S
-from sim.systems.registries.etcd.group import PREFIX
+from sim.systems.registries.etcd.group import PREFIX, EtcdCluster
 from sim.systems.registries.etcd.server import LeaseKeepAlive, WriteRequest
-from sim.systems.registries.etcd.state import GrantLease, PutKey, RevokeLease, _Compact
+from sim.systems.registries.etcd.state import GrantLease, KeyEvent, PutKey, RevokeLease, _Compact
 
 
 class Entries(list[EtcdEntry]):
@@ -69,8 +70,10 @@ class Lease:
 class Etcd(Client):
     """A client of an etcd store or registry. Keys and values are strings."""
 
+    _connection: StoreConnection[EtcdSettings]
+
     def __init__(self, life: Life, store: str) -> None:
-        self._connection = StoreConnection(life, store, "etcd", member.EtcdData)
+        self._connection = StoreConnection(life, store, EtcdSettings, member.EtcdData)
         self._life, self._settings = life, self._connection.settings
 
     async def get(self, key: str, *, revision: int | None = None, serializable: bool = False) -> EtcdEntry | None:
@@ -83,7 +86,7 @@ class Etcd(Client):
         entries: Entries = await self._read("get_prefix", prefix, revision, serializable)
         return entries
 
-    async def put(self, key: str, value: Any, lease: Lease | str | None = None) -> int:
+    async def put(self, key: str, value: Encodable, lease: Lease | str | None = None) -> int:
         """Return the new revision."""
         step = self._step(("put", key, value, lease))
         request = _proposal(member.SinglePut(PutKey(step.key, step.value, step.lease)))
@@ -143,7 +146,7 @@ class Etcd(Client):
         return Election(self, f"elections/{encode(name)}/", ttl)
 
     async def _send(
-        self, name: str, shown: tuple[Any, ...], endpoint: str, content: Any, key: str | None = None
+        self, name: str, shown: tuple[object, ...], endpoint: str, content: object, key: str | None = None
     ) -> Any:
         command, timeout_s = Command(name, shown, None, content, key), self._settings.request_timeout_s
         reply = await self._connection.call(self._connection.store, endpoint, command, timeout_s)
@@ -157,7 +160,7 @@ class Etcd(Client):
             [step], await self._send(name, (key,), "get_stale" if is_stale else "get", read, step.key)
         )[0]
 
-    async def _write(self, name: str, args: tuple[Any, ...]) -> int:
+    async def _write(self, name: str, args: tuple[object, ...]) -> int:
         step = self._step((name, *args))
         return int((await self._send(name, args, "put", _proposal(Transaction((), [step])), step.key)).results[0])
 
@@ -170,7 +173,7 @@ class Etcd(Client):
                 results[at] = entries if step.is_prefix else next(iter(entries), None)
         return results
 
-    def _key(self, key: Any) -> str:
+    def _key(self, key: object) -> str:
         """The registry keeps its keys without their first slash."""
         text = encode(key)
         return text[1:] if self._settings.registered and text.startswith(f"/{PREFIX}") else text
@@ -178,7 +181,7 @@ class Etcd(Client):
     def _shown_key(self, key: str) -> str:
         return f"/{key}" if self._settings.registered and key.startswith(PREFIX) else key
 
-    def _step(self, given: Any) -> Step:
+    def _step(self, given: object) -> Step:
         match given:
             case ("get" | "put" | "delete", "", *_):
                 raise refusal(EtcdError, "key is not provided")
@@ -195,7 +198,7 @@ class Etcd(Client):
             f'got the step {given!r:.60}; must be like ("put", key, value, lease), ("get", key) or ("delete", key)'
         )
 
-    def _check_registration(self, key: str, value: Any) -> None:
+    def _check_registration(self, key: str, value: object) -> None:
         root, *names = key.split("/", 2)
         is_listed = root == PREFIX and len(names) == 2 and names[0] in self._settings.registered
         if is_listed and not (value == names[1] and value in self._life.network.cluster.instances_of(names[0])):
@@ -204,7 +207,7 @@ class Etcd(Client):
                 f"callers of {names[0]} read /{key}, so key and value must name an instance, as in {example}"
             )
 
-    def _comparison(self, given: Any) -> tuple[str, str, str, Any]:
+    def _comparison(self, given: object) -> member.Comparison:
         match given:
             case (key, "value", relation, wanted) if relation in member.RELATIONS:
                 return self._key(key), "value", relation, encode(wanted)
@@ -219,10 +222,11 @@ class Etcd(Client):
                 revision = await self._send("watch", (step.key,), "get_stale", lambda server: server.store.revision + 1)
             except CallError:
                 await asyncio.sleep(WATCH_RETRY_S)
-        batches, opened = asyncio.Queue[Any](), list[Any]()
+        batches, opened = asyncio.Queue[Sequence[KeyEvent]](), list[Callable[[], None]]()
 
         def start() -> None:
-            client = self._connection.model._client_at(self._life.name)
+            model: EtcdCluster = self._life.network.cluster.component(self._connection.store)
+            client = model._client_at(self._life.name)
             watch = client.watch(step.key, revision, self._connection.callback(batches.put_nowait))
             opened.append(partial(client.unwatch, watch))
 

@@ -3,14 +3,19 @@
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Sequence
 from contextlib import aclosing, suppress
 from operator import attrgetter
-from typing import Any, Self
+from typing import TYPE_CHECKING, Self
 
 from sim.core.errors import DsimError
 from sim.engine._processes.messages import CallError
 from sim.systems._data.client import refusal
+from sim.systems.registries.etcd._data.transactions import EtcdEntry
 from sim.systems.registries.etcd.renewals import SEND_CHECK_S
+
+if TYPE_CHECKING:
+    from sim.systems.registries.etcd._data.client import Etcd
 
 _AGE = attrgetter("create_revision")
 
@@ -26,7 +31,7 @@ class EtcdLock:
     token: int
     """The create revision of `key`, which grows from holder to holder."""
 
-    def __init__(self, client: Any, prefix: str, ttl_s: float) -> None:
+    def __init__(self, client: Etcd, prefix: str, ttl_s: float) -> None:
         self._client, self._prefix, self._ttl_s = client, prefix, ttl_s
         self._is_used = False
         self._renewal: asyncio.Task[None] | None = None
@@ -80,7 +85,7 @@ class EtcdLock:
             renewal.cancel()
         return renewal is not None
 
-    def _predecessor(self, entries: Any) -> Any:
+    def _predecessor(self, entries: Sequence[EtcdEntry]) -> EtcdEntry | None:
         if (own := next((one for one in entries if one.key == self.key), None)) is None:
             raise refusal(EtcdError, "the session has expired")
         self.token = own.create_revision

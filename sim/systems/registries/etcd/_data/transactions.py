@@ -10,11 +10,14 @@ from sim.core.errors import DsimError
 from sim.model.forms._initial_data import initial_values
 from sim.systems.registries._member_data import MemberData
 from sim.systems.registries.etcd.group import PREFIX
-from sim.systems.registries.etcd.state import KeyValueStore, PutKey
+from sim.systems.registries.etcd.server import EtcdServer, RequestFailed
+from sim.systems.registries.etcd.state import KeyValue, KeyValueStore, PutKey
 
 FIELDS = "value", "version", "create_revision", "mod_revision"
 RELATIONS = {"==": operator.eq, "!=": operator.ne, "<": operator.lt, ">": operator.gt}
 NO_LEASE = "requested lease not found"
+Comparison = tuple[str, str, str, str | int]
+"""A key, one of `FIELDS`, one of `RELATIONS`, and the value to compare with."""
 
 
 class EtcdEntry(NamedTuple):
@@ -62,8 +65,8 @@ class Result(NamedTuple):
         return self.error or ", ".join(texts)
 
 
-def read(step: Step, revision: int | None, server: Any) -> Result:
-    store: KeyValueStore = server.store
+def read(step: Step, revision: int | None, server: EtcdServer) -> Result:
+    store = server.store
     if revision and (error := store._revision_error(revision, store._compacted)):
         return Result(store.revision, error)
     found: dict[str, Any] = {key: store.keys[key] for key in step.keys_in(store.keys)}
@@ -78,12 +81,14 @@ def has_duplicate(steps: Sequence[Step]) -> bool:
 
 
 class Transaction(NamedTuple):
-    compare: Sequence[tuple[str, str, str, Any]]
+    compare: Sequence[Comparison]
     success: Sequence[Step]
     failure: Sequence[Step] = ()
 
     def apply_to(self, store: KeyValueStore) -> Result:
-        holds = all(_holds(store.keys.get(key), *condition) for key, *condition in self.compare)
+        holds = all(
+            _holds(store.keys.get(key), field, relation, wanted) for key, field, relation, wanted in self.compare
+        )
         steps, before, results = self.success if holds else self.failure, store.revision, list[Any]()
         if any(step.lease and step.lease not in store.leases for step in steps):
             return Result(before, NO_LEASE)
@@ -109,20 +114,23 @@ class SinglePut(NamedTuple):
         return Result(*store._put(self.command)[:2])
 
 
-def _holds(stored: Any, field: str, relation: str, wanted: Any) -> bool:
+def _holds(stored: KeyValue | None, field: str, relation: str, wanted: str | int) -> bool:
     return (stored is not None or field != "value") and RELATIONS[relation](getattr(stored, field, 0), wanted)
 
 
-class EtcdData(MemberData):
+class EtcdData(MemberData[EtcdServer]):
+    def _failure(self, result: object) -> str | None:
+        return result.why if isinstance(result, RequestFailed) else None
+
     def load(self) -> None:
         """All keys get one revision."""
-        steps = [Step("put", key, False, value) for key, value in initial_values(self._settings.data).items()]
+        steps = [Step("put", key, False, value) for key, value in initial_values(self._settings.data or {}).items()]
         if self._settings.registered and any(step.key.removeprefix("/").startswith(PREFIX) for step in steps):
             raise DsimError(f"{self._name} lists its instances under /{PREFIX}; give its initial data other keys")
         for host in self._settings.hosts:
             Transaction((), steps).apply_to(self.server(host).store)
 
-    def names_at(self, host: str) -> Any:
+    def names_at(self, host: str) -> dict[str, KeyValue]:
         return self.server(host).store.keys
 
     def value_at(self, host: str, name: str) -> str | None:

@@ -1,1 +1,1 @@
-"""Cassandra for processes: its `client`, and the `server` that keeps the values."""
+"""Cassandra for processes: its `client`, the `server` that keeps the values, and the `access` without a process."""

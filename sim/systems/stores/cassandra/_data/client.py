@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Awaitable
 from typing import Any
 
 from sim.core.errors import DsimError
@@ -10,14 +11,17 @@ from sim.engine._processes.host import Life
 from sim.engine._processes.keys import key_number
 from sim.engine._processes.messages import freeze
 from sim.systems._data.client import Client, StoreConnection
+from sim.systems.stores.cassandra import Cassandra as CassandraSettings
 from sim.systems.stores.cassandra._data.server import CassandraData, row_key
 
 
 class Cassandra(Client):
     """A client of a Cassandra store, at the store's consistency levels. The last write of a key wins."""
 
+    _connection: StoreConnection[CassandraSettings]
+
     def __init__(self, life: Life, store: str) -> None:
-        self._connection = StoreConnection(life, store, "cassandra", CassandraData)
+        self._connection = StoreConnection(life, store, CassandraSettings, CassandraData)
 
     async def get(self, table: str, key: Any) -> Any:
         """Return a copy of the value, or None."""
@@ -29,7 +33,7 @@ class Cassandra(Client):
     async def delete(self, table: str, key: Any) -> None:
         await self._send("delete", "write", table, key)
 
-    def _send(self, name: str, endpoint: str, table: str, key: Any, *value: Any) -> Any:
+    def _send(self, name: str, endpoint: str, table: str, key: Any, *value: Any) -> Awaitable[Any]:
         if not isinstance(table, str) or key_number(key) is None:
             raise DsimError(f"{name}: got {table!r:.40}, {key!r:.40}; must be a table's name and an immutable key")
         content, number = freeze(value[0] if value else None), row_key(table, key)

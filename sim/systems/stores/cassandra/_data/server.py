@@ -3,19 +3,27 @@
 from __future__ import annotations
 
 from bisect import bisect_right
+from collections.abc import Hashable
 from dataclasses import dataclass, field
 from operator import itemgetter
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from sim.engine._processes.commands import Delivery
 from sim.engine._processes.keys import key_in_table
 from sim.engine._processes.messages import freeze, thaw
 from sim.engine.cluster import Cluster
 from sim.model.forms._initial_data import initial_rows
+from sim.systems.stores.cassandra import Cassandra
 from sim.systems.stores.cassandra.keyspace import partition_of
 
+if TYPE_CHECKING:
+    from sim.systems.stores.cassandra._compiled.deployment import CompiledDeployment
 
-def row_key(table: str, key: Any) -> int:
+ALL_REPLICAS = ""
+"""In place of a server's name: the newest value that any replica has."""
+
+
+def row_key(table: str, key: Hashable) -> int:
     return key_in_table(key, table) >> 1  # control actions are signed
 
 
@@ -36,18 +44,23 @@ class Cell:
 
 
 class CassandraData:
-    def __init__(self, cluster: Cluster, settings: Any) -> None:
+    def __init__(self, cluster: Cluster, settings: Cassandra) -> None:
         self._cluster, self._settings, self.hosts = cluster, settings, settings.data_hosts
-        self._cells: dict[Any, Cell] = {}
+        self._cells: dict[Hashable, Cell] = {}
+
+    @property
+    def _model(self) -> CompiledDeployment:
+        model: CompiledDeployment = self._cluster.component(self._settings.name)
+        return model
 
     def load(self) -> None:
-        for table, key, value in initial_rows(self._settings.data):
+        for table, key, value in initial_rows(self._settings.data or {}):
             self._cell(table, key).writes = [(0, freeze(value))]
 
-    def _cell(self, table: str, key: Any) -> Cell:
+    def _cell(self, table: str, key: Hashable) -> Cell:
         if (table, key) not in self._cells:
-            number, model = row_key(table, key), self._cluster.component(self._settings.name)
-            self._cells[table, key] = Cell(model.pin_row(number, partition_of(number, self._settings.partitions)))
+            number = row_key(table, key)
+            self._cells[table, key] = Cell(self._model.pin_row(number, partition_of(number, self._settings.partitions)))
         return self._cells[table, key]
 
     def serve(self, delivery: Delivery) -> None:
@@ -64,18 +77,16 @@ class CassandraData:
         delivery.reply(None)
 
     def _timestamps(self, cell: Cell) -> dict[str, int]:
-        model = self._cluster.component(self._settings.name)
-        arrays, count = model.arrays, model.store["replicas"]
+        arrays, count = self._model.arrays, self._model.store["replicas"]
         servers = arrays["placement"][arrays["row"][cell.row]["partition"] * count :][:count]
         return {self.hosts[server]: int(arrays["version"][cell.row * count + at]) for at, server in enumerate(servers)}
 
-    def names_at(self, host: str) -> dict[Any, Cell]:
+    def names_at(self, host: str) -> dict[Hashable, Cell]:
         return self._cells
 
-    def value_at(self, host: str, name: Any) -> Any:
-        """The host "" has the newest value of all replicas."""
+    def value_at(self, host: str, name: Hashable) -> Any:
         if (cell := self._cells.get(name)) is None:
             return None
         timestamps = self._timestamps(cell)
-        timestamp = timestamps.get(host) if host else max(timestamps.values())
+        timestamp = max(timestamps.values()) if host == ALL_REPLICAS else timestamps.get(host)
         return None if timestamp is None else cell.value(timestamp)

@@ -1,1 +1,1 @@
-"""memcached for processes: its `client`, and the `server` that keeps the values."""
+"""memcached for processes: its `client`, the `server` that keeps the values, and the `access` without a process."""

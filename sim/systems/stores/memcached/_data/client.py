@@ -2,32 +2,36 @@
 
 from __future__ import annotations
 
+from collections.abc import Awaitable
 from typing import Any
 
 from sim.engine._processes.commands import Command
 from sim.engine._processes.host import Life
 from sim.engine._processes.keys import key_number
-from sim.systems._data.client import Client, StoreConnection, encode
+from sim.systems._data.client import Client, Encodable, StoreConnection, encode
+from sim.systems.stores.memcached import Memcached as MemcachedSettings
 from sim.systems.stores.memcached._data.server import MemcachedData
 
 
 class Memcached(Client):
     """A client of a memcached store. Values are strings."""
 
+    _connection: StoreConnection[MemcachedSettings]
+
     def __init__(self, life: Life, store: str) -> None:
-        self._connection = StoreConnection(life, store, "memcached", MemcachedData)
+        self._connection = StoreConnection(life, store, MemcachedSettings, MemcachedData)
 
     async def get(self, key: str) -> str | None:
         value: str | None = await self._send("get", "get", key)
         return value
 
-    async def set(self, key: str, value: Any, exptime: float = 0) -> bool:
+    async def set(self, key: str, value: Encodable, exptime: float = 0) -> bool:
         """Store a value, for `exptime` seconds unless that is 0. Return False if it is too large."""
         return bool(await self._send("set", "set", key, encode(value), exptime))
 
     put = set
 
-    async def add(self, key: str, value: Any, exptime: float = 0) -> bool:
+    async def add(self, key: str, value: Encodable, exptime: float = 0) -> bool:
         """Store a value unless the key exists, and return whether it was stored."""
         return bool(await self._send("add", "set", key, encode(value), exptime))
 
@@ -35,7 +39,7 @@ class Memcached(Client):
         """Return whether the key existed."""
         return bool(await self._send("delete", "delete", key))
 
-    def _send(self, command: str, endpoint: str, key: str, *args: Any) -> Any:
+    def _send(self, command: str, endpoint: str, key: str, *args: str | float) -> Awaitable[Any]:
         args, number = (name := encode(key), *args), key_number(name) or 0
         return self._connection.call(
             self._connection.part_with(number), endpoint, Command(command, args, number, args, name)

@@ -3,33 +3,35 @@
 from __future__ import annotations
 
 from math import inf
-from typing import Any
 
 from sim.core.errors import DsimError
-from sim.engine._processes.commands import Delivery
+from sim.engine._processes.commands import Delivery, StoreCommands
 from sim.engine._processes.keys import key_number
 from sim.engine.cluster import Cluster
 from sim.kernel.rpc.hooked import compiled_hook_addresses
 from sim.model.forms._initial_data import initial_values
 from sim.systems._data.client import entry_key
+from sim.systems.stores.memcached import Memcached
 from sim.systems.stores.memcached import _entries as table
 
 FEWEST_SWEPT = 1024
 
 
 class MemcachedData:
-    def __init__(self, cluster: Cluster, settings: Any) -> None:
-        self._env, self._commands = cluster.env, cluster.components["processes"].network.commands
+    def __init__(self, cluster: Cluster, settings: Memcached) -> None:
+        self._env = cluster.env
+        self._commands: StoreCommands = cluster.components["processes"].network.commands
         self._hook = compiled_hook_addresses(table.ItemHook)["enter"]
         self._values, self._sweep_at = dict[str, str](), FEWEST_SWEPT
-        self._settings, self._host = settings, cluster.instances_of(settings.name)[0]
+        self._settings, self.hosts = settings, cluster.instances_of(settings.name)
 
     def owns(self, name: str) -> bool:
-        return bool(self._commands.owns(self._settings.name, key_number(name)))
+        return self._commands.owns(self._settings.name, key_number(name) or 0)
 
     def load(self) -> None:
-        host = self._host
-        self._values = {name: value for name, value in initial_values(self._settings.data).items() if self.owns(name)}
+        host = self.hosts[0]
+        given = initial_values(self._settings.data or {})
+        self._values = {name: value for name, value in given.items() if self.owns(name)}
         for name, value in self._values.items():
             self._commands.call_hook_at(host, self._hook, entry_key(name), len(value), inf, table.PUT)
         if any(self.value_at(host, name) is None for name in self._values):
@@ -42,7 +44,9 @@ class MemcachedData:
             self._values = {name: self._values[name] for name in kept}
             self._sweep_at = 2 * len(self._values) + FEWEST_SWEPT
 
-    def _run(self, delivery: Delivery, command: str, name: str, value: str = "", ttl_s: float = 0.0) -> Any:
+    def _run(
+        self, delivery: Delivery, command: str, name: str, value: str = "", ttl_s: float = 0.0
+    ) -> str | bool | None:
         def ask(operation: int) -> int:
             expires_s = self._env.now + ttl_s if ttl_s else inf
             return delivery.call_hook(self._hook, entry_key(name), len(value), expires_s, operation)

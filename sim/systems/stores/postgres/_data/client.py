@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from functools import partial
 from itertools import islice
 from math import inf
@@ -20,6 +20,7 @@ from sim.engine._processes.keys import key_in_table, key_number
 from sim.engine._processes.messages import CallError
 from sim.model.steps.transaction import TRANSACTION_ENDPOINT
 from sim.systems._data.client import Client, StoreConnection, refusal
+from sim.systems.stores.postgres import Postgres as PostgresSettings
 from sim.systems.stores.postgres._data.errors import DatabaseError
 from sim.systems.stores.postgres._data.rows import ALL_ROWS, Row, Timeline, copy_row
 from sim.systems.stores.postgres._data.server import ErrorReply, PostgresData, Query, Session
@@ -28,14 +29,14 @@ from sim.systems.stores.postgres._data.statements import LEVELS, READ_COMMITTED,
 Where = Mapping[str, Any] | Predicate | None
 
 
-def shard_key(key: Any) -> int:
+def shard_key(key: object) -> int:
     """Return the number that selects a row's shard. Of a tuple, only the first item counts."""
     if (number := key_number(key[0] if isinstance(key, tuple) and key else key)) is None:
         raise DsimError(f"got the key {key!r:.40}; must be a number, a string or a tuple")
     return number
 
 
-def _copied_row(row: Any) -> Row:
+def _copied_row(row: object) -> Row:
     if not isinstance(row, Mapping):
         raise DsimError(f"got the row {row!r:.40}; must be a dict of columns, such as {{'cents': 100}}")
     return copy_row(dict(row))
@@ -50,7 +51,9 @@ def _predicate(where: Where) -> Predicate | None:
     return lambda row: all(row.get(column) == value for column, value in wanted.items())
 
 
-def _read_replica(table: str, key: Any, where: Predicate | None, limit: Any, rows: Timeline, position: float) -> Any:
+def _read_replica(
+    table: str, key: Any, where: Predicate | None, limit: int | None, rows: Timeline, position: float
+) -> dict[Any, Row]:
     found = (
         (one, rows.row_at(table, one, position)) for one in (rows.sorted_keys(table) if key is ALL_ROWS else [key])
     )
@@ -130,13 +133,21 @@ class Statements(Client, ABC):
         return dict(await self._statement(name, "read", table, key, ("for update",) if for_update else (), query))
 
     async def _change(
-        self, name: str, table: str, key: Any, where: Where, change: Any, shown: tuple[Any, ...]
+        self,
+        name: str,
+        table: str,
+        key: Any,
+        where: Where,
+        change: Callable[[Row], Row | None],
+        shown: tuple[object, ...],
     ) -> dict[Any, Row]:
         key = ALL_ROWS if key is ... else key
         query = Query(methodcaller("select", table, key, _predicate(where), change=change))
         return dict(await self._statement(name, "write", table, key, shown, query))
 
-    def _statement(self, name: str, endpoint: str, table: str, key: Any, shown: tuple[Any, ...], query: Query) -> Any:
+    def _statement(
+        self, name: str, endpoint: str, table: str, key: Any, shown: tuple[object, ...], query: Query
+    ) -> Awaitable[Any]:
         if not isinstance(table, str):
             raise DsimError(f"{name}: got the table {table!r:.40}; must be its name")
         if key is ALL_ROWS:
@@ -153,18 +164,20 @@ class Statements(Client, ABC):
         )
 
     @abstractmethod
-    async def _send(self, name: str, endpoint: str, shown: tuple[Any, ...], key: Any, query: Query) -> Any:
+    async def _send(self, name: str, endpoint: str, shown: tuple[object, ...], key: object, query: Query) -> Any:
         """Send a query to the shard of `key`, which is a number, ALL_ROWS, or None for the first shard."""
 
 
 class Postgres(Statements):
     """A client of a PostgreSQL store. Outside a transaction, each statement commits by itself."""
 
+    _connection: StoreConnection[PostgresSettings]
+
     def __init__(self, life: Life, store: str, replica: bool = False) -> None:
-        def has_key(part: str, key: Any) -> bool:
+        def has_key(part: str, key: object) -> bool:
             return life.network.commands.owns(part, shard_key(key))
 
-        self._connection = StoreConnection(life, store, "postgres", partial(PostgresData, has_key))
+        self._connection = StoreConnection(life, store, PostgresSettings, partial(PostgresData, has_key))
         self._reads_replica = replica
 
     def transaction(self, isolation: str = READ_COMMITTED) -> Transaction:
@@ -181,7 +194,7 @@ class Postgres(Statements):
         if self._reads_replica:
             raise DsimError(f"{what} needs the primary; use a client without replica=True")
 
-    async def _send(self, name: str, endpoint: str, shown: tuple[Any, ...], key: Any, query: Query) -> Any:
+    async def _send(self, name: str, endpoint: str, shown: tuple[object, ...], key: object, query: Query) -> Any:
         connection = self._connection
         if query.on_replica is None:
             self._require_primary(f"this {name}")
@@ -226,7 +239,7 @@ class Transaction(Statements):
             self._life.network.commands.soon(self._session.close)
         self._session.is_closed = True
 
-    async def _send(self, name: str, endpoint: str, shown: tuple[Any, ...], key: Any, query: Query) -> Any:
+    async def _send(self, name: str, endpoint: str, shown: tuple[object, ...], key: object, query: Query) -> Any:
         parts = self._connection.parts
         if key is None and parts[1:]:
             return await self._client._send(name, endpoint, shown, key, query)
@@ -240,7 +253,7 @@ class Transaction(Statements):
             self._written_key = query.row_key
         return await self._execute(name, endpoint, shown, query._replace(commits=False), part)
 
-    async def _execute(self, name: str, endpoint: str, shown: Sequence[Any], query: Query, part: str = "") -> Any:
+    async def _execute(self, name: str, endpoint: str, shown: Sequence[object], query: Query, part: str = "") -> Any:
         if not self._is_entered:
             raise DsimError(f"{name}: the transaction is not open; use it within `async with db.transaction()`")
         is_first, self._part = not self._part, self._part or part
@@ -261,7 +274,7 @@ class Transaction(Statements):
         """Wait for a connection, at most for the timeout of a write, and return its server."""
         life, level = self._life, self._session.level
 
-        def on_end(result: Any, error: CallError | None) -> None:
+        def on_end(result: object, error: CallError | None) -> None:
             life.loop.resolve(self._connected, None, error or CallError("the connection is closed"))
 
         life.on_crash[self] = self._close

@@ -11,7 +11,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
 from math import inf
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from sim.core.compiled.draws import stream_key
 from sim.core.distributions import draw_many
@@ -24,9 +24,13 @@ from sim.kernel.state.codes import NONE
 from sim.model.forms._initial_data import initial_rows
 from sim.model.steps.step import walk_steps
 from sim.model.steps.transaction import Transaction
+from sim.systems.stores.postgres import Postgres
 from sim.systems.stores.postgres._data.errors import DatabaseError, DeadlockDetected
 from sim.systems.stores.postgres._data.rows import Row, Timeline
 from sim.systems.stores.postgres._data.statements import READ_COMMITTED, ServerTransaction, Statement, index_name
+
+if TYPE_CHECKING:
+    from sim.systems.stores.postgres.patroni import Database
 
 CHECK_S, VACUUM_EVERY = 0.05, 32
 """How often a waiting statement checks that its request is alive, and after how many commits old versions go."""
@@ -79,8 +83,9 @@ class Query(NamedTuple):
 class PostgresData:
     """`has_key` says whether a row of the initial data belongs to this shard."""
 
-    def __init__(self, has_key: Callable[[str, Any], bool], cluster: Cluster, settings: Any) -> None:
+    def __init__(self, has_key: Callable[[str, object], bool], cluster: Cluster, settings: Postgres) -> None:
         self._cluster, self._env, self._settings = cluster, cluster.env, settings
+        self.hosts = cluster.instances_of(settings.name)
         self._unique = {name: table.unique or () for name, table in (settings.tables or {}).items()}
         self._timelines = {NONE: Timeline(self._initial_rows(partial(has_key, settings.name)), {})}
         self._delayed = deque[tuple[float, int, int]]()
@@ -101,8 +106,10 @@ class PostgresData:
     def load(self) -> None:
         """The first timeline already has the initial rows."""
 
-    def _initial_rows(self, has_key: Callable[[Any], bool]) -> dict[str, dict[Any, Row]]:
-        tables = {name: table.initial_rows() for name, table in (self._settings.tables or {}).items()}
+    def _initial_rows(self, has_key: Callable[[object], bool]) -> dict[str, dict[Any, Row]]:
+        tables: dict[str, dict[Any, Row]] = {
+            name: table.initial_rows() for name, table in (self._settings.tables or {}).items()
+        }
         for name, key, row in initial_rows(self._settings.data or {}):
             tables.setdefault(name, {})[key] = row
         tables = {name: {key: row for key, row in rows.items() if has_key(key)} for name, rows in tables.items()}
@@ -160,7 +167,8 @@ class PostgresData:
             delivery.fail(CallError("the connection is closed", is_definite=True))
 
     def _begin(self, delivery: Delivery, rows: Timeline, level: str) -> ServerTransaction:
-        locks = self._cluster.component(self._settings.name).transactions._server(delivery.host).locks
+        database: Database = self._cluster.component(self._settings.name)
+        locks = database.transactions._server(delivery.host).locks
         return ServerTransaction(rows, locks, level, LockOwner(delivery.caller), self._unique)
 
     def _connect(self, delivery: Delivery, session: Session, rows: Timeline) -> None:

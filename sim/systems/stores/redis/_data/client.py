@@ -6,16 +6,18 @@ from collections.abc import Awaitable, Callable, Generator, Iterator, Mapping, S
 from functools import cache, partial
 from inspect import isawaitable, iscoroutinefunction, signature
 from operator import methodcaller
-from typing import Any, Self
+from typing import TYPE_CHECKING, Any, Self
 
 from sim.core.errors import DsimError
 from sim.engine._processes.commands import Command
 from sim.engine._processes.host import Life
-from sim.systems._data.client import StoreConnection, encode
-from sim.systems.stores.redis._data.commands import Commands
+from sim.systems._data.client import Encodable, StoreConnection, encode
+from sim.systems.stores.redis import RedisCache
+from sim.systems.stores.redis._data.commands import Commands, Script
 from sim.systems.stores.redis._data.errors import ErrorReply, ResponseError, WatchError, redis_error
 from sim.systems.stores.redis._data.keyspace import hash_slot, listed
 from sim.systems.stores.redis._data.lock import RedisLock
+from sim.systems.stores.redis._data.methods import CommandMethods
 from sim.systems.stores.redis._data.server import Batch, Operation, RedisData, Watch
 from sim.systems.stores.redis._data.strings import ACCESS, GROWS, READS, refuse
 
@@ -55,21 +57,19 @@ def _result(reply: Any) -> Any:
     return redis_error(ResponseError, reply.text) if type(reply) is ErrorReply else reply
 
 
-class Redis:
+class Redis(CommandMethods):
     """A client of a Redis store. Each command is a coroutine, as in `await client.set("a", 1, ex=60)`."""
 
     def __init__(self, life: Life, store: str) -> None:
-        self._connection = StoreConnection(life, store, "redis", RedisData)
+        self._connection = StoreConnection(life, store, RedisCache, RedisData)
 
-    def __getattr__(self, command: str) -> Callable[..., Awaitable[Any]]:
-        if command not in ACCESS:
+    if not TYPE_CHECKING:  # type checkers would accept every misspelled name
+
+        def __getattr__(self, command):
             refuse(command)
 
-        async def send(*args: Any, **kwargs: Any) -> Any:
-            return await self._run(_operation(command, args, kwargs))
-
-        vars(self)[command] = send
-        return send
+    async def _execute(self, command: str, args: Sequence[object], kwargs: Mapping[str, object]) -> Any:
+        return await self._run(_operation(command, args, kwargs))
 
     def pipeline(self, transaction: bool = True) -> Pipeline:
         """Return a buffer of commands that are sent together, by default in MULTI and EXEC."""
@@ -108,11 +108,14 @@ class Redis:
     ) -> RedisLock:
         """Return a lock that expires after `timeout` seconds. Use it with `async with`, or `acquire` and `release`."""
         if self._connection.settings.shards > 1:
-            data: Any = self._connection.life.network.commands.stores[self._connection.store]
+            data = self._connection.life.network.commands.stores[self._connection.store]
+            assert isinstance(data, RedisData)
             data.warn_about_step_locks()
         return RedisLock(self, name, timeout, sleep, blocking, blocking_timeout)
 
-    async def _run_script(self, script: Any, access: int, keys: Sequence[Any] = (), args: Sequence[Any] = ()) -> Any:
+    async def _run_script(
+        self, script: Script, access: int, keys: Sequence[Encodable] = (), args: Sequence[Encodable] = ()
+    ) -> Any:
         names, values, label = list(map(encode, keys)), list(map(encode, args)), getattr(script, "__name__", "script")
         return await self._run(
             Operation(label, lambda redis: script(redis, names[:], values[:]), access, names, (*names, *values))
@@ -124,7 +127,7 @@ class Redis:
             raise _result(reply)
         return reply
 
-    def _send(self, label: str, shown: tuple[Any, ...], batch: Batch) -> Awaitable[Any]:
+    def _send(self, label: str, shown: tuple[object, ...], batch: Batch) -> Awaitable[Any]:
         connection, names = self._connection, [name for one in batch.operations for name in one.keys]
         if batch.watch:
             names += *batch.watched, *batch.watch.existed
@@ -150,7 +153,9 @@ class Pipeline:
         self._is_in_multi = False
 
     def __getattr__(self, command: str) -> Callable[..., Any]:
-        at_once = self._client.__getattr__(command)
+        if command not in ACCESS:
+            refuse(command)
+        at_once = getattr(self._client, command)
 
         def queue(*args: Any, **kwargs: Any) -> Any:
             if self._watch and not self._is_in_multi:

@@ -5,14 +5,14 @@ from __future__ import annotations
 import builtins
 import math
 from collections import deque
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from itertools import islice
 from typing import Any
 
 from sim.core.errors import DsimError
-from sim.systems._data.client import encode
+from sim.systems._data.client import Encodable, encode
 from sim.systems.stores.redis._data.errors import ResponseError
-from sim.systems.stores.redis._data.keyspace import added, inclusive, integer, listed, real
+from sim.systems.stores.redis._data.keyspace import Names, added, inclusive, integer, listed, real
 from sim.systems.stores.redis._data.strings import GROWS, READS, SHRINKS, StringCommands, command, require_some
 
 Scored = list[tuple[str, float]]
@@ -21,7 +21,7 @@ Scored = list[tuple[str, float]]
 class SortedMembers(set[str]):
     """A set that iterates in sorted order, so that a run does not depend on Python's hash seed."""
 
-    def __iter__(self) -> Any:
+    def __iter__(self) -> Iterator[str]:
         return iter(sorted(super().__iter__()))
 
     def __repr__(self) -> str:
@@ -35,7 +35,7 @@ class SortedMembers(set[str]):
 class Commands(StringCommands):
     """All commands, which run at once. A script gets this object."""
 
-    def _remove(self, name: str, kind: str, members: Sequence[Any]) -> int:
+    def _remove(self, name: str, kind: str, members: Sequence[Encodable]) -> int:
         entry = self._entry(name, kind)
         found = [member for member in dict.fromkeys(map(encode, members)) if member in entry.value]
         for member in found:
@@ -46,11 +46,12 @@ class Commands(StringCommands):
     # Hashes
 
     @command(READS)
-    def hget(self, name: str, key: str) -> Any:
-        return self._entry(name, "hash").value.get(encode(key))
+    def hget(self, name: str, key: str) -> str | None:
+        value: str | None = self._entry(name, "hash").value.get(encode(key))
+        return value
 
     @command(READS)
-    def hmget(self, name: str, keys: Any, *args: str) -> list[str | None]:
+    def hmget(self, name: str, keys: Names, *args: str) -> list[str | None]:
         return list(map(self._entry(name, "hash").value.get, listed(keys, args)))
 
     @command(READS)
@@ -74,7 +75,13 @@ class Commands(StringCommands):
         return self.hget(name, key) is not None
 
     @command(GROWS)
-    def hset(self, name: str, key: Any = None, value: Any = None, mapping: Mapping[Any, Any] | None = None) -> int:
+    def hset(
+        self,
+        name: str,
+        key: Encodable | None = None,
+        value: Encodable | None = None,
+        mapping: Mapping[Any, Any] | None = None,
+    ) -> int:
         pairs = [*([] if key is None else [(key, value)]), *(mapping or {}).items()]
         require_some("hset", pairs)
         before = len((entry := self._entry(name, "hash")).value)
@@ -83,7 +90,7 @@ class Commands(StringCommands):
         return len(entry.value) - before
 
     @command(GROWS)
-    def hsetnx(self, name: str, key: str, value: Any) -> int:
+    def hsetnx(self, name: str, key: str, value: Encodable) -> int:
         return 0 if self.hexists(name, key) else self.hset(name, key, value)
 
     @command(GROWS)
@@ -100,7 +107,7 @@ class Commands(StringCommands):
 
     # Lists
 
-    def _push(self, name: str, values: Sequence[Any], is_left: bool) -> int:
+    def _push(self, name: str, values: Sequence[Encodable], is_left: bool) -> int:
         require_some("lpush" if is_left else "rpush", values)
         entry = self._entry(name, "list")
         (entry.value.extendleft if is_left else entry.value.extend)(map(encode, values))
@@ -116,11 +123,11 @@ class Commands(StringCommands):
         return taken[0] if count is None else taken
 
     @command(GROWS)
-    def lpush(self, name: str, *values: Any) -> int:
+    def lpush(self, name: str, *values: Encodable) -> int:
         return self._push(name, values, is_left=True)
 
     @command(GROWS)
-    def rpush(self, name: str, *values: Any) -> int:
+    def rpush(self, name: str, *values: Encodable) -> int:
         return self._push(name, values, is_left=False)
 
     @command(SHRINKS)
@@ -148,7 +155,7 @@ class Commands(StringCommands):
         return len(self._entry(name, "list").value)
 
     @command(READS)
-    def lindex(self, name: str, index: int) -> Any:
+    def lindex(self, name: str, index: int) -> str | None:
         items = self._entry(name, "list").value
         return items[integer(index)] if items and -len(items) <= integer(index) < len(items) else None
 
@@ -166,7 +173,7 @@ class Commands(StringCommands):
         return True
 
     @command(SHRINKS)
-    def lrem(self, name: str, count: int, value: Any) -> int:
+    def lrem(self, name: str, count: int, value: Encodable) -> int:
         count, value, entry = integer(count), encode(value), self._entry(name, "list")
         found = [index for index, item in enumerate(entry.value) if item == value]
         found = found[count:] if count <= 0 else found[:count]
@@ -178,7 +185,7 @@ class Commands(StringCommands):
     # Sets
 
     @command(GROWS)
-    def sadd(self, name: str, *values: Any) -> int:
+    def sadd(self, name: str, *values: Encodable) -> int:
         require_some("sadd", values)
         before = len((entry := self._entry(name, "set")).value)
         entry.value.update(dict.fromkeys(map(encode, values)))
@@ -186,7 +193,7 @@ class Commands(StringCommands):
         return len(entry.value) - before
 
     @command(SHRINKS)
-    def srem(self, name: str, *values: Any) -> int:
+    def srem(self, name: str, *values: Encodable) -> int:
         require_some("srem", values)
         return self._remove(name, "set", values)
 
@@ -195,7 +202,7 @@ class Commands(StringCommands):
         return SortedMembers(self._entry(name, "set").value)
 
     @command(READS)
-    def sismember(self, name: str, value: Any) -> int:
+    def sismember(self, name: str, value: Encodable) -> int:
         return int(encode(value) in self._entry(name, "set").value)
 
     @command(READS)
@@ -203,15 +210,15 @@ class Commands(StringCommands):
         return len(self._entry(name, "set").value)
 
     @command(READS)
-    def sinter(self, keys: Any, *args: str) -> builtins.set[str]:
+    def sinter(self, keys: Names, *args: str) -> builtins.set[str]:
         return SortedMembers(set.intersection(*map(self.smembers, listed(keys, args))))
 
     @command(READS)
-    def sunion(self, keys: Any, *args: str) -> builtins.set[str]:
+    def sunion(self, keys: Names, *args: str) -> builtins.set[str]:
         return SortedMembers(set.union(*map(self.smembers, listed(keys, args))))
 
     @command(READS)
-    def sdiff(self, keys: Any, *args: str) -> builtins.set[str]:
+    def sdiff(self, keys: Names, *args: str) -> builtins.set[str]:
         return SortedMembers(set.difference(*map(self.smembers, listed(keys, args))))
 
     # Sorted sets
@@ -243,19 +250,19 @@ class Commands(StringCommands):
         return changed if ch else len(entry.value) - before
 
     @command(GROWS)
-    def zincrby(self, name: str, amount: float, value: Any) -> float:
+    def zincrby(self, name: str, amount: float, value: Encodable) -> float:
         if math.isnan(score := real(amount) + (self.zscore(name, value) or 0.0)):
             raise ResponseError("resulting score is not a number (NaN)")
         self.zadd(name, {value: score})
         return score
 
     @command(SHRINKS)
-    def zrem(self, name: str, *values: Any) -> int:
+    def zrem(self, name: str, *values: Encodable) -> int:
         require_some("zrem", values)
         return self._remove(name, "zset", values)
 
     @command(SHRINKS)
-    def zremrangebyscore(self, name: str, min: Any, max: Any) -> int:
+    def zremrangebyscore(self, name: str, min: Encodable, max: Encodable) -> int:
         return self._remove(name, "zset", self.zrangebyscore(name, min, max))
 
     @command(SHRINKS)
@@ -276,7 +283,7 @@ class Commands(StringCommands):
         return taken
 
     @command(READS)
-    def zscore(self, name: str, value: Any) -> float | None:
+    def zscore(self, name: str, value: Encodable) -> float | None:
         score: float | None = self._entry(name, "zset").value.get(encode(value))
         return score
 
@@ -285,15 +292,15 @@ class Commands(StringCommands):
         return len(self._entry(name, "zset").value)
 
     @command(READS)
-    def zcount(self, name: str, min: Any, max: Any) -> int:
+    def zcount(self, name: str, min: Encodable, max: Encodable) -> int:
         return len(self.zrangebyscore(name, min, max))
 
     @command(READS)
-    def zrank(self, name: str, value: Any) -> int | None:
+    def zrank(self, name: str, value: Encodable) -> int | None:
         return None if self.zscore(name, value) is None else self.zrange(name, 0, -1).index(encode(value))
 
     @command(READS)
-    def zrevrank(self, name: str, value: Any) -> int | None:
+    def zrevrank(self, name: str, value: Encodable) -> int | None:
         return None if (rank := self.zrank(name, value)) is None else self.zcard(name) - 1 - rank
 
     @command(READS)
@@ -307,7 +314,13 @@ class Commands(StringCommands):
 
     @command(READS)
     def zrangebyscore(
-        self, name: str, min: Any, max: Any, start: int | None = None, num: int | None = None, withscores: bool = False
+        self,
+        name: str,
+        min: Encodable,
+        max: Encodable,
+        start: int | None = None,
+        num: int | None = None,
+        withscores: bool = False,
     ) -> list[Any]:
         if (start is None) != (num is None):
             raise DsimError("zrangebyscore takes start and num together")
@@ -329,7 +342,11 @@ def _members(pairs: Scored, with_scores: bool) -> list[Any]:
     return list(pairs) if with_scores else [member for member, _ in pairs]
 
 
-def _score_bound(bound: Any, inwards: float) -> float:
+def _score_bound(bound: Encodable, inwards: float) -> float:
     """Return a bound as an inclusive one. `(5` excludes 5."""
     score = real((text := encode(bound)).removeprefix("("), "min or max is not a float")
     return math.nextafter(score, inwards) if text.startswith("(") else score
+
+
+Script = Callable[[Commands, list[str], list[str]], object]
+"""A function of the commands, the keys and the arguments, which a server runs atomically."""

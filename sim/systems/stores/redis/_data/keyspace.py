@@ -11,12 +11,14 @@ from datetime import timedelta
 from typing import Any, Protocol
 
 from sim.model.balancing.hash_slots import SLOTS
-from sim.systems._data.client import encode
+from sim.systems._data.client import Encodable, encode
 from sim.systems.stores.redis._data.errors import ResponseError
 
 INTEGER, INT64 = re.compile(r"0|-?[1-9][0-9]{0,18}"), range(-(1 << 63), 1 << 63)
 MEMBER_BYTES = 16
 """The assumed overhead of each member of a collection."""
+Names = str | bytes | int | Iterable[Encodable]
+"""One key or field, or several."""
 
 
 @dataclass(slots=True)
@@ -49,7 +51,7 @@ class Keyspace(Protocol):
     def names(self) -> Iterable[str]: ...
 
 
-def integer(value: Any, error: str = "value is not an integer or out of range") -> int:
+def integer(value: Encodable, error: str = "value is not an integer or out of range") -> int:
     if not INTEGER.fullmatch(text := encode(value)) or int(text) not in INT64:
         raise ResponseError(error)
     return int(text)
@@ -61,7 +63,7 @@ def added(number: int, amount: int) -> int:
     return number + amount
 
 
-def real(value: Any, error: str = "value is not a valid float") -> float:
+def real(value: Encodable, error: str = "value is not a valid float") -> float:
     text = encode(value)
     try:
         number = math.nan if text != text.strip() or "_" in text else float(text)
@@ -83,7 +85,7 @@ def inclusive(start: int, end: int, length: int) -> slice:
     return slice(max(first, 0), max(last + 1, 0))
 
 
-def listed(first: Any, others: Iterable[Any]) -> list[str]:
+def listed(first: Names, others: Iterable[Encodable]) -> list[str]:
     """Return the names that a command takes as one list or as separate arguments."""
     return [encode(name) for name in (*([first] if isinstance(first, str | bytes | int) else first), *others)]
 

@@ -5,17 +5,21 @@ from __future__ import annotations
 import asyncio
 import math
 from dataclasses import dataclass
-from typing import Any, Self
+from typing import TYPE_CHECKING, Self
 
+from sim.systems.stores.redis._data.commands import Commands, Script
 from sim.systems.stores.redis._data.errors import LockError, LockNotOwnedError, redis_error
 from sim.systems.stores.redis._data.strings import SHRINKS
 
+if TYPE_CHECKING:
+    from sim.systems.stores.redis._data.client import Redis
 
-def release_lock(redis: Any, keys: list[str], args: list[str]) -> bool:
+
+def release_lock(redis: Commands, keys: list[str], args: list[str]) -> bool:
     return bool(redis.get(keys[0]) == args[0] and redis.delete(keys[0]))
 
 
-def extend_lock(redis: Any, keys: list[str], args: list[str]) -> bool:
+def extend_lock(redis: Commands, keys: list[str], args: list[str]) -> bool:
     token, more_ms, replaces = args
     if redis.get(keys[0]) != token or (left_ms := redis.pttl(keys[0])) < 0:
         return False
@@ -24,7 +28,7 @@ def extend_lock(redis: Any, keys: list[str], args: list[str]) -> bool:
 
 @dataclass(eq=False)
 class RedisLock:
-    _client: Any
+    _client: Redis
     name: str
     timeout: float | None
     sleep: float
@@ -75,7 +79,7 @@ class RedisLock:
     async def reacquire(self) -> bool:
         return await self.extend(self.timeout or 0.0, replace_ttl=True)
 
-    async def _as_owner(self, verb: str, script: Any, token: str | None, *args: int) -> None:
+    async def _as_owner(self, verb: str, script: Script, token: str | None, *args: int) -> None:
         if token is None:
             raise redis_error(LockError, f"Cannot {verb} an unlocked lock")
         if not await self._client._run_script(script, SHRINKS, [self.name], [token, *args]):

@@ -12,7 +12,7 @@ from typing import Any, NamedTuple
 from weakref import WeakKeyDictionary
 
 from sim.core.errors import DsimError
-from sim.engine._processes.commands import Delivery
+from sim.engine._processes.commands import Delivery, StoreCommands
 from sim.engine._processes.messages import CallError
 from sim.engine.cluster import Cluster
 from sim.engine.observed._processes import COMPONENT, WARNING
@@ -20,12 +20,14 @@ from sim.kernel.rpc.hooked import compiled_hook_addresses
 from sim.model.forms._initial_data import initial_values
 from sim.systems._data.client import entry_key
 from sim.systems.registries.locks import lock_user_instances
+from sim.systems.stores.redis import RedisCache
 from sim.systems.stores.redis import _entries as table
 from sim.systems.stores.redis._data.commands import Commands
 from sim.systems.stores.redis._data.errors import ErrorReply, ResponseError
 from sim.systems.stores.redis._data.keyspace import Entry, hash_slot
 from sim.systems.stores.redis._data.strings import GROWS, READS
-from sim.systems.stores.redis.deployment import _shard_of
+from sim.systems.stores.redis.data import DatasetSnapshot
+from sim.systems.stores.redis.deployment import RedisStoreDeployment, _shard_of
 
 FEWEST_SWEPT = 1024
 
@@ -37,7 +39,7 @@ class Operation(NamedTuple):
     run: Callable[[Commands], Any]
     access: int
     keys: Sequence[str]
-    shown: tuple[Any, ...]
+    shown: tuple[object, ...]
 
 
 @dataclass(eq=False)
@@ -61,7 +63,7 @@ class Batch(NamedTuple):
     """Whether the reply is that of its only operation, instead of a list."""
 
 
-def _initial_entry(value: Any) -> Entry:
+def _initial_entry(value: str | list[str] | dict[str, str]) -> Entry:
     if isinstance(value, str):
         return Entry("string", value)
     return Entry("list", deque(value)) if isinstance(value, list) else Entry("hash", dict(value))
@@ -75,18 +77,19 @@ class RedisData:
     _step_locks: dict[str, tuple[str, float]]
     """The keys of `lock` steps, each with its value and its expiry."""
 
-    def __init__(self, cluster: Cluster, settings: Any) -> None:
+    def __init__(self, cluster: Cluster, settings: RedisCache) -> None:
         self._cluster, self._settings, self._commands = cluster, settings, Commands(self)
+        self.hosts = cluster.instances_of(settings.name)
         self._hook = compiled_hook_addresses(table.EntryHook)["enter"]
         self._watches = WeakKeyDictionary[Watch, None]()
         self._only_server: dict[str, Entry] = {}
         self._sweep_at = dict.fromkeys(settings.hosts, FEWEST_SWEPT)
         self._has_written = self._has_warned = False
-        self._stores = cluster.components["processes"].network.commands
+        self._stores: StoreCommands = cluster.components["processes"].network.commands
 
     @cached_property
-    def _model(self) -> Any:
-        model = self._cluster.component(self._settings.name)
+    def _model(self) -> RedisStoreDeployment:
+        model: RedisStoreDeployment = self._cluster.component(self._settings.name)
         model.locks._value_at = self.value_at
         return model
 
@@ -112,7 +115,7 @@ class RedisData:
             return int(self._stores.call_hook_at(host, self._hook, entry_key(name), size_bytes, inf, operation))
 
         hosts, shards = self._settings.hosts, self._settings.shards
-        for name, value in initial_values(self._settings.data).items():
+        for name, value in initial_values(self._settings.data or {}).items():
             host = hosts[_shard_of(hash_slot(name), shards)]
             entry = self.names_at(host)[name] = _initial_entry(value)
             if not ask(host, table.PUT, name, entry.size_bytes) or ask(host, table.CHECK_MEMORY):
@@ -125,7 +128,7 @@ class RedisData:
             self._cluster.record(COMPONENT, WARNING, text, "Take each lock only in steps, or only in processes")
         self._has_warned = True
 
-    def _source(self, host: str) -> tuple[str, Any]:
+    def _source(self, host: str) -> tuple[str, DatasetSnapshot | None]:
         """Return the server whose table has the keys of a server, and the snapshot of a replica that is out of sync."""
         server = self._model.servers.get(host)
         return (host, None) if server is None or server.is_primary else (server.primary.host, server.copy)

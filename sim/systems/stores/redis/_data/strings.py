@@ -14,9 +14,9 @@ from typing import Any, NoReturn, TypeVar
 
 from sim.core.errors import DsimError
 from sim.model.forms import suggestion
-from sim.systems._data.client import UnsupportedCommandError, encode
+from sim.systems._data.client import Encodable, UnsupportedCommandError, encode
 from sim.systems.stores.redis._data.errors import ResponseError
-from sim.systems.stores.redis._data.keyspace import Entry, Keyspace, added, integer, listed, seconds
+from sim.systems.stores.redis._data.keyspace import Entry, Keyspace, Names, added, integer, listed, seconds
 
 READS, SHRINKS, GROWS = range(3)
 ACCESS: dict[str, int] = {}
@@ -37,7 +37,7 @@ def refuse(name: str) -> NoReturn:
     raise UnsupportedCommandError(f"the Redis command {name} is not supported{suggestion(name, ACCESS)}")
 
 
-def require_some(name: str, arguments: Any) -> None:
+def require_some(name: str, arguments: object) -> None:
     if not arguments:
         raise ResponseError(f"wrong number of arguments for '{name}' command")
 
@@ -49,7 +49,7 @@ class StringCommands:
     def __getattr__(self, name: str) -> Any:
         refuse(name)
 
-    def _entry(self, name: Any, kind: str) -> Entry:
+    def _entry(self, name: Encodable, kind: str) -> Entry:
         """Return a key's entry, or a new one without a value that is not yet saved."""
         if (entry := self._keys.find(encode(name))) is None:
             return Entry(kind, None if kind == "string" else deque() if kind == "list" else {})
@@ -57,7 +57,7 @@ class StringCommands:
             raise ResponseError("WRONGTYPE Operation against a key holding the wrong kind of value")
         return entry
 
-    def _save(self, name: Any, entry: Entry, is_changed: object = True) -> None:
+    def _save(self, name: Encodable, entry: Entry, is_changed: object = True) -> None:
         if is_changed:
             self._keys.save(encode(name), entry if entry.value or entry.kind == "string" else None)
 
@@ -138,11 +138,12 @@ class StringCommands:
     # Strings
 
     @command(READS)
-    def get(self, name: str) -> Any:
-        return self._entry(name, "string").value
+    def get(self, name: str) -> str | None:
+        value: str | None = self._entry(name, "string").value
+        return value
 
     @command(READS)
-    def mget(self, keys: Any, *args: str) -> list[str | None]:
+    def mget(self, keys: Names, *args: str) -> list[str | None]:
         entries = map(self._keys.find, listed(keys, args))
         return [entry.value if entry and entry.kind == "string" else None for entry in entries]
 
@@ -154,7 +155,7 @@ class StringCommands:
     def set(
         self,
         name: str,
-        value: Any,
+        value: Encodable,
         ex: Time | None = None,
         px: Time | None = None,
         nx: bool = False,
@@ -174,33 +175,33 @@ class StringCommands:
         return before if get else True
 
     @command(GROWS)
-    def setnx(self, name: str, value: Any) -> bool:
+    def setnx(self, name: str, value: Encodable) -> bool:
         return bool(self.set(name, value, nx=True))
 
     @command(GROWS)
-    def setex(self, name: str, time: Time, value: Any) -> bool:
+    def setex(self, name: str, time: Time, value: Encodable) -> bool:
         self._save(name, Entry("string", encode(value), self._expiry_s(time, 1, "setex")))
         return True
 
     @command(GROWS)
-    def mset(self, mapping: Mapping[str, Any]) -> bool:
+    def mset(self, mapping: Mapping[str, Encodable]) -> bool:
         require_some("mset", mapping)
         for name, value in mapping.items():
             self.set(name, value)
         return True
 
     @command(GROWS)
-    def getset(self, name: str, value: Any) -> Any:
+    def getset(self, name: str, value: Encodable) -> Any:
         return self.set(name, value, get=True)
 
     @command(SHRINKS)
-    def getdel(self, name: str) -> Any:
+    def getdel(self, name: str) -> str | None:
         value = self.get(name)
         self.delete(name)
         return value
 
     @command(GROWS)
-    def append(self, key: str, value: Any) -> int:
+    def append(self, key: str, value: Encodable) -> int:
         self.set(key, (self.get(key) or "") + encode(value), keepttl=True)
         return self.strlen(key)
 
