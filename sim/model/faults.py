@@ -79,6 +79,16 @@ class Fault(ABC):
         return (self.target,) if self.target_kind == "instance" else ()
 
     @property
+    def _services(self) -> tuple[str, ...]:
+        """Names of the services, stores and registries that the fault targets without naming an instance."""
+        return (self.target,) if self.target_kind == "service" else ()
+
+    @property
+    def _drained_nodes(self) -> tuple[str, ...]:
+        """Names of the nodes from which the fault evicts instances."""
+        return ()
+
+    @property
     def kills(self) -> bool:
         """Whether the targeted nodes and instances are dead during the fault."""
         return False

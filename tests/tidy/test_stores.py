@@ -1,4 +1,4 @@
-"""A store is one folder: no code outside it knows its name, except the clients that processes use."""
+"""A store is one folder: no code outside it knows its name, except where processes get their clients."""
 
 from __future__ import annotations
 
@@ -17,9 +17,13 @@ ALSO = {"postgres": ("postgresql", "patroni", "wal"), "rabbitmq": ("rabbit",)}
 """Other words that give a store away."""
 MAY_NAME = {"sim.core.moved", "sim.systems.registries", "sim.systems.registries.redis"}
 """The old names of modules; and the registry `redis`, which is another kind with a folder of its own."""
-CLIENTS = "sim.data.", "sim.systems._data.", "sim.systems._python.process."
+CLIENTS = "sim.data.", "sim.systems._python.process."
 MAELSTROM = "sim.systems._maelstrom.", "sim.ui.cli._maelstrom."
 """Maelstrom has a workload named kafka, which does not use the store."""
+OWN_FOLDERS = tuple(f"sim.systems.{package}.{kind}." for package in ("stores", "registries") for kind in STORES)
+MAY_DECIDE = *OWN_FOLDERS, "sim.importers.", "sim._legacy.", "sim.scenario._builder.types.", *MAELSTROM
+"""Besides the stores: what translates real products into scenario keys, and what is generated from the stores."""
+AUXILIARY_SUFFIX = re.compile(r"-(agent|cache|controller|data|dcs|node|pgbouncer|prober|resolver|sentinel)-?")
 
 
 def _is_prose(node: ast.AST) -> TypeGuard[ast.Expr]:
@@ -56,6 +60,43 @@ def test_no_code_outside_its_folder_names_a_store() -> None:
 )
 def test_the_check_detects_a_store_name(code: str) -> None:
     assert "redis" in words_in(ast.parse(code))
+
+
+def decisions_in(tree: ast.AST) -> Iterator[str]:
+    """Yield each kind of store that is compared, matched or listed, and each suffix of an auxiliary service."""
+    for node in all_nodes(tree):
+        match node:
+            case ast.Compare(left, _, others):
+                candidates = [left, *others]
+            case ast.Tuple(items) | ast.List(items) | ast.Set(items) | ast.Dict(items):
+                candidates = items
+            case ast.MatchValue(value) | ast.Subscript(_, value):
+                candidates = [value]
+            case ast.Constant(str(text)) if AUXILIARY_SUFFIX.fullmatch(text):
+                candidates = []
+                yield text
+            case _:
+                candidates = []
+        yield from (one.value for one in candidates if isinstance(one, ast.Constant) and one.value in STORES)
+
+
+def test_no_shared_code_decides_by_the_kind_or_the_name_of_a_store() -> None:
+    """It also covers etcd and Consul, which advice and examples may name."""
+    mention = re.compile(f"""["']({"|".join(STORES)})["']|{AUXILIARY_SUFFIX.pattern}["']""")
+    hits = [
+        f"{module} decides by {word!r}; let the store declare that fact"
+        for module, path in modules().items()
+        if not f"{module}.".startswith(MAY_DECIDE) and mention.search(path.read_text())
+        for word in sorted(set(decisions_in(tree_of(path))))
+    ]
+    assert not hits, "\n".join(hits)
+
+
+@pytest.mark.parametrize(
+    "code", ["kind == 'etcd'", "kind in ('a', 'etcd')", "{'consul': 1}", "name.endswith('-sentinel')", "f'{name}-dcs'"]
+)
+def test_the_check_detects_a_decision(code: str) -> None:
+    assert len(list(decisions_in(ast.parse(code)))) == 1
 
 
 def test_each_folder_is_the_store_of_its_name() -> None:

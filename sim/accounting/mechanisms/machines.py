@@ -31,6 +31,7 @@ from sim.core.units import ascii_duration, format_size, plain_number
 from sim.engine.observed.recovery import OUT_OF_MEMORY
 from sim.model import EventLoop, Threads
 from sim.model.steps.cpu import Cpu
+from sim.systems._sharding.router import maps_by_shard
 
 DEMAND_KEYS = ("read_cpu", "write_cpu", "cpu", "command", "batch_cpu")
 """The parameters in which stores declare their CPU time."""
@@ -65,7 +66,10 @@ def _more_cpu(account: Account, name: str) -> Iterator[Relaxation]:
         for group, nodes, _ in account.node_groups():
             if first.node in nodes and first.cores > 1:
                 yield _larger_nodes(account, group, first.node)
-        for store in (store for store in account.form.stores if f"{name}-".startswith(f"{store}-")):
+        auxiliary, shard_maps = account.model._auxiliaries.get(name), maps_by_shard(account.model)
+        owner = auxiliary.owner if auxiliary else name
+        sharded = shard_maps[owner].name if owner in shard_maps else None
+        for store in (store for store in account.form.stores if store in (owner, sharded)):
             yield from faster_store(account, store, DEMAND_KEYS, "CPU time")
         return
     if account.cpu[name] >= CLEARLY_BUSY:  # more instances would also relax their pools, locks and limits

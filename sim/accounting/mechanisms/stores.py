@@ -174,8 +174,7 @@ def replication(account: Account) -> Iterator[Resource]:
 @mechanism("slow failover", "protection", keys=_store_keys([*FAILOVER_TIMERS, "replicas"]) + " service.leader_elected")
 def failovers(account: Account) -> Iterator[Resource]:
     for name, store in account.stores():
-        unused = "down_after" if getattr(store, "shards", 1) > 1 else "node_timeout"
-        _, shorter = shorter_timers(store, [key for key in FAILOVER_TIMERS if key != unused], 0.25)
+        _, shorter = shorter_timers(store, [key for key in FAILOVER_TIMERS if key not in store._unused_timers], 0.25)
         shorter |= {"raft_multiplier": 1} if getattr(store, "raft_multiplier", 1) > 1 else {}
         if not shorter or name not in account.services or not account.runs[0].faults:
             continue

@@ -13,6 +13,7 @@ from sim.engine.observed.recovery import OUT_OF_MEMORY
 from sim.engine.observed.run import Run
 from sim.experiment._state_changes.kinds import FAULT, KINDS, OF_CLIENT, OF_GROUP
 from sim.model import Fault, Model
+from sim.systems._sharding.router import shard_maps
 
 SEVERE = ("down", "paused", "cut", "drained", "restarted", "gracefully restarted")
 """The conditions of faults that stop or cut off their target."""
@@ -63,6 +64,13 @@ class CausalLog:
             groups = {f"source:{source.name}", *(group.name for group in source.client_groups)}
             self.owner |= dict.fromkeys(groups, source.name)
             self.members.setdefault(source.name, frozenset(groups))
+        self.auxiliaries = model._auxiliaries
+        self._parts = defaultdict[str, list[str]](list)
+        """The shards and the auxiliary services of each service, store or registry."""
+        for shard_map in shard_maps(model):
+            self._parts[shard_map.name] += shard_map.shards
+        for auxiliary in self.auxiliaries.values():
+            self._parts[auxiliary.owner].append(auxiliary.name)
         self._caching = {cache.store or cache.client for cache in outline.caches}
         self.events = sorted([*self._episodes(), *self._state_changes()], key=lambda event: event.time_s)
         self._link()
@@ -72,9 +80,8 @@ class CausalLog:
                 cause.effects_until_s = max(cause.effects_until_s, event.until_s)
 
     def group(self, name: str) -> frozenset[str]:
-        """Return the instances of a service or store, with its helpers such as sentinels."""
-        own = (names for service, names in self.members.items() if f"{service}-".startswith(f"{name}-"))
-        return frozenset[str]().union(*own)
+        """Return the instances of a service or store, with those of its shards and its auxiliary services."""
+        return self.members.get(name, frozenset()).union(*map(self.group, self._parts.get(name, ())))
 
     def touches(self, event: Event, hosts: Collection[str], peers: Collection[str]) -> bool:
         """Return whether an event concerns these hosts, or the messages between them and their peers."""
@@ -99,22 +106,23 @@ class CausalLog:
                 yield Event(start_s, FAULT, name, self.members.get(service, frozenset()), name, service, until_s=end_s)
 
     def _targets(self, fault: Fault) -> frozenset[str]:
-        nodes = {*fault.nodes, *(name for kind, name in fault.takes_down if kind == "node")}
-        drained = tuple(f"{word.rstrip(',')}-" for word in fault.target.split() if fault.condition == "drained")
-        nodes |= {node for node in self._nodes.values() if f"{node}-".startswith(drained)}
+        nodes = {*fault.nodes, *fault._drained_nodes, *(name for kind, name in fault.takes_down if kind == "node")}
         found = {*fault.instances, *(name for kind, name in fault.takes_down if kind == "instance")}
         found |= {name for name, node in self._nodes.items() if node in nodes}
-        return frozenset(found) or self.group(fault.target.rpartition(" ")[2])
+        return frozenset(found) or frozenset[str]().union(*map(self.group, fault._services))
 
     def _state_changes(self) -> Iterator[Event]:
         views: dict[tuple[str, str], set[str]] = {}
         for line in self.run.journal:
             if line.event == VIEW:
                 yield from self._view_changes(line, views)
-            elif line.event == "elected" and self.owner.get(line.subject, "").endswith("-sentinel"):
-                continue  # it only leads the failover
+            elif line.event == "elected" and self._has_internal_elections(self.owner.get(line.subject, "")):
+                continue  # the winner does not lead the store
             elif line.event in KINDS and line.time_s > 0.0 and (line.event, line.detail) != ("lost_writes", "0"):
                 yield self._event(line)
+
+    def _has_internal_elections(self, service: str) -> bool:
+        return service in self.auxiliaries and self.auxiliaries[service].has_internal_elections
 
     def _event(self, line: JournalEntry) -> Event:
         time_s, component, kind, subject, detail = line

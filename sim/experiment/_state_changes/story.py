@@ -19,6 +19,7 @@ from sim.model.steps.step import walk_steps
 from sim.scenario._calls.calls import iter_calls_with_policies
 from sim.scenario._resolution.discovery import declared_registries
 from sim.scenario._sections.document import ScenarioForm
+from sim.systems.base import System
 
 MOST_LINES, MOST_TRIGGERS = 8, 3
 VERBS = {
@@ -125,7 +126,8 @@ class Story:
         for cache in () if is_unreachable else self.log.outline.caches:
             if places & downstream_services(self.log.run, cache.service):
                 found.add(cache.store or cache.client)
-        return found | {f"{place}-dcs" for place in places}
+        auxiliaries = self.log.auxiliaries.values()
+        return found | {one.name for one in auxiliaries if one.explains_outages and one.owner in places}
 
     def _surroundings(self, paths: Collection[Sequence[str]]) -> set[str]:
         """Return the services on some paths, those that their ends call or depend on, and all registries."""
@@ -224,8 +226,7 @@ class Story:
         elif service and event.component == "kubelet":
             yield service.probes.get(event.detail, service.stop)
         elif store := self.form.stores.get(event.component):
-            is_cluster = "node_timeout" in store.parameters and getattr(store, "shards", 1) > 1
-            yield {"node_timeout": getattr(store, "node_timeout_s", None)} if is_cluster else store
+            yield store
         elif event.component in self.form.services:
             yield self.form.services[event.component].leader_elected
         elif event.kind != "unhealthy":  # a registry has several kinds of checks, and a service may set its own
@@ -239,6 +240,8 @@ def _inflected(template: str, count: int) -> str:
 
 
 def _value_text(owner: Any, key: str) -> str:
+    if isinstance(owner, System) and key in owner._unused_timers:
+        return ""
     value = owner.get(key) if isinstance(owner, Mapping) else getattr(owner, f"{key}_s", getattr(owner, key, None))
     if isinstance(value, float):
         return ascii_duration(value) if 0.0 < value < math.inf else ""

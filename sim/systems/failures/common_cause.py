@@ -52,6 +52,10 @@ class Together(Fault):
         return tuple(instance for part in self.parts for instance in part.instances)
 
     @property
+    def _services(self) -> tuple[str, ...]:
+        return tuple(service for part in self.parts for service in part._services)
+
+    @property
     def kills(self) -> bool:
         return self.parts[0].kills
 

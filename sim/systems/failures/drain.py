@@ -49,6 +49,10 @@ class Drain(Fault):
     def subject(self) -> str:
         return self.target
 
+    @property
+    def _drained_nodes(self) -> tuple[str, ...]:
+        return self.hosts
+
     def start(self, cluster: Cluster) -> Undo:
         cluster.env.process(DrainOperation(self, cluster).run())
         return lambda: None

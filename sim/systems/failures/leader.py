@@ -11,9 +11,14 @@ from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING
 
 from sim.model import Fault, Undo
+from sim.systems.failures.system import REGISTRY
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
+
+
+def _leader_description(cluster: str) -> str:
+    return f"the leader of {cluster}"
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,6 +34,12 @@ class AtLeader(Fault):
     @property
     def subject(self) -> str:
         return self.target
+
+    @property
+    def _services(self) -> tuple[str, ...]:
+        """`{leader: registry}` names no service. Callers go on with their last view while the registry elects another
+        leader, so in `Why` that election would only displace the fault that harmed them."""
+        return () if self.target == _leader_description(REGISTRY) else (self.component,)
 
     @property
     def kills(self) -> bool:

@@ -15,7 +15,7 @@ from sim.model.forms.names import VERTEX_SCHEMA, read_vertex
 from sim.model.forms.parameters import IDENTIFIER_SCHEMA
 from sim.model.forms.schemas import Schema, any_of, list_schema, one_key_schema, one_or_list_schema, shared_schema
 from sim.systems.failures.form import TargetsForm
-from sim.systems.failures.leader import AtLeader
+from sim.systems.failures.leader import AtLeader, _leader_description
 from sim.systems.failures.system import AREAS, GROUP_KINDS, FaultTargetIndex, Group, GroupName, LeaderName, TargetName
 
 MAX_GROUPS = 32
@@ -134,7 +134,7 @@ class MachinesForm(TargetsForm):
             member = members[0] if kind == "instance" else system.node_of[members[0]]
             part = self.made(kind, member, system, cause)
         when = self.when if part is None else part.when
-        return AtLeader(cause, cause, "several", f"the leader of {target.cluster}", when, component, part)
+        return AtLeader(cause, cause, "several", _leader_description(target.cluster), when, component, part)
 
     @abstractmethod
     def made(self, target_kind: TargetKind, target: str, system: FaultTargetIndex, cause: str) -> Fault:

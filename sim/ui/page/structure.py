@@ -150,7 +150,7 @@ def build_structure(model: Model) -> SystemLayout:
     calls = tuple(dict.fromkeys(_call_arrows(model)))
     columns = _service_columns(model, calls)
     place = {column.name: number for number, column in enumerate(columns)}
-    column_of = {service.name: place[_column_of(service, model.directories)[0]] for service in model.services}
+    column_of = {service: place[column] for service, (column, _) in _columns_of_services(model).items()}
     rows = list(_group_into_rows(_occupied_machines(model, column_of)))
     return SystemLayout(
         model.run.duration_s,
@@ -181,28 +181,30 @@ def _call_arrows(model: Model) -> Iterator[CallArrow]:
 
 def _service_columns(model: Model, calls: Sequence[CallArrow]) -> tuple[ServiceColumn, ...]:
     depth = _call_depths(model, calls)
-    kinds: dict[str, Kind] = {}
-    for service in model.services:
-        name, kind = _column_of(service, model.directories)
-        kinds.setdefault(name, kind)
+    columns = _columns_of_services(model)
+    kinds = dict(columns.values())
     helpers: dict[str, list[str]] = {name: [] for name in kinds}
     for service in model.services:
         if service.name not in kinds:
-            helpers[_column_of(service, model.directories)[0]] += [one.name for one in service.all_instances]
+            helpers[columns[service.name][0]] += [one.name for one in service.all_instances]
     found = [ServiceColumn(name, kind, depth[name], tuple(helpers[name])) for name, kind in kinds.items()]
     return tuple(sorted(found, key=lambda column: column.depth))
 
 
-def _column_of(service: Service, directories: Iterable[Directory]) -> tuple[str, Kind]:
-    """Return the diagram column in which a service is shown, and the column's kind. Helper services of a registry or
-    store share its column: `orders-dcs` is shown under `orders`."""
-    for directory in directories:
-        if service.name == directory.name or (not service.endpoints and service.name.startswith(f"{directory.name}-")):
-            return (
-                directory.name,
-                "queue" if directory.keeps == "messages" else "registry" if directory.services else "store",
-            )
-    return service.name, "service"
+def _columns_of_services(model: Model) -> dict[str, tuple[str, Kind]]:
+    """Return the diagram column in which each service is shown, and the column's kind. Auxiliary services without
+    endpoints share the column of their registry or store: `orders-dcs` is shown under `orders`."""
+    auxiliaries, directories = model._auxiliaries, {one.name: one for one in model.directories}
+    columns: dict[str, tuple[str, Kind]] = {}
+    for service in model.services:
+        auxiliary = None if service.endpoints else auxiliaries.get(service.name)
+        directory = directories.get(auxiliary.owner if auxiliary else service.name)
+        columns[service.name] = (directory.name, _kind_of(directory)) if directory else (service.name, "service")
+    return columns
+
+
+def _kind_of(directory: Directory) -> Kind:
+    return "queue" if directory.keeps == "messages" else "registry" if directory.services else "store"
 
 
 def _call_depths(model: Model, calls: Sequence[CallArrow]) -> dict[str, int]:

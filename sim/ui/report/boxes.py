@@ -86,7 +86,7 @@ def call_graph(model: Model, found: Explanation) -> nx.DiGraph:
 def _stack_shards(
     model: Model, boxes: Mapping[str, DiagramBox], graph: nx.DiGraph
 ) -> tuple[dict[str, DiagramBox], nx.DiGraph]:
-    """Replace the boxes of shards by one stack, with the bar of the busiest. Their helper services are left out."""
+    """Replace the boxes of shards by one stack, with the bar of the busiest. Omit their auxiliary services."""
     shown, key_of = dict(boxes), dict[str, str]()
     for shard_map in shard_maps(model):
         shards = [shown.pop(service_key(shard)) for shard in shard_map.shards]
@@ -96,7 +96,8 @@ def _stack_shards(
         broken = _box_lines((text for box in shards for text in box.broken), FAULTS_SHOWN)
         shown[service_key(shard_map.name)] = DiagramBox(shard_map.name, lines, busiest.bar, broken, count=len(shards))
         key_of |= dict.fromkeys(map(service_key, shard_map.shards), service_key(shard_map.name))
-    shown = {key: box for key, box in shown.items() if key.rpartition("-")[0] not in key_of or graph.degree(key)}
+    of_shards = {service_key(one.name) for one in model._auxiliaries.values() if service_key(one.owner) in key_of}
+    shown = {key: box for key, box in shown.items() if key not in of_shards or graph.degree(key)}
     stacked = nx.DiGraph()
     stacked.add_nodes_from(shown)
     for caller, callee, rate_per_s in graph.edges(data="rate_per_s"):
