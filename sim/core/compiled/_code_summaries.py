@@ -76,7 +76,7 @@ def _summaries_in_file(filename: str) -> dict[str, CodeSummary]:
 def _summaries_in_text(source: bytes) -> dict[str, CodeSummary]:
     """Return the summary of each function that a source defines, by the hash of its bytecode."""
     tree = ast.parse(source)
-    definitions = {(node.name, (node.decorator_list or [node])[0].lineno): node for node in _definitions(tree)}
+    definitions = {(node.name, _first_line(node)): node for node in _definitions(tree)}
     summaries = {}
     for code in _nested_code(compile(source, "<summary>", "exec", dont_inherit=True)):
         if node := definitions.get((code.co_name, code.co_firstlineno)):
@@ -94,6 +94,11 @@ def _definitions(parent: ast.AST) -> Iterator[ast.FunctionDef]:
             yield node
         if not isinstance(node, ast.expr):
             yield from _definitions(node)
+
+
+def _first_line(definition: ast.FunctionDef) -> int:
+    """Return the line at which a function's bytecode starts: that of its first decorator, if it has one."""
+    return definition.decorator_list[0].lineno if definition.decorator_list else definition.lineno
 
 
 def _syntax_text(node: object) -> str:

@@ -167,7 +167,8 @@ def _resolve(function: FunctionType, dotted_name: str) -> object:
 def _library_name(value: object) -> str:
     """Return the name of a module, function or class of one of the LIBRARIES, or "" for any other value."""
     if isinstance(value, np.ufunc):
-        return f"numpy {value.__name__}" if getattr(np, value.__name__, None) is value else ""
+        is_numpys = value is vars(np).get(value.__name__)
+        return f"numpy {value.__name__}" if is_numpys else ""
     if isinstance(value, ModuleType):
         return f"module {value.__name__}" if _package(value.__name__) in LIBRARIES else ""
     if re.match(r"numba\.\w+\.types\.", type(value).__module__):  # such as `numba.int64`, which casts
