@@ -8,11 +8,11 @@ from __future__ import annotations
 
 import argparse
 import sys
-from collections.abc import Mapping
-from pathlib import Path
+from collections.abc import Callable, Mapping
+from typing import get_args
 
 from sim.core.compiled import prebuilt
-from sim.systems._compiled_units import built_in_units, stale_units, unit_hashes
+from sim.systems._compiled_units import Grouping, built_in_units, plan_renewal, stale_units, unit_hashes
 from sim.ui._site import kernel
 from tools.wheel import compile_object_files
 
@@ -46,10 +46,10 @@ def wasm_problems() -> list[str]:
 
 def renew_native(everything: bool) -> None:
     hashes, folder = unit_hashes(built_in_units()), prebuilt.FOLDER / PLATFORM
-    stale = list(hashes) if everything else stale_units(hashes, native_files())
+    stale, grouping = plan_renewal(hashes, {} if everything else native_files())
     print(f"{PLATFORM}: {_plan(stale, hashes)}", flush=True)
     folder.mkdir(parents=True, exist_ok=True)
-    for name, data in compile_object_files(stale).items():
+    for name, data in compile_object_files(stale, grouping).items():
         (folder / name).write_bytes(data)
     for name in sorted(native_files().keys() - {f"{unit}.o" for unit in hashes}):
         print(f"{PLATFORM}: deleting {name}")
@@ -58,7 +58,7 @@ def renew_native(everything: bool) -> None:
 
 def renew_wasm(everything: bool) -> None:
     hashes, earlier = kernel.current_hashes(), {} if everything else kernel.prebuilt_files()
-    stale, path = stale_units(hashes, earlier), kernel.prebuilt_path()
+    stale, path = plan_renewal(hashes, earlier)[0], kernel.prebuilt_path()
     if kernel.is_current(earlier, hashes):
         print(f"wasm32: {_plan(stale, hashes)}")
     elif kernel.find_linker() is None:
@@ -87,12 +87,25 @@ def check() -> None:
         sys.exit("\n".join(["sim/prebuilt is outdated:", *problems, RENEWAL]))
     if kernel.find_linker() is None:
         sys.exit(f"the check needs wasm-ld; {kernel.LINKER_ADVICE}")
-    built = {Path(PLATFORM, name): data for name, data in compile_object_files(list(built_in_units())).items()}
-    archive = kernel.pack_archive(kernel.build_files(kernel.current_hashes(), {}))
-    built[kernel.prebuilt_path().relative_to(prebuilt.FOLDER)] = archive
-    stored = {path.relative_to(prebuilt.FOLDER): path.read_bytes() for path in prebuilt.FOLDER.glob("*/*")}
-    if differing := sorted({str(path) for path, _ in stored.items() ^ built.items()}):
+    hashes, archive = kernel.current_hashes(), kernel.prebuilt_files()
+    differing = irreproducible_units(list(built_in_units()), native_files(), compile_object_files)
+    differing += [f"wasm32: {name}" for name in irreproducible_units(list(hashes), archive, kernel.compile_units)]
+    if kernel.pack_archive(kernel.build_files(hashes, archive)) != kernel.prebuilt_path().read_bytes():
+        differing.append(kernel.ARCHIVE)
+    expected = {kernel.prebuilt_path(), *(prebuilt.FOLDER / PLATFORM / f"{name}.o" for name in built_in_units())}
+    differing += sorted(str(path) for path in set(prebuilt.FOLDER.glob("*/*")) - expected)
+    if differing:
         sys.exit(f"not built with this compiler: {', '.join(differing)}; run python -m tools.prebuilt --all")
+
+
+def irreproducible_units(
+    units: list[str], stored: Mapping[str, bytes], compile_units: Callable[[list[str], Grouping], dict[str, bytes]]
+) -> list[str]:
+    """Return the units whose stored bytes result neither from compiling all together, nor from compiling them alone."""
+    for grouping in get_args(Grouping):
+        built = compile_units(units, grouping)
+        units = [name for name in units if built[f"{name}.o"] != stored[f"{name}.o"]]
+    return units
 
 
 def main() -> None:

@@ -20,7 +20,7 @@ from zipfile import ZIP_DEFLATED, ZipFile, ZipInfo
 
 from sim.core.compiled import prebuilt
 from sim.experiment._running.jobs import available_cores
-from sim.systems._compiled_units import COMMAND, build_variables, built_in_units
+from sim.systems._compiled_units import COMMAND, Grouping, build_variables, built_in_units
 from tests.compile_all import split_into_parts
 
 ROOT = Path(__file__).resolve().parents[1]
@@ -44,13 +44,13 @@ def platform_tag() -> str:
     sys.exit(f"no prebuilt wheel for {platform.platform()}; `python -m hatchling build` makes one that compiles on use")
 
 
-def compile_object_files(units: Iterable[str]) -> dict[str, bytes]:
+def compile_object_files(units: Iterable[str], grouping: Grouping) -> dict[str, bytes]:
     """Compile the named built-in units for the baseline CPU, and return their prebuilt files by file name."""
     variables = build_variables({"NUMBA_CPU_NAME": BASELINE_CPUS[platform.machine()], "NUMBA_CPU_FEATURES": ""})
     with TemporaryDirectory() as scratch, ThreadPoolExecutor(available_cores()) as pool:
 
         def compile_part(names: list[str]) -> None:
-            subprocess.run([*COMMAND, scratch, *names], env=variables, check=True)
+            subprocess.run([*COMMAND, grouping, scratch, *names], env=variables, check=True)
 
         list(pool.map(compile_part, filter(None, split_into_parts(units).values())))
         return {path.name: path.read_bytes() for path in Path(scratch).iterdir()}
@@ -90,7 +90,8 @@ def main() -> None:
         build = [sys.executable, "-m", "hatchling", "build", "--target", "wheel", "--directory", scratch]
         subprocess.run(build, cwd=ROOT, check=True, stdout=subprocess.DEVNULL)
         folder = f"sim/{prebuilt.FOLDER.name}/{prebuilt._PLATFORM}"
-        files = {f"{folder}/{name}": data for name, data in compile_object_files(built_in_units()).items()}
+        compiled = compile_object_files(built_in_units(), "together")
+        files = {f"{folder}/{name}": data for name, data in compiled.items()}
         print(add_files_to_wheel(next(Path(scratch).glob("*.whl")), files, tag, out))
 
 

@@ -2,8 +2,13 @@
 
 The target and the CPU are fixed when dsim is imported, so builders run this module in a process of its own:
 
-    python -m sim.systems._compiled_units                   prints each unit's name and hash
-    python -m sim.systems._compiled_units FOLDER UNIT...    writes FOLDER/UNIT.o
+    python -m sim.systems._compiled_units                            prints each unit's name and hash
+    python -m sim.systems._compiled_units together FOLDER UNIT...    writes FOLDER/UNIT.o
+    python -m sim.systems._compiled_units alone FOLDER UNIT...       the same, with a new process for each unit
+
+Numba compiles its own functions, such as `max`, with the inlining option of their first caller. So a unit's bytes,
+though not its results, can depend on what the process compiled before. To keep the bytes reproducible, units are
+compiled in only two ways: all together, which shares the work for common functions, or each alone.
 """
 
 from __future__ import annotations
@@ -13,8 +18,10 @@ import os
 import sys
 from collections.abc import Iterator, Mapping
 from importlib import import_module
+from multiprocessing import Process
 from pathlib import Path
 from types import ModuleType
+from typing import Literal
 
 from sim.core.compiled import prebuilt
 from sim.core.compiled._unit_hash import UnitHasher
@@ -32,6 +39,8 @@ FOLDERS = ("core/compiled", "kernel", "model/steps", "systems/stores")
 COMMAND = (sys.executable, "-P", "-m", "sim.systems._compiled_units")
 _GENERATOR_MODULES = ("compiler", "internals")
 """Modules that define no unit, and would import Numba."""
+
+Grouping = Literal["together", "alone"]
 
 
 def built_in_units() -> dict[str, CompilationUnit]:
@@ -55,6 +64,12 @@ def unit_hashes(units: Mapping[str, CompilationUnit]) -> dict[str, str]:
 def stale_units(hashes: Mapping[str, str], files: Mapping[str, bytes]) -> list[str]:
     """Return the units whose prebuilt file is missing, damaged or stale, given the files' contents by file name."""
     return [name for name, expected in hashes.items() if not prebuilt._unpack(files.get(f"{name}.o", b""), expected)]
+
+
+def plan_renewal(hashes: Mapping[str, str], files: Mapping[str, bytes]) -> tuple[list[str], Grouping]:
+    """Return the units to compile, and how. If most are stale, compiling all of them together is faster."""
+    stale = stale_units(hashes, files)
+    return (list(hashes), "together") if 2 * len(stale) > len(hashes) else (stale, "alone")
 
 
 def build_variables(settings: Mapping[str, str]) -> dict[str, str]:
@@ -91,9 +106,20 @@ def _write_units(folder: Path, names: list[str]) -> None:
     gc.freeze()  # Python's collection at exit would take many seconds
 
 
+def _write_units_alone(folder: Path, names: list[str]) -> None:
+    built_in_units()  # forked processes then share the imports
+    for name in names:
+        process = Process(target=_write_units, args=(folder, [name]))
+        process.start()
+        process.join()
+        if process.exitcode:
+            sys.exit(f"{name} could not be compiled")
+
+
 if __name__ == "__main__":
     if sys.argv[1:]:
-        _write_units(Path(sys.argv[1]), sys.argv[2:])
+        write = {"together": _write_units, "alone": _write_units_alone}[sys.argv[1]]
+        write(Path(sys.argv[2]), sys.argv[3:])
     else:
         for line in unit_hashes(built_in_units()).items():
             print(*line)

@@ -125,8 +125,8 @@ def test_code_is_not_cached_if_the_compiler_was_edited_meanwhile(monkeypatch: py
     assert not unit().path.exists()
 
 
-def test_a_unit_has_the_same_bytes_whatever_was_compiled_before(monkeypatch: pytest.MonkeyPatch) -> None:
-    """So `make prebuilt` can compile one unit alone, and `make prebuilt-check` all together."""
+def test_an_object_file_contains_none_of_numbas_counters(monkeypatch: pytest.MonkeyPatch) -> None:
+    """They differ between two compilations of one function."""
     first = unit()._compile(UnitHasher())
     monkeypatch.setattr(compiler, "_compiled_versions", dict(compiler.INTRINSICS))
     assert unit()._compile(UnitHasher()) == first

@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 
 from sim.core.compiled import prebuilt
+from sim.systems._compiled_units import plan_renewal
 from sim.ui._site import kernel
 from tools import prebuilt as tool
 
@@ -26,12 +27,12 @@ def test_the_webassembly_library_is_current() -> None:
     assert not problems, message
 
 
-HASHES = {"current": "1", "stale": "2", "damaged": "3", "missing": "4"}
+HASHES = {"current": "1", "stale": "2", "damaged": "3", "missing": "4", "second": "5", "third": "6"}
 
 
 @pytest.fixture
 def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """The native folder of a package whose units are those of HASHES, in the state that their names say."""
+    """The native folder of a package whose units are those of HASHES, in the state that their names say, or current."""
     monkeypatch.setattr(prebuilt, "FOLDER", tmp_path)
     monkeypatch.setattr(tool, "built_in_units", dict)
     monkeypatch.setattr(tool, "unit_hashes", lambda units: HASHES)
@@ -39,10 +40,10 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     monkeypatch.setattr(
         tool,
         "compile_object_files",
-        lambda names: {f"{name}.o": prebuilt._pack(HASHES[name], b"new") for name in names},
+        lambda names, grouping: {f"{name}.o": prebuilt._pack(HASHES[name], b"new") for name in names},
     )
     (native := tmp_path / tool.PLATFORM).mkdir()
-    for name, unit_hash in {"current": "1", "stale": "0", "orphan": "5"}.items():
+    for name, unit_hash in {"current": "1", "second": "5", "third": "6", "stale": "0", "orphan": "7"}.items():
         (native / f"{name}.o").write_bytes(prebuilt._pack(unit_hash, b"old"))
     (native / "damaged.o").write_bytes(prebuilt._pack("3", b"old")[:-1])
     return native
@@ -60,5 +61,20 @@ def test_only_outdated_units_are_renewed_even_without_the_linker(
     monkeypatch.setattr("sys.argv", ["prebuilt"])
     tool.main()
     stored = {path.stem: prebuilt._read_code(path.stem, HASHES[path.stem]) for path in folder.iterdir()}
-    assert stored == {"current": b"old", "stale": b"new", "damaged": b"new", "missing": b"new"}
+    assert stored == dict.fromkeys(HASHES, b"old") | dict.fromkeys(["stale", "damaged", "missing"], b"new")
     assert "wasm32: SKIPPED, because wasm-ld is not installed" in capsys.readouterr().out
+
+
+def test_all_units_are_compiled_together_only_if_most_are_stale() -> None:
+    hashes = {"first": "1", "second": "2", "third": "3"}
+    files = {f"{name}.o": prebuilt._pack(unit_hash, b"code") for name, unit_hash in hashes.items()}
+    assert plan_renewal(hashes | {"first": "new"}, files) == (["first"], "alone")
+    assert plan_renewal(hashes | {"first": "new", "third": "new"}, files) == (list(hashes), "together")
+
+
+def test_the_check_accepts_only_the_bytes_of_either_grouping() -> None:
+    def compile_units(names: list[str], grouping: str) -> dict[str, bytes]:
+        return {f"{name}.o": grouping.encode() for name in names}
+
+    stored = {"first.o": b"together", "second.o": b"alone", "third.o": b"other"}
+    assert tool.irreproducible_units(["first", "second", "third"], stored, compile_units) == ["third"]

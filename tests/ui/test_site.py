@@ -112,7 +112,7 @@ def test_an_outdated_kernel_is_never_used_and_only_its_stale_units_are_compiled(
 ) -> None:
     hashes, compiled = {"kernel": "a", "policy": "b"}, []
 
-    def compile_units(names: list[str]) -> dict[str, bytes]:
+    def compile_units(names: list[str], grouping: str) -> dict[str, bytes]:
         compiled.extend(names)
         return {f"{name}.o": prebuilt._pack(hashes[name], hashes[name].encode()) for name in names}
 
@@ -124,7 +124,7 @@ def test_an_outdated_kernel_is_never_used_and_only_its_stale_units_are_compiled(
     monkeypatch.setattr(_wasm, "object_file", lambda ir: b"")
     monkeypatch.setattr(kernel, "current_hashes", lambda: hashes)
     monkeypatch.setattr(kernel, "find_linker", lambda: "linker")
-    monkeypatch.setattr(kernel, "_compile_units", compile_units)
+    monkeypatch.setattr(kernel, "compile_units", compile_units)
     monkeypatch.setattr(kernel, "run_program", concatenate)
     runtime.write_files(tmp_path, {str(kernel.prebuilt_path()): kernel.pack_archive(kernel.build_files(hashes, {}))})
     compiled.clear()

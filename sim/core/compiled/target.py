@@ -42,9 +42,9 @@ def target_machine() -> Any:
 
 
 def _emit_object_file(module: Any, machine: Any) -> bytes:
-    """Return the machine code of an LLVM module. It is the same whatever else the process has compiled.
+    """Return the machine code of an LLVM module, without what only reflects the process's earlier compilations.
 
-    That requires removing Numba's unused variables, and the counters and module paths in its names of symbols.
+    Those are Numba's unused variables, and the counters in its names of symbols. The names also lose their modules.
     """
     import llvmlite.binding as llvm
 

@@ -16,7 +16,7 @@ from zipfile import BadZipFile, ZipFile, ZipInfo
 from sim.core.cache import read_cached, writable_root, write_cached
 from sim.core.compiled import _wasm, prebuilt
 from sim.core.errors import DsimError
-from sim.systems._compiled_units import COMMAND, build_variables, stale_units
+from sim.systems._compiled_units import COMMAND, Grouping, build_variables, plan_renewal, stale_units
 from sim.ui._site.programs import run_program
 
 LINKERS = (*(f"wasm-ld-{version}" for version in range(30, 18, -1)), "wasm-ld")
@@ -64,11 +64,11 @@ def find_linker() -> str | None:
 
 
 def build_files(hashes: Mapping[str, str], earlier: Files) -> Files:
-    """Return the files of a new archive. Only the units that are stale in `earlier` are compiled. Raises: DsimError."""
+    """Return the files of a new archive. Units that are current in `earlier` are reused. Raises: DsimError."""
     linker = find_linker()
     if linker is None:
         raise DsimError(f"the kernel's sources have changed, and linking them needs wasm-ld; {LINKER_ADVICE}")
-    files = earlier | _compile_units(stale_units(hashes, earlier))
+    files = earlier | compile_units(*plan_renewal(hashes, earlier))
     objects = {f"{name}.o": prebuilt._unpack(files[f"{name}.o"], unit_hash) for name, unit_hash in hashes.items()}
     with TemporaryDirectory(prefix="dsim-wasm-") as scratch:
         folder = Path(scratch)
@@ -82,11 +82,12 @@ def build_files(hashes: Mapping[str, str], earlier: Files) -> Files:
     return {name: files[name] for name in objects} | {_wasm.LIBRARY.name: linked, MANIFEST: _manifest(hashes)}
 
 
-def _compile_units(names: list[str]) -> Files:
+def compile_units(names: list[str], grouping: Grouping) -> Files:
+    """Return the prebuilt files of the named units. Raises: DsimError."""
     if not names:
         return {}
     with TemporaryDirectory(prefix="dsim-wasm-") as scratch:
-        run_program("compile the kernel", [*COMMAND, scratch, *names], variables=build_variables(_TARGET))
+        run_program("compile the kernel", [*COMMAND, grouping, scratch, *names], variables=build_variables(_TARGET))
         return {path.name: path.read_bytes() for path in Path(scratch).iterdir()}
 
 
