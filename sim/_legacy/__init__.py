@@ -3,4 +3,9 @@
 `constants` has their values, `budget` earlier budgets, `cassandra` that store's request path in Python,
 `startup` a cache of compiled code, `source_hashes` hashes of its sources, and `fitting` and `configured` steps of
 `dsim fit`.
+
+The other modules:
+
+- `versions`: The functions of `sim.kernel.rpc.versions` that find a key from the request's number, and know no
+  tables.
 """

@@ -4,4 +4,14 @@ Each module of `mechanisms` registers functions with `registry`. They read an `a
 report each `resource` that they find, with scenario changes built by `settings`. `window_counts`, `culprits` and
 `overload_text` measure and describe the period in which requests were harmed. Utilization over a whole run comes from
 `sim.experiment.bottleneck`.
+
+The other modules:
+
+- `holders`: Who occupies a shared resource, and what for: the endpoint, its callee, and where that call's time goes.
+- `_idempotency`: Build the change that puts a service's effects under an idempotency key.
+- `phrases`: Phrases that the descriptions of several mechanisms share.
+- `_registries`: Change the settings of a registry, wherever the scenario gives them.
+- `_shards`: Treat the same resource of all shards as one, since shards are configured together and often saturate
+  together.
+- `_timers`: The timers of registries and stores as one resource, and the measured times that they lead to.
 """

@@ -1,6 +1,45 @@
 """Turn `Results` into conclusions: verdicts, causes of failures and the bottleneck, as data and sentences.
 
 The terminal, the web page, notebooks and JSON all show the same `Answer` (see `answer`).
+
+- `backlog_text`: Describe how the backlog of a queue grew.
+- `bimodal`: Sentences about bimodal outcomes: replications that fall into two distinct groups.
+- `cause`: The cause of failed or slow requests as data, and the symptom that their critical paths show.
+- `cause_text`: Describe the symptom at the end of a critical path.
+- `_chains`: Write the chain of each large group of harmed requests: its events, the queue that it met, and who fills
+  that.
+- `claims`: Format judged claims as sentences (`✗ two_zones: p99 412 ms, must be below 400 ms`) and as JUnit XML for
+  CI.
+- `connections`: Report risky connection settings, such as pools that exceed a server's limit, and whether each did
+  harm in the runs.
+- `diagnosis`: Read the accounting of one variant's runs for the lines `Why`, `Slowest` and `Failed`.
+- `effects`: Side effects of a fault on services that it does not target: how much their load rises, and for how long.
+- `failures`: Classify failed requests: their outcome, the service that did not respond, and the faults active at the
+  time.
+- `harm`: The harm that a cause has to explain, measured in the same way in a run and in its reruns.
+- `idle_faults`: Detect faults that had no effect, because their target was unused or they never started.
+- `locks`: Name the most contended database lock or mutex: a hot row, or a table behind a blocked migration.
+- `long_runs`: Sentences about long runs, such as a day of traffic: whether the worst period holds, and what was
+  sampled.
+- `metrics`: Backward-compatible metric helpers.
+- `_observations`: Group the harmed requests by where and how they ended or waited, and say which resources lie on
+  their chain.
+- `_outcome`: The outcome of a variant in one line: the harm on the list of concerns, and the objectives that it
+  misses.
+- `outlier_groups`: Sentences about traffic classes and endpoints that perform much worse than the total.
+- `queues`: Summarize the backlog and the message outcomes of each queue.
+- `releases`: Summarize each rollout: whether it completed or was rolled back, and how many requests the new version
+  served.
+- `saturation`: Combine the analytic and the measured saturation load into the one figure that the summary reports.
+- `simplifications`: Simplifications of the model that are likely to change this answer. docs/reference/modelled.md
+  lists all of them.
+- `traffic`: Summarize traffic in three numbers: offered load, latency and availability.
+- `trends`: Detect what averages hide: systems that never recover, and queues that grow until the end of the run.
+- `unknowns`: Summary lines on how uncertain parameters and load extrapolation affect the results of several variants.
+- `verdicts`: The wording of verdicts, which the terminal, the page, notebooks and JSON share: one line each, the
+  worst first.
+- `_violations`: The timeline of the first request that violates a rule for its business effects.
+- `without_effect`: Backward-compatible access to the notes on configured policies that can never act.
 """
 
 from sim.answer.answer import Answer, Service, answer, answers, runs_sentence

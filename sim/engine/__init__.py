@@ -11,6 +11,18 @@ one at a time.
 - `_locks`: Locks that requests wait for.
 - `_lowering`: Write a model into the kernel's tables.
 - `_recording`: Measure a running simulation.
+- `arrivals`: Compiled code that starts requests: open-loop arrivals, closed-loop users and control-plane probes.
+- `behaviours`: Handlers that a user writes as SimPy generators.
+- `_callbacks`: Let the compiled kernel call hooks that are plain Python.
+- `dispatch`: Compiled code that passes each event to its handler.
+- `_effects`: The control plane's side of `sim.kernel._effects`: its `tables`, the `recorder` of a run, and
+  `timelines`.
+- `_event_log`: Record the messages, state changes and faults in windows of a run, by simulating it again.
+- `_inspection`: The detailed event log: the state of every instance, the messages of compiled protocols, and
+  requests.
+- `_log_entries`: The entries of an event log.
+- `_message_fates`: Say what had become of a traced message by a given time.
+- `_processes`: Runs the code of `sim.Process` objects in simulated time.
 """
 
 from __future__ import annotations

@@ -7,6 +7,20 @@ resource. `sweep`, `checking`, `states` and `live` are other kinds of experiment
 - `_running`: Execute replications in parallel, and reuse stored ones.
 - `_metrics`: Estimate metrics from runs.
 - `_verdicts`: Compare variants and judge claims.
+- `_budget`: The budget that every command takes: a number of runs, a wall time, or a multiple of the command's
+  default.
+- `busiest`: Match the bottleneck measured in a simulation to the resources of the static analysis, for capacity
+  search reports.
+- `changes`: Compare the results before and after a change, as if they were two variants.
+- `display`: The base classes of result objects, which print as their answer, and which a notebook displays as HTML.
+- `_events`: The event log of a window of a run.
+- `_graph`: The simulated call graph of a variant, for networkx.
+- `_state_changes`: The faults and state changes of a run, each with the event that caused it and the setting that
+  timed it.
+- `state_runs`: Availability over failure states: simulate requests in each state, and weight it by the time spent in
+  it.
+- `_stepping`: `sim.start`: one replication that a program advances, inspects and changes.
+- `_swept_values`: The values of a swept key, which are text such as `500ms`, as numbers for tables and plots.
 """
 
 from sim.experiment._running.execution import Progress

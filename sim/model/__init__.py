@@ -6,6 +6,18 @@ name. The pluggable parts have one file per kind: `balancing` (load-balancing po
 policies such as circuit breakers), `limits` (server-side admission control) and `steps` (the work of a handler).
 `forms` declares how each is written in a scenario, `network` generates topologies, and `checks` has the invariants.
 `_auxiliaries` declares the services that a store or a registry runs beside its servers.
+
+The other modules:
+
+- `billing`: The resources of a model that cost money, and their prices.
+- `cache_protection`: The settings that protect a shared cache against stampedes.
+- `claims`: Claims about a system's metrics, such as `shoppers.p99 < 400ms` or `p99 < 50% of no_cache`.
+- `clients`: Connection settings: client transports, client-side health checks, and the connection limits of servers.
+- `_effect_rules`: The rules that the business effects of each request must follow.
+- `_long_lived`: The settings of long-lived connections.
+- `machines`: Settings of machines and processes: disks, CPU limits, memory, clocks, workers, probes, startup and
+  shutdown.
+- `messaging`: Message queue settings: the interface of brokers, and how services consume from them.
 """
 
 from sim.model.calls import (

@@ -11,6 +11,16 @@ saturation load. `diagnostics` lists settings that have no effect.
 - `_resolution`: Validate a variant and assemble its `Model`.
 - `_builder`: Build scenarios in Python.
 - `_editing`: Compare and rewrite loaded scenarios.
+- `_choices`: Which keys are design choices, and which are facts of the world.
+- `collection`: Collect the scenarios of a project that have an `expect` section.
+- `_defaults`: What applies if a key is left out, in words: for the reference, and in the schema for the page's forms.
+- `findings`: Collect the errors and notes of a scenario, each with its location and reported once.
+- `gallery`: The gallery: scenarios that come with dsim.
+- `_links`: The encoding of links: gzipped JSON in URL-safe base64, in the fragment of a URL. `link.ts` is its
+  counterpart.
+- `notes`: Notes on settings that are valid but have no effect in this scenario.
+- `resolved`: Export the resolved model as plain data, the stable format that `dsim explain --resolved` prints.
+- `schema`: Generate the JSON schema of scenario files, for editors, from the forms and the registries.
 """
 
 from sim.scenario.loader import Scenario, ScenarioLike, load, load_text, scenario_of

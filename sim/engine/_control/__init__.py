@@ -12,4 +12,7 @@
 - `monitor`: Scrape the load of instances periodically, as Prometheus and Kubernetes' metrics-server do.
 - `groups`: Replicated logs in the kernel's tables, and the control plane's interface to their members.
 - `commands`: The control-plane commands of one replicated log, in commit order.
+- `log_heartbeats`: Connect the heartbeats of a Raft member's daemon to the kernel's log
+  (`sim.kernel.replication._heartbeats`).
+- `regions`: The region at which users enter a service.
 """

@@ -6,4 +6,5 @@
 - `processes`: reads the attributes of users' processes.
 - `shard_keys`: the fields that show the keys of a shard.
 - `replicated_logs`, `commits`, `requests`: turn the kernel's rows into events.
+- `values`: Log the values that each server of a store has, for the keys that commands have used last.
 """

@@ -9,4 +9,5 @@
 - `pods`: Pod scheduling where nodes are drained or added, after Kubernetes 1.35's ReplicaSet controller and
   scheduler.
 - `spares`: Instances that autoscalers and rollouts can start and stop.
+- `upgrades`: Give a stopped instance a new version.
 """

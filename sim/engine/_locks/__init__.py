@@ -7,4 +7,5 @@
 - `mutexes`: Run `mutex` steps: each process has its own locks, which a crash releases.
 - `cache_locks`: Fill and refresh the entries of shared caches, one request at a time for each key.
 - `deadlocks`: Detect calls that wait for each other forever.
+- `tokens`: The fencing tokens that requests carry.
 """

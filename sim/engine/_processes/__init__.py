@@ -8,4 +8,9 @@
 - `runtime`: all instances of a run, and the kernel's signals to them.
 - `sources`: the libraries' clocks and random numbers. `patches`: their replacement. `captured`: older references.
 - `isolation`: applies those while a run advances. `cleanup`: garbage collection, and the end of coroutines.
+- `clocks`: The clocks that a process reads: those of its node, plus the fault `clock_drift`.
+- `commands`: Carry the commands of processes to the data of stores (`sim.systems._data`), and their replies back.
+- `deliveries`: A queue's message, as the process that consumes it sees it.
+- `interception`: Hold, drop or repeat single messages of processes, for the fault `intercept`.
+- `keys`: Find the key of a call that Python makes, and the shard that has it.
 """

@@ -6,4 +6,5 @@
 - `connection_rows`: Access the kernel's connection tables: read the peak numbers of open connections, and add DNS
   resolvers.
 - `histograms`: Allocate the latency histograms, and read them after a run.
+- `columns`: Fast access from Python to single values in the kernel's tables.
 """

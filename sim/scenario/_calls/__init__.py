@@ -8,4 +8,7 @@
 - `elections`: Resolve leader election for services with `leader_elected`.
 - `cycles`: Detect endless recursion: cycles of calls that every request makes.
 - `localities`: Check whether locality policies and reserve nodes have any effect.
+- `keys`: Resolve the keys `by` and `table` of steps.
+- `processes`: Resolve the steps that run the code of a `process`, and the calls that this code may make.
+- `shards`: Resolve the steps that name a sharded service or store, once for each shard.
 """

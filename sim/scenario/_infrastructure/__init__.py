@@ -10,4 +10,6 @@
   callees.
 - `resources`: Validate the use of disks, memory and clocks by services against what their nodes have.
 - `billing`: Resolve the `Billing` of a model: its node groups, its providers, and the prices that apply to each.
+- `distances`: Latencies between zones from `network.matrix` and `network.locations`.
+- `matrix_notes`: Notes on `network.matrix`: how its table was read, and which of the scenario's places it lacks.
 """

@@ -17,4 +17,14 @@
 - `corners`: Resolve a variant with some of its uncertain values (`unknowns`) set to their pessimistic or optimistic
   extremes.
 - `play`: Read `play:`, the settings that can be changed on the interactive page.
+- `clients`: Check the traffic classes that have tenants or long-lived connections.
+- `connection_routes`: Find the services through which long-lived connections pass: any proxies, and then the backend.
+- `data`: Prepare the stores that hold data for the commands of processes.
+- `discovery`: Decide which registries a scenario runs, and which of them lists each service.
+- `effects`: Check a scenario's effects, outboxes and rules, and prepare its stores for the commits that they get.
+- `estimates`: Label the results that rest on estimated latencies, and give them the range that the estimates allow.
+- `freshness`: Check named keys and the steps `read_model` and `purge` against the rest of the scenario.
+- `shards`: Replace each sharded service or store by its shards, and add what routes requests to them and moves their
+  data.
+- `workloads`: Resolve the `workload` of traffic classes.
 """

@@ -14,4 +14,9 @@
 - `prices`: The section `prices:`: amounts per node, core, GB and request.
 - `expectations`: Parse `expect:`, a scenario's claims about its own results.
 - `origins`: The section `origins:`: how each value of a fitted scenario was obtained.
+- `design`: The section `design`: exceptions to the rule of which keys are design choices and which are facts.
+- `effects`: The scenario section `effects`: the rules for the business effects of each request.
+- `fan_out`: The syntax of the steps `scatter` and `broadcast`.
+- `geography`: The scenario keys `network.locations` and `network.matrix`.
+- `long_lived`: The key `long_lived` of a traffic class.
 """

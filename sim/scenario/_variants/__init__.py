@@ -8,4 +8,6 @@
 - `unknowns`: The section `unknowns:`: keys whose true value is not known, each with a pessimistic and an optimistic
   value.
 - `schema_patch`: Derive the JSON schema of patches, which are variants and files with includes.
+- `shards`: Let the name of a shard, such as `db-s3`, stand for the entry of the service or store that it is a copy
+  of.
 """

@@ -7,4 +7,6 @@
 - `tree`: The parsed form of a scenario file: mappings and lists that record where each key was written.
 - `layout`: Edit hand-written YAML text in place: replace scalars and insert entries, leaving every other character
   unchanged.
+- `python_messages`: Word the errors of a scenario that was given as Python values, which has no lines and no YAML.
+- `python_values`: Convert Python values to what a scenario file would hold.
 """

@@ -16,4 +16,11 @@
   latencies.
 - `proxies`: Keep a reverse proxy that writes no spans.
 - `suspicions`: The likeliest reason why a traced endpoint may differ from its simulation.
+- `background`: Merge consumers and jobs into the service whose processes run them, so that they share its cores and
+  settings.
+- `background_conflicts`: Decide whether one service can model both its own work and that of a consumer or of its
+  jobs.
+- `outages`: Find a period that has most of an endpoint's failures.
+- `queues`: Describe the queues between traced producers and consumers.
+- `survivors`: Correct the survivorship bias among the traced requests of an endpoint.
 """

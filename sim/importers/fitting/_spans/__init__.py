@@ -14,4 +14,8 @@
   process.
 - `periods`: Divide a recording into periods of steady load.
 - `trace_supplements`: What metrics and logs add to traces: exact counts of the requests, in total and by route.
+- `detached_roots`: Find requests that were traced twice, by an HTTP server and by a framework that starts a trace of
+  its own.
+- `shared_sidecars`: Remove the spans of a service mesh whose sidecars all have one service name, and would look like
+  a central proxy.
 """
