@@ -179,7 +179,7 @@ def cpu_times_s(scenario_tree: Tree) -> dict[str, float]:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("shapes", nargs="*", metavar="SHAPE", help=f"some of {', '.join(SHAPES)}")
-    parser.add_argument("--services", type=int, default=200, help="the size of the smaller system")
+    parser.add_argument("--services", type=int, default=100, help="the size of the smaller system")
     arguments = parser.parse_args()
     if unknown := set(arguments.shapes) - set(SHAPES):
         parser.error(f"there is no shape {', '.join(sorted(unknown))}")

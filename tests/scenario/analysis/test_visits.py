@@ -36,6 +36,24 @@ def test_a_cycle_is_a_geometric_series() -> None:
     assert found.source("users").latency_s == pytest.approx(2 * 0.003, rel=1e-6)
 
 
+DIAMOND = """
+    services:
+      store: {cpu: 1ms}
+      web: {steps: [{call: cart}, {call: stock}, {call: stock}]}
+      stock: {steps: [{call: store}]}
+      cart: {steps: [{call: stock}, {call: store}]}
+    traffic: {users: {to: {web: 3, stock: 1}, arrivals: poisson(10/s)}}
+    """
+
+
+@pytest.mark.parametrize(
+    "text, endpoint, visits", [(DIAMOND, "store", 3.25), (circle("1"), "crawler", 2.0)], ids=["diamond", "cycle"]
+)
+def test_the_solver_for_large_systems(monkeypatch: pytest.MonkeyPatch, text: str, endpoint: str, visits: float) -> None:
+    monkeypatch.setattr("sim.scenario.analysis.traffic._MOST_DENSE_ENDPOINTS", 0)
+    assert explain(model_from(text)).endpoint(f"{endpoint}.main").visits["users"] == pytest.approx(visits)
+
+
 @pytest.mark.parametrize("weight, times", [("1", 2), ("3", 2)])
 def test_an_endless_cycle_is_reported_and_left_out(weight: str, times: int) -> None:
     """With two calls at every second visit, each round brings another one, or more."""
