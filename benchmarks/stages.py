@@ -125,7 +125,7 @@ SHAPES = {
 def run_stages(scenario_tree: Tree, measure: Callable[[str], AbstractContextManager[None]]) -> None:
     """Do the work of `dsim run --out` and of `--json`, with each stage inside `measure(stage)`.
 
-    The stage `loading` repeats the three before it, and adds the checks of the whole file.
+    The stage `loading` finds the parsed text in a cache, repeats validation and resolving, and checks the whole file.
     """
     text = json.dumps(scenario_tree, indent=1)
     with measure("parsing"):

@@ -9,7 +9,7 @@ from __future__ import annotations
 import sys
 from collections import Counter
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from pathlib import Path
 from types import FrameType
 
@@ -52,6 +52,8 @@ def executed_lines(scenario: Tree) -> Counter[str]:
 
 @pytest.mark.parametrize("shape", SHAPES)
 def test_no_function_is_quadratic_in_the_number_of_services(shape: str) -> None:
+    # Imports and first uses must not count. This system has another size, because parsed texts are cached.
+    run_stages(SHAPES[shape](FEW - 4), lambda stage: nullcontext())
     few, many = (executed_lines(SHAPES[shape](count)) for count in (FEW, MANY))
     assert many.total() > few.total() > 0
     superlinear = [name for name, count in many.items() if count > MOST_GROWTH * few[name] + SLACK_LINES]
