@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import json
 import lzma
+import pickle
 from collections.abc import Callable
 from functools import cache
 from pathlib import Path
@@ -85,6 +86,13 @@ def test_an_old_run_store_gives_the_numbers_of_its_results(release: str, tmp_pat
     assert found.cohort.outcomes == expected.cohort.outcomes
     for share in (0.5, 0.9, 0.99):
         assert found.latency.quantile_s(share) == expected.latency.quantile_s(share) > 0
+
+
+def test_the_outlines_of_pickled_results_load() -> None:
+    """The file has `results.models` of the folder 30509f43, as that release pickled it."""
+    outlines = pickle.loads(lzma.decompress(FOLDER.with_name("pickled-outlines-30509f43.xz").read_bytes()))
+    assert outlines == loaded(FOLDER / "30509f43").models
+    assert pickle.loads(pickle.dumps(outlines)) == outlines
 
 
 @by_folder

@@ -203,6 +203,11 @@ class Outline:
     statements: Mapping[tuple[str, str], float] = field(default_factory=dict, compare=False, kw_only=True)
     """The share of the call steps that are inside a transaction, by (calling endpoint, database endpoint)."""
 
+    def __setstate__(self, state: Mapping[str, object] | Sequence[object]) -> None:
+        """Restore a pickle. Up to 0.5.0 this class had slots, so its pickles list the values of the fields."""
+        values = state if isinstance(state, Mapping) else dict(zip(self.__dataclass_fields__, state, strict=False))
+        vars(self).update(values)
+
     def service(self, name: str) -> ServiceOutline:
         return self._services_by_name[name]
 
