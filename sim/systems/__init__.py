@@ -5,4 +5,8 @@
 scenario keys, becomes part of the `Model`, and acts on the running simulation through `sim.engine.cluster`.
 Registries and stores share the class `System` (`base`), and declare what they can do as `roles`. A store's folder also
 has its client and its data; `_data` has only what all stores share.
+
+Users' code runs through `_python` (their classes), `_workloads` (clients and checks) and `_maelstrom` (programs in
+other languages). `_sharding` routes keys to shards, `_read_models` counts stale reads, and `_speed_variation` varies
+the speed of instances. `_compiled_units` lists the built-in compiled code.
 """

@@ -9,8 +9,6 @@ from pathlib import Path
 import sim
 
 SOURCES = Path(sim.__file__).parent
-UNCHECKED = SOURCES / "systems"
-"""Its lists are not complete yet."""
 
 
 def undescribed_modules(package: Path) -> list[str]:
@@ -28,6 +26,6 @@ def undescribed_modules(package: Path) -> list[str]:
 
 
 def test_each_package_describes_all_its_modules() -> None:
-    packages = [file.parent for file in SOURCES.glob("*/**/__init__.py") if not file.is_relative_to(UNCHECKED)]
+    packages = [file.parent for file in SOURCES.glob("*/**/__init__.py")]
     missing = {package.relative_to(SOURCES).as_posix(): undescribed_modules(package) for package in packages}
     assert len(missing) > 50 and {package: modules for package, modules in missing.items() if modules} == {}

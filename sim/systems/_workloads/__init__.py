@@ -3,6 +3,7 @@
 - `base`: the class `Workload`. `key_value`, `broadcast`, `counter`, `unique_ids`: the built-in ones.
 - `applications`, `list_append`, `labs`: those for applications. `anomalies`: the check of transactions.
 - `history`: operations and violations. `register`: the checks of one key. `script`: operations as text.
+- `register_anomalies`: the dependencies of transactions on registers. `liveness`: the guarantee `live`.
 - `write_order`: session guarantees among concurrent writes. `shared_lists`: compact results of reads.
 - `clients`: sends the operations in a run. `checking`: runs checks and invariants, and logs their results.
 """

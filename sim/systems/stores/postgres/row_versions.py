@@ -112,7 +112,7 @@ def count_stale_reads(cluster: Cluster, store: str) -> None:
     Runs that sample their steady periods count nothing, because the periods with faults would be overrepresented.
     """
     tables = cluster.env.tables
-    servers = next(service for service in tables.model.services if service.name == store)
+    servers = tables.services[store]
     if not any(isinstance(step, TrackVersion) for step in servers.steps):
         return
     if is_sampled(tables.model) and not tables.behaviours:
