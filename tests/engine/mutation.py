@@ -3,12 +3,25 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
+from functools import partial, update_wrapper
 
 import numpy as np
 
 from tests.validation.reference.kernel_mutants import Mutant, planted
 
 Story = Callable[[], None]
+
+
+def reduced(example: Callable[..., None], **arguments: object) -> Story:
+    """Return an example with arguments that make it smaller, because the interpreted kernel is slow."""
+    return update_wrapper(partial(example, **arguments), example)
+
+
+def run_reduced_examples(mutants: Mapping[str, tuple[Mutant, Story]]) -> None:
+    """Check that the reduced examples pass without a mutant. The other examples are tests of their own."""
+    for _, example in mutants.values():
+        if isinstance(example, partial):
+            example()
 
 
 def what_tells(mutant: Mutant, story: Story) -> str | None:

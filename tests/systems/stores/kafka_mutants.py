@@ -9,7 +9,7 @@ from __future__ import annotations
 import sys
 from collections.abc import Callable
 
-from tests.engine.mutation import plant_all
+from tests.engine.mutation import plant_all, reduced
 from tests.systems.stores import test_kafka as stories
 from tests.systems.stores import test_kafka_source as sourced
 from tests.validation.reference.kernel_mutants import Mutant
@@ -29,7 +29,7 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
     ),
     "each message lingers by itself": (
         mutant("buffer.has_open_batch", "K.batch[connection.last].sent < 0.0", "False"),
-        stories.test_distribution_of_linger_delay,
+        stories.test_a_full_batch_leaves_at_once_and_another_after_its_linger,
     ),
     "the high watermark waits for nobody": (
         mutant("log.advance_high_watermark", "high = min(high, K.replica[r].known)", "pass"),
@@ -41,19 +41,19 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
     ),
     "a leader that is cut off knows that it is replaced": (
         mutant("controller.reconcile_partition", "if K.broker[K.replica[r].broker].in_touch:", "if True:"),
-        stories.test_a_partitioned_leader_acknowledges_writes_that_are_lost,
+        reduced(stories.test_a_partitioned_leader_acknowledges_writes_that_are_lost, per_s=1),
     ),
     "every election may be unclean": (
         mutant("controller.elect_partition_leader", " and K.topic[partition.topic].unclean", ""),
-        stories.test_the_last_replica_in_sync_is_waited_for_or_its_messages_are_lost,
+        reduced(stories.test_the_last_replica_in_sync_is_waited_for_or_its_messages_are_lost, per_s=1),
     ),
     "what was never confirmed counts as lost": (
         mutant("producers.revert_unacknowledged", "orphan.partition == p", "False"),
-        stories.test_min_insync_refuses_writes_rather_than_lose_them,
+        reduced(stories.test_min_insync_refuses_writes_rather_than_lose_them, per_s=1),
     ),
     "the page cache outlives its host": (
         mutant("controller.handle_broker_crash", "host_deaths != broker.host_deaths", "False"),
-        stories.test_the_page_cache_outlives_a_process_but_not_its_host,
+        reduced(stories.test_the_page_cache_outlives_a_process_but_not_its_host, per_s=1),
     ),
     "a new owner goes on where the last one was": (
         mutant("groups.rewind_to_committed_offset", "K.cursor[c].position = K.cursor[c].head", "pass"),
@@ -65,15 +65,15 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
     ),
     "range is cooperative": (
         mutant("groups.revoke_partitions", "assignor == RANGE or ", ""),
-        stories.test_an_eager_rebalance_stops_all_and_the_others_only_what_moves,
+        reduced(stories.test_an_eager_rebalance_stops_all_and_the_others_only_what_moves, per_s=8),
     ),
     "a death is known at once": (
         mutant("consumers.reconcile_member", " + member.session", ""),
-        stories.test_partitions_of_a_dead_consumer_stall_for_its_session_timeout,
+        reduced(stories.test_partitions_of_a_dead_consumer_stall_for_its_session_timeout, per_s=1),
     ),
     "records pass only the first narrow link": (
         mutant("transfers.advance_transfer", "next_site(S, link, cargo.goal)", "NONE"),
-        stories.test_a_consumer_is_limited_by_its_link_bandwidth,
+        reduced(stories.test_a_consumer_is_limited_by_its_link_bandwidth, per_s=100),
     ),
     "a fetch brings all that a follower lacks": (
         mutant("log.answer_fetch", "int(FETCH_BYTES / topic.bytes)", "replica.left"),
@@ -93,11 +93,11 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
     ),
     "a replica that has crashed stays eligible": (
         mutant("controller.reconcile_broker", "K.replica[r].broker != b", "1"),
-        sourced.test_since_4_1_a_replica_that_left_too_few_in_sync_may_lead,
+        reduced(sourced.test_since_4_1_a_replica_that_left_too_few_in_sync_may_lead, per_s=1),
     ),
     "windows give no grace": (
         mutant("windows.watermark", " - join.grace", ""),
-        stories.test_work_is_done_when_the_watermark_has_passed_its_window,
+        reduced(stories.test_work_is_done_when_the_watermark_has_passed_its_window, per_s=1),
     ),
 }
 

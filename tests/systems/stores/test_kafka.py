@@ -1,5 +1,8 @@
 """Kafka examples whose times and counts are worked out by hand. Rules: Kafka 4.0, its source and its KIPs."""
 
+# The mutants run some examples with smaller arguments than the defaults.
+# ruff: noqa: PT028
+
 from __future__ import annotations
 
 import os
@@ -13,6 +16,7 @@ from sim.engine import Run, simulate
 from sim.engine.measures.lost_writes import lost_writes
 from sim.engine.observed.run import Scope
 from sim.scenario import load_text
+from tests.engine.mutation import run_reduced_examples
 
 STORY = """
 scenario: story
@@ -41,6 +45,11 @@ PLAIN = {
     "faults": "", "store": "",
 }  # fmt: skip
 STEADY = {"arrivals": "constant(10/s)", "duration": "60s"}
+
+
+def steady(per_s: int) -> dict[str, str]:
+    """Return STEADY with another rate. The mutants, which are interpreted, run some examples at a lower rate."""
+    return STEADY | {"arrivals": f"constant({per_s}/s)"}
 
 
 def story(**told: str) -> Run:
@@ -196,26 +205,28 @@ def test_a_retry_is_written_twice_unless_the_producer_is_idempotent() -> None:
 CUT = "x: {at: 10.05s, for: 30s, partition: [{node: [data-1, web-1]}, {node: [data-2, data-3, quorum-1]}]}"
 
 
-def test_a_partitioned_leader_acknowledges_writes_that_are_lost() -> None:
+def test_a_partitioned_leader_acknowledges_writes_that_are_lost(per_s: int = 10) -> None:
     """Kingsbury, "Jepsen: Kafka", 2013: all that it confirms during the partition is lost."""
-    assert lost_writes(story(**STEADY, topic="acks: 1", faults=CUT)) == 300
-    assert lost_writes(story(**STEADY, topic="acks: all", faults=CUT)) == 0
+    assert lost_writes(story(**steady(per_s), topic="acks: 1", faults=CUT)) == 30 * per_s
+    assert lost_writes(story(**steady(per_s), topic="acks: all", faults=CUT)) == 0
 
 
 ALONE = "a: {at: 1s, crash: [log-2, log-3], for: 29s}, b: {at: 25.05s, crash: log-1, for: 30s}"
 
 
-def test_the_last_replica_in_sync_is_waited_for_or_its_messages_are_lost() -> None:
-    clean, unclean = (story(**STEADY, topic=f"unclean_election: {flag}", faults=ALONE) for flag in ("false", "true"))
+def test_the_last_replica_in_sync_is_waited_for_or_its_messages_are_lost(per_s: int = 10) -> None:
+    clean = story(**steady(per_s), topic="unclean_election: false", faults=ALONE)
     assert lost_writes(clean) == 0 and times(clean, "partition_leader")[-1] == close(55.05)
-    assert lost_writes(unclean) == 241 and times(unclean, "partition_leader")[-1] < 34.1  # those from 1 s to 25 s
+    unclean = story(**steady(per_s), topic="unclean_election: true", faults=ALONE)
+    assert lost_writes(unclean) == 24 * per_s + 1  # those from 1 s to 25 s
+    assert times(unclean, "partition_leader")[-1] < 34.1
 
 
-def test_min_insync_refuses_writes_rather_than_lose_them() -> None:
+def test_min_insync_refuses_writes_rather_than_lose_them(per_s: int = 10) -> None:
     """From 1 s until a second replica is back at 30 s, and 5 s less, since the producer tries for so long."""
     topic = "unclean_election: true, min.insync.replicas: 2, request_timeout: 2s, delivery.timeout.ms: 5000"
-    run = story(**STEADY, topic=topic, faults=ALONE)
-    assert lost_writes(run) == 0 and answered(run).cohort.outcomes["error"] >= 10 * (29 - 5)
+    run = story(**steady(per_s), topic=topic, faults=ALONE)
+    assert lost_writes(run) == 0 and answered(run).cohort.outcomes["error"] >= per_s * (29 - 5)
 
 
 def test_a_lagging_follower_leaves_the_isr() -> None:
@@ -236,12 +247,12 @@ def test_a_follower_gets_in_sync_again_under_steady_writes() -> None:
     assert 10.0 < in_sync_s < 10.2
 
 
-def test_the_page_cache_outlives_a_process_but_not_its_host() -> None:
+def test_the_page_cache_outlives_a_process_but_not_its_host(per_s: int = 10) -> None:
     process, host = (
-        story(**STEADY, topic="replicas: 1", faults=f"x: {{at: 40.05s, crash: {name}, for: 1s}}")
+        story(**steady(per_s), topic="replicas: 1", faults=f"x: {{at: 40.05s, crash: {name}, for: 1s}}")
         for name in ("log-1", "data-1")
     )
-    assert lost_writes(process) == 0 < lost_writes(host) <= 300
+    assert lost_writes(process) == 0 < lost_writes(host) <= 30 * per_s
 
 
 # Links and disks ------------------------------------------------------------------------------------------------------
@@ -274,9 +285,10 @@ def test_followers_and_consumers_share_the_link_of_their_leader() -> None:
         assert billing(narrow(f"replicas: {replicas}")).throughput_per_s == pytest.approx(1000.0 / replicas, rel=0.05)
 
 
-def test_a_consumer_is_limited_by_its_link_bandwidth() -> None:
-    run = narrow("partitions: 3, replicas: 1", producers=2)
-    assert answered(run).throughput_per_s > 1500.0 and billing(run).throughput_per_s == pytest.approx(1000.0, rel=0.05)
+def test_a_consumer_is_limited_by_its_link_bandwidth(per_s: int = 1000) -> None:
+    run = narrow("partitions: 3, replicas: 1", f"{8 * per_s}kbps", producers=2)
+    assert answered(run).throughput_per_s > 1.5 * per_s
+    assert billing(run).throughput_per_s == pytest.approx(per_s, rel=0.05)
 
 
 def test_all_hosts_of_a_zone_share_its_link() -> None:
@@ -334,11 +346,11 @@ DIES = "x: {at: 10.05s, crash: billing-2}"
 TWO = STEADY | {"instances": "2", "topic": "partitions: 4"}
 
 
-def test_partitions_of_a_dead_consumer_stall_for_its_session_timeout() -> None:
-    run = story(**TWO, faults=DIES)
+def test_partitions_of_a_dead_consumer_stall_for_its_session_timeout(per_s: int = 10) -> None:
+    run = story(**TWO | steady(per_s), faults=DIES)
     (silent_s,), (over_s,) = times(run, "member_silent"), times(run, "rebalanced")
     assert 10.05 + 42.0 < silent_s <= 10.05 + 45.0 and silent_s < over_s <= silent_s + 3.0
-    assert 0 < billing(run).attempts["doubled"] <= 50  # what it had done since its last commit
+    assert 0 < billing(run).attempts["doubled"] <= 5 * per_s  # what it had done since its last commit
 
 
 def test_a_static_member_comes_back_without_a_rebalance() -> None:
@@ -371,18 +383,15 @@ def test_a_graceful_consumer_stop_causes_no_duplicates() -> None:
     assert billing(run).attempts["doubled"] == 0 and done(run).latency.max_s < 3.1
 
 
-def test_an_eager_rebalance_stops_all_and_the_others_only_what_moves() -> None:
+def test_an_eager_rebalance_stops_all_and_the_others_only_what_moves(per_s: int = 30) -> None:
     """One of three consumers stands still from 10 s to 30 s. Meanwhile another leaves, and the rebalance waits. The
     third one's third of the messages waits too, if it is eager."""
     faults = "a: {at: 10s, pause: billing-1, for: 20s}, b: {at: 10s, restart: billing-2, graceful: true, for: 50s}"
-    told = {"instances": "3", "topic": "partitions: 6", "arrivals": "constant(30/s)", "duration": "31s"}
-    longest = {}
-    for assignor in ("range", "cooperative", "consumer"):
+    told = {"instances": "3", "topic": "partitions: 6", "arrivals": f"constant({per_s}/s)", "duration": "31s"}
+    for assignor, backlog_s in (("range", 19), ("cooperative", 19.5 * 4 / 6), ("consumer", 19.5 * 3 / 6)):
         run = story(**told, consume=f"assignor: {assignor}", faults=faults)
-        longest[assignor] = dict(run.windows.columns_of_kind("queue"))["log.orders/billing"]["queue"].max()
-    assert longest["range"] == pytest.approx(30 * 19, rel=0.1)
-    assert longest["cooperative"] == pytest.approx(30 * 19.5 * 4 / 6, rel=0.1)
-    assert longest["consumer"] == pytest.approx(30 * 19.5 * 3 / 6, rel=0.1)
+        longest = dict(run.windows.columns_of_kind("queue"))["log.orders/billing"]["queue"].max()
+        assert longest == pytest.approx(per_s * backlog_s, rel=0.1), assignor
 
 
 def test_a_cooperative_member_gets_its_partitions_in_a_second_rebalance() -> None:
@@ -421,9 +430,9 @@ def test_a_slow_static_member_keeps_its_partitions_but_cannot_commit() -> None:
 # Windows --------------------------------------------------------------------------------------------------------------
 
 
-def test_work_is_done_when_the_watermark_has_passed_its_window() -> None:
-    run = story(**STEADY, consume="window: {size: 10s, grace: 2s}")
-    assert 12.0 < done(run).latency.max_s < 12.35 and billing(run).attempts["late"] == 0
+def test_work_is_done_when_the_watermark_has_passed_its_window(per_s: int = 10) -> None:
+    run = story(**steady(per_s), consume="window: {size: 10s, grace: 2s}")
+    assert 12.0 < done(run).latency.max_s < 12.0 + 3.5 / per_s and billing(run).attempts["late"] == 0
 
 
 def test_an_idle_partition_holds_windows_open() -> None:
@@ -437,6 +446,9 @@ def test_an_idle_partition_holds_windows_open() -> None:
 
 @pytest.mark.slow
 def test_every_kafka_mutant_is_caught() -> None:
+    from tests.systems.stores.kafka_mutants import MUTANTS  # it imports this module
+
+    run_reduced_examples(MUTANTS)
     command, environment = (
         [sys.executable, "-m", "tests.systems.stores.kafka_mutants"],
         {**os.environ, "NUMBA_DISABLE_JIT": "1"},

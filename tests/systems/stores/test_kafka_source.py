@@ -1,5 +1,8 @@
 """More Kafka examples, each checked against the part of Kafka's source that its docstring names."""
 
+# The mutants run some examples with smaller arguments than the defaults.
+# ruff: noqa: PT028
+
 from __future__ import annotations
 
 import numpy as np
@@ -8,7 +11,7 @@ import pytest
 from sim.engine import Run, Simulation
 from sim.engine.measures.lost_writes import lost_writes
 from sim.scenario import load_text
-from tests.systems.stores.test_kafka import PLAIN, STEADY, STORY, answered, billing, close, done, story, times
+from tests.systems.stores.test_kafka import PLAIN, STEADY, STORY, answered, billing, close, done, steady, story, times
 
 # Producers ------------------------------------------------------------------------------------------------------------
 
@@ -61,15 +64,15 @@ def leaders(run: Run) -> list[str]:
     return [line.detail for line in run.logged("partition_leader")]
 
 
-def test_since_4_1_a_replica_that_left_too_few_in_sync_may_lead() -> None:
+def test_since_4_1_a_replica_that_left_too_few_in_sync_may_lead(per_s: int = 10) -> None:
     """`PartitionChangeBuilder.maybePopulateTargetElr`. The last leader's host dies with what it had not flushed."""
     faults = "a: {at: 1s, crash: log-3}, c: {at: 25s, crash: data-1, for: 20s}, b: {at: 12.05s, for: 38s, "
-    told = STEADY | {"topic": "min_insync: 2", "store": "flush: 1h,"}
+    told = steady(per_s) | {"topic": "min_insync: 2", "store": "flush: 1h,"}
     old, new, crashed = (
         story(**told, version=version, faults=f"{faults}{how}: log-2}}")
         for version, how in (("@4.0", "pause"), ("@4.1", "pause"), ("@4.1", "crash"))
     )
-    assert leaders(old) == ["", "log-1"] and lost_writes(old) == 120
+    assert leaders(old) == ["", "log-1"] and lost_writes(old) == 12 * per_s
     assert leaders(new) == ["", "log-2"] and lost_writes(new) == 0
     assert leaders(crashed) == ["", "log-1"] and times(crashed, "partition_leader")[1] == close(50.05)
 

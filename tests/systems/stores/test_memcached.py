@@ -3,6 +3,9 @@
 Chunk sizes and hit ratios are validated against real servers in `tests/validation/real`.
 """
 
+# The mutants run some examples with smaller arguments than the defaults.
+# ruff: noqa: PT028
+
 from __future__ import annotations
 
 import json
@@ -17,7 +20,7 @@ from sim.core.errors import DsimError
 from sim.engine import Simulation
 from sim.engine.observed.run import Run
 from sim.scenario import load_text
-from tests.engine.mutation import plant_all
+from tests.engine.mutation import plant_all, reduced, run_reduced_examples
 from tests.validation.reference.kernel_mutants import Mutant
 
 SHOP = """
@@ -43,9 +46,9 @@ def fetched(run: Run, endpoint: str = "db.main") -> int:
     return run.scope("endpoint", endpoint).cohort.offered
 
 
-def test_a_popular_entry_survives_a_scan() -> None:
+def test_a_popular_entry_survives_a_scan(scan: dict[str, str] = SCAN) -> None:
     """In the end 40 other answers come between two requests for it, and 20 fit: a plain LRU would forget it."""
-    run = simulation_of(SCAN).run()
+    run = simulation_of(scan).run()
     assert fetched(run) == run.scope("source", "scan").cohort.offered + 1
 
 
@@ -62,7 +65,7 @@ def test_a_crash_empties_the_cache_and_frees_its_pages() -> None:
     assert simulation.tables.state["cache"]["held"][0] == 20 * 100_000
 
 
-def test_a_late_slab_class_gets_one_page() -> None:
+def test_a_late_slab_class_gets_one_page(scan: dict[str, str] = SCAN) -> None:
     """The real server had 16 pages of 451 small answers, and then one of 48 large ones beyond its limit. The large
     ones push out no small one."""
     measured = json.loads((Path(__file__).parents[2] / "validation/real/data/memcached.json").read_text())["fitting"][
@@ -70,7 +73,7 @@ def test_a_late_slab_class_gets_one_page() -> None:
     ]
     assert measured == {"megabytes": 16, "sizes": [2000, 20_000], "items": 16 * 451 + 48}
     simulation = simulation_of(
-        SCAN
+        scan
         | {
             "services.db.response": "200kB",
             "services.late": "{nodes: app, steps: [{io: 2s}, {call: pictures, cache: {shared: {in: hot}}}]}",
@@ -104,14 +107,16 @@ def test_invalid_memcached_settings_are_reported(key: str, value: str, text: str
 
 
 COMMANDS = "sim.systems.stores.memcached.commands"
+BRIEF_SCAN = {"traffic.scan": "{to: api, arrivals: {spike: {base: 20/s, peak: 400/s, at: 1.5s, for: 200ms}}}"}
+"""It fills the cache, and has the final rate of SCAN for only two requests for the popular entry."""
 MUTANTS = {
     "no item gets active": (
         Mutant(COMMANDS, "_fetch_item", "ACTIVE if item.visited & FETCHED else FETCHED", "FETCHED"),
-        test_a_popular_entry_survives_a_scan,
+        reduced(test_a_popular_entry_survives_a_scan, scan=BRIEF_SCAN),
     ),
     "a late class gets no page": (
         Mutant(COMMANDS, "allocate_or_evict", " or memory.has_page[slab] == 0", ""),
-        test_a_late_slab_class_gets_one_page,
+        reduced(test_a_late_slab_class_gets_one_page, scan=BRIEF_SCAN),
     ),
     "items never expire": (
         Mutant(
@@ -127,6 +132,7 @@ MUTANTS = {
 
 @pytest.mark.slow
 def test_memcached_mutants_are_caught() -> None:
+    run_reduced_examples(MUTANTS)
     command, interpreted = [sys.executable, "-m", __name__], os.environ | {"NUMBA_DISABLE_JIT": "1"}
     done = subprocess.run(command, env=interpreted, capture_output=True, text=True, check=False)
     assert done.returncode == 0 and done.stdout.count("AssertionError") == len(MUTANTS), done.stdout + done.stderr
