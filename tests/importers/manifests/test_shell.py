@@ -55,7 +55,11 @@ SETTINGS = "B=3\nexport C=${C:-2}\n"
 
 
 def generate(text: str, random: np.random.Generator) -> str:
-    return re.sub(r"<([a-z]+)>", lambda found: generate(str(random.choice(GRAMMAR[found[1]])), random), text)
+    def expand(symbol: re.Match[str]) -> str:
+        rules = GRAMMAR[symbol[1]]
+        return generate(rules[random.integers(len(rules))], random)  # `choice` would convert the list to an array
+
+    return re.sub(r"<([a-z]+)>", expand, text)
 
 
 def interpret(text: str) -> set[str]:
