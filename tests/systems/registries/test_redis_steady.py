@@ -24,6 +24,15 @@ services:
   web: {{nodes: app, instances: 2, steps: [{{call: cache.get}}, {{call: db.read}}]}}
 traffic: {{users: {{to: web, arrivals: poisson(0.01/s)}}}}
 """
+PAUSED_PRIMARY = """
+scenario: steady
+run: {duration: 12s, warmup: 0s, drain: 0s}
+nodes: {data: {count: 3}}
+network: {same_zone: {latency: 0.2ms}}
+stores: {cache: {redis: {nodes: data, replicas: 1, down_after: 2s}}}
+traffic: {users: {to: cache.get, arrivals: poisson(0.01/s)}}
+failures: {stop: {pause: cache-1, at: 8s, for: 1min}}
+"""
 
 
 def test_an_idle_hour_needs_few_pings_and_health_checks(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -42,8 +51,7 @@ def test_an_idle_hour_needs_few_pings_and_health_checks(monkeypatch: pytest.Monk
 
 def detection_times_s(runs: range) -> list[float]:
     """Return when each sentinel suspects a primary that is paused at 8 s."""
-    text = SYSTEM.format(duration="12s") + "failures: {stop: {pause: cache-1, at: 8s, for: 1min}}"
-    model = load_text(text, "steady.yaml").resolve("baseline")
+    model = load_text(PAUSED_PRIMARY, "steady.yaml").resolve("baseline")
     journals = (Simulation(model, replication).run().journal for replication in runs)
     return [line.time_s for journal in journals for line in journal if line.event == "subjectively_down"]
 
