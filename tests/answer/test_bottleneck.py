@@ -61,6 +61,7 @@ def test_explain_says_that_it_does_not_count_the_hot_partition() -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.usefixtures("short_confirmations")
 def test_capacity_does_not_print_the_analytic_limit_of_a_skewed_system() -> None:
     scenario = sim.load(CASES / "bottleneck-hot-kafka-partition.yaml")
     assert "saturates at 400" not in capacity_sentences(sim.capacity(scenario, "errors < 1%", workers=1))[0]
