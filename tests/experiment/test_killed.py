@@ -9,13 +9,14 @@ import subprocess
 import sys
 import time
 from collections.abc import Iterator
+from contextlib import chdir
 from pathlib import Path
-from typing import Any
 
 import numpy as np
 import pytest
 
 from sim.experiment._running.run_store import PARTIAL
+from tests.ui.cli.command import Command
 
 ROOT = Path(__file__).resolve().parents[2]
 SCENARIO = """\
@@ -24,6 +25,7 @@ run: {duration: 20s, warmup: 1s, replications: 4, seed: 3}
 services: {api: {instances: 4, cpu: exponential(2ms)}}
 traffic: {users: {to: api, arrivals: poisson(1000/s)}}
 """
+ARGUMENTS = "killed.yaml", "--json", "--quiet"
 PATIENCE_S = 600
 
 
@@ -38,17 +40,24 @@ class Place:
         }  # fmt: skip
         (folder / "tmp").mkdir()
 
-    def start(self, *options: str, read: bool = False, **changes: Any) -> subprocess.Popen[bytes]:
+    def start(self, *options: str, read: bool = False) -> subprocess.Popen[bytes]:
         """What it prints goes nowhere unless it is to be `read`: a full pipe would hold it up."""
-        command = [sys.executable, "-m", "sim", "sweep", "killed.yaml", "--json", "--quiet", *options]
+        command = [sys.executable, "-m", "sim", "sweep", *ARGUMENTS, *options]
         to = subprocess.PIPE if read else subprocess.DEVNULL
-        return subprocess.Popen(command, cwd=self.folder, env=self.environment | changes, stdout=to, stderr=to)
+        return subprocess.Popen(command, cwd=self.folder, env=self.environment, stdout=to, stderr=to)
 
-    def result(self, *options: str, **changes: Any) -> bytes:
-        process = self.start(*options, read=True, **changes)
+    def result(self, *options: str) -> bytes:
+        process = self.start(*options, read=True)
         out, errors = process.communicate(timeout=10 * PATIENCE_S)
         assert process.returncode == 0, errors.decode()
         return out
+
+    def uninterrupted_result(self, *options: str) -> bytes:
+        """Return the output of the same sweep in the test's own process, which uses no store."""
+        with chdir(self.folder):
+            result = Command("sweep")(*ARGUMENTS, *options)
+        assert result.exit_code == 0, result.output
+        return result.stdout_bytes
 
     def stored(self) -> dict[Path, int]:
         """The runs, with a number that changes when one is written again."""
@@ -91,20 +100,22 @@ def test_a_killed_sweep_resumes(place: Place) -> None:
     assert before
     result = place.result(*over)
     check(place, before, result, points=3)
-    assert result == place.result(*over, DSIM_STORE="off")
+    assert result == place.uninterrupted_result(*over)
 
 
 @pytest.mark.slow
 def test_a_sweep_that_is_killed_a_dozen_times(place: Place) -> None:
     """At random moments: a third of them while Python starts, the others while runs are computed and written."""
-    over = ("--over", "run.load=50%..150%:40", "--set", "run.duration=200s")
+    over = ("--over", "run.load=50%..150%:40", "--set", "run.duration=40s")
     moments = np.random.default_rng(12).uniform(0.0, 0.5, 12)
     seen: dict[Path, int] = {}
     for number, moment_s in enumerate(moments):
         process = place.start(*over)
         if number % 3:
             wait_for_more(place, process, len(seen))
-        time.sleep(moment_s)
+            time.sleep(moment_s / 5)  # about as long as a few runs take
+        else:
+            time.sleep(moment_s)
         kill(process)
         now = place.stored()
         assert seen.items() <= now.items(), "a stored run was computed again"
@@ -112,7 +123,7 @@ def test_a_sweep_that_is_killed_a_dozen_times(place: Place) -> None:
     result = place.result(*over)
     check(place, seen, result, points=40)
     assert len(list((place.store / PARTIAL).iterdir())) <= len(moments)  # the next writer sweeps them, after a while
-    assert result == place.result(*over, DSIM_STORE="off")
+    assert result == place.uninterrupted_result(*over)
 
 
 @pytest.fixture
@@ -158,4 +169,4 @@ def test_a_cluster_that_loses_a_worker(place: Place, cluster: tuple[str, list[su
     assert 12 < len(before) < 40
     result = place.result(*over, "--cluster", address)
     check(place, before, result, points=10)
-    assert result == place.result(*over, DSIM_STORE="off")
+    assert result == place.uninterrupted_result(*over)
