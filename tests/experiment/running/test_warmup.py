@@ -5,7 +5,9 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable
 from dataclasses import replace
+from functools import cache
 from typing import Any
+from unittest.mock import patch
 
 import numpy as np
 import pandas as pd
@@ -16,6 +18,8 @@ from sim.core.statistics import Estimate
 from sim.engine import Run
 from sim.engine.observed.series import Series, series_from_frame
 from sim.experiment import Progress
+from sim.experiment._metrics.estimates import scope_estimates
+from sim.experiment._running import execution
 from sim.experiment._running.warmup import NO_STEADY_STATE, WINDOWS, Warmup, find_warmup
 from sim.scenario import Scenario
 from sim.scenario.loader import load_text
@@ -179,6 +183,8 @@ def test_the_bias_of_a_start_from_empty_is_removed() -> None:
     assert warmup.found and 200.0 <= warmup.cut_s <= 1500.0
     assert uncut.high < 10.0
     assert cut.low <= 10.0 <= cut.high
+    from_empty = sim.run(load_text(HUNDRED_SERVERS.format(warmup="0s"), "filling.yaml"), seed=1)
+    assert uncut == from_empty.estimates("baseline", "users")["latency_mean_s"]
 
 
 @pytest.mark.slow
@@ -200,9 +206,7 @@ def test_the_bias_of_a_start_from_empty_is_removed_again_and_again() -> None:
     assert np.mean([uncut.value for _, uncut in steady]) < 9.8
 
 
-def filling(seed: int) -> tuple[Estimate, Estimate, Warmup]:
-    """A hundred single servers at 90 %, each M/M/1, from empty: mean latency with the cut and without, and the cut."""
-    text = """
+HUNDRED_SERVERS = """
 scenario: filling
 run: {{duration: 3000s, window: 3000s, warmup: {warmup}, replications: 8, drain: 10000s}}
 services:
@@ -210,8 +214,18 @@ services:
 traffic:
   users: {{to: counter, arrivals: poisson(90/s), balance: random}}
 """
-    cut = sim.run(load_text(text.format(warmup="auto"), "filling.yaml"), seed=seed)
-    uncut = sim.run(load_text(text.format(warmup="0s"), "filling.yaml"), seed=seed)
-    means = [results.estimates("baseline", "users")["latency_mean_s"] for results in (cut, uncut)]
-    assert cut.warmup is not None
-    return means[0], means[1], cut.warmup
+
+
+@cache
+def filling(seed: int) -> tuple[Estimate, Estimate, Warmup]:
+    """A hundred single servers at 90 %, each M/M/1, from empty: mean latency with the cut and without, and the cut.
+
+    The pilot pass measures the same runs from time 0, so it gives the latency without the cut.
+    """
+    with patch.object(execution, "find_warmup", wraps=find_warmup) as spy:
+        results = sim.run(load_text(HUNDRED_SERVERS.format(warmup="auto"), "filling.yaml"), seed=seed)
+    pilot_runs = spy.call_args.args[0]["baseline"]
+    spy.reset_mock()  # a mock is cyclic garbage, which would keep the runs in memory
+    uncut = scope_estimates(pilot_runs, "source", "users")["latency_mean_s"]
+    assert results.warmup is not None
+    return results.measured("baseline", "users")["latency_mean_s"], uncut, results.warmup
