@@ -16,6 +16,8 @@ import sim
 from sim.data import DatabaseError
 from sim.engine.measures.lost_writes import lost_writes
 from sim.engine.observed._workloads import check_outcomes
+from sim.systems._workloads.base import WORKLOADS
+from sim.workloads import KeyValue
 from tests.systems.data.programs import run_once, simulated
 
 pytestmark = pytest.mark.slow
@@ -24,7 +26,7 @@ ZONES = ["a", "b", "c"]
 NETWORK = {"same_zone": {"latency": "0.2ms"}, "across_zones": {"latency": "uniform(2ms, 30ms)"}}
 
 
-def with_fault(store, to, seed, duration_s, timeout="0.5s", **workload):
+def with_fault(store, to, seed, duration_s, fault_s, timeout="0.5s", **workload):
     """Run KeyValue on a store whose first server crashes, pauses or is cut off."""
     random, [(kind, settings)] = Random(seed), store.items()
     fault = [{"crash": "db-1"}, {"pause": "db-1"}, {"partition": [{"zone": "a"}, {"zone": ["b", "c"]}]}][seed % 3]
@@ -36,11 +38,17 @@ def with_fault(store, to, seed, duration_s, timeout="0.5s", **workload):
         | ({"lock": {"count": 1, "zones": ["b"]}} if kind == "postgres" else {}),
         "stores": {"db": {kind: settings | {"nodes": "data"}}},
         "traffic": {"users": traffic | {"workload": {"key_value": workload}}},
-        "failures": {"f": fault | {"at": f"{random.uniform(0.5, 1.5):.3f}s", "for": f"{0.6 * duration_s:g}s"}},
+        "failures": {"f": fault | {"at": f"{random.uniform(0.5, 1.5):.3f}s", "for": f"{fault_s:g}s"}},
     }
     if seed % 20 == 19:
         gc.collect()  # ended runs are cyclic garbage, which would reach gigabytes over hundreds of seeds
     return run_once(scenario)
+
+
+def check_only(guarantee, monkeypatch):
+    """Turn off the other checks of KeyValue, whose results the test does not read."""
+    for name in set(WORKLOADS["key_value"].guarantees) - {guarantee}:
+        monkeypatch.setattr(KeyValue, f"check_{name}", lambda self, history: ())
 
 
 def violations(run, guarantee):
@@ -60,9 +68,10 @@ def violations(run, guarantee):
         ({"cassandra": {"members": 3, "read_consistency": "one", "write_consistency": "one"}}, "db", False),
     ],
 )
-def test_linearizability(store, to, is_safe):
+def test_linearizability(store, to, is_safe, monkeypatch):
+    check_only("linearizable", monkeypatch)
     cas = 0.1 if "etcd" in store and is_safe else 0
-    found = [violations(with_fault(store, to, seed, 6, cas=cas), "linearizable") for seed in range(SEEDS)]
+    found = [violations(with_fault(store, to, seed, 6, 3.6, cas=cas), "linearizable") for seed in range(SEEDS)]
     print(f"{store} {to}: violated with {sum(map(bool, found))} of {SEEDS} seeds")
     assert any(found) != is_safe
 
@@ -71,16 +80,18 @@ PATRONI = {"replicas": 2, "ttl": "20s", "loop_wait": "2s", "retry_timeout": "3s"
 
 
 @pytest.mark.parametrize(
-    "store, duration_s, is_safe",
+    "store, duration_s, fault_s, is_safe",
     [
-        ({"redis": {"replicas": 2, "down_after": "1s"}}, 10, False),
-        ({"postgres": PATRONI}, 45, False),
-        ({"postgres": PATRONI | {"synchronous": "on"}}, 45, True),
+        ({"redis": {"replicas": 2, "down_after": "1s"}}, 10, 6, False),
+        ({"postgres": PATRONI}, 35, 27, False),
+        ({"postgres": PATRONI | {"synchronous": "on"}}, 35, 27, True),
     ],
 )
-def test_lost_writes_are_those_that_the_model_counts(store, duration_s, is_safe):
+def test_lost_writes_are_those_that_the_model_counts(store, duration_s, fault_s, is_safe, monkeypatch):
+    check_only("no_lost_writes", monkeypatch)
     runs = (
-        with_fault(store, "db", seed, duration_s, "50s", keys=10**9, reads=0, settle="30s") for seed in range(SEEDS)
+        with_fault(store, "db", seed, duration_s, fault_s, "50s", keys=10**9, reads=0, settle="30s")
+        for seed in range(SEEDS)
     )
     found = [(violations(run, "no_lost_writes"), lost_writes(run)) for run in runs]
     print(f"{store}: {sum(one[0] > 0 for one in found)} of {SEEDS} lose writes {[*map(sum, zip(*found, strict=True))]}")

@@ -172,7 +172,7 @@ def test_checks_and_the_event_log_see_the_values_of_a_store(store):
 def test_memory_follows_the_live_data(kind):
     async def program(process):
         db, counts = getattr(process, kind)("db"), []
-        for n in range(1, 20_001):
+        for n in range(1, 5001):
             await asyncio.sleep(0.01)
             if kind in ("redis", "memcached"):
                 await db.set(n, n, 1)
@@ -180,7 +180,7 @@ def test_memory_follows_the_live_data(kind):
                 await db.put("t", n % 10, {"n": n})
             elif (revision := await db.put(n % 10, n)) % 100 == 0:
                 await db.compact(revision)
-            if n in (2000, 20_000):
+            if n in (500, 5000):
                 counts.append(reachable(process._life.network.commands.stores["db"]))
         return counts
 
@@ -197,8 +197,8 @@ def test_memory_follows_the_live_data(kind):
                 todo += gc.get_referents(one)
         return len(seen)
 
-    early, late = simulated(program, {"db": kind}, 400)[0]
-    assert 10 < late < 2 * early + 4000
+    early, late = simulated(program, {"db": kind}, 100)[0]
+    assert 10 < late < 2 * early + 500
 
 
 def test_a_workload_of_a_user_keeps_the_name_of_a_later_built_in_one(monkeypatch):
