@@ -29,7 +29,7 @@ MODULE = """(module
 
 
 @pytest.fixture(scope="module")
-def build(tmp_path_factory):
+def build(tmp_path_factory, pytestconfig):
     def go(*arguments):
         return subprocess.run(["go", *arguments], env=variables, cwd=folder, capture_output=True, text=True)
 
@@ -40,9 +40,10 @@ def build(tmp_path_factory):
 
     folder = tmp_path_factory.mktemp("go")
     variables = os.environ | {"GOOS": "wasip1", "GOARCH": "wasm", "GOPROXY": "off", "GOTOOLCHAIN": "local"}
-    # Go keeps its settings in a home of its own. The build cache is shared by pytest's workers.
+    # Go keeps its settings in a home of its own. The build cache outlives the session, because compiling the standard
+    # library takes most of the time of these tests.
     variables |= dict.fromkeys(["HOME", "XDG_CONFIG_HOME", "APPDATA"], str(folder))
-    variables.setdefault("GOCACHE", str(tmp_path_factory.getbasetemp().parent / "go-build"))
+    variables.setdefault("GOCACHE", str(pytestconfig.cache.mkdir("go-build")))
     if has_go := shutil.which("go"):
         go("telemetry", "off")
     if not has_go or "go1.21" not in go("list", "-f", "{{context.ReleaseTags}}", "unsafe").stdout:
