@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import json
+import mmap
 import textwrap
 from contextlib import nullcontext
 from pathlib import Path
@@ -30,6 +31,7 @@ from sim.ui.page.link import LinkContent
 from tests.kernel import digests
 from tests.search.challenges.solutions import REFERENCE
 
+PAGEMAP = Path("/proc/self/pagemap")
 SCENARIO = """title: <b>Shop</b>
 run: {duration: 5s, warmup: 1s, replications: 2}
 services:
@@ -137,6 +139,22 @@ def test_an_outdated_kernel_is_never_used_and_only_its_stale_units_are_compiled(
     assert compiled == ["policy", "second"]
 
 
+def nonzero_words(rows: np.ndarray) -> np.ndarray:
+    """Return the positions of a table's nonzero words. The tables of a run reserve gigabytes, so on Linux this reads
+    only the pages that are present or swapped (proc_pid_pagemap(5)): all others were never written."""
+    words, page_words = np.frombuffer(rows, np.int64), mmap.PAGESIZE // 8
+    if not PAGEMAP.exists():
+        return np.flatnonzero(words)
+    first_page, offset = divmod(words.ctypes.data // 8, page_words)
+    with PAGEMAP.open("rb") as pagemap:
+        pagemap.seek(8 * first_page)
+        flags = np.frombuffer(pagemap.read(8 * ((offset + len(words)) // page_words + 1)), np.uint64)
+    touched_pages = np.flatnonzero(flags >> np.uint64(62))
+    positions = np.add.outer(touched_pages * page_words - offset, np.arange(page_words)).ravel()
+    positions = positions[(positions >= 0) & (positions < len(words))]
+    return positions[words[positions] != 0]
+
+
 @pytest.mark.slow
 def test_dense_tables_have_no_gaps(tmp_path: Path) -> None:
     used = set()
@@ -151,7 +169,7 @@ def test_dense_tables_have_no_gaps(tmp_path: Path) -> None:
         simulation.run()
         for table in DENSE:
             rows = (state if table in TABLES else annex(state))[table]
-            if len(written := np.flatnonzero(np.frombuffer(rows, np.int64))):
+            if len(written := nonzero_words(rows)):
                 used.add(table)
                 assert np.diff(written, prepend=0).max() < GAP_WORDS, (name, table)
     assert used == DENSE
