@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from dataclasses import replace
+from random import Random
 
 import numpy as np
 import pytest
@@ -15,59 +17,65 @@ from sim.model.checks.linearizability import LinearizableCheck, check_linearizab
 from tests.model.checks.histories import locks, slowly_linearizable
 
 SMALL = 6
+Draw = Callable[[int, int], int]
+"""Returns an integer between two bounds, inclusive."""
+
+
+def small_history(draw: Draw) -> list[Operation]:
+    """Up to three clients, each with one operation at a time; times are small integers, so that many fall together."""
+    history = []
+    for client in ("a", "b", "c"):
+        now_s = draw(0, 3)
+        for number in range(draw(0, SMALL // 2)):
+            if len(history) == SMALL:
+                break
+            answer_s = now_s + draw(0, 4)
+            operation = small_operation(draw, client, number, now_s)
+            if draw(0, 3) == 0:
+                history.append(replace(operation, output=UNKNOWN, returned_s=np.inf))
+            else:
+                history.append(replace(operation, returned_s=float(answer_s)))
+            now_s = answer_s + draw(0, 2)
+    return history
+
+
+def small_operation(draw: Draw, client: str, number: int, now_s: int) -> Operation:
+    name = ("acquire", "acquire", "renew", "release")[draw(0, 3)]
+    lease = LockLease(f"{client}{draw(0, number)}", 3.0, float(now_s))
+    answer = (draw(1, 3) if draw(0, 1) else None) if name == "acquire" else bool(draw(0, 1))
+    return Operation(client, "x", name, lease, answer, float(now_s), float(now_s))
 
 
 @st.composite
 def small_histories(draw: st.DrawFn) -> list[Operation]:
-    """Up to three clients, each with one operation at a time; times are small integers, so that many fall together."""
-    history = []
-    for client in ("a", "b", "c"):
-        now_s = draw(st.integers(0, 3))
-        for number in range(draw(st.integers(0, SMALL // 2))):
-            if len(history) == SMALL:
-                break
-            answer_s = now_s + draw(st.integers(0, 4))
-            operation = draw(operations(client, number, now_s))
-            if draw(st.integers(0, 3)) == 0:
-                history.append(replace(operation, output=UNKNOWN, returned_s=np.inf))
-            else:
-                history.append(replace(operation, returned_s=float(answer_s)))
-            now_s = answer_s + draw(st.integers(0, 2))
-    return history
+    return small_history(lambda low, high: draw(st.integers(low, high)))
 
 
-@st.composite
-def operations(draw: st.DrawFn, client: str, number: int, now_s: int) -> Operation:
-    name = draw(st.sampled_from(("acquire", "acquire", "renew", "release")))
-    lease = LockLease(f"{client}{draw(st.integers(0, number))}", 3.0, float(now_s))
-    answer = draw(st.one_of(st.none(), st.integers(1, 3))) if name == "acquire" else draw(st.booleans())
-    return Operation(client, "x", name, lease, answer, float(now_s), float(now_s))
-
-
-def compare(examples: int, derandomize: bool) -> None:
-    """Both answers occur, else the comparison shows nothing."""
-    told: set[bool] = set()
-
-    @settings(max_examples=examples, deadline=None, derandomize=derandomize, database=None)
-    @given(small_histories())
-    def agree(history: list[Operation]) -> None:
-        verdict = check_linearizability(history)
-        assert verdict.linearizable == slowly_linearizable(history)
-        told.add(bool(verdict.linearizable))
-
-    agree()
-    assert told == {True, False}
+def agreed_verdict(history: list[Operation]) -> bool:
+    expected = slowly_linearizable(history)
+    assert check_linearizability(history).linearizable == expected, history
+    return expected
 
 
 @pytest.mark.slow
 def test_the_search_agrees_with_brute_force() -> None:
-    compare(300, derandomize=True)
+    verdicts: set[bool] = set()
+
+    @settings(max_examples=300, derandomize=True, database=None)
+    @given(small_histories())
+    def agree(history: list[Operation]) -> None:
+        verdicts.add(agreed_verdict(history))
+
+    agree()
+    assert verdicts == {True, False}  # else the comparison shows nothing
 
 
 @pytest.mark.slow
 def test_the_search_agrees_with_brute_force_on_many_histories() -> None:
-    """Other histories each time: a wrong reduction showed once in some thousands."""
-    compare(5000, derandomize=False)
+    """Other histories each time: a wrong reduction showed once in some thousands. Hypothesis would take far longer to
+    generate them than the comparison takes."""
+    random = Random()
+    assert {agreed_verdict(small_history(random.randint)) for _ in range(10_000)} == {True, False}
 
 
 def operation(
