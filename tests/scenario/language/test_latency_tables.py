@@ -64,7 +64,8 @@ def test_pairs_with_usual_headers(tmp_path: Path, ends: str, style: str) -> None
     for value, write in product(VALUES, (str, as_markdown)):
         scenario = load(tmp_path, write(pairs(header.format(ends=ends, value=value), row)))
         assert round_trips_ms(scenario) == [90, 94, 160, 210]
-        assert f"from the column {value}," in notes(scenario) and "Warning" not in notes(scenario)
+        text = notes(scenario)
+        assert f"from the column {value}," in text and "Warning" not in text
 
 
 @pytest.mark.parametrize(
