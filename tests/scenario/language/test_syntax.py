@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import random
+from collections import Counter
 from typing import Any
 
 import pytest
@@ -46,13 +47,21 @@ def edited(chance: random.Random) -> str:
 @pytest.mark.slow
 @pytest.mark.parametrize("texts", [60, pytest.param(5_000, marks=pytest.mark.slow)])
 def test_both_parsers_read_the_same(texts: int, monkeypatch: pytest.MonkeyPatch) -> None:
-    chance, quick = random.Random(5), 0
-    for _ in range(texts):
-        text = edited(chance)
-        quick += syntax.libyaml_events(text) is not None
+    chance, quick, libyaml_events = random.Random(5), 0, syntax.libyaml_events
+    accepted: list[str] = []
+
+    def recording_events(text: str) -> list[Any] | None:
+        if (events := libyaml_events(text)) is not None:
+            accepted.append(text)
+        return events
+
+    for text, count in Counter(edited(chance) for _ in range(texts)).items():
+        accepted.clear()
+        monkeypatch.setattr(syntax, "libyaml_events", recording_events)
         found = seen(text)
-        with monkeypatch.context() as patch:
-            patch.setattr(syntax, "libyaml_events", lambda text: None)
+        quick += count * (text in accepted)
+        if accepted:  # otherwise the full parser has just read it
+            monkeypatch.setattr(syntax, "libyaml_events", lambda text: None)
             assert seen(text) == found, text
     assert quick > texts / 5
 
