@@ -1,23 +1,25 @@
 # A fresh machine needs only make and Python 3.11 or newer with venv. CONTRIBUTING.md says when to run each goal.
 #
 #   make demo       compare the variants of the quickstart; results and plots go to runs/demo
-#   make test       lint, type check and the fast tests
-#   make lint       ruff, import-linter and mypy only
+#   make test       Ruff and the quick tests
+#   make lint       Ruff, import-linter and mypy
+#   make affected   the other fast tests, and the slow ones that your changes can affect
+#   make generated  renew all generated files, in the right order
 #   make notebooks  run the notebooks
 #   make outputs    renew the outputs that are stored in the notebooks
 #   make browser    test the page, the site and JupyterLab in Chromium; needs npm
 #   make bundle     build the page's scripts from frontend/; needs npm
 #   make frontend   type check and lint frontend/, and fail if the built scripts are out of date
 #   make lowest     run the quickstart with the lowest allowed version of each dependency
-#   make verify     the slow tests; CONTRIBUTING.md lists its parts, such as verify-theory
-#   make durations  show what the slow tests cost in the last `make verify`
+#   make verify     all tests, and renew the record of their costs; CONTRIBUTING.md lists its parts
+#   make costs      record the costs of new tests
 #   make lock       renew requirements-dev.lock; UPGRADE=--upgrade takes the newest versions
 #   make digests    renew the stored digests of seeded results
 #   make docs       build the manual as a searchable site in build/site; fails on broken links
 #   make reference  regenerate the typed builder, and the parts of docs/ that come from the code
-#   make results    run the gallery and write results/
+#   make results    run the gallery, and renew its index and digests in results/
 #   make reports    build the gallery's outputs and interactive reports, which the next `make docs` includes
-#   make pictures   retake the screenshots of the page; needs Chromium
+#   make pictures   redraw the gallery's pictures, and retake the screenshots of the page; needs Chromium
 #   make bench      requests per second, peak memory, kernel entry cost
 #   make wheel      build dist/*.whl for this platform, with the compiled kernel inside
 #   make prebuilt   renew the compiled code with which a clone starts; prebuilt-check compares it with its sources
@@ -28,8 +30,6 @@ VENV ?= .venv
 WORKERS ?= 2
 BIN := $(VENV)/bin
 LOCK := requirements-dev.lock
-# The cases that `test` and `notebooks` run. `.ci/run` selects more.
-SELECTION = -m "not slow"
 # Neighbouring tests stay in one process, which keeps what they share; an idle worker takes tests from the other.
 PYTEST := $(BIN)/python -m pytest -n $(WORKERS) --dist worksteal
 
@@ -46,30 +46,29 @@ ifeq ($(words $(MAKECMDGOALS)),1)
 MAKEFLAGS += --jobs=2
 endif
 
-.PHONY: demo digests test fast-tests slow-tests notebooks outputs reports browser lowest kernel verify results pictures docs reference bench prebuilt wheel lint clean
-.PHONY: durations lock prebuilt-check
+.PHONY: demo test quick-tests affected notebooks outputs browser lowest kernel verify costs
+.PHONY: generated digests results reports pictures docs reference bench prebuilt prebuilt-check wheel ruff lint lock clean
 
 demo: $(VENV)/.installed-run
 	rm -rf runs/demo
 	$(BIN)/dsim compare quickstart --out runs/demo
 
-# The linters run beside the tests: mypy alone would leave a core idle.
-test: lint fast-tests
+test: ruff quick-tests
 
-fast-tests: kernel $(VENV)/.installed-dev
-	$(PYTEST) $(SELECTION) --ignore tests/ui/notebooks --ignore tests/ui/browser
+quick-tests: kernel $(VENV)/.installed-dev
+	$(PYTEST) --select=quick
 
-slow-tests: kernel $(VENV)/.installed-dev
-	$(PYTEST) -m slow $(filter --slice=%,$(SELECTION)) --durations=25 --ignore tests/ui/notebooks --ignore tests/ui/browser
+affected: kernel $(VENV)/.installed-dev | $(VENV)/axe
+	$(PYTEST) --select=ci -rfEs --durations=25
 
 notebooks: kernel $(VENV)/.installed-dev
-	$(BIN)/python -m pytest $(SELECTION) tests/ui/notebooks
+	$(BIN)/python -m pytest tests/ui/notebooks
 
 outputs: kernel $(VENV)/.installed-dev
 	$(BIN)/python -m tools.notebooks
 
 browser: kernel $(VENV)/.installed-dev | $(VENV)/axe
-	$(BIN)/python -m pytest -rs $(filter --slice=%,$(SELECTION)) tests/ui/browser
+	$(BIN)/python -m pytest -rs tests/ui/browser
 
 $(VENV)/axe: | $(BIN)/pip
 	-npm install --silent --no-save --prefix $@ axe-core@4
@@ -110,18 +109,38 @@ VERIFY := $(addprefix verify-,$(PARTS) tools)
 BOUNDS := $(addprefix verify-bounds-,1 2 3 4)
 .PHONY: $(VERIFY) $(BOUNDS)
 
+# Costs are measured with an empty cache of compiled plugins, as on a fresh machine.
+EMPTY_CACHE := rm -rf build/cache && DSIM_CACHE_DIR=$(abspath build/cache)
+
 verify:
-	$(MAKE) --jobs=1 --keep-going $(VERIFY) $(BOUNDS)
+	$(EMPTY_CACHE) $(MAKE) --jobs=1 --keep-going RECORD=--record-costs $(VERIFY) $(BOUNDS) prebuilt-check
+	$(BIN)/python -m tests.tiers.costs --verified
 
 $(VERIFY): verify-%: kernel $(VENV)/.installed-dev
-	$(PYTEST) -m slow $(VERIFY_$*) --durations-file=build/durations/$*.tsv
+	$(PYTEST) $(RECORD) $(VERIFY_$*)
+
+verify-tools: | $(VENV)/axe
 
 $(BOUNDS): verify-bounds-%: $(VENV)/.installed-dev
 	NUMBA_BOUNDSCHECK=1 $(MAKE) --no-print-directory kernel
-	$(PYTEST) $(VERIFY_bounds) -k part$* --durations-file=build/durations/bounds-$*.tsv
+	$(PYTEST) $(VERIFY_bounds) -k part$*
 
-durations: $(VENV)/.installed-dev
-	@$(BIN)/python -m tests.tiers $(wildcard build/durations/*.tsv)
+# pytest's status 5 means that no test is new.
+costs: kernel $(VENV)/.installed-dev
+	$(EMPTY_CACHE) $(PYTEST) --select=new --record-costs || test $$? = 5
+	$(BIN)/python -m tests.tiers.costs
+
+# Each step needs those before it, and leaves what is up to date alone. No step replaces a digest of seeded results.
+# Compiled code is kept only for Linux on x86-64.
+# The page's scripts depend only on frontend/, so Node is needed only if that differs from the last commit.
+generated: $(VENV)/.installed-dev
+	[ "$$(uname -sm)" != "Linux x86_64" ] || $(BIN)/python -m tools.prebuilt
+	$(BIN)/dsim schema --out scenarios/schema.json
+	$(BIN)/python -m tools.reference
+	$(BIN)/python -m tests.kernel.digests --missing
+	$(BIN)/python -m benchmarks.gallery --changed
+	$(BIN)/python -m tests.tiers.costs
+	git diff --quiet HEAD -- frontend || $(MAKE) --no-print-directory bundle
 
 digests: $(VENV)/.installed-dev
 	$(BIN)/python -m tests.kernel.digests
@@ -133,6 +152,7 @@ reports: $(VENV)/.installed-run
 	$(BIN)/python -m benchmarks.gallery --reports
 
 pictures: kernel $(VENV)/.installed-dev
+	$(BIN)/python -m benchmarks.gallery --pictures
 	$(BIN)/python -m benchmarks.pictures
 
 docs: $(VENV)/.installed-dev
@@ -153,9 +173,11 @@ prebuilt-check: $(VENV)/.installed-dev
 wheel: $(VENV)/.installed-dev
 	$(BIN)/python -m tools.wheel
 
-lint: $(VENV)/.installed-dev
+ruff: $(VENV)/.installed-dev
 	$(BIN)/python -m ruff check .
 	$(BIN)/python -m ruff format --check .
+
+lint: ruff
 	$(BIN)/lint-imports --no-cache
 	$(BIN)/python -m mypy
 

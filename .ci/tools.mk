@@ -1,9 +1,11 @@
 # Tools that only `.ci/run` installs. Read this file after the Makefile.
-.PHONY: chromium go linker servers uv
+.PHONY: tools chromium go linker servers uv
+
+tools: servers go chromium linker $(VENV)/axe
 
 # The tests start these servers themselves, on loopback, to compare them with the simulated stores.
-slow-tests chromium: | servers
-slow-tests: export DSIM_NEEDS_SERVERS = 1
+chromium: | servers
+affected: export DSIM_NEEDS_SERVERS = 1
 servers:
 	{ command -v redis-server && command -v etcd && ls /usr/lib/postgresql/*/bin/initdb; } || \
 	  { apt-get update -qq && DEBIAN_FRONTEND=noninteractive \
@@ -15,21 +17,18 @@ GO_PREFIX = $(abspath $(VENV))/go
 GO = XDG_CONFIG_HOME=$(abspath $(VENV))/config go
 INSTALL_GO = rm -rf $(GO_PREFIX) && \
   micromamba create --quiet --yes --prefix $(GO_PREFIX) --override-channels --channel conda-forge go-nocgo=1.26
-slow-tests: | go
-slow-tests: export DSIM_NEEDS_GO = 1
-slow-tests go: export PATH := $(GO_PREFIX)/bin:$(PATH)
+affected: export DSIM_NEEDS_GO = 1
+affected go: export PATH := $(GO_PREFIX)/bin:$(PATH)
 go: | $(BIN)/pip
 	$(GO) telemetry off 2>/dev/null || { $(INSTALL_GO); } || { $(INSTALL_GO); }
 	$(GO) telemetry off && $(GO) version
 
 # If the browser cannot be installed, its tests are skipped, and say so.
-browser: | chromium
 chromium:
 	-command -v chromium-headless-shell || \
 	  { apt-get update -qq && apt-get install -qq --no-install-recommends chromium-headless-shell >/dev/null; }
 
 # Rebuilding the site's kernel needs the linker. It waits for the browser, because only one apt-get can run at a time.
-browser prebuilt-check: | linker
 linker: | chromium
 	command -v wasm-ld-19 || { apt-get update -qq && apt-get install -qq --no-install-recommends lld-19 >/dev/null; }
 

@@ -37,7 +37,7 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
 def pytest_runtest_protocol(item: pytest.Item, nextitem: pytest.Item | None) -> bool | None:
     """Send no messages on a test's start, end, and successful set-up or teardown, unless an option needs them."""
     options = item.config.option
-    needs_durations = options.durations is not None or options.xmlpath or getattr(options, "durations_file", None)
+    needs_durations = options.durations is not None or options.xmlpath
     if worker_number(item.config) is None or needs_durations or options.verbose > 0:
         return None
     for report in runtestprotocol(item, log=False, nextitem=nextitem):

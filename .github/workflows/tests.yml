@@ -15,18 +15,22 @@ env:
   PYTHONUTF8: "1"
 
 jobs:
-  # The README's commands, slow tests, notebooks, the browser, the lowest versions, the manual and the prebuilt code.
+  # The README's commands, the linters, the manual, the lowest versions, the fast tests and the affected slow tests.
   checks:
     runs-on: ubuntu-latest
     container: python:3.11-bookworm
-    timeout-minutes: 60
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v7
+        with:
+          fetch-depth: 0 # the slow tests are chosen by the changes since the last `make verify`
+      # The container's user does not own the checkout, so git would refuse to read it.
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/setup-go@v6
         with:
           go-version: "1.26"
           cache: false
-      - run: SLICE="$GITHUB_SHA" .ci/run
+      - run: .ci/run
 
   tests:
     strategy:
@@ -45,7 +49,7 @@ jobs:
           cache: pip
       - run: python -m pip install --constraint requirements-dev.lock --editable ".[dev]"
       - run: python -m tests.compile_all
-      - run: python -m pytest -n auto --dist worksteal -m "not slow" --ignore tests/ui/notebooks --ignore tests/ui/browser
+      - run: python -m pytest -n auto --dist worksteal --select=fast --ignore tests/ui/notebooks --ignore tests/ui/browser
 
   # Shows whether the lock file can be upgraded, and Numba's upper bound raised.
   newest:
@@ -61,7 +65,7 @@ jobs:
           python-version: "3.14"
       - run: python -m pip install --editable ".[dev]" && python -m pip install --upgrade numba llvmlite
       - run: python -m tests.compile_all
-      - run: python -m pytest -n auto --dist worksteal -m "not slow" --ignore tests/ui/notebooks --ignore tests/ui/browser
+      - run: python -m pytest -n auto --dist worksteal --select=fast --ignore tests/ui/notebooks --ignore tests/ui/browser
 
   verify:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
@@ -72,7 +76,7 @@ jobs:
           [theory, reference, swarm, examples, ordinary, core, engine, importers, tools,
            bounds-1, bounds-2, bounds-3, bounds-4]
     runs-on: ubuntu-latest
-    timeout-minutes: 40
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-python@v7

@@ -69,7 +69,6 @@ traffic: {users: {to: search, arrivals: poisson(100/s)}}
 """
 
 
-@pytest.mark.slow
 def test_saturation_is_given_in_user_load_whatever_users_call() -> None:
     """Each request makes 20 calls of 5 ms, on 20 cores. That also holds where most requests fail."""
     found = answered(FAN_OUT).bottleneck
@@ -165,7 +164,6 @@ traffic: {users: {to: shop, arrivals: {spike: {base: 200/s, peak: 2000/s, at: 10
 """
 
 
-@pytest.mark.slow
 def test_a_system_that_never_recovers_says_so_first() -> None:
     found = answered(STORM)
     assert found.stuck is not None
@@ -185,7 +183,6 @@ def test_a_busy_moment_at_the_end_is_no_outage() -> None:
     assert answered(dedent(busy), *plan).stuck is None
 
 
-@pytest.mark.slow
 def test_bimodal_outcomes_are_counted() -> None:
     results = run(STORM, "traffic.users.arrivals.spike.peak=620/s", "run.replications=12")
     for fates in results.fates():

@@ -60,7 +60,6 @@ def test_explain_says_that_it_does_not_count_the_hot_partition() -> None:
     assert "one key has 74 % of a source's requests" in str(explained)
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("short_confirmations")
 def test_capacity_does_not_print_the_analytic_limit_of_a_skewed_system() -> None:
     scenario = sim.load(CASES / "bottleneck-hot-kafka-partition.yaml")

@@ -79,7 +79,6 @@ def test_a_roll_out_says_what_it_cost() -> None:
     assert "more requests than usual failed meanwhile" in release.sentence
 
 
-@pytest.mark.slow
 def test_a_faults_effect_is_reported_first_and_a_dead_cache_fails_no_request() -> None:
     """Both endpoints fail only by their timeouts of `pay`; many more calls to Redis are refused, and nobody minds."""
     found = answered("""

@@ -47,7 +47,6 @@ def run_text(text: str) -> Results:
     return sim.run(sim.load_text(text, "case.yaml"), workers=1)
 
 
-@pytest.mark.slow
 def test_entries_that_outlive_the_run_do_not_expire() -> None:
     results = run_case("bottleneck-invents-expiry")
     line = answer(results, "baseline").lines["Bottleneck"]
@@ -55,7 +54,6 @@ def test_entries_that_outlive_the_run_do_not_expire() -> None:
     assert check_figures(results)["collapse"] == 1
 
 
-@pytest.mark.slow
 def test_the_share_before_a_fault_leaves_out_the_requests_to_the_dead_instance() -> None:
     results = run_case("bottleneck-share-of-dead-instance")
     assert all(
@@ -64,7 +62,6 @@ def test_the_share_before_a_fault_leaves_out_the_requests_to_the_dead_instance()
     assert check_figures(results)["skew"] == 2
 
 
-@pytest.mark.slow
 def test_a_collapse_begins_after_its_trigger() -> None:
     results = run_case("never-recovers-time")
     stuck = answer(results, "baseline").stuck
@@ -72,14 +69,12 @@ def test_a_collapse_begins_after_its_trigger() -> None:
     assert check_figures(results)["collapse"] == 1
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("load", ["100%", "400%"])
 def test_capped_misses_are_not_extrapolated(load: str) -> None:
     line = answer(run_text(EDGES.replace("LOAD", load)), "baseline").lines["Bottleneck"]
     assert "CPU of origin" in line and "hit ratio" in line and "saturates at" not in line
 
 
-@pytest.mark.slow
 def test_the_share_of_a_shard_names_its_period() -> None:
     results = sim.run("resharding", variants=["modulo"], replications=1, workers=1)
     texts = " ".join(one.resource.text for one in Diagnosis(results, "modulo", ()).candidates)
@@ -87,7 +82,6 @@ def test_the_share_of_a_shard_names_its_period() -> None:
     assert re.search(r"db-s4 gets (3[6-9]|40) % of the calls to db while requests are harmed", texts)
 
 
-@pytest.mark.slow
 def test_a_title_gives_each_variant_its_own_value() -> None:
     results = run_text("""
 run: {duration: 30s, warmup: 1s, replications: 3, record: all}

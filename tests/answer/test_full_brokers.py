@@ -46,12 +46,10 @@ def test_explain_counts_each_replica_at_disks_and_links() -> None:
     assert {station.name: station.utilization for station in links.stations}["leaf-1 → hub"] == pytest.approx(1.4)
 
 
-@pytest.mark.slow
 def test_a_disk_at_half_utilization_is_the_bottleneck() -> None:
     assert lines(system(disk="1MB/s", rate=250))["Bottleneck"].startswith("disk of data-1…3")
 
 
-@pytest.mark.slow
 def test_the_saturated_resource_is_the_cause() -> None:
     assert "Disk: the disk of data-" in proved_cause(system(disk="1MB/s"))
     assert "Network bandwidth: the link " in proved_cause(system(link="8Mbps"))

@@ -94,13 +94,11 @@ def check_saturation(name: str, results: Results) -> bool:
     return True
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", ALWAYS)
 def test_scenarios_with_waiting_retries_and_periods(name: str) -> None:
     assert check_figures(short_runs(name, 3)) >= Counter(ALWAYS[name])
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", [name for name in gallery_scenarios() if name not in ALWAYS])
 def test_the_rest_of_the_gallery(name: str) -> None:
     results = short_runs(name)

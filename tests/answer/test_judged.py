@@ -25,7 +25,6 @@ def results_by(measure: str) -> sim.Results:
     return sim.run(sim.load_text(JOB % measure, "job.yaml"), workers=1)
 
 
-@pytest.mark.slow
 def test_verdicts_answer_page_and_stored_results_use_the_chosen_measure(tmp_path) -> None:
     results = results_by("{p50: time of a job}")
     (verdict,) = verdicts(results.compare())
@@ -39,7 +38,6 @@ def test_verdicts_answer_page_and_stored_results_use_the_chosen_measure(tmp_path
     assert verdicts(sim.load_results(tmp_path).compare()) == (verdict,)
 
 
-@pytest.mark.one_in(4)
 @pytest.mark.parametrize("measure", ["mean", "done", "done_p50", "instance_hours", "lost", "throughput"])
 def test_every_kind_of_measure_can_be_chosen(measure: str) -> None:
     results = results_by(measure)

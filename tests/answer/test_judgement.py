@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-from functools import cache
 from pathlib import Path
 
 import pytest
@@ -15,6 +14,7 @@ from sim.answer._outcome import outcome_sentence
 from sim.answer.claims import claim_lines
 from sim.ui.page.view_data import state_json
 from sim.ui.report import print_summary
+from tests.tiers.meter import shared
 from tests.ui.page.seen import seen
 
 CASES = Path(__file__).parent / "cases"
@@ -32,20 +32,18 @@ EXPLAINED = {
 }
 
 
-@cache
+@shared
 def run(name: str) -> sim.Results:
     scenario = sim.load(CASES / f"{name}.yaml")
     return sim.run(scenario, variants=[scenario.baseline], workers=1)
 
 
-@pytest.mark.one_in(10)
 @pytest.mark.parametrize("name", EXPLAINED)
 def test_the_mechanism_is_named_and_the_design_is_fixed(name: str) -> None:
     (cause,), (why, fix) = sim.why(run(name)).values(), EXPLAINED[name]
     assert re.search(why, cause.summary) and re.search(fix, cause.fix.options), cause
 
 
-@pytest.mark.slow
 def test_the_outcome_comes_first_and_a_fix_states_its_price() -> None:
     results, console = run("fix-changes-the-customers"), Console(width=200, record=True)
     sim.why(results)
@@ -55,7 +53,6 @@ def test_the_outcome_comes_first_and_a_fix_states_its_price() -> None:
     assert "still queued at the end" in text and "bus.messages/fanout" not in text
 
 
-@pytest.mark.slow
 def test_the_bottleneck_is_measured_before_a_rollout_that_does_not_end() -> None:
     found = answer(run("bottleneck-during-rollout"), "baseline").bottleneck
     # 100/s of 1 ms and 2.8/s of 30 ms on 2 cores; 3 standard errors of the 56 logins in that time.
@@ -67,13 +64,11 @@ def test_calls_during_the_drain_do_not_count_as_utilization() -> None:
     assert found.bottleneck.full_at_per_s == pytest.approx(1024 / 2, rel=0.02) and not found.cause.factors
 
 
-@pytest.mark.slow
 def test_dropped_messages_limit_the_capacity() -> None:
     (found,) = sim.capacity(CASES / "capacity-ignores-dropped-messages.yaml", "p99 < 300ms", workers=1)
     assert found.amount == pytest.approx(250, rel=0.02)
 
 
-@pytest.mark.slow
 def test_dropped_messages_are_the_outcome_and_have_a_cause() -> None:
     shorter = ["run.duration=4min", "run.replications=1", "failures.provider down.for=40s"]
     scenario = sim.load(CASES / "dropped-messages-not-explained.yaml", shorter)
@@ -84,14 +79,12 @@ def test_dropped_messages_are_the_outcome_and_have_a_cause() -> None:
     assert 15.0 < answer(unlimited, "baseline").queues[0].empty_after_s < 170.0
 
 
-@pytest.mark.slow
 def test_a_system_that_is_recovering_has_not_collapsed() -> None:
     results = run("never-recovers-but-does")
     assert answer(results, "baseline").alerts == ("It was still recovering when the run ended",)
     assert claim_lines(results)[0].startswith("? recovery")
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "name, headline, gain",
     [
@@ -115,7 +108,6 @@ def test_answers_without_an_optional_reply_are_counted() -> None:
     assert "s3 has only one instance" in sim.why(results)["baseline"].summary
 
 
-@pytest.mark.slow
 def test_a_cause_has_the_figures_of_the_actual_system() -> None:
     results = run("figures-of-a-dropped-rerun")
     (cause,), attempts = sim.why(results).values(), results.runs[0].scope("call", "web.main → api.main").attempts

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator
 from pathlib import Path
-from typing import Any, get_args
+from typing import get_args
 
 import pytest
 
@@ -20,18 +20,6 @@ from tests.answer.limit_cases import CASES
 FILES = Path(__file__).parent / "limits"
 NOISE = 0.1
 """Three standard errors of the share of one traffic class among 1,200 requests or more."""
-FAST = (
-    "rate limit called four times",
-    "rate limit behind a hot key",
-    "link",
-    "mutex behind workers",
-    "batch",
-    "pool held by transactions",
-)
-
-
-def fast_or_slow(names: Any) -> list[Any]:
-    return [pytest.param(name, marks=() if name in FAST else pytest.mark.slow) for name in names]
 
 
 def bottleneck(scenario: sim.Scenario) -> MeasuredStation:
@@ -53,7 +41,7 @@ def test_explain_finds_the_limit(name: str) -> None:
 
 
 @pytest.mark.parametrize("load", [0.6, 2.0])
-@pytest.mark.parametrize("name", fast_or_slow(CASES))
+@pytest.mark.parametrize("name", CASES)
 def test_run_gives_the_limit_in_user_requests(name: str, load: float) -> None:
     found = stations(sim.run(CASES[name].scenario(load, 1000), workers=1), "baseline")
     assert found[0].kind == CASES[name].kind and found[0].services
@@ -64,7 +52,6 @@ def test_run_gives_the_limit_in_user_requests(name: str, load: float) -> None:
     assert all(station.kind in STATION_KINDS and station.members for station in found)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", CASES)
 def test_a_simulation_keeps_up_below_the_limit_and_falls_behind_above_it(name: str) -> None:
     def least_completed_share(load: float) -> float:
@@ -81,10 +68,7 @@ SATURATION_PER_S |= {"mutex": 111, "partition-limit": 8, "server-rate-limit": 80
 SATURATION_PER_S |= {"gil": 100, "pgbouncer": 40, "channel-stage": 100}
 
 
-@pytest.mark.one_in(4)
-@pytest.mark.parametrize(
-    "name", [pytest.param(name, marks=pytest.mark.slow) if name == "mutex" else name for name in SATURATION_PER_S]
-)
+@pytest.mark.parametrize("name", SATURATION_PER_S)
 def test_run_and_explain_give_the_known_saturation_load(name: str) -> None:
     scenario = sim.load(FILES / f"{name}.yaml")
     assert bottleneck(scenario).full_at_per_s == pytest.approx(SATURATION_PER_S[name], rel=0.05)
@@ -99,7 +83,6 @@ LABELS = {
 }
 
 
-@pytest.mark.one_in(4)
 @pytest.mark.parametrize("name", LABELS)
 def test_run_and_explain_name_the_resource(name: str) -> None:
     scenario, (measured, explained) = sim.load(FILES / f"{name}.yaml"), LABELS[name]
@@ -137,7 +120,6 @@ def test_stages_that_block_each_other_have_no_saturation_load(variant: str) -> N
     assert "upper bound" in sim.explain(scenario, variant=variant).verdict[2]
 
 
-@pytest.mark.slow
 def test_a_growing_backlog_withholds_a_higher_saturation_load(monkeypatch: pytest.MonkeyPatch) -> None:
     scenario = sim.load(FILES / "mutex.yaml").changed(
         {"traffic.users.arrivals": "poisson(130/s)", "run.duration": "20s", "run.replications": "1"}

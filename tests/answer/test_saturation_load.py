@@ -120,7 +120,6 @@ def test_run_and_explain_agree_on_the_saturation_load(name: str) -> None:
     assert measured.full_at_per_s == pytest.approx(full_at_per_s, rel=0.05)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", ["a bulkhead", "a server's rate limit"])
 def test_capacity_names_the_same_bottleneck(name: str) -> None:
     text, what, full_at_per_s = CASES[name]
@@ -161,7 +160,6 @@ def test_closed_loop_users_are_limited_by_flushes() -> None:
     assert answer(sim.run(scenario(text), workers=1), "baseline").bottleneck.what.startswith("disk of db")
 
 
-@pytest.mark.slow
 def test_variants_with_other_loads_are_compared_by_what_they_carry() -> None:
     text = """
     services: {web: {cpu: 10ms}}

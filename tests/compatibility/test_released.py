@@ -109,7 +109,6 @@ def test_programs_with_store_clients_run(file: Path) -> None:
         assert not run.logged(RAISED)
 
 
-@pytest.mark.slow
 def test_plugins_run() -> None:
     """Compiling them takes a while."""
     from sim.experiment import run_scenario
@@ -190,7 +189,6 @@ class Dropped(Measure):
 """
 
 
-@pytest.mark.slow
 def test_a_plugin_keeps_names_that_dsim_has_taken_since(tmp_path):
     (tmp_path / "mine.py").write_text(PLUGIN_WITH_LATER_NAMES)
     (tmp_path / "s.yaml").write_text("""

@@ -10,7 +10,6 @@ import json
 import lzma
 import pickle
 from collections.abc import Callable
-from functools import cache
 from pathlib import Path
 from typing import Any
 
@@ -25,6 +24,7 @@ from sim.experiment._storage.migrations import OLDEST, STEPS, upgrade_manifest
 from sim.experiment.store import FORMAT
 from sim.report import document
 from sim.ui.cli import app
+from tests.tiers.meter import shared
 from tests.ui.cli.command import CachingRunner
 
 FOLDER = Path(__file__).parent / "results"
@@ -33,7 +33,7 @@ RELEASES = "6d931c04", "54cff5c2", "30509f43"
 by_folder = pytest.mark.parametrize("folder", sorted(FOLDER.iterdir()), ids=lambda folder: folder.name)
 
 
-@cache
+@shared
 def loaded(folder: Path) -> Results:
     return load_results(folder)
 
@@ -105,7 +105,6 @@ def test_old_results_give_answers_and_documents(folder: Path) -> None:
     assert {outline.tells_clients for outline in results.models.values()} == {True}
 
 
-@pytest.mark.one_in(3)
 @by_folder
 @pytest.mark.parametrize("picture", ["latency_ccdf", "time_series", "forest"])
 def test_old_results_give_plots(folder: Path, picture: str) -> None:

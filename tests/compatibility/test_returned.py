@@ -27,7 +27,6 @@ ANSWERS = {
 }
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("call", CALLS)
 def test_a_result_keeps_its_interface_and_prints_as_its_answer(call: str) -> None:
     released = {CORRECTED.get(entry, entry) for entry in recorded_entries() if entry.startswith(f"{call}:")}
@@ -52,7 +51,6 @@ def test_a_swept_column_is_plain_text() -> None:
     assert column.map({"1": 9, "2": 5}).min() == 5
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("in_cell", [True, False])
 def test_a_page_is_controlled_like_a_process(
     in_cell: bool, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]

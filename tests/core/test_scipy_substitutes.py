@@ -62,7 +62,6 @@ def test_shortest_distances() -> None:
     np.testing.assert_array_equal(solvers.shortest_distances(*graph), _shortest_distances(*graph))
 
 
-@pytest.mark.one_in(3)
 @pytest.mark.parametrize("balance", ["power_of_two", "least_outstanding"])
 @pytest.mark.parametrize("fast, slow", [(1, 2), (5, 1), (7, 9)])
 def test_linear_programs_of_uneven_servers(balance: str, fast: int, slow: int, monkeypatch: pytest.MonkeyPatch) -> None:

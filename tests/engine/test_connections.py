@@ -250,7 +250,6 @@ def test_run_knows_that_an_autoscaler_cannot_help_one_connection() -> None:
     assert (first.busy, first.full_at_per_s) == pytest.approx((0.5, 20.0), rel=0.02)
 
 
-@pytest.mark.slow
 def test_every_mutant_is_caught() -> None:
     command = [sys.executable, "-m", "tests.engine.connection_mutants"]
     environment = {**os.environ, "NUMBA_DISABLE_JIT": "1"}

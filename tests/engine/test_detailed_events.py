@@ -139,7 +139,6 @@ def test_inspecting_changes_no_result(name, variant):
     assert results[0] == results[1] and len(events) > 50
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "name, variant",
     [

@@ -145,7 +145,6 @@ CRASHES = {
 }
 
 
-@pytest.mark.one_in(2)
 @pytest.mark.parametrize("elects", [False, True])
 @pytest.mark.parametrize("crashes", CRASHES)
 @pytest.mark.parametrize("members", [1, 3, 5])

@@ -36,7 +36,6 @@ def latencies() -> str:
     return " ".join(float(x).hex() for x in rows["latency_s"])
 
 
-@pytest.mark.slow
 @pytest.mark.skipif(INTERPRETED, reason="compares with compiled runs")
 def test_compiled_and_interpreted_logs_are_bit_identical() -> None:
     command = [sys.executable, "-c", "from tests.engine.test_log_same_bits import latencies; print(latencies())"]

@@ -83,7 +83,6 @@ def test_linux_does_not_count_the_tables_against_ram_and_swap() -> None:
 
 
 @on_linux
-@pytest.mark.slow
 @pytest.mark.parametrize("flag, limit_gb, workers", [("v", 1, 1), ("v", 2, 1), ("d", 2, 2), ("v", 4, 1), ("v", 8, 2)])
 def test_a_memory_limit_suffices_or_is_named(flag: str, limit_gb: int, workers: int, tmp_path: Path) -> None:
     (file := tmp_path / "a.yaml").write_text(LAMBDA)

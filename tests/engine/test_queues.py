@@ -95,13 +95,11 @@ def check_silence(fault: str) -> None:
     assert sum(waits) / 20 == pytest.approx(150.0, abs=3 * 17.3 / 20**0.5)
 
 
-@pytest.mark.slow
 def test_a_dead_host_is_detected_after_two_missed_heartbeats() -> None:
     """The broker looks every 60 s. The first time it finds what came before the death, then twice nothing."""
     check_silence("crash: work-1")
 
 
-@pytest.mark.slow
 def test_a_paused_or_partitioned_consumer_is_detected_by_heartbeats() -> None:
     """Measured with RabbitMQ 3.10.8 and consumers stopped by SIGSTOP: after 11.1 to 14.8 s with a heartbeat of 5 s, and
     after 23.3 to 30.0 s with 10 s."""

@@ -77,7 +77,6 @@ def test_a_dial_to_a_dead_host_may_take_as_long_as_the_next_wait() -> None:
     assert failed(run) / 10 == pytest.approx(23.0, abs=0.15)
 
 
-@pytest.mark.one_in(8)
 @pytest.mark.parametrize("balance", sorted(name for name, one in POLICIES.items() if one.__module__.startswith("sim.")))
 def test_every_balancer_skips_a_server_in_backoff(balance: str) -> None:
     balance = f"{{{balance}: {{weights: [3, 2, 1]}}}}" if "weights" in POLICIES[balance].parameters else balance

@@ -78,7 +78,6 @@ def test_a_last_fault_without_time_to_recover_is_left_out():
     assert "a last fault or spike is not measured" in answer(results, results.variants[0]).extras["recovery_s"].sentence
 
 
-@pytest.mark.one_in(3)
 @pytest.mark.parametrize("rate_per_s", [1, 50, 80])
 def test_noise_alone_is_no_recovery(rate_per_s):
     noisy = [f"traffic.users.arrivals=poisson({rate_per_s}/s)", "services.api.cpu=exponential(10ms)"]
@@ -111,7 +110,6 @@ def test_what_cannot_be_measured_says_so(change, reason):
     assert claim_lines(results)[0].startswith("?") and reason in claim_lines(results)[0]
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("short_confirmations")
 def test_sweeps_and_advice_use_the_measure():
     sweep = sim.sweep(sim.load_text(SERVER, "test", [pause(10, 10)]), {"services.api.cpu": ["10ms", "5ms"]}, workers=1)

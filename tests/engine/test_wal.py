@@ -137,7 +137,6 @@ def flushed_bytes(death_s: float, writes_s: Sequence[float]) -> float:
     return flushed
 
 
-@pytest.mark.one_in(3)
 @pytest.mark.parametrize("rate_per_s, oldest_s", [(12.3, (0.3, 0.43)), (101.0, (0.21, 0.3)), (9_001.0, (0.0, 0.21))])
 def test_the_wal_writer_flushes_full_pages_first(rate_per_s: float, oldest_s: tuple[float, float]) -> None:
     """What is in a page that is not full waits for a round without full ones. So where few write, some are lost that

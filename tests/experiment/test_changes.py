@@ -18,7 +18,6 @@ def results(slower: float = 1.0, replications: int = made.REPLICATIONS, seed: in
     return replace(synthetic, runs=[replace(run, seed=seed) for run in synthetic.runs])
 
 
-@pytest.mark.slow
 def test_a_change_is_compared_as_a_variant_is() -> None:
     change = compare_results(results(), results(1.2))
     variants = made.results({"before": common_luck(), "now": common_luck(1.2)}).compare()

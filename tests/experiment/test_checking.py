@@ -54,7 +54,6 @@ def test_only_what_is_undecided_is_run_again() -> None:
     assert [judged.runs for judged in checked.judged] == [5, 20]
 
 
-@pytest.mark.slow
 def test_a_comparison_ends_when_its_verdict_is_known() -> None:
     run = Runner()
 

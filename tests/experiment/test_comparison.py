@@ -60,7 +60,6 @@ def test_differences_are_other_minus_base_in_pairs() -> None:
     assert back.difference.value == pytest.approx(-difference.difference.value)
 
 
-@pytest.mark.slow
 def test_primary_metrics_are_adjusted_over_all_variants_and_sources() -> None:
     slower = {"users": common_luck(1.01), "robots": common_luck(1.1)}
     results = made.results({"base": dict.fromkeys(slower, common_luck()), "one": slower, "two": slower})
@@ -75,7 +74,6 @@ def test_primary_metrics_are_adjusted_over_all_variants_and_sources() -> None:
     assert all(math.isnan(difference.adjusted_p) for difference in exploratory)
 
 
-@pytest.mark.one_in(4)
 @pytest.mark.parametrize(
     "factor, verdict, words",
     [
@@ -120,7 +118,6 @@ def test_an_undecided_verdict_estimates_the_runs_still_needed() -> None:
     ), said(comparison)
 
 
-@pytest.mark.slow
 def test_without_failures_there_is_a_bound_never_plus_minus_zero() -> None:
     comparison = compared(common_luck(1.2))
     difference = comparison.of("other", "users", "availability")
@@ -133,7 +130,6 @@ def test_without_failures_there_is_a_bound_never_plus_minus_zero() -> None:
     assert many.of("other", "users", "availability").verdict == "equal"
 
 
-@pytest.mark.slow
 def test_margins() -> None:
     """5 % of the baseline's value; of shares, 5 % of what was bad, and at least one request in 10,000."""
     comparison = compared(common_luck(), common_luck(failed=200))
@@ -285,7 +281,6 @@ def test_what_cannot_be_compared_at_all() -> None:
         compare(results)
 
 
-@pytest.mark.slow
 def test_common_random_numbers_reduce_the_variance() -> None:
     """Two policies that look at the servers: their paired interval is at most a third as wide as that of as many
     independent runs, in throughput, p99 and mean. The spread of `random` is many times that of the others, and what

@@ -90,7 +90,6 @@ def check(place: Place, before: dict[Path, int], result: bytes, points: int) -> 
     assert not [path for path in (place.folder / "tmp").iterdir() if path.name.startswith("dsim")]
 
 
-@pytest.mark.slow
 def test_a_killed_sweep_resumes(place: Place) -> None:
     over = ("--over", "run.load=[50%, 60%, 70%]")
     process = place.start(*over)
@@ -103,7 +102,6 @@ def test_a_killed_sweep_resumes(place: Place) -> None:
     assert result == place.uninterrupted_result(*over)
 
 
-@pytest.mark.slow
 def test_a_sweep_that_is_killed_a_dozen_times(place: Place) -> None:
     """At random moments: a third of them while Python starts, the others while runs are computed and written."""
     over = ("--over", "run.load=50%..150%:40", "--set", "run.duration=40s")
@@ -155,7 +153,6 @@ def cluster(place: Place) -> Iterator[tuple[str, list[subprocess.Popen[bytes]]]]
             kill(process)
 
 
-@pytest.mark.slow
 def test_a_cluster_that_loses_a_worker(place: Place, cluster: tuple[str, list[subprocess.Popen[bytes]]]) -> None:
     """And then the command that uses it."""
     address, workers = cluster

@@ -68,15 +68,12 @@ def process_number(job: int, report: Report) -> int:
     return os.getpid()
 
 
-@pytest.mark.one_in(2)
 @pytest.mark.parametrize("side", ["threads", "processes"])
 @pytest.mark.parametrize("workers", [1, 2, 3])
 def test_results_come_in_job_order_whatever_the_workers(workers: int, side: Backend) -> None:
     assert run_jobs(square, [3, 1, 2, 0, 5], workers, side=side) == [9, 1, 4, 0, 25]
 
 
-@pytest.mark.slow
-@pytest.mark.one_in(3)
 @pytest.mark.parametrize("side", ["threads", "processes"])
 @pytest.mark.parametrize("workers", [1, 2])
 def test_progress_reaches_the_total(workers: int, side: Backend) -> None:
@@ -94,7 +91,6 @@ def test_any_executor_will_do(kind: Any) -> None:
     assert seen[-1] == (3, 6.0, 6)
 
 
-@pytest.mark.slow
 def test_a_failing_job_ends_the_others_and_is_raised() -> None:
     start = time.monotonic()
     with pytest.raises(PluginError, match=r"plugin\.py:3"):
@@ -109,14 +105,12 @@ def test_threads_end_at_their_next_report_when_another_fails() -> None:
     assert time.monotonic() - start < 20
 
 
-@pytest.mark.slow
 def test_processes_are_kept_for_the_next_call() -> None:
     """The quicker of two may take both jobs of a call."""
     seen = {number for _ in range(4) for number in run_jobs(process_number, [0, 1], 2)}
     assert len(seen) <= 2 and os.getpid() not in seen
 
 
-@pytest.mark.slow
 def test_a_script_needs_no_guard(tmp_path: Path) -> None:
     """It would run again in each process that imported it."""
     script = tmp_path / "script.py"
@@ -126,7 +120,6 @@ def test_a_script_needs_no_guard(tmp_path: Path) -> None:
     assert (done.stdout, done.stderr) == ("[1, 4]\n", "")
 
 
-@pytest.mark.slow
 def test_a_killed_worker_gives_a_clear_error() -> None:
     with pytest.raises(DsimError, match="killed"):
         run_jobs(die, [1, 2], 2)
@@ -139,7 +132,6 @@ def test_workers_load_the_plugins_of_this_process(tmp_path: Path) -> None:
     assert run_jobs(use_plugin, ["plugin_for_workers"] * 2, 2) == ["42", "42"]
 
 
-@pytest.mark.slow
 def test_ctrl_c_ends_the_workers_at_once() -> None:
     code = (
         "import signal\n"
@@ -168,7 +160,6 @@ def test_ctrl_c_ends_the_workers_at_once() -> None:
     assert not _group_lives(process.pid)
 
 
-@pytest.mark.slow
 def test_workers_end_when_their_parent_is_killed(tmp_path: Path) -> None:
     files = [str(tmp_path / name) for name in "ab"]
     code = f"from tests.experiment.test_pool import run_jobs, touch_and_wait\nrun_jobs(touch_and_wait, {files}, 2)\n"

@@ -12,6 +12,6 @@ def all_agreement_runs() -> None:
 
 @pytest.fixture(autouse=True)
 def _one_agreement_run(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Simulate a fitted scenario only once in other fast tests. The scenario itself does not depend on these runs."""
-    if "all_agreement_runs" not in request.fixturenames and not request.node.get_closest_marker("slow"):
+    """Simulate a fitted scenario only once in all other tests. The scenario itself does not depend on these runs."""
+    if "all_agreement_runs" not in request.fixturenames:
         monkeypatch.setattr("sim.importers.fitting.agreement.MAX_RUNS", 1)

@@ -34,7 +34,6 @@ def test_load_tests_agree(name: str, tmp_path: Path) -> None:
     )
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", LOAD_TESTS)
 def test_no_row_is_lost_between_batches(name: str, tmp_path: Path) -> None:
     assert [stage.count for stage in read_load_test(write_requests(name, 100_000, tmp_path / "result"))] == [100_000]

@@ -24,7 +24,6 @@ def test_a_piped_manifest_is_recognized(monkeypatch, compress) -> None:
     assert len(sources.known) == 1 and not sources.traces
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("is_piped", [True, False])
 @pytest.mark.parametrize("saved", SAVED)
 def test_traces_need_no_file_name(monkeypatch, tmp_path, saved, is_piped) -> None:

@@ -154,6 +154,7 @@ def lambda_traces(latency_s: float) -> str:
     return json.dumps({"Traces": traces})
 
 
+@pytest.mark.usefixtures("all_agreement_runs")
 def test_callers_do_not_wait_for_the_overhead_of_lambda(tmp_path: Path) -> None:
     write_files(tmp_path, {"traces.json": lambda_traces(0.024)})
     assert sim.fit(tmp_path).agreements[0].simulated.p50_s == pytest.approx(0.024, rel=0.1)

@@ -9,7 +9,6 @@ import hashlib
 import json
 import platform
 import sys
-from functools import cache
 from importlib.metadata import version
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -22,6 +21,7 @@ from sim.model import Model
 from sim.model.balancing import POLICIES
 from sim.scenario import Scenario, load
 from tests.kernel.fingerprint import fingerprint, model_of
+from tests.tiers.meter import shared
 
 FOLDER = Path(__file__).parent / "digested"
 STORED = FOLDER / "digests.json"
@@ -38,7 +38,7 @@ def define_process() -> None:
                 await self.call(self.random.choice(self.peers), "main", hops - 1, timeout=0.1)
 
 
-@cache
+@shared
 def scenarios() -> dict[str, Scenario]:
     define_process()
     return {path.stem: load(path) for path in sorted(FOLDER.glob("*.yaml"))}

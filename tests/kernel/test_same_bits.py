@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from functools import cache
 from pathlib import Path
 from typing import Any
 
@@ -40,6 +39,7 @@ from tests.kernel.fingerprint import (
     model_of,
     run_of,
 )
+from tests.tiers.meter import shared
 
 NEED_A_STORE = (
     Guard,
@@ -62,7 +62,7 @@ AT_SCALE = ("digested:shards", "digested:geography", "named:keys")
 NAMES = ("everything:as_it_is", "everything:batched", *RANDOM)
 
 
-@cache
+@shared
 def whole(name: str) -> Fingerprint:
     """The run to which the others are held: compiled, in this process, in one piece."""
     return run_of(name)
@@ -97,11 +97,10 @@ def test_the_everything_scenario_uses_every_feature() -> None:
     assert not unused
 
 
-@pytest.mark.slow
 @pytest.mark.skipif(INTERPRETED, reason="compares with compiled runs")
 @pytest.mark.parametrize(
     "names",
-    [*(pytest.param((name,), marks=pytest.mark.slow) for name in (*NAMES[:2], "every:policy")), RANDOM, AT_SCALE],
+    [*((name,) for name in (*NAMES[:2], "every:policy")), RANDOM, AT_SCALE],
     ids=["everything", "batched", "every policy", "random", "shards and regions"],
 )
 def test_same_bits_compiled_or_interpreted(names: tuple[str, ...]) -> None:
@@ -172,7 +171,6 @@ def test_same_bits_traced_or_not(name: str) -> None:
     assert not differences(whole(name), run_of(name, disturb=trace))
 
 
-@pytest.mark.slow
 def test_same_bits_with_one_worker_or_two(tmp_path: Path) -> None:
     runs = [run_scenario(everything(), workers=workers, directory=tmp_path / str(workers)).runs for workers in (1, 2)]
     assert len(runs[0]) == 6

@@ -77,7 +77,6 @@ def test_without_a_choice_there_is_no_fix() -> None:
     assert stuck.is_confirmed and stuck.fix is None and stuck.no_fix.startswith("None found")
 
 
-@pytest.mark.one_in(16)
 @pytest.mark.parametrize("name", catalog_files())
 def test_a_challenge_narrows_the_choices(name: str) -> None:
     challenge = sim.challenge(name)

@@ -63,7 +63,6 @@ def test_the_interim_answer_of_every_search_is_tested():
     assert {name.split()[0] for name in INTERIM} == {"capacity", *_GROUPS["Search"]}  # that is listed as essential
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", INTERIM)
 def test_the_interim_answer_is_kept_after_an_interrupt(name, monkeypatch):
     (search, pattern, most_runs), finished, matches, simulate = INTERIM[name], [], [], jobs.simulate_job
@@ -82,7 +81,6 @@ def test_the_interim_answer_is_kept_after_an_interrupt(name, monkeypatch):
     assert matches[-1].lower() in str(found).lower()
 
 
-@pytest.mark.slow
 def test_the_first_range_does_not_change_the_capacity(monkeypatch):
     search = partial(sim.capacity, sim.load_text(SHOP, "shop.yaml"), "p95 < 1s", replications=2, workers=1)
     probed = search()
@@ -90,7 +88,6 @@ def test_the_first_range_does_not_change_the_capacity(monkeypatch):
     assert str(probed) == str(search())
 
 
-@pytest.mark.slow
 @pytest.mark.skipif(sys.platform == "win32", reason="needs POSIX signals")
 @pytest.mark.parametrize("is_stuck", [False, True])
 def test_an_answer_survives_the_watchdog(is_stuck):

@@ -20,7 +20,6 @@ run: {duration: 10s, warmup: 1s}
 services: {api: {instances: 4, cores: 1, cpu: exponential(20ms), io: 1100ms}}
 traffic: {users: {to: api, arrivals: poisson(40/s)}}
 """
-SLOW = pytest.mark.slow
 
 
 def trial(scenario, changes):
@@ -33,7 +32,6 @@ def test_run_and_the_searches_see_the_lag_of_a_consumer_group():
     assert find_backlog_growth(found.results, "baseline").service == "kafka.trips/receipts"
 
 
-@SLOW
 @pytest.mark.parametrize(
     "changes, grows",
     [
@@ -66,7 +64,6 @@ def test_advise_finds_a_design_despite_a_short_warmup():
     assert sim.advise(scenario, "p99 < 6s", "services.*.instances", replications=10, workers=1).best
 
 
-@SLOW
 def test_capacity_ends_where_the_lag_of_a_long_run_begins_to_grow():
     found = sim.capacity(HOT, "p99 < 400ms", workers=1)
     assert "the backlog of kafka.trips/receipts" in " ".join(capacity_caveats(found))
@@ -75,7 +72,6 @@ def test_capacity_ends_where_the_lag_of_a_long_run_begins_to_grow():
         assert bool(find_backlog_growth(trial(sim.load(HOT), changes).results, "baseline")) == grows
 
 
-@SLOW
 def test_sizing_adds_consumers_until_the_hot_partition_keeps_up():
     scenario, key = sim.load(HOT).changed({"run.load": "133%"}), "services.receipts.instances"
     advised = sim.advise(scenario, "p99 < 400ms", f"{key}=2..6", workers=1).best.changes[key]

@@ -55,7 +55,6 @@ def test_it_serves_from_the_start_without_elections_or_changes_of_view(subject):
     assert not [entry for entry in simulate(subject.model()).journal if entry.time_s > 0 and entry.event in changes]
 
 
-@pytest.mark.one_in(26)
 @pytest.mark.parametrize("fault, lengths_s", list(product(FAULTS, LENGTHS_S)), ids=str)
 @each(SUBJECTS)
 def test_it_heals_after_a_fault_of_any_length(subject, fault, lengths_s):
@@ -97,7 +96,6 @@ def test_a_registry_without_a_quorum_freezes_its_views(subject):
     assert sorted(simulation.cluster.view("api-1", "back")) == ["back-1", "back-2", "back-3"]
 
 
-@pytest.mark.one_in(4)
 @pytest.mark.parametrize("zone", "abc")
 @each(STORE_SUBJECTS)
 def test_a_replicated_store_survives_the_loss_of_any_zone(subject, zone):

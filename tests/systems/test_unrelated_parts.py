@@ -58,7 +58,6 @@ def test_an_unrelated_store_changes_no_result(kind: str) -> None:
     assert results(f"stores: {{other: {{{kind}: {keys}}}}}") == results("")
 
 
-@pytest.mark.one_in(4)
 @pytest.mark.parametrize("kind", sorted(REGISTRIES.keys() - {"dns", "static"}))  # these two detect no failures
 def test_users_leave_a_region_without_instances_and_return(kind: str) -> None:
     section = f"registry: {kind}\nfailures: {{down: {{crash: api-2, at: 10s, for: 400s}}}}"

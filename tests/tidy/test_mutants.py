@@ -6,12 +6,13 @@ import builtins
 import dis
 import inspect
 from collections.abc import Iterator
-from functools import cache, reduce
+from functools import reduce
 from importlib import import_module
 from textwrap import dedent
 from types import CodeType, ModuleType
 
 from tests.tidy.sources import module_name, python_files
+from tests.tiers.meter import shared
 from tests.validation.reference.kernel_mutants import Mutant
 
 
@@ -23,7 +24,7 @@ def mutants_in(value: object) -> Iterator[Mutant]:
             yield from mutants_in(item)
 
 
-@cache
+@shared
 def sources() -> dict[Mutant, str]:
     """Return the source of the function that each mutant changes."""
     modules = [import_module(module_name(path)) for path in python_files("tests") if "Mutant(" in path.read_text()]

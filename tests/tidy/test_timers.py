@@ -12,7 +12,6 @@ from tests.tidy.timers import SOURCE, site_counts, timer_sites
 LISTED = [line.split(maxsplit=2) for line in Path(__file__).with_name("timers.txt").read_text("utf-8").splitlines()[1:]]
 
 
-@pytest.mark.slow
 def test_every_timer_is_listed() -> None:
     advice = "give a new timer its own phase, and add it to tests/tidy/timers.txt and docs/reference/timers.md"
     assert site_counts() == {module: int(count) for module, count, _ in LISTED}, advice

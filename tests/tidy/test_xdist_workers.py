@@ -7,8 +7,6 @@ import subprocess
 import sys
 from pathlib import Path
 
-import pytest
-
 from tests.tidy.sources import ROOT
 
 EVERY_OUTCOME = """
@@ -35,7 +33,6 @@ def test_skip(): pass
 """
 
 
-@pytest.mark.slow
 def test_workers_collect_in_opposite_orders_and_report_every_outcome(tmp_path: Path) -> None:
     modules = ["test_a", "test_b"]
     for name in modules:

@@ -31,7 +31,6 @@ def last_reply(challenge: str, route: str, **body: object) -> Line:
     return asyncio.run(converse())
 
 
-@pytest.mark.one_in(4)
 @pytest.mark.parametrize("name", REFERENCE)
 def test_the_form_offers_the_reference_solution_and_only_valid_values(name: str) -> None:
     challenge = sim.challenge(name)
@@ -57,14 +56,12 @@ def test_a_forbidden_change_is_refused_at_once(key: str, value: str, problem: st
         with_choice(challenge.definition, challenge.starting_text, f"services.api.{key}", value)
 
 
-@pytest.mark.slow
 def test_the_preview_has_the_goal_and_the_cost_but_no_fix() -> None:
     result = last_reply(_bundled_files()["slow-server"].read_text(), "ask")
     assert [score["is_met"] for score in result["scores"]] == [False, True] and result["scores"][1]["value"] == "180"
     assert result["cause"] is None and "least_outstanding" not in json.dumps(result)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", ["slow-server", "call-or-queue"])
 def test_a_replay_has_the_runs_of_the_failed_test(name: str) -> None:
     challenge = sim.challenge(name)

@@ -52,7 +52,6 @@ def test_the_functions_for_files() -> None:
     assert Path("shop.yaml").read_text() == SHOP.replace("1m30s", "90s")
 
 
-@pytest.mark.slow
 def test_the_functions_for_the_page(capsys: pytest.CaptureFixture[str]) -> None:
     assert "dsim report shop.yaml" in sim.report("shop.yaml", workers=1).read_text()
     with sim.play("shop.yaml", browser=False) as server:
@@ -72,7 +71,6 @@ def test_budgets_have_three_units() -> None:
             parse_budget(text)
 
 
-@pytest.mark.slow
 def test_check_and_lint_count_runs() -> None:
     checked = sim.check("shop.yaml", budget="8runs", workers=1)
     assert (checked.status, [judgement.runs for judgement in checked.judged]) == ("holds", [4, 4])
@@ -82,7 +80,6 @@ def test_check_and_lint_count_runs() -> None:
     assert sim.lint("shop.yaml", rules=["single_replica"], budget="50runs", workers=1).findings
 
 
-@pytest.mark.one_in(4)
 @pytest.mark.parametrize("seconds", [1, 50, 100, 200])
 @pytest.mark.parametrize(
     "search, arguments",

@@ -195,7 +195,6 @@ def stored(name: str) -> Line:
     return stored_content(read_entries([f"{name}.md"])[0])[0]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", BUNDLED)
 def test_a_bundled_lesson_is_confirmed_and_has_the_events_of_each_step(name: str) -> None:
     lesson = stored(name)
@@ -205,7 +204,6 @@ def test_a_bundled_lesson_is_confirmed_and_has_the_events_of_each_step(name: str
         assert log["from_s"] <= view["at"] < view["until"] <= log["until_s"] if view["messages"] else log is None
 
 
-@pytest.mark.slow
 def test_the_roles_are_those_that_the_raft_lesson_names() -> None:
     lesson, leaders = stored("raft"), []
     for step, run in zip(lesson["steps"], lesson["runs"], strict=True):

@@ -95,7 +95,6 @@ def test_a_scenario_that_crashes_the_page_is_not_published(broken: str, monkeypa
     assert Path("out/index.html").read_text("utf-8") == earlier and not list(Path("out").rglob("shop.json"))
 
 
-@pytest.mark.slow
 def test_an_environment_without_pip_finds_one_or_names_the_remedy(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -155,7 +154,6 @@ def nonzero_words(rows: np.ndarray) -> np.ndarray:
     return positions[words[positions] != 0]
 
 
-@pytest.mark.slow
 def test_dense_tables_have_no_gaps(tmp_path: Path) -> None:
     used = set()
     fleet = {"run": {"duration": "2s"}, "services": {"api": {"instances": 100, "io": "50ms", "fail": "50%"}}}
@@ -234,7 +232,6 @@ def test_an_allowed_key_may_be_drawn_into_a_variant(variant: str, key: str, valu
         load_submission(text, "a.yaml", challenge.definition.start, challenge.definition.may_change)
 
 
-@pytest.mark.one_in(4)
 @pytest.mark.parametrize("name", REFERENCE)
 def test_the_reference_solution_can_be_drawn_or_set_with_sliders(name: str) -> None:
     challenge = sim.challenge(name)
@@ -280,7 +277,6 @@ def test_a_bad_link_is_an_input_error(given: str) -> None:
     assert result.exit_code == 2 and "bug" not in result.output, result.output
 
 
-@pytest.mark.slow
 def test_the_default_site_stores_the_same_as_one_of_named_files(monkeypatch: pytest.MonkeyPatch) -> None:
     """Only the default site is built by worker processes, and skips the other variants."""
     Path("shop.yaml").write_text(SCENARIO + "variants: {small: {}, large: {services: {api: {instances: 2}}}}")

@@ -28,7 +28,6 @@ def show() -> None:
     print("\n".join(lines()))
 
 
-@pytest.mark.slow
 @pytest.mark.skipif(INTERPRETED, reason="needs the compiled draws")
 def test_interpreted_draws_are_the_compiled_ones() -> None:
     run = subprocess.run(

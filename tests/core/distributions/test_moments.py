@@ -105,7 +105,6 @@ def test_the_cut_normal_has_its_moments_by_scipy(sd: float) -> None:
     assert law.std() == pytest.approx(sd, rel=1e-6)
 
 
-@pytest.mark.slow
 def test_normal_quantile_against_scipy() -> None:
     p = np.concatenate([np.logspace(-300, -1, 400), np.linspace(0.01, 0.99, 999), 1 - np.logspace(-16, -2, 100)])
     z = normal_upper_quantiles(p)

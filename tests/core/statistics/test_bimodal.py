@@ -25,7 +25,6 @@ def largest_ratio(values: np.ndarray) -> float:
     return float(_gap_ratios(np.sort(values)).max())
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("n", [3, 5, 7, 9])
 def test_critical_values_are_the_99th_percentiles_of_normal_samples(n: int) -> None:
     generator = np.random.default_rng(n)
@@ -33,7 +32,6 @@ def test_critical_values_are_the_99th_percentiles_of_normal_samples(n: int) -> N
     assert 0.0046 < beyond < 0.0155
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("law", UNIMODAL)
 def test_false_alarms_on_unimodal_distributions(law: str) -> None:
     draw, most = UNIMODAL[law]
@@ -43,7 +41,6 @@ def test_false_alarms_on_unimodal_distributions(law: str) -> None:
         assert split <= at_most + 3 * np.sqrt(at_most / 700), f"{law}, {n} replications: {split:.1%}"
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("mean_share", [0.01, 0.05, 0.2])
 @pytest.mark.parametrize("n", [5, 10, 20])
 def test_false_alarms_on_failures_that_are_not_bimodal(n: int, mean_share: float) -> None:

@@ -5,8 +5,6 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Sequence
 
-import pytest
-
 from sim.engine import Run
 from sim.experiment import Results
 from sim.experiment._budget import Budget
@@ -42,7 +40,6 @@ def shares(seeds: int, most: int = 160) -> dict[tuple[str, str], float]:
     return {pair: count / seeds for pair, count in counts.items()}
 
 
-@pytest.mark.slow
 def test_claims_are_seldom_wrong_and_seldom_undecided() -> None:
     found = shares(200)
     assert found.get(("below", "holds"), 0.0) <= 0.05 and found.get(("above", "fails"), 0.0) <= 0.05

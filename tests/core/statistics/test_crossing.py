@@ -32,7 +32,6 @@ def test_the_condition_that_fails_first_counts() -> None:
     assert both.value == pytest.approx(TRUTH, rel=1e-9)
 
 
-@pytest.mark.slow
 def test_interval_covers_the_truth() -> None:
     """95 % of them; the bounds are those of 400 fair trials, at 1 in 1000."""
     draw = np.random.default_rng(5)

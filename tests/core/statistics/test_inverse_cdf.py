@@ -13,7 +13,6 @@ from sim.core.statistics.inverse_cdf import beta_quantile, student_quantile
 PROBABILITIES = (1e-6, 0.0005, 0.025, 0.5, 0.95, 0.975, 0.9995, 1 - 1e-6)
 
 
-@pytest.mark.one_in(4)
 @pytest.mark.parametrize("probability", PROBABILITIES)
 def test_beta_quantiles(probability: float) -> None:
     shapes = 10.0 ** np.random.default_rng(1).uniform(-1.0, 7.5, (400, 2))

@@ -66,12 +66,10 @@ def check_false_alarms_and_power() -> None:
     assert found > found_by_bonferroni + 20
 
 
-@pytest.mark.slow
 def test_false_alarms_and_power() -> None:
     check_false_alarms_and_power()
 
 
-@pytest.mark.slow
 def test_intervals_agree_with_the_decisions() -> None:
     """A rejected 0 lies beyond no end, one that is not rejected lies inside: for each of many experiments."""
     generator = np.random.default_rng(8)

@@ -144,7 +144,6 @@ def every_gap_is_compared_with_the_whole_spread(patch: Any) -> None:
     patch.setattr(bimodal, "_gap_ratios", lambda ordered: np.diff(ordered) / ordered.std())
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", MUTANTS)
 def test_every_mutant_is_caught(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
     plant, check = MUTANTS[name]

@@ -105,7 +105,6 @@ def test_quantiles_are_jackknifed_in_pairs(n: int) -> None:
     check_quantiles_are_jackknifed_in_pairs(n)
 
 
-@pytest.mark.slow
 def test_the_jackknife_finds_the_spread_of_differences_of_quantiles() -> None:
     """Its standard error against that of many experiments with independent draws."""
     generator = np.random.default_rng(17)

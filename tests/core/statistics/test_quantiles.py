@@ -38,7 +38,6 @@ def test_the_jackknife_of_a_mean_is_its_standard_error() -> None:
     assert jackknife_error(deleted) == pytest.approx(values.std(ddof=1) / np.sqrt(6), rel=1e-12)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("q", [0.5, 0.99])
 def test_interval_covers_the_quantile_of_an_exponential(q: float) -> None:
     generator = np.random.default_rng(7)
@@ -99,7 +98,6 @@ def test_interpolation_stays_within_the_bin_and_is_smooth() -> None:
     assert math.isinf(interpolated_quantile(counts, 0.9, 5000))
 
 
-@pytest.mark.slow
 def test_long_runs_do_not_hide_their_uncertainty_in_a_bin() -> None:
     """The spread between replications is a fraction of a bin here: left-out quantiles all fall in one."""
     generator = np.random.default_rng(13)
@@ -136,7 +134,6 @@ def check_tails_in_clusters_are_covered() -> None:
     assert max(below, above) / 300 < 0.06
 
 
-@pytest.mark.slow
 def test_tails_in_clusters_are_covered() -> None:
     check_tails_in_clusters_are_covered()
 

@@ -38,7 +38,6 @@ def test_without_a_margin_only_identical_values_are_equal() -> None:
     assert decide(Estimate(0.0, 0.0, 0.0), 0.0, False) == "equal"
 
 
-@pytest.mark.one_in(3)
 @pytest.mark.parametrize("truth", [0.0, 1.0, 2.0])
 def test_the_advised_replications_bring_a_verdict(truth: float) -> None:
     """Of undecided experiments with five replications and a margin of 1: with as many more as is advised, at least 80 %

@@ -18,7 +18,6 @@ def times(schedule: str, until_s: float, unit_s: float, clock_s: float = 0.0) ->
     return (arrival_times(Cron(schedule, clock_s=clock_s), KEY, until_s=until_s) / unit_s).tolist()
 
 
-@pytest.mark.slow
 def test_steps_begin_anew_with_their_field() -> None:
     """The page: `*/23` in the hours is at 0 and at 23, not every 23 hours."""
     assert times("0 */23 * * *", 2 * DAY_S, HOUR_S) == [23, 24, 47, 48]

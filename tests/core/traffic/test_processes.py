@@ -126,7 +126,6 @@ def test_mmpp_rate_and_dispersion() -> None:
     assert index > 30.0
 
 
-@pytest.mark.slow
 def test_mmpp_starts_in_its_stationary_state() -> None:
     """Over many keys, the first 0.2 s hold the long-run rate: the first state is not always the same."""
     arrivals = Mmpp((10.0, 300.0), (2.0, 0.5))

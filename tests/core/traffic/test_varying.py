@@ -89,7 +89,6 @@ def test_within_a_part_the_arrivals_follow_the_rate(name: str) -> None:
             assert stats.kstest(uniform, "uniform").pvalue > 1e-4
 
 
-@pytest.mark.one_in(4)
 @pytest.mark.parametrize("name", NAMES)
 def test_the_cumulative_rate_is_hit_exactly(name: str) -> None:
     """Λ(arrival i) is the sum of the first i + 1 standard exponentials, whatever the rate: those of a Poisson source of

@@ -63,7 +63,6 @@ def test_with_a_time_and_requests_both_have_to_pass(for_s: float, expected: list
     assert [end_s for _, end_s in ends(model)] == expected
 
 
-@pytest.mark.slow
 def test_idle_time_does_not_warm_a_pod() -> None:
     scenario = sim.load_text(BY_REQUESTS, "pod.yaml")
     at_once, wait_idle = (pooled_availability([simulate(model)]) for model in scenario.models.values())

@@ -36,7 +36,6 @@ traffic: {{users: {{to: web, arrivals: poisson({800 / burst_ms:.4f}/s)}}}}
     return run.scope("source", "users").latency.mean_s / burst_ms * 1000.0
 
 
-@pytest.mark.slow
 def test_latency_goes_from_first_come_first_served_to_ideal_sharing_in_small_steps() -> None:
     """Pollaczek and Khinchine give 3 times the burst, ideal sharing 5 times."""
     slowdowns = np.array([slowdown(ms) for ms in (2.9, 3.0, 3.1, 3.5, 4.0, 4.1, 5.0, 7.0, 10.0, 16.0, 16.1)])

@@ -75,7 +75,6 @@ def test_the_time_at_the_limit_is_measured() -> None:
     assert run.gauge_of["instance", "x-0"].throttled_share == pytest.approx(0.15 / 100)
 
 
-@pytest.mark.slow
 def test_each_request_ends_as_by_the_rule_step_by_step() -> None:
     step_s, work_s = 1e-5, 0.0317
     arrivals = np.cumsum(np.random.default_rng(3).integers(1, 14_000, 40))
@@ -199,7 +198,6 @@ def test_the_answer_explain_and_stored_results_report_throttling(tmp_path) -> No
     assert any("after 50 ms of CPU time in a period of 100 ms" in text for text in explained.limits)
 
 
-@pytest.mark.slow
 def test_an_autoscaler_measures_against_the_request() -> None:
     """0.2 cores of work: at 50 % of 0.1 cores that takes four instances, or five; of 2 cores one."""
     scaled = "cpu: 2ms, autoscale: {kubernetes: {min: 1, max: 8, cpu: 50%}}, cores: "
@@ -210,7 +208,6 @@ def test_an_autoscaler_measures_against_the_request() -> None:
     assert 3.5 < small < 5.0 and large == 1.0
 
 
-@pytest.mark.slow
 def test_every_mutant_is_caught() -> None:
     command = [sys.executable, "-m", "tests.engine.machines.scheduler_mutants"]
     done = subprocess.run(command, capture_output=True, text=True, env=os.environ | {"NUMBA_DISABLE_JIT": "1"})

@@ -64,7 +64,6 @@ def test_a_claim_adds_its_measure_to_all_reports() -> None:
     )
 
 
-@pytest.mark.slow
 def test_a_measure_without_a_claim_is_not_reported() -> None:
     results = sim.run(shop("errors < 50%"))
     assert "mishaps" not in f"{document(results)} {verdicts(results.compare())} {list(results.summary())}"
@@ -77,7 +76,6 @@ def test_sweeps_include_the_measure_when_it_is_reported(claim: str, is_told: boo
     assert ("mishaps" in found.to_frame()) == ("mishaps" in sweep_html(found)) == is_told
 
 
-@pytest.mark.slow
 def test_capacity_finds_where_the_measure_reaches_its_limit() -> None:
     (found,) = sim.capacity(shop(), "mishaps < 360", variants=["bad"])
     assert found.load.value == pytest.approx(2.0, rel=0.1)

@@ -167,7 +167,6 @@ def test_the_least_recently_used_runs_are_evicted(tmp_path: Path) -> None:
     assert sorted(path.name for path in files(tmp_path)) == ["0", "2", "3"]
 
 
-@pytest.mark.slow
 def test_few_writes_scan_the_store_and_it_still_keeps_its_limit(tmp_path: Path, monkeypatch) -> None:
     template = fakes.run()
     runs = [replace(template, seed=seed) for seed in range(700)]

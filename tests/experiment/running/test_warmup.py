@@ -131,7 +131,6 @@ def test_shorter_variants_must_settle_too() -> None:
     assert not found.found and found.cut_s == 150.0
 
 
-@pytest.mark.slow
 def test_results_are_those_of_a_file_that_states_the_warm_up() -> None:
     """To the last bit, in every table; and one cut for all variants."""
     found = sim.run(scenario(rate=0.6, replications=2, duration=500.0))
@@ -176,7 +175,6 @@ def test_the_first_pass_counts_as_progress(workers: int | None) -> None:
     assert [p.done for p in seen] == sorted(p.done for p in seen)
 
 
-@pytest.mark.slow
 def test_the_bias_of_a_start_from_empty_is_removed() -> None:
     """The truth is 10 s. Measured from empty, the interval lies below it; behind MSER-5's cut it holds it."""
     cut, uncut, warmup = filling(seed=1)
@@ -187,7 +185,6 @@ def test_the_bias_of_a_start_from_empty_is_removed() -> None:
     assert uncut == from_empty.estimates("baseline", "users")["latency_mean_s"]
 
 
-@pytest.mark.slow
 def test_the_bias_of_a_start_from_empty_is_removed_again_and_again() -> None:
     """Of 20 experiments those that find a cut cover the truth, at least 85 % of them; at most a fifth say that no
     steady state was shown, since 3000 s are few for a queue that takes 400 s to forget.

@@ -44,7 +44,6 @@ def answer(*arguments: str) -> Any:
     return as_json("run", *arguments)["variants"]["baseline"]["answer"]
 
 
-@pytest.mark.slow
 def test_run_leads_with_the_range_and_gives_no_other_limit() -> None:
     text = printed("run", "site.yaml")
     assert text.index(RANGE) < text.index("latencies and all other figures are those of the most") < text.index("Load")
@@ -52,19 +51,16 @@ def test_run_leads_with_the_range_and_gives_no_other_limit() -> None:
     assert "saturates at" not in text
 
 
-@pytest.mark.one_in(2)
 @pytest.mark.parametrize("override", ["run.load=35%", "recorded.peak=28/s"])
 def test_a_recorded_load_is_no_extrapolation(override: str) -> None:
     assert "recorded load" not in printed("run", "site.yaml", "--set", override)
 
 
-@pytest.mark.slow
 def test_json_has_the_range_and_null_for_no_bound() -> None:
     assert answer("site.yaml")["saturation_per_s"] == pytest.approx({"value": 40, "low": 32, "high": 200})
     assert answer("sleeping.yaml")["saturation_per_s"] == {"value": None, "low": pytest.approx(40), "high": None}
 
 
-@pytest.mark.slow
 def test_without_unknowns_json_agrees_with_the_bottleneck_line() -> None:
     assert answer("plain.yaml")["saturation_per_s"] == pytest.approx({"value": 40, "low": 40, "high": 40})
     unanalysed = "services.web.slowdown=[{requests: 1, times: 2}]"
@@ -80,7 +76,6 @@ def test_the_bottleneck_line_knows_of_contention_for_workers() -> None:
     assert found["lines"]["Bottleneck"].endswith("workers run out at 30/s")
 
 
-@pytest.mark.one_in(3)
 @pytest.mark.parametrize("arguments", [["site.yaml"], ["sleeping.yaml"], ["site.yaml", "--set", FEW_WORKERS]])
 def test_a_result_folder_keeps_the_answer(arguments: list[str]) -> None:
     fresh = answer(*arguments, "--out", "kept")
@@ -112,7 +107,6 @@ def test_compare_says_how_a_verdict_changes_and_why() -> None:
     assert "depends on whether web is CPU-bound" in found["sentence"]
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("short_confirmations")
 def test_capacity_leads_with_the_range() -> None:
     found = as_json("capacity", "site.yaml", "p99 < 1s")
@@ -123,7 +117,6 @@ def test_capacity_leads_with_the_range() -> None:
     assert any("times the recorded load" in note for note in found["notes"])
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("short_confirmations")
 def test_capacity_without_an_upper_bound_is_an_answer() -> None:
     text = printed("capacity", "sleeping.yaml", "p99 < 1s")
@@ -139,7 +132,6 @@ def test_capacity_does_not_simulate_huge_loads() -> None:
     assert "no upper bound" in capacity_sentences(found)[0]
 
 
-@pytest.mark.slow
 def test_capacity_over_a_key_leads_with_the_range() -> None:
     over = ["--over", "services.web.instances=1..6", "--set", "run.load=330%", "--set", "run.duration=20s"]
     found = as_json("capacity", "site.yaml", "p99 < 1s", *over)
@@ -154,7 +146,6 @@ def test_explain_and_lint_begin_with_what_is_unknown(command: list[str]) -> None
     assert "Not known: whether web is CPU-bound, how fast web is and how many cores db has." in text
 
 
-@pytest.mark.slow
 def test_notebooks_begin_with_the_range() -> None:
     variants = "variants: {a: {}, b: {services: {db: {io: 2s}}}, c: {}, d: {}}"
     results = sim.run(site("run.load=80%", more=variants), replications=2, workers=1)

@@ -69,7 +69,6 @@ def test_a_wrong_cpu_time_is_corrected(guess: str, highest: Stage) -> None:
     assert not result.warnings
 
 
-@pytest.mark.slow
 def test_a_right_scenario_keeps_its_values_and_its_faults_are_left_out() -> None:
     text = SERVER % "20ms" + "failures:\n  down: {at: 1s, crash: api, for: 50s}\n"
     result = calibrate(text, "mine.yaml", [open_stage(10), SATURATED])
@@ -107,7 +106,6 @@ traffic:
     assert result.stages[0].after.mean_s == pytest.approx(0.06, rel=0.1)
 
 
-@pytest.mark.slow
 def test_contradicting_stages_give_a_warning() -> None:
     slow = Stage(source="disturbed", rate_per_s=12.0, mean_s=0.9)
     result = calibrate(SERVER % "20ms", "mine.yaml", [open_stage(10), slow, open_stage(30), SATURATED])
@@ -127,14 +125,12 @@ def test_errors_at_every_load_are_not_taken_for_saturation() -> None:
     assert "At low load 10 % of the requests failed" in result.warnings[-1]
 
 
-@pytest.mark.slow
 def test_the_capacity_of_a_real_django_site() -> None:
     result = calibrate(DJANGO, "mine.yaml", read_load_tests([DATA / "django-k6.json.zst", DATA / "django-wrk.txt"]))
     assert result.saturation.value == pytest.approx(35.5, rel=0.1)  # measured separately, with 6 users
     assert result.saturation.low < 35.5 < result.saturation.high
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("start", ["cores: 1, cpu_share: 100%", "cores: 2, cpu_share: 50%"])
 def test_mildly_rising_latency_is_extrapolated_mildly(start: str) -> None:
     """The medians are those of DeathStarBench's hotel application, which has 31.4 ms at 100/s."""

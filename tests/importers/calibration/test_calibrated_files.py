@@ -40,7 +40,6 @@ def fit(*arguments: str) -> Any:
     return CachingRunner().invoke(app, ["fit", *arguments])
 
 
-@pytest.mark.slow
 def test_the_report_and_the_file() -> None:
     result = fit("mine.yaml", "test.csv", "--out", "new.yaml")
     assert result.exit_code == 0, result.output

@@ -36,7 +36,7 @@ def fitted(folder, spans, compose=COMPOSE):
     return sim.fit(folder)
 
 
-@pytest.mark.parametrize("one_in", [pytest.param(1, marks=pytest.mark.slow), 5])
+@pytest.mark.parametrize("one_in", [1, 5])
 def test_a_consumer_shares_the_cores(tmp_path, one_in) -> None:
     fit = fitted(tmp_path, recorded(one_in=one_in))
     assert [(row.name, row.instances, row.calls) for row in fit.services] == [("shop", 2, ())]

@@ -61,10 +61,7 @@ def capacity(text: str) -> float:
     return saturation_range(scenario(text)).value
 
 
-@pytest.mark.one_in(3)
-@pytest.mark.parametrize(
-    "name", [*list(SYSTEMS)[:4], *(pytest.param(n, marks=pytest.mark.slow) for n in list(SYSTEMS)[4:])]
-)
+@pytest.mark.parametrize("name", SYSTEMS)
 def test_complete_traces_give_the_capacity(name: str) -> None:
     found, truth = fit(spans_of(SYSTEMS[name])), capacity(SYSTEMS[name])
     assert found.saturation.value == pytest.approx(truth, rel=0.15)
@@ -73,13 +70,11 @@ def test_complete_traces_give_the_capacity(name: str) -> None:
     found.scenario.check_unknowns()
 
 
-@pytest.mark.slow
 def test_a_callee_that_only_waits_does_not_share_its_caller_s_core() -> None:
     services = tree(fit(simulated(SYSTEMS["one core"], "100s")))["services"]
     assert services["web"]["cores"] == "1" and list(services["db"]) == ["steps"] and "io" in services["db"]["steps"][0]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "name, scheduler", [("two cores", "go"), ("four cores", "linux"), ("four cores", "go"), ("half waits", "linux")]
 )
@@ -89,14 +84,12 @@ def test_time_slices_hide_some_slowdown_but_the_range_holds(name: str, scheduler
     assert saturation.low <= capacity(text) <= saturation.high
 
 
-@pytest.mark.slow
 def test_the_demand_is_estimated_for_the_cores_that_a_manifest_gives(tmp_path) -> None:
     spans = spans_of(SYSTEMS["four cores"].replace("scheduler: none", "scheduler: linux"))
     found = fitted(tmp_path, json.dumps(otlp(spans)), "services: {web: {image: me/web, cpus: 4}}")
     assert found.saturation.value == pytest.approx(200, rel=0.2) and not found.warnings
 
 
-@pytest.mark.slow
 def test_cores_that_were_never_all_busy_are_inside_the_range() -> None:
     text = system(f"cores: 4, {around_query(10, 10)}", SLEEPS, 40)
     saturation = fit(spans_of(text)).saturation
@@ -135,7 +128,6 @@ def fitted(folder, *texts: str):
     return sim.fit(files)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("cores", [1, 4])
 @pytest.mark.usefixtures("all_agreement_runs")
 def test_the_cpu_and_the_cores_of_a_database_count_without_traces(tmp_path, cores: int) -> None:
@@ -169,7 +161,6 @@ def test_queueing_is_not_counted_twice(tmp_path) -> None:
     assert row.simulated.p50_s == pytest.approx(row.recorded.p50_s, rel=0.25)
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("all_agreement_runs")
 def test_all_measured_cpu_counts_also_beyond_the_self_time(tmp_path) -> None:
     text = system(f"cores: 1, {around_query(2, 2)}", SLEEPS)

@@ -226,7 +226,6 @@ def test_a_function_with_concurrent_requests_in_one_instance_is_not_a_lambda(tmp
     assert "autoscale" not in tree["services"]["resize"] and "several requests at once" in text
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "spans, key",
     [
@@ -237,6 +236,7 @@ def test_a_function_with_concurrent_requests_in_one_instance_is_not_a_lambda(tmp
     ],
     ids=["cassandra", "dynamodb", "transaction", "function"],
 )
+@pytest.mark.usefixtures("all_agreement_runs")
 def test_the_recorded_latencies_are_reproduced(tmp_path: Path, spans: Callable[[], list[Span]], key: str) -> None:
     fitted = sim.fit(write_traces(tmp_path, spans()))
     (row,) = fitted.agreements

@@ -39,7 +39,6 @@ def run(text: str, per_s: float, *changes: str):
     return simulate(load_text(text, "s.yaml", [*load, *changes]).resolve("baseline"))
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("web", [GITEA, "image: shop"])
 def test_the_range_of_an_unknown_pool_covers_churn_and_reuse(tmp_path, web: str) -> None:
     text, asks = fitted(tmp_path, web)
@@ -55,7 +54,6 @@ def test_other_clients_get_no_unknown_and_no_cost(tmp_path, web: str) -> None:
     assert not asks and "accept_cpu" not in text and "calls.db.transport: {" not in text
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("idle", [0, 1, 2])
 def test_the_recorded_cpu_time_is_not_counted_twice(tmp_path, idle: int) -> None:
     text, asks = fitted(tmp_path, f"{GITEA}, environment: [GITEA__database__MAX_IDLE_CONNS={idle}]")
@@ -64,7 +62,6 @@ def test_the_recorded_cpu_time_is_not_counted_twice(tmp_path, idle: int) -> None
     assert not asks and cores == pytest.approx([PER_S * WEB_S, PER_S * DB_S], rel=0.08)
 
 
-@pytest.mark.slow
 def test_the_default_pool_collapses_and_a_pool_of_two_does_not(tmp_path) -> None:
     text, _ = fitted(tmp_path, GITEA)
     collapsed = run(text, 23.6, THIRTEEN_QUERIES)
@@ -77,7 +74,6 @@ def test_the_default_pool_collapses_and_a_pool_of_two_does_not(tmp_path) -> None
     assert small.unsuccessful_count < 0.01 * small.cohort.offered
 
 
-@pytest.mark.slow
 def test_it_recovers_from_a_freeze(tmp_path) -> None:
     """The real Gitea had 73 errors."""
     text, _ = fitted(tmp_path, GITEA)

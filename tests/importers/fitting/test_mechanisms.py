@@ -35,7 +35,6 @@ def shape(steps: Any) -> Any:
     return steps.removesuffix(".main")
 
 
-@pytest.mark.one_in(3)
 @pytest.mark.parametrize(
     "steps",
     [
@@ -65,7 +64,6 @@ def test_concurrent_loops_keep_their_iteration_counts() -> None:
     assert shape(tree(found)["services"]["web"]["steps"]) == yaml.load(steps, yaml.CBaseLoader)
 
 
-@pytest.mark.slow
 def test_self_time_excludes_calls_and_network_time_is_counted_once() -> None:
     found = tree(fit(simulated(system("{steps: [{io: 2ms}, {parallel: [{call: a}, {call: b}]}, {io: 1ms}]}"), "20s")))
     assert found["network"] == {"same_zone": {"latency": "300us"}}
@@ -86,7 +84,6 @@ def test_calls_that_outlive_their_request_do_not_hold_it_up() -> None:
     assert sim.explain(found.scenario).endpoint("slow.main").visits["web"] == pytest.approx(1.0)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "retry, seen",
     [
@@ -98,6 +95,7 @@ def test_calls_that_outlive_their_request_do_not_hold_it_up() -> None:
         ("none", None),
     ],
 )
+@pytest.mark.usefixtures("all_agreement_runs")
 def test_retries_within_a_loop_are_distinguished_from_its_iterations(retry: str, seen: Any) -> None:
     web = f"{{steps: [{{repeat: {{times: 2..4, steps: [{{call: a, retry: {retry}}}]}}}}]}}"
     found = fit(simulated(system(web, "a: {io: 4ms, fail: 20%}"), "30s"))
@@ -132,20 +130,17 @@ SLOW = "{io: exponential(50ms)}"
 POOLED = "{steps: [{io: 2ms}, {call: db, limit: {fixed: {concurrent: 3, queue: 999}}}]}"
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("all_agreement_runs")
 def test_threads_are_found_where_they_are_and_not_behind_that() -> None:
     others = f"api: {{concurrency: {{threads: {{workers: 3}}}}, steps: [{{io: 1ms}}, {{call: db}}]}}, db: {SLOW}"
     assert limits(simulated(system("{steps: [{call: api}]}", others))) == {"api": "3 threads"}
 
 
-@pytest.mark.slow
 def test_threads_show_without_the_spans_of_clients() -> None:
     spans = simulated(system("{concurrency: {threads: {workers: 3}}, io: exponential(30ms)}", "a: {io: 1ms}"))
     assert "3 threads" in fit(without(spans, lambda span: span.kind != SERVER)).services[0].limit
 
 
-@pytest.mark.slow
 def test_a_pool_of_connections_is_the_caller_s_limit() -> None:
     text = system(
         POOLED.replace("limit: {fixed: {concurrent: 3, queue: 999}}", "transport: {tcp: {max_connections: 3}}"),
@@ -156,7 +151,6 @@ def test_a_pool_of_connections_is_the_caller_s_limit() -> None:
     assert limits(spans) == {"web → db (pool of 3)": ""}
 
 
-@pytest.mark.slow
 def test_a_pool_that_is_held_for_a_loop_of_queries() -> None:
     """In the traces it is only a gap before the first query."""
     text = dedent("""
@@ -180,7 +174,6 @@ def test_a_pool_that_is_held_for_a_loop_of_queries() -> None:
     assert now.latency.mean_s == pytest.approx(was.latency.mean_s, rel=0.2) and was.latency.mean_s > 0.055
 
 
-@pytest.mark.slow
 def test_a_connection_that_is_given_back_during_another_call() -> None:
     loop = "[{repeat: {times: 1..3, steps: [{call: db}]}}]"
     text = f"""
@@ -198,7 +191,6 @@ def test_a_connection_that_is_given_back_during_another_call() -> None:
     ]
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("all_agreement_runs")
 def test_a_queue_inside_a_database_that_writes_no_spans() -> None:
     spans = simulated(
@@ -207,14 +199,12 @@ def test_a_queue_inside_a_database_that_writes_no_spans() -> None:
     assert limits(without(spans, lambda span: span.service == "db")) == {"db": "2 connections"}
 
 
-@pytest.mark.slow
 def test_cores_show_in_work_that_takes_longer() -> None:
     found = fit(simulated(system("{cores: 2, cpu: exponential(35ms)}", "a: {io: 1ms}")))
     web = tree(found)["services"]["web"]
     assert web["cores"] == "2" and parse_duration(web["steps"][0]["cpu"][12:-1]) == pytest.approx(0.035, rel=0.08)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("arrivals", ["poisson(30/s)", "constant(30/s)", "{closed: {users: 5, think: 1us}}"])
 def test_no_limit_is_found_where_there_is_none(arrivals: str) -> None:
     text = system("{steps: [{parallel: {times: 3, of: [{call: db}]}}]}", f"db: {SLOW}").replace(
@@ -227,7 +217,6 @@ def test_no_limit_is_found_where_there_is_none(arrivals: str) -> None:
     ]
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("all_agreement_runs")
 def test_a_slow_shard_is_a_service_of_its_own_and_a_hot_one_has_its_weight() -> None:
     shards = "{parallel: [{call: one}, {call: two}, {call: big}]}"
@@ -248,7 +237,6 @@ def test_a_slow_shard_is_a_service_of_its_own_and_a_hot_one_has_its_weight() -> 
     assert int(weights[0]) == pytest.approx(75, abs=5) and not found.agreements[0].difference
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("all_agreement_runs")
 def test_messages_become_a_queue_with_its_consumer() -> None:
     text = """

@@ -23,6 +23,7 @@ def recorded(calls, share):
 
 
 @pytest.mark.parametrize("calls", ["{call: db, retry: {attempts: 3}}", "{parallel: {times: 3, of: [{call: db}]}}"])
+@pytest.mark.usefixtures("all_agreement_runs")
 def test_an_outage_is_named_as_the_cause_of_a_wrong_error_rate(tmp_path, calls) -> None:
     later = [replace(span.moved(38_000_000), trace=span.trace[::-1]) for span in recorded(calls, "100%")]
     latest = [replace(span.moved(76_000_000), trace=span.trace[9:] + span.trace[:9]) for span in recorded(calls, "0%")]
@@ -31,6 +32,7 @@ def test_an_outage_is_named_as_the_cause_of_a_wrong_error_rate(tmp_path, calls) 
     assert "the outage of db.main" in fit.agreements[0].difference
 
 
+@pytest.mark.usefixtures("all_agreement_runs")
 def test_a_partly_optional_callee_is_named_as_the_cause(tmp_path) -> None:
     fit = fitted(tmp_path, recorded("{call: db, optional: true}, {call: db}", "20%"))
     assert "Only some failed calls to db.main" in fit.agreements[0].difference

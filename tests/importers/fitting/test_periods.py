@@ -22,7 +22,6 @@ def test_the_quiet_period_predicts_the_busy_one() -> None:
     assert float(tree(found)["recorded"]["peak"].removesuffix("/s")) == pytest.approx(30, rel=0.08)
 
 
-@pytest.mark.slow
 def test_the_backtest_reports_what_the_quiet_period_cannot_foresee() -> None:
     text = "services: {web: {io: exponential(20ms)}}\n" + RISING
     slower = "\nfailures: {busy: {at: 90s, for: 60s, slow: web, factor: 0.333}}"
@@ -35,7 +34,6 @@ def test_a_steady_load_has_no_backtest() -> None:
     assert found.backtest is None and len(forecast(found)) == 1
 
 
-@pytest.mark.slow
 def test_a_mix_that_changes_is_no_burst_and_real_bursts_are() -> None:
     def arrivals(first: str) -> str:
         text = "services: {web: {endpoints: {a: [{io: 1ms}], b: [{io: 2ms}]}}}\n"

@@ -31,7 +31,6 @@ def fitted(folder, text: str, attributes: dict[str, str], compose: str = ""):
 PYTHON, JAVA = ({"telemetry.sdk.language": language} for language in ("python", "java"))
 
 
-@pytest.mark.one_in(2)
 @pytest.mark.parametrize(
     "text, attributes, compose, instances, per_s",
     [

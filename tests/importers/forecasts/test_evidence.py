@@ -49,14 +49,13 @@ def test_a_counter_that_belongs_to_no_service_is_named(tmp_path) -> None:
     assert any("other belongs to no known service" in warning for warning in found.warnings)
 
 
-@pytest.mark.parametrize("rate", [None, pytest.param("100/s", marks=pytest.mark.slow)])
+@pytest.mark.parametrize("rate", [None, "100/s"])
 def test_latency_in_a_load_test_does_not_override_measured_cpu(rate) -> None:
     found = sim.fit(HERE / "load-test-overrides-measured-cpu", rate=rate)
     assert found.saturation.value == pytest.approx(400, rel=0.01)
     assert found.scenario.recorded.rate == 100 and not found.warnings
 
 
-@pytest.mark.slow
 def test_calibration_moves_waiting_and_not_a_measured_cpu_time() -> None:
     text = """{scenario: s, services: {web: {cores: 2, cpu: 5ms, io: 2ms}}, origins: {services.web.cpu: measured},
       traffic: {users: {to: web, arrivals: poisson(10/s)}}}"""
@@ -64,7 +63,6 @@ def test_calibration_moves_waiting_and_not_a_measured_cpu_time() -> None:
     assert [change.key for change in found.changed] == ["services.web.io_scale"]
 
 
-@pytest.mark.slow
 def test_fast_errors_become_a_fail_step() -> None:
     found = sim.fit(HERE / "fast-errors-mean-saturation.csv")
     assert found.saturation.high == np.inf and found.saturation.low > 200 and "fail: 20%" in found.text

@@ -101,7 +101,6 @@ def test_patched_manifests_fit_to_the_better_scenario(tmp_path, beside) -> None:
     check_round_trip(tmp_path, beside)
 
 
-@pytest.mark.slow
 def test_attempts_written_as_retries_are_noticed(tmp_path, monkeypatch) -> None:
     right = mesh_edits._istio_route_fields
     monkeypatch.setattr(

@@ -77,9 +77,7 @@ DEPLOYMENTS = {
 }
 
 
-@pytest.mark.parametrize(
-    "name,services", [("tree", 10), *(pytest.param(name, 40, marks=pytest.mark.slow) for name in DEPLOYMENTS)]
-)
+@pytest.mark.parametrize("name,services", [("tree", 10), *((name, 40) for name in DEPLOYMENTS)])
 def test_ten_times_the_services_cost_at_most_twelve_times_the_work(tmp_path, name: str, services: int) -> None:
     def function_calls(count: int) -> int:
         (folder := tmp_path / str(count)).mkdir()

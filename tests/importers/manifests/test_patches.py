@@ -1,6 +1,6 @@
 """Patches keep manifests valid: they are applied, by a merge and by the real Kustomize, and checked against schemas.
 
-The slow tests need `kubectl`. Validation also needs `DSIM_TEST_SCHEMAS`, a folder with the published schemas:
+Some tests need `kubectl`. Validation also needs `DSIM_TEST_SCHEMAS`, a folder with the published schemas:
 
 - `kubernetes.json`: the strict JSON Schema definitions of Kubernetes 1.35 (`_definitions.json` of kubernetes-validate);
 - `istio.yaml`: `manifests/charts/base/files/crd-all.gen.yaml` of Istio 1.30.0;
@@ -181,7 +181,6 @@ def kustomized(folder: Path, case: Case) -> list[Any]:
     return list(yaml.safe_load_all(built.stdout))
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", CASES)
 def test_kustomize_gives_the_expected_value(tmp_path, name: str) -> None:
     check_value(kustomized(tmp_path, CASES[name]), CASES[name])
@@ -214,7 +213,6 @@ def published_schemas(folder: Path, channel: str) -> dict[tuple[str, str], Any]:
     return found
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", CASES)
 def test_kustomize_builds_objects_that_the_published_schemas_accept(tmp_path, name: str) -> None:
     from jsonschema import Draft202012Validator

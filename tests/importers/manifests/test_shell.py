@@ -73,7 +73,7 @@ def interpret(text: str) -> set[str]:
 
 
 @pytest.mark.skipif(os.name == "nt" or not shutil.which("bash"), reason="needs Bash")
-@pytest.mark.parametrize("count", [60, pytest.param(3000, marks=pytest.mark.slow)])
+@pytest.mark.parametrize("count", [60, 3000])
 def test_bash_takes_one_of_the_paths(tmp_path, count) -> None:
     (tmp_path / "settings").write_text(SETTINGS)
     (tmp_path / "server").write_text('#!/bin/sh\nprintf %s "$*/$C"')

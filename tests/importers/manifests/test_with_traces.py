@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from pathlib import Path
 
-import pytest
 import yaml
 
 import sim
@@ -15,7 +14,6 @@ from tests.importers.manifests.test_kubernetes import FULL
 SHOP = Path(__file__).parents[3] / "scenarios" / "traces"
 
 
-@pytest.mark.slow
 def test_the_collapse_of_the_real_shop_is_predicted_from_its_files_alone() -> None:
     """Of six real runs at 56 and 60 requests a second, two never came back."""
     found = sim.fit(SHOP)
@@ -47,7 +45,6 @@ def test_observations_take_precedence_and_the_difference_is_reported(tmp_path) -
     ]
 
 
-@pytest.mark.slow
 def test_manifests_of_kubernetes_beside_traces(tmp_path) -> None:
     objects = [deployment("stock", main=FULL), service("stock"), deployment("catalog", replicas=3)]
     rule = {"route": [{"destination": {"host": "stock"}}], "retries": {"attempts": 1, "perTryTimeout": "1s"}}

@@ -68,15 +68,13 @@ def arrivals_s(found) -> np.ndarray:
     return np.loadtxt(io.BytesIO(found.files["fitted-arrivals.csv"]), delimiter=",", skiprows=1, usecols=0)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "form, proxy",
     [
         (ingress, "ingress-nginx"),
-        *(
-            pytest.param(*case, marks=pytest.mark.slow)
-            for case in ((istio, "envoy"), (envoy_json, "envoy"), (haproxy, "haproxy"))
-        ),
+        (istio, "envoy"),
+        (envoy_json, "envoy"),
+        (haproxy, "haproxy"),
     ],
 )
 @pytest.mark.usefixtures("all_agreement_runs")
@@ -107,7 +105,6 @@ def test_bursts_stay_and_whole_seconds_make_none(tmp_path) -> None:
     assert np.histogram(times_s[times_s < 29] % 1.0, 4)[0].min() > 45  # 72 ± 7
 
 
-@pytest.mark.slow
 def test_stamps_taken_as_they_are_are_noticed(tmp_path, monkeypatch) -> None:
     monkeypatch.setattr(
         logs, "_http_requests", lambda lines: [logs.AccessLogLine(*line)._replace(vague_s=0.0) for line in lines]
@@ -157,7 +154,6 @@ def test_log_lines_are_parsed(text: str, expected) -> None:
     )
 
 
-@pytest.mark.slow
 def test_a_log_and_metrics_that_disagree_are_reported(tmp_path) -> None:
     metrics = 'http_requests_total{job="front"} 6\nprocess_uptime_seconds 60\n'
     [told] = fitted(tmp_path, "\n".join(map(ingress, of_front()[:100])), metrics).warnings

@@ -70,14 +70,14 @@ def test_a_histogram_gives_rates_latencies_and_errors_by_route(tmp_path) -> None
 
 
 @pytest.mark.parametrize("written", [istio, tempo])
-@pytest.mark.slow
+@pytest.mark.usefixtures("all_agreement_runs")
 def test_a_service_graph_gives_the_calls_and_self_times(tmp_path, written) -> None:
     found = fitted(tmp_path, written())
     assert not misses(found, by_service())
     assert tree(found)["services"]["stock"]["steps"][1] == {"repeat": {"times": 2, "steps": [{"call": "db"}]}}
 
 
-@pytest.mark.slow
+@pytest.mark.usefixtures("all_agreement_runs")
 def test_counting_both_reporters_is_noticed(tmp_path, monkeypatch) -> None:
     monkeypatch.setattr(metrics, "_deduplicate_istio_reports", list)
     assert any("rate" in miss for miss in misses(fitted(tmp_path, istio()), by_service()))
@@ -90,7 +90,7 @@ def test_buckets_and_the_mean_both_hold(mean_s: float) -> None:
     assert [np.mean(sample_s <= bound_s) for bound_s in (0.1, 0.2, 1.0)] == pytest.approx([0.9, 0.99, 0.999], abs=0.003)
 
 
-@pytest.mark.slow
+@pytest.mark.usefixtures("all_agreement_runs")
 def test_a_summary_gives_its_quantiles(tmp_path) -> None:
     name = "http_server_requests_seconds"
     lines = [
@@ -136,7 +136,6 @@ def matrix(labels: dict[str, str], values, step_s: float = 1800.0) -> str:
 
 
 @pytest.mark.parametrize("is_counter", [True, False])
-@pytest.mark.slow
 def test_a_day_becomes_the_traffic_of_a_day(tmp_path, is_counter: bool) -> None:
     rates = np.repeat([0.1, 0.4, 0.2], 16)
     text = (
@@ -150,7 +149,7 @@ def test_a_day_becomes_the_traffic_of_a_day(tmp_path, is_counter: bool) -> None:
     ]
 
 
-@pytest.mark.slow
+@pytest.mark.usefixtures("all_agreement_runs")
 def test_a_busy_day_passes_quickly_at_its_true_rates(tmp_path) -> None:
     found = fitted(tmp_path, matrix({"job": "api"}, np.repeat([500, 2000.5], 24)))
     assert tree(found)["run"]["duration"] == "24min" and "24 min" in " ".join(found.notes)
@@ -158,7 +157,7 @@ def test_a_busy_day_passes_quickly_at_its_true_rates(tmp_path) -> None:
     assert found.agreements[0].simulated.count == pytest.approx(1250 * 1440, rel=0.01)
 
 
-@pytest.mark.slow
+@pytest.mark.usefixtures("all_agreement_runs")
 def test_cpu_seconds_split_the_self_time(tmp_path) -> None:
     lengths_s = np.random.default_rng(1).lognormal(np.log(0.04), 0.5, 12_000)
     text = histogram("http_request_duration_seconds", [('job="api"', length_s) for length_s in lengths_s]) + UP
@@ -174,7 +173,7 @@ def mean_s(law) -> float:
     return sample_distribution(law).mean()
 
 
-@pytest.mark.slow
+@pytest.mark.usefixtures("all_agreement_runs")
 def test_with_sampled_traces_metrics_give_the_rate_and_the_cpu(tmp_path) -> None:
     traces = traces_of(scenario(SHOP), tmp_path / "traces.json", 1)
     text = (
@@ -236,7 +235,6 @@ def test_names_and_labels_of_the_usual_libraries() -> None:
     assert [workload_of("container_cpu_usage_seconds_total", pod) for pod in pods] == ["cart", None, None, None]
 
 
-@pytest.mark.slow
 def test_versions_share_the_calls_for_their_name_and_the_monitoring_is_left_out(tmp_path) -> None:
     line = 'istio_requests_total{{source_workload="{}",destination_service_name="{}",destination_workload="{}"}} {}\n'
     calls = ("unknown", "front", "front", 60), ("front", "cart", "cart-v1", 90), ("front", "cart", "cart-v2", 30)
@@ -255,7 +253,6 @@ services:
 """
 
 
-@pytest.mark.slow
 def test_calls_that_a_manifest_suggests_are_counted_by_metrics(tmp_path) -> None:
     text = 'http_requests_total{job="api"} 120\nhttp_requests_total{job="stock"} 360\n' + UP
     found = fitted(tmp_path, COMPOSE, text)
@@ -265,7 +262,6 @@ def test_calls_that_a_manifest_suggests_are_counted_by_metrics(tmp_path) -> None
     assert tree(found)["services"]["api"]["instances"] == 2 and not found.warnings
 
 
-@pytest.mark.slow
 def test_a_single_route_beside_the_endpoint_of_probes(tmp_path) -> None:
     pods = {"metadata": {"labels": {"app": "api"}}, "spec": {"containers": [{"livenessProbe": {"httpGet": {}}}]}}
     manifest = {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "api"}, "spec": {"template": pods}}
@@ -317,6 +313,7 @@ LIBRARIES |= {
 
 
 @pytest.mark.parametrize("case", LIBRARIES)
+@pytest.mark.usefixtures("all_agreement_runs")
 def test_only_the_requests_that_were_served_count_and_each_once(tmp_path, case: str) -> None:
     (row,) = fitted(tmp_path, LIBRARIES[case] + UP).agreements
     assert (row.per_s, row.recorded.errors) == pytest.approx((10.0, 0.1))

@@ -76,7 +76,6 @@ def test_equal_servers_get_equal_shares(name: str) -> None:
     assert all(found[endpoint] == pytest.approx(250, abs=5 * 188**0.5) for endpoint in range(4)), found
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", POLICIES)
 def test_random_systems_keep_every_invariant(name: str) -> None:
     """With crashes, retries or hedges, timeouts, cancelled calls, breakers and budgets: all counters stay right."""

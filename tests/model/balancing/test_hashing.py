@@ -64,7 +64,6 @@ def shares(ring: Client) -> np.ndarray:
     return np.bincount(places & ((1 << SERVER_BITS) - 1), arcs) / (1 << 46)
 
 
-@pytest.mark.one_in(2)
 @pytest.mark.parametrize("servers, rings, expected", [(10, 60, 1.159), (100, 8, 1.269)])
 def test_the_busiest_of_n_servers_with_100_ring_points_each(
     servers: int, rings: int, expected: float, monkeypatch: pytest.MonkeyPatch

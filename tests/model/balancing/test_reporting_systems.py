@@ -41,7 +41,6 @@ def test_idle_reports_are_as_good_as_perfect_knowledge() -> None:
     assert service_times("join_idle_queue_reported") == pytest.approx(1.0734, abs=0.04)
 
 
-@pytest.mark.slow
 def test_idle_reports_are_as_good_as_perfect_knowledge_closely() -> None:
     text = LAW.replace("20s", "200s")
     found = [service_times("join_idle_queue_reported", number, text) for number in range(10)]
@@ -50,7 +49,6 @@ def test_idle_reports_are_as_good_as_perfect_knowledge_closely() -> None:
     assert error < 0.003
 
 
-@pytest.mark.slow
 def test_stale_reports_make_a_herd() -> None:
     """The balancer looks at the servers once per service time. Then 90 requests go to one of them, which makes at least
     45 service times on average. Chance needs 10."""

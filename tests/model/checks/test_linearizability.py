@@ -57,7 +57,6 @@ def agreed_verdict(history: list[Operation]) -> bool:
     return expected
 
 
-@pytest.mark.slow
 def test_the_search_agrees_with_brute_force() -> None:
     verdicts: set[bool] = set()
 
@@ -70,7 +69,6 @@ def test_the_search_agrees_with_brute_force() -> None:
     assert verdicts == {True, False}  # else the comparison shows nothing
 
 
-@pytest.mark.slow
 def test_the_search_agrees_with_brute_force_on_many_histories() -> None:
     """Other histories each time: a wrong reduction showed once in some thousands. Hypothesis would take far longer to
     generate them than the comparison takes."""
@@ -134,7 +132,6 @@ class TestLeases:
         assert check_linearizability([lost, denied, self.next_grant(2.0)]).linearizable is False
 
 
-@pytest.mark.slow
 def test_long_histories_of_locks() -> None:
     assert check_linearizability(locks(1, 3000, 12, 0.1)).linearizable is True
     assert check_linearizability(locks(1, 3000, 12, 0.1, early_s=2.0)).linearizable is False

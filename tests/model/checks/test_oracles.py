@@ -135,7 +135,6 @@ def test_a_check_agrees_with_its_definition(name):
     assert 50 < valid < 950
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", CHECKS)
 def test_memory_is_linear_in_the_history(name):
     def peak_bytes(length):

@@ -225,9 +225,7 @@ def hit_ratio(keys: int, exponent: float, entries: int, evict: str) -> float:
     return calls.cached["hits"] / calls.cohort.offered
 
 
-@pytest.mark.parametrize(
-    "law", [law if n < 2 else pytest.param(law, marks=pytest.mark.slow) for n, law in enumerate(CHE)]
-)
+@pytest.mark.parametrize("law", CHE)
 def test_lru_has_the_hit_ratio_of_ches_formula(law: tuple[int, float, int]) -> None:
     assert hit_ratio(*law, "lru") == pytest.approx(CHE[law], abs=0.002)
 

@@ -61,7 +61,6 @@ def test_small_clusters_use_all_zones() -> None:
     check_when_it_does_nothing()
 
 
-@pytest.mark.one_in(4)
 @pytest.mark.parametrize(
     "function, right, wrong",
     [

@@ -50,7 +50,6 @@ def assert_shortest(sites: list[str], links: Links) -> int:
     return apart
 
 
-@pytest.mark.one_in(3)
 @pytest.mark.parametrize("seed", range(3))
 def test_routes_after_link_failures_are_those_of_networkx(seed: int) -> None:
     """60 sites; links fail one by one (each direction by itself) until some pairs are apart, and come back."""

@@ -20,7 +20,6 @@ BOTTLENECKS = {
 }
 
 
-@pytest.mark.one_in(4)
 @pytest.mark.parametrize("name", BOTTLENECKS)
 def test_throughput_saturates_where_explain_says(name: str) -> None:
     model = model_of(name)
@@ -30,7 +29,6 @@ def test_throughput_saturates_where_explain_says(name: str) -> None:
     assert plateau(model) == pytest.approx(promised, rel=WITHIN)
 
 
-@pytest.mark.one_in(4)
 @pytest.mark.parametrize("name", BOTTLENECKS)
 def test_an_open_load_below_is_carried_and_one_above_is_not(name: str) -> None:
     """Above, a backlog grows at the bottleneck. What does not pass there goes on: a quarter of the requests of

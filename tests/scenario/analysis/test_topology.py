@@ -38,7 +38,6 @@ def test_a_picture_belongs_to_nobody_else() -> None:
     assert matplotlib.pyplot.get_fignums() == []
 
 
-@pytest.mark.slow
 def test_nothing_is_written_outside_and_boxes_do_not_overlap() -> None:
     figure = topology(model_of("everything_at_ease"))
     figure.canvas.draw()

@@ -54,7 +54,6 @@ def test_a_system_gives_the_text_and_the_results_of_its_file(shop) -> None:
         assert sim.run(given, workers=np.int64(1), seed=np.int64(1)).summary().equals(expected)
 
 
-@pytest.mark.one_in(8)
 @pytest.mark.parametrize("name", gallery_scenarios())
 def test_every_bundled_scenario_can_be_loaded_and_rebuilt_by_calls(name: str, monkeypatch) -> None:
     original = sim.load(name)
@@ -206,7 +205,6 @@ def test_errors_name_the_argument(shop, mistake, message: str) -> None:
     assert not any(part in str(caught.value) for part in ("\n", ".yaml", "--"))
 
 
-@pytest.mark.slow
 def test_searches_and_reports_take_python_values(shop, tmp_path: Path) -> None:
     sizes = {"services.db.instances": np.arange(1, 3)}
     shop.expect("p50 < 1s")

@@ -46,7 +46,6 @@ OPTIONS = {
 }
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("checker", OPTIONS)
 def test_a_type_checker_reports_exactly_the_mistakes(checker: str, tmp_path: Path) -> None:
     if checker == "pyright" and not shutil.which("node"):

@@ -76,7 +76,6 @@ def test_each_cycle_is_reported_once_by_its_shortest_path() -> None:
     assert ways == ["a.main → a.main", "b.main → a.main → b.main", "x.main → y.main → x.main"]
 
 
-@pytest.mark.slow
 def test_a_chain_of_a_thousand_is_quick() -> None:
     services = {f"s{n}": f"[{{call: s{n + 1}}}]" for n in range(1000)} | {"s1000": "[{io: 1ms}]", "a": "[{call: s0}]"}
     load_text(scenario(services), "f.yaml")

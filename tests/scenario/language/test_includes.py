@@ -48,7 +48,6 @@ def told(folder: Path, text: str, *changes: str) -> list[str]:
     return [message.replace(f"{folder}{os.sep}", "") for message in caught.value.messages]
 
 
-@pytest.mark.slow
 @given(DOCUMENTS, DOCUMENTS, DOCUMENTS)
 def test_files_are_patches_on_those_they_include(first: Any, second: Any, own: Any) -> None:
     """RFC 7396, one file after the other."""
@@ -190,7 +189,6 @@ def test_a_scenario_with_included_files_can_be_sent_to_workers(folder: Path) -> 
     assert pickle.loads(pickle.dumps(scenario.models)) == scenario.models
 
 
-@pytest.mark.slow
 @given(st.text(max_size=40))
 def test_any_name_of_an_included_file_gives_clear_errors(name: str) -> None:
     with pytest.raises(ScenarioErrors) as caught:

@@ -9,7 +9,6 @@ import json
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
-from functools import cache
 from hashlib import sha256
 from importlib import import_module
 from inspect import isabstract
@@ -50,6 +49,7 @@ from tests.scenario.language.inert_registry_geography import INHERITED, TIERED
 from tests.scenario.language.inert_registry_redis_cache import CACHED, CONTENDED, SHARED, STAMPEDES
 from tests.scenario.language.inert_registry_shards import NOTED
 from tests.scenario.language.inert_transport import TRANSPORT
+from tests.tiers.meter import shared
 
 Ways = Mapping[str, Sequence[str]]
 """How something may be written, by parameter."""
@@ -301,7 +301,7 @@ def digest_of(model: Model) -> bytes:
     return sha256(json.dumps(model_to_plain_data(model)).encode()).digest()
 
 
-@cache
+@shared
 def looked_at(text: str, overrides: Overrides, what: str, folder: Path) -> tuple[bytes, Any]:
     """The model's digest, and what it shows. Kept, since many cases share a scenario as it is."""
     scenario, model = load_case(text, overrides, folder)
@@ -329,7 +329,6 @@ def check_first_two(case: Case, folder: Path) -> None:
     assert differs_from(measurements, model), f"same numbers: {first} and {second}"
 
 
-@pytest.mark.one_in(12)
 @pytest.mark.parametrize("key", FORM_CASES)
 def test_every_form_key_has_an_effect(key: str, folder: Path) -> None:
     (check_first_two if key in OWN_SYSTEMS else check)(FORM_CASES[key], folder)
@@ -341,13 +340,11 @@ def test_a_run_that_may_end_early_does_not_differ_from_itself(folder: Path) -> N
     assert measurements.journal_times_s and not differs_from(measurements, model)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("key", OWN_SYSTEMS)
 def test_all_values_of_keys_of_registries_and_stores(key: str, folder: Path) -> None:
     check(OWN_SYSTEMS[key], folder)
 
 
-@pytest.mark.one_in(9)
 @pytest.mark.parametrize(
     "where, ways",
     [

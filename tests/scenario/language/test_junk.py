@@ -6,7 +6,6 @@ import json
 from collections.abc import Iterator
 from typing import Any
 
-import pytest
 from hypothesis import HealthCheck, example, given, settings
 from hypothesis import strategies as st
 
@@ -80,14 +79,12 @@ def test_slightly_corrupted_scenarios_load_or_are_rejected_cleanly(text: str, da
     read(text[:start] + middle + text[end:])
 
 
-@pytest.mark.slow
 @RELAXED
 @given(TREES)
 def test_arbitrary_values_load_or_are_rejected_cleanly(tree: Any) -> None:
     read(json.dumps(tree))
 
 
-@pytest.mark.slow
 @RELAXED
 @given(st.sampled_from([*ScenarioForm.model_fields][1:]), TREES)
 def test_arbitrary_sections_load_or_are_rejected_cleanly(name: str, tree: Any) -> None:
@@ -100,7 +97,6 @@ def test_arbitrary_sections_load_or_are_rejected_cleanly(name: str, tree: Any) -
     read(json.dumps(document | {name: tree}))
 
 
-@pytest.mark.slow
 @RELAXED
 @given(st.sampled_from(["services", "traffic", "nodes", "failures", "variants"]), TREES)
 def test_arbitrary_entries_load_or_are_rejected_cleanly(section: str, tree: Any) -> None:

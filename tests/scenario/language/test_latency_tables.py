@@ -57,7 +57,6 @@ def as_markdown(table: str) -> str:
     return "\n".join(["# Pings, in May", "", header, "|:--" * (header.count("|") - 1) + "|", *rows, "", "See a | b."])
 
 
-@pytest.mark.one_in(10)
 @pytest.mark.parametrize("ends, style", list(product(ENDS, STYLES)))
 def test_pairs_with_usual_headers(tmp_path: Path, ends: str, style: str) -> None:
     header, row = STYLES[style]

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections import Counter
 
-import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -33,7 +32,6 @@ def spread(counts: Counter[str], over: set[str]) -> int:
     return max(held) - min(held)
 
 
-@pytest.mark.slow
 @given(POOL, COUNTS)
 def test_each_service_is_spread_evenly_over_nodes(pool: tuple[int, list[str]], counts: list[int]) -> None:
     model = placed(pool, counts)
@@ -42,7 +40,6 @@ def test_each_service_is_spread_evenly_over_nodes(pool: tuple[int, list[str]], c
         assert spread(Counter(instance.node for instance in service.instances), nodes) <= 1
 
 
-@pytest.mark.slow
 @given(POOL, COUNTS)
 def test_each_service_is_as_even_over_zones_as_nodes_allow(pool: tuple[int, list[str]], counts: list[int]) -> None:
     """Zones differ by one where all have as many nodes, and while there is no second instance on a node."""
@@ -55,13 +52,11 @@ def test_each_service_is_as_even_over_zones_as_nodes_allow(pool: tuple[int, list
             assert spread(zones, set(sizes)) <= 1
 
 
-@pytest.mark.slow
 @given(POOL, COUNTS)
 def test_a_later_service_moves_no_earlier_one(pool: tuple[int, list[str]], counts: list[int]) -> None:
     assert placed(pool, counts[:1]).services[0] == placed(pool, counts).services[0]
 
 
-@pytest.mark.slow
 @given(POOL, st.integers(1, 9))
 def test_single_instances_fill_empty_nodes_first(pool: tuple[int, list[str]], count: int) -> None:
     model = placed(pool, [1] * count)

@@ -7,11 +7,9 @@ import inspect
 import json
 import re
 from collections.abc import Iterator
-from functools import cache
 from typing import Any
 
 import numpy as np
-import pytest
 
 from sim import model as machine
 from sim.core.distributions import DISTRIBUTIONS
@@ -25,9 +23,10 @@ from sim.scenario.resolved import model_to_plain_data, model_to_yaml
 from sim.systems import failures
 from sim.systems.failures import FAULT_FORMS, ClockJump, Together
 from tests.scenario.files.texts import VALID, data_of, texts
+from tests.tiers.meter import shared
 
 
-@cache
+@shared
 def models() -> list[Model]:
     scenarios = [load_text(text, f"{name}.yaml", folder=VALID) for name, text in texts(VALID).items()]
     scenarios += [load(gallery_scenarios()[name]) for name in ("double-charge", "outbox", "saga")]
@@ -57,7 +56,6 @@ def keys_in(value: Any) -> Iterator[str]:
             yield from keys_in(item)
 
 
-@pytest.mark.slow
 def test_the_valid_scenarios_cover_every_model_class() -> None:
     """So that the tests below say something about all of them, but for behaviours, which need a plugin, and what only
     they can see."""

@@ -64,7 +64,6 @@ def merged_by_the_rfc(target: Any, patch: Any) -> Any:
     return result
 
 
-@pytest.mark.slow
 @given(DOCUMENTS, DOCUMENTS)
 def test_merge_follows_rfc_7396(base: dict[str, Any], patch: dict[str, Any]) -> None:
     tree, _ = read_tree(json.dumps(base), "f.yaml")

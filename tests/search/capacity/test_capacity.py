@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import pytest
-
 from sim.scenario import load_text
 from sim.search.capacity.goals import CapacityGoal
 from sim.search.capacity.highest_load import find_capacity
@@ -22,7 +20,6 @@ def capacity_of(claim: str) -> Capacity:
     return find_capacity(load_text(SERVICE, "service.yaml"), claim).found[0]
 
 
-@pytest.mark.slow
 def test_waiting_threads_saturate_while_the_cores_idle() -> None:
     busiest = capacity_of("p99 < 100ms").at.busiest
     assert busiest is not None
@@ -30,7 +27,6 @@ def test_waiting_threads_saturate_while_the_cores_idle() -> None:
     assert 0.6 < busiest.share < 1.0
 
 
-@pytest.mark.slow
 def test_a_load_with_unbounded_queue_growth_exceeds_the_capacity() -> None:
     """In a run of 20 s, half as many requests again as can be served keep p99 below 10 s."""
     found = capacity_of("p99 < 10s")
@@ -38,7 +34,6 @@ def test_a_load_with_unbounded_queue_growth_exceeds_the_capacity() -> None:
     assert 190.0 < found.rate_per_s.value < 215.0
 
 
-@pytest.mark.slow
 def test_the_part_that_fails_first_is_named() -> None:
     binding = capacity_of("mean < 1s and p99 < 100ms").binding
     assert isinstance(binding, CapacityGoal) and binding.claim.text == "p99 < 100ms"

@@ -15,7 +15,6 @@ traffic: {users: {to: api, arrivals: poisson(250/s)}}
 """
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("short_confirmations")
 def test_the_search_finds_as_many_instances_as_the_work_needs() -> None:
     """2.5 cores are asked for. Each of n instances is an M/M/1 queue under processor sharing: a mean of 60 ms with 3,

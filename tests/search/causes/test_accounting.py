@@ -6,8 +6,6 @@ from collections import Counter
 from dataclasses import replace
 from pathlib import Path
 
-import pytest
-
 import sim
 from sim.answer.diagnosis import candidates_of
 from sim.answer.harm import Harm
@@ -38,7 +36,6 @@ def cases_of_all_keys() -> list:
     return [*FORM_CASES.values(), *named]
 
 
-@pytest.mark.slow
 def test_every_key_of_the_language(folder: Path) -> None:  # noqa: F811
     """A few relaxations conflict with other settings, such as more cores than the node has. The search skips them."""
     counts = Counter[str]()
@@ -47,7 +44,6 @@ def test_every_key_of_the_language(folder: Path) -> None:  # noqa: F811
     assert counts["valid"] >= max(3000, 0.98 * counts.total()), counts
 
 
-@pytest.mark.slow
 def test_ordinary_systems() -> None:
     counts = Counter[str]()
     for seed in range(1, 21):

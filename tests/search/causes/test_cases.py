@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from functools import cache
 from pathlib import Path
 
 import pytest
@@ -12,6 +11,7 @@ from sim.answer import answer
 from sim.engine.measures.availability import pooled_availability
 from sim.experiment.bottleneck import stations
 from tests.search.causes.chain_checks import check_events, check_fixes
+from tests.tiers.meter import shared
 
 CASES = Path(__file__).parent / "cases"
 EXPECTED = {
@@ -159,11 +159,11 @@ def run(name: str) -> sim.Results:
     return sim.run(scenario, variants=[scenario.baseline], workers=1)
 
 
-shared_run = cache(run)
+shared_run = shared(run)
 """Like `run`, for tests that only read the results."""
 
 
-@pytest.mark.parametrize("name", [*EXPECTED, *(pytest.param(name, marks=pytest.mark.slow) for name in FURTHER)])
+@pytest.mark.parametrize("name", [*EXPECTED, *FURTHER])
 def test_the_cause_is_confirmed_and_nothing_else(name: str) -> None:
     (cause,), (mechanisms, fact) = sim.why(results := run(name)).values(), (EXPECTED | FURTHER)[name]
     assert cause.is_confirmed and cause.share > (0.5 if name in BURSTS else 0.9) and fact in cause.sentence
@@ -180,12 +180,12 @@ def test_the_cause_is_confirmed_and_nothing_else(name: str) -> None:
     [
         ("failed-says-no-instance", "failed in api"),
         ("two-causes", "failed in tax"),
-        pytest.param("lock-timeout", "failed in api because of lock timeouts", marks=pytest.mark.slow),
+        ("lock-timeout", "failed in api because of lock timeouts"),
         ("payment-in-transaction", "timed out in api waiting for a database connection"),
         ("standby-gets-calls", "rejected by a standby of scheduler"),
         ("server-rate-limit", "rejected by the rate limit of search"),
         ("why-hides-out-of-memory", "cut off when router ran out of memory"),
-        pytest.param("rollout-called-crash", "the rollout stopped an instance of gateway", marks=pytest.mark.slow),
+        ("rollout-called-crash", "the rollout stopped an instance of gateway"),
     ],
 )
 def test_failures_are_named_by_their_mechanism(name: str, phrase: str) -> None:
@@ -200,7 +200,6 @@ def test_a_fact_that_is_declared_a_choice_can_be_the_fix() -> None:
     assert cause.fix.names == ("own choice",) and pooled_availability(fixed.runs, "users") > 0.97
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "name, variant, mechanism",
     [
@@ -282,7 +281,6 @@ def test_errors_are_attributed_to_a_lock_only_if_it_causes_them(steps: str, phra
     assert phrase in answer(results, "baseline").lines["Failed"]
 
 
-@pytest.mark.slow
 def test_a_fault_that_coincides_with_harm_by_chance_is_not_mentioned() -> None:
     assert "ads trouble" not in answer(run("rwlock-reload"), "baseline").lines["Late"]
 

@@ -49,7 +49,6 @@ def why(*settings: str, **more: str) -> str:
     return sim.why(shop(*settings, **more))["baseline"].sentence
 
 
-@pytest.mark.slow
 def test_a_retry_storm_is_reported_with_its_numbers_and_trigger(tmp_path) -> None:
     threads = "concurrency: {threads: {workers: 2}}, io: 20ms"
     hiccup = "failures: {hiccup: {at: 10s, pause: recommend, for: 1s}}"
@@ -72,7 +71,6 @@ def test_a_retry_storm_is_reported_with_its_numbers_and_trigger(tmp_path) -> Non
     assert answer(sim.load_results(tmp_path), "baseline").cause == found.cause
 
 
-@pytest.mark.slow
 def test_threads_that_only_wait_for_a_saturated_service_are_not_blamed(monkeypatch) -> None:
     settings = {"recommend": "cpu: 15ms", "web": "concurrency: {threads: {workers: 20}}"}
     assert first_link(**settings).startswith(
@@ -119,13 +117,11 @@ failures: {gone: {at: 10s, crash: mailer-1, for: 30s}}
     )
 
 
-@pytest.mark.slow
 def test_a_host_with_several_services_is_one_cause() -> None:
     cause = answer(sim.run("quickstart", replications=2, workers=1), "microservices").cause
     assert len(cause.culprits) > 2 and re.search("got no response from.*“app-2 dies”", cause.sentence)
 
 
-@pytest.mark.slow
 def test_two_culprits_are_no_single_cause() -> None:
     tree = system(Random(4))
     gateway = tree["services"]["gateway"]
@@ -161,19 +157,15 @@ def test_a_thinned_sample_still_represents_all_requests() -> None:
     assert len(run.traced.halved_s) > 1 and run.blame[0].requests == pytest.approx(50_000, rel=0.03)
 
 
-@pytest.mark.slow
-@pytest.mark.one_in(4)
 @pytest.mark.parametrize("seed", range(len(KINDS)), ids=KINDS)
 def test_each_kind_of_culprit_is_named(seed: int) -> None:
     assert is_named(*tried(seed)[1:])
 
 
-@pytest.mark.slow
 def test_nine_of_ten_injected_culprits_are_named() -> None:
     assert sum(is_named(*tried(seed)[1:]) for seed in range(1000, 1100)) >= 90
 
 
-@pytest.mark.slow
 def test_an_overload_that_outlasts_its_burst_is_blamed_on_retries() -> None:
     scenario = sim.load("retry-storm", overrides={"run.duration": "2min"})
     results = sim.run(scenario, variants=["two_tries", "four_tries"], replications=4, workers=1)
@@ -213,7 +205,6 @@ failures: {outage: {crash: web-1, at: 12h, for: 12h}}
     assert health_check_work(rarely.model) == pytest.approx(run_work(rarely.runs[reruns.typical]), rel=0.2)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "name, variant, mechanism, change",
     [
@@ -234,7 +225,6 @@ def test_no_fix_removes_the_writes_to_a_guarded_resource() -> None:
     assert facts == ["services.ledger.endpoints.write.0.guard.resource"]
 
 
-@pytest.mark.slow
 def test_no_hint_suggests_dropping_a_guarded_write() -> None:
     cause = sim.why(sim.run("locks", variants=["fencing"], workers=1))["fencing"]
     assert cause.no_fix == "None found among the design choices"
@@ -259,7 +249,6 @@ def test_the_rates_of_a_growing_queue_are_those_during_the_outage(at_s: float, f
     assert f"finishes {20 * (instances - 1)} messages a second; {15 * instances} arrive" in told
 
 
-@pytest.mark.slow
 def test_the_fix_for_a_single_consumer_promises_no_health_checks() -> None:
     told = str(sim.why(sim.run(consumer_outage(10, 20, 1)))["baseline"])
     assert "2 instances of mailer" in told and "health checks" not in told

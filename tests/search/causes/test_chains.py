@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 from dataclasses import asdict, replace
-from functools import cache
 
 import pytest
 from rich.console import Console
@@ -22,6 +21,7 @@ from sim.ui.report import print_summary, results_html
 from tests.answer.recomputed import check_wording
 from tests.search.causes.chain_checks import check_events, check_fixes
 from tests.search.causes.test_cases import CASES, run
+from tests.tiers.meter import shared
 
 CRASH = """
 run: {duration: 40s, warmup: 0s, replications: 1}
@@ -31,7 +31,7 @@ failures: {dies: {at: 5s, crash: api-1, for: 25s}}
 """
 
 
-@cache
+@shared
 def explained(name: str) -> tuple[sim.Results, RootCause]:
     ((variant, cause),) = sim.why(results := run(name)).items()
     check_events(results, variant, cause)
@@ -75,7 +75,6 @@ def test_the_chain_and_the_table_are_printed_and_stored() -> None:
     assert "<li>40.0 s: planner-1 hangs" in results_html(results) and RootCause.from_data(asdict(cause)) == cause
 
 
-@pytest.mark.slow
 def test_failures_come_first_and_distance_is_not_on_their_chain() -> None:
     _, cause = explained("why-blames-distance")
     assert re.match("100 % of the failed .* cache .called by cart", cause.observations[0].sentence)
@@ -91,7 +90,6 @@ def test_requests_behind_a_hanging_call_are_told_apart() -> None:
     assert "no free worker in web, behind" in explained("hang-timeout")[1].observations[1].sentence
 
 
-@pytest.mark.slow
 def test_a_stale_value_has_one_example_and_no_fix_disables_the_cache() -> None:
     _, cause = explained("fix-disables-cache-without-price")
     written, stored, *_ = cause.observations[0].links
@@ -105,7 +103,6 @@ def test_timers_stay_legal_and_each_earns_its_place() -> None:
     assert changes == ("stores.pg.postgres.ttl=20s", "stores.pg.postgres.retry_timeout=3s")
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "name, change, text",
     [
@@ -182,7 +179,6 @@ INCIDENTS = {
 }
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", INCIDENTS)
 def test_models_of_public_incidents(name: str) -> None:
     (_, cause), (why, fix) = explained(f"../incidents/{name}"), INCIDENTS[name]
@@ -203,14 +199,12 @@ def why_blocks(variants: str) -> list[str]:
     return [block for block in console.export_text().split("\n\n") if "  Why  " in block]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("other", ["pause: api-1", "crash: api-2", "crash: [api-1, api-2]"])
 def test_variants_with_different_chains_do_not_share_one(other: str) -> None:
     faults = (f"{{failures: {{it: {{at: 5s, for: 9s, {fault}}}}}}}" for fault in ("crash: api-1", other))
     assert [block.split()[0] for block in why_blocks("{{a: {}, b: {}}}".format(*faults))] == ["a", "b"]
 
 
-@pytest.mark.slow
 def test_variants_that_differ_only_in_figures_share_a_chain() -> None:
     faults = (f"{{failures: {{it: {{at: {at}, for: 9s, crash: api-1}}}}}}" for at in ("5s", "7s"))
     (block,) = why_blocks("{{a: {}, b: {}}}".format(*faults))
@@ -234,7 +228,6 @@ failures:
 """
 
 
-@pytest.mark.slow
 def test_harm_to_data_has_its_example_from_a_run_in_which_it_occurs() -> None:
     results = sim.run(sim.load_text(RARE_LOSS, "s.yaml"), workers=1)
     (cause,) = sim.why(results).values()
@@ -256,7 +249,6 @@ def chain_texts(cause: RootCause, index: int = 0) -> str:
     return " | ".join(link.text for link in cause.observations[index].links)
 
 
-@pytest.mark.slow
 def test_simultaneous_faults_at_different_services_have_separate_chains() -> None:
     cause = cause_of("""
     run: {duration: 40s, warmup: 0s, replications: 1}
@@ -270,7 +262,6 @@ def test_simultaneous_faults_at_different_services_have_separate_chains() -> Non
     assert "api-1" not in chains[True] and "“lag” ends" in chains[True] and "api-1 crashes" in chains[False]
 
 
-@pytest.mark.slow
 def test_a_chain_has_the_instances_that_failed_before_the_first_request_did() -> None:
     cause = cause_of("""
     run: {duration: 70s, warmup: 10s, replications: 1}
@@ -287,7 +278,6 @@ def test_a_chain_has_the_instances_that_failed_before_the_first_request_did() ->
     assert re.search("restart all 3 instances .* balancer of users drops all 3 instances", chain_texts(cause))
 
 
-@pytest.mark.slow
 def test_a_failover_ends_when_the_callers_find_the_new_primary() -> None:
     cause = explained("fix-below-patroni-minimum")[1]
     *_, elected, found = (link for link in cause.observations[0].links if link.event)
@@ -310,7 +300,6 @@ def test_an_error_names_the_mechanism_that_raised_it() -> None:
     assert "failed in api at a distributed lock" in explained("fix-deletes-lock")[1].observations[0].sentence
 
 
-@pytest.mark.slow
 def test_a_slow_endpoint_gets_a_bulkhead() -> None:
     cause = cause_of("""
     run: {duration: 40s, warmup: 0s, replications: 1}
@@ -323,7 +312,6 @@ def test_a_slow_endpoint_gets_a_bulkhead() -> None:
     assert fix.changes == ("traffic.batch.limit={fixed: {concurrent: 4}}",) and fix.after < 0.2 * fix.before
 
 
-@pytest.mark.slow
 def test_a_hanging_cache_gets_a_short_timeout_without_retries() -> None:
     cause = cause_of("""
     run: {duration: 30s, warmup: 0s, replications: 1}
@@ -357,7 +345,6 @@ def test_no_saturation_load_lies_above_a_peak_that_saturates() -> None:
     assert "saturates at" not in line and "already saturated" in line
 
 
-@pytest.mark.slow
 def test_a_clearly_better_fix_comes_first() -> None:
     cause = cause_of(CRASH, "failures.dies.for=10s")
     assert len(cause.fixes) > 1 and cause.fix.after == 0.0 and cause.fixes[-1].after > 0.1 * cause.fix.before

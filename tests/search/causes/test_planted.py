@@ -61,20 +61,17 @@ def test_every_mechanism_has_a_plant() -> None:
     assert {mechanism.name for mechanism in built_in(mechanisms())} == {*MECHANISMS, "client filter", "plugin step"}
 
 
-@pytest.mark.one_in(22)
 @pytest.mark.parametrize("kind", MECHANISMS)
 def test_a_planted_mechanism_is_named(kind: str) -> None:
     found = next(filter(None, (score(seed, [kind]) for seed in range(1, 6))))
     assert found.is_named and not found.is_false and found.fix_holds is not False, found.cause.sentence
 
 
-@pytest.mark.slow
 def test_two_causes_that_hide_each_other_are_both_named() -> None:
     found = score(1, ["mutex contention", "disk"])
     assert {factor.mechanism for factor in found.cause.factors} == {"mutex contention", "disk"} and found.fix_holds
 
 
-@pytest.mark.slow
 def test_accuracy_on_generated_systems() -> None:
     counts = tally(300, 1000)
     assert counts["fixes"] + counts["no fix"] >= 295  # some plants are facts, which no fix may change

@@ -78,7 +78,6 @@ def check_fix(results: sim.Results) -> sim.Results | None:
     return both
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", gallery_scenarios())
 def test_the_gallery(name: str) -> None:
     scenario = sim.load(name)
@@ -88,7 +87,6 @@ def test_the_gallery(name: str) -> None:
     check_fix(results.only([scenario.baseline]))
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(5000, 5100, 2))
 def test_generated_systems(seed: int) -> None:
     scenario = sim.load_text(json.dumps(system(seed, kinds_of(seed))[0]), "planted.yaml")
@@ -96,7 +94,6 @@ def test_generated_systems(seed: int) -> None:
         check_front_ends(both)
 
 
-@pytest.mark.slow
 def test_quorums_are_a_trade_off_everywhere() -> None:
     scenario = sim.load("quorums")
     results = sim.run(scenario, variants=[scenario.baseline, "quorum"], replications=4, workers=1)

@@ -40,7 +40,6 @@ def test_no_limit_and_no_station_is_left_out() -> None:
     assert {one.name for one in limits if not one.stations} == set(", ".join(WITHOUT_STATION.values()).split(", "))
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", CASES)
 def test_a_saturated_bottleneck_is_a_candidate_cause(name: str) -> None:
     scenario = CASES[name].scenario(2.0, 1000)

@@ -18,7 +18,6 @@ def test_every_challenge_has_its_solutions():
     assert all(len(mistakes) >= 2 and "add machines" in mistakes for mistakes in WRONG.values())
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", REFERENCE)
 def test_the_reference_passes_and_the_start_fails(name):
     challenge = sim.challenge(name)
@@ -30,7 +29,6 @@ def test_the_reference_passes_and_the_start_fails(name):
     assert not challenge.check_prediction(0).is_correct
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name, mistake", WRONG_SOLUTIONS)
 def test_a_wrong_solution_fails_for_its_reason(name, mistake):
     changes, reason = WRONG[name][mistake]

@@ -14,7 +14,6 @@ traffic: {users: {to: db, arrivals: poisson(12/s), timeout: 3s, retry: {attempts
 """
 
 
-@pytest.mark.slow
 def test_searches_give_the_same_answers_on_dask(monkeypatch, tmp_path):
     distributed = pytest.importorskip("distributed")
     monkeypatch.setenv("DSIM_STORE", "off")  # otherwise the second search would simulate nothing

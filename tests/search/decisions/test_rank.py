@@ -41,7 +41,6 @@ def test_the_order_and_the_effects_are_those_of_theory():
     assert len(found.plot().axes[0].patches) == len(found.to_frame()) == 4
 
 
-@pytest.mark.slow
 def test_screening_finds_the_few_numbers_that_matter_among_many():
     noise = ", ".join(["{io: 10us}"] * 12)
     found = rank(TANDEM.replace("{io: 5ms}", f"{noise}, {{io: 5ms}}").replace("100s", "20s"), budget=80)

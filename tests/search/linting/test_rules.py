@@ -223,7 +223,6 @@ def test_the_fixed_scenario_does_not_trigger_the_rule(case: str) -> None:
     assert case.split()[0] not in {suspicion.rule for suspicion in suspected(WEAK[case].replace(*CURED[case]))}
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("case", WEAK)
 def test_a_weakness_is_found_and_its_fix_removes_the_finding(case: str) -> None:
     scenario, rule = sim.load_text(WEAK[case], "my.yaml"), case.split()[0]
@@ -246,7 +245,6 @@ def idle_cures(system: LintedSystem, suspicion):
     return replace(suspicion, cures=tuple(replace(cure, changes={}) for cure in suspicion.cures))
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("mistake", [idle_trials, idle_cures])
 @pytest.mark.parametrize("case", WEAK)
 def test_a_rule_with_a_broken_proof_or_fix_makes_no_finding(monkeypatch, case: str, mistake) -> None:
@@ -257,7 +255,6 @@ def test_a_rule_with_a_broken_proof_or_fix_makes_no_finding(monkeypatch, case: s
     assert not found.findings and len(found.dropped) == 1 and not found.not_tried
 
 
-@pytest.mark.slow
 def test_a_healthy_system_raises_no_alarm() -> None:
     found = lint(sim.load_text(HEALTHY + USERS, "my.yaml"))
     assert not found.findings and not found.not_tried and found.availability == 1.0
@@ -298,7 +295,6 @@ def test_a_fix_that_does_not_help_makes_no_finding() -> None:
     assert not found.findings and len(found.dropped) == 1 and found.availability < 0.97
 
 
-@pytest.mark.slow
 def test_retries_with_a_short_queue_cause_no_collapse() -> None:
     found = lint(sim.load_text(WEAK["retry_collapse"].replace("2}}", "2, queue: 5}}"), "my.yaml"), "retry_collapse")
     assert not found.findings and [dropped.outcome for dropped in found.dropped] == ["harmless"]
@@ -319,7 +315,6 @@ def test_the_reported_line_and_fix_point_to_the_policy_definition(policy: str, l
     assert found.place == f"my.yaml:{line}" and list(found.cures[0].changes) == [f"services.web.{key}"]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "incident, rule",
     [

@@ -197,7 +197,6 @@ MUTANTS: dict[str, tuple[Callable[[pytest.MonkeyPatch], object], Callable[[], No
 }
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("mutant", MUTANTS)
 def test_etcd_lock_mutants_are_caught(mutant: str, monkeypatch: pytest.MonkeyPatch) -> None:
     break_it, law = MUTANTS[mutant]

@@ -19,7 +19,6 @@ def turns_of(*failures: str, **settings: str) -> Turns:
     return Turns(model_of(*failures, store=REDLOCK, **settings))
 
 
-@pytest.mark.slow
 def test_one_worker_holds_the_lock_at_a_time() -> None:
     turns = turns_of(arrivals="constant(3/s)", duration="3s", lease="10s")
     held = list(zip(turns.times("acquired"), turns.times("released"), strict=False))
@@ -73,7 +72,6 @@ def is_request(message: object) -> bool:
     return isinstance(message, SetIfAbsent)
 
 
-@pytest.mark.slow
 def test_a_client_gives_up_after_four_attempts() -> None:
     """redlock-rb 1.3: `retry_count` 3, `retry_delay` 200 ms, `retry_jitter` 50 ms. With a `wait` it goes on for so
     long."""
@@ -152,7 +150,6 @@ def _nothing(key: str) -> object:
     return SetIfAbsent(key, "nobody", 0.0)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("mutant", MUTANTS)
 def test_redlock_mutants_are_caught(mutant: str, monkeypatch: pytest.MonkeyPatch) -> None:
     break_it, law = MUTANTS[mutant]

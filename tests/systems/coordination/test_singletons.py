@@ -196,7 +196,6 @@ FAULTS = (
 )
 
 
-@pytest.mark.one_in(3)
 @pytest.mark.parametrize("seed", [1, 2, 3])
 def test_at_most_one_leader_through_stops_and_crashes(seed: int) -> None:
     reigns = Reigns(*FAULTS, seed=seed, duration="1min")
@@ -237,7 +236,6 @@ MUTANTS: dict[str, tuple[Callable[[pytest.MonkeyPatch], object], Callable[[], No
 }
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("mutant", MUTANTS)
 def test_leader_election_mutants_are_caught(mutant: str, monkeypatch: pytest.MonkeyPatch) -> None:
     break_it, law = MUTANTS[mutant]

@@ -20,7 +20,6 @@ from sim.systems._workloads.base import WORKLOADS
 from sim.workloads import KeyValue
 from tests.systems.data.programs import run_once, simulated
 
-pytestmark = pytest.mark.slow
 SEEDS = int(os.environ.get("DSIM_SEEDS", "12"))
 ZONES = ["a", "b", "c"]
 NETWORK = {"same_zone": {"latency": "0.2ms"}, "across_zones": {"latency": "uniform(2ms, 30ms)"}}

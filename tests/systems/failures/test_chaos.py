@@ -28,7 +28,6 @@ def times(model: Model) -> list[Once]:
 STORM = "every: exponential(2s), lasting: exponential(1s), seed: 7"
 
 
-@pytest.mark.slow
 def test_the_same_seed_draws_the_same_faults() -> None:
     assert drawn(STORM).faults == drawn(STORM).faults
     assert drawn(STORM).faults != drawn(STORM.replace("7", "8")).faults
@@ -41,7 +40,6 @@ def test_the_chaos_seed_defaults_to_the_run_seed() -> None:
     assert model.faults == drawn(STORM.replace("7", str(model.run.seed))).faults
 
 
-@pytest.mark.one_in(4)
 @pytest.mark.parametrize("mix", MIXES)
 def test_drawn_faults_are_the_same_when_written_explicitly(mix: str) -> None:
     """Pasted as entries of `failures` it makes the same faults, without chaos: names, times and places."""
@@ -62,7 +60,6 @@ def test_every_kind_may_be_drawn_and_happens() -> None:
     assert {name.rpartition(" ")[2] for name, _ in model.chaos.entries} == kinds
 
 
-@pytest.mark.slow
 def test_fault_kinds_are_drawn_by_weight() -> None:
     model = drawn("mix: {crash: 3, pause: 1}, every: 1s, lasting: 500ms", duration="2000s")
     kinds = Counter(type(fault).__name__ for fault in model.faults)
@@ -72,7 +69,6 @@ def test_fault_kinds_are_drawn_by_weight() -> None:
     assert abs(kinds["Crash"] / total - 0.75) < 3.5 * error
 
 
-@pytest.mark.slow
 def test_fault_times_do_not_depend_on_the_fault_drawn() -> None:
     """Nor does the length; neither another mix nor other places move a fault."""
     one = drawn(f"mix: {{crash: 3, pause: 1}}, {STORM}")
@@ -86,7 +82,6 @@ def test_fault_times_do_not_depend_on_the_fault_drawn() -> None:
     assert {fault.target for fault in there.faults} <= {"app-2", "api-2"}
 
 
-@pytest.mark.slow
 def test_gaps_and_durations_follow_their_distributions() -> None:
     found = times(drawn("mix: {slow: 1}, every: exponential(1s), lasting: exponential(200ms)", duration="2000s"))
     gaps = np.diff([when.at_s for when in found])
@@ -96,7 +91,6 @@ def test_gaps_and_durations_follow_their_distributions() -> None:
     assert 0.9 < gaps.std() < 1.1
 
 
-@pytest.mark.slow
 def test_nothing_that_is_down_is_restarted() -> None:
     """The rule of `failures` holds for what is drawn: such a fault is drawn again elsewhere, or left out."""
     storm = drawn("mix: {crash: 1, restart: 3}, every: exponential(500ms), lasting: exponential(5s)")

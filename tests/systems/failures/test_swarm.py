@@ -119,13 +119,11 @@ def check(seed: int, folder: Path) -> None:
     assert not wrong, f"seed {seed}: {wrong[:5]}"
 
 
-@pytest.mark.one_in(4)
 @pytest.mark.parametrize("seed", range(4))
 def test_invariants_under_chaos(seed: int, tmp_path: Path) -> None:
     check(seed, tmp_path)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(4, 60))
 def test_invariants_under_more_chaos(seed: int, tmp_path: Path) -> None:
     check(seed, tmp_path)

@@ -159,7 +159,6 @@ def test_a_planted_bug_of_a_log_is_named(bug, anomaly):
     assert result.valid is False and anomaly in names(result)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "workload, bug, level, anomaly",
     [
@@ -220,7 +219,6 @@ def is_serial(order, is_strict):
     return not (is_strict and any(b.end < a.start for index, a in enumerate(order) for b in order[index:]))
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("level", [anomalies.SERIALIZABLE, anomalies.STRICT])
 def test_register_anomalies_are_real_and_few_are_missed(level):
     random, verdicts = Random(1), Counter()
@@ -232,7 +230,6 @@ def test_register_anomalies_are_real_and_few_are_missed(level):
     assert verdicts[False, False] > max(30, 2 * verdicts[False, True])
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("workload", ["kafka", "txn-rw-register"])
 def test_a_node_that_refuses_everything_is_undecided(tmp_path, workload):
     source = "for kind in 'txn', 'send', 'poll', 'list_committed_offsets':\n"
@@ -241,7 +238,6 @@ def test_a_node_that_refuses_everything_is_undecided(tmp_path, workload):
     assert result.valid is None and result.operations["failed"] > 200
 
 
-@pytest.mark.slow
 def test_the_seed_that_fails_is_printed_and_repeats(tmp_path):
     source = """
         is_broken = random.random() > 0.8

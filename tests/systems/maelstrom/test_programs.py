@@ -9,8 +9,6 @@ import pytest
 import sim
 from tests.systems.maelstrom.nodes import GOSSIP, write_node
 
-pytestmark = pytest.mark.slow
-
 STYLES = {
     "binary": "for line in sys.stdin.buffer: handle(line)",
     "fileinput": "import fileinput\nfor line in fileinput.input(): handle(line)",

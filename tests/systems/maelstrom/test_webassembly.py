@@ -67,7 +67,6 @@ def error_of(program, *args):
     pytest.fail("the node did not fail")
 
 
-@pytest.mark.slow
 def test_the_example_survives_partitions_and_a_seed_repeats_every_message(build, capfd):
     program, logs = build(EXAMPLE), []
     flags = {"time_limit": 2, "rate": 50, "nemesis": "partition", "nemesis_interval": 1, "log_net_recv": True}
@@ -79,7 +78,6 @@ def test_the_example_survives_partitions_and_a_seed_repeats_every_message(build,
     assert "All 2 seeds are valid." in str(result)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "action, expected",
     [

@@ -18,7 +18,7 @@ from tests.systems.python.test_processes import failure, lab, node_class, proces
 
 
 @pytest.mark.filterwarnings("ignore:coroutine .* was never awaited")
-@pytest.mark.parametrize("seeds", [range(40), pytest.param(range(40, 600), marks=pytest.mark.slow)], ids=str)
+@pytest.mark.parametrize("seeds", [range(40), range(40, 600)], ids=str)
 def test_generated_programs_log_the_same_as_on_the_loop_of_asyncio(seeds, monkeypatch):
     monkeypatch.setattr(gc, "collect", lambda generation=2: 0)  # Python does not say when cycles are collected
     sources = [programs.generate(seed) for seed in seeds]
@@ -200,7 +200,6 @@ async def stubborn(self):
     await anext(self.source)
 
 
-@pytest.mark.slow
 def test_loops_around_a_bare_except_end_quietly_at_a_crash_the_end_and_the_exit():
     program = """if True:
         from tests.systems.python.test_asyncio import *

@@ -28,7 +28,6 @@ def notes(process, changes):
     return " ".join(map(str, sim.run(lab(process, SHORT | changes), workers=1).notes))
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("most_calls", [0, resolution.MOST_CALLS])
 def test_every_part_can_be_called_and_only_the_calls_made_are_drawn(most_calls, monkeypatch):
     monkeypatch.setattr(resolution, "MOST_CALLS", most_calls)
@@ -214,7 +213,6 @@ def test_later_work_counts_for_its_request_and_a_read_needs_no_effect(drain):
     assert "no request had the effect charge" in notes(shop_class(), {"effects.at_most_once": "[charge]"})
 
 
-@pytest.mark.slow
 def test_a_protocol_without_traffic_reports_its_own_measure():
     class Ticker(sim.Process):
         async def on_start(self):

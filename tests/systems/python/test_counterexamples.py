@@ -25,7 +25,6 @@ def test_a_stale_read_shrinks_to_two_operations_that_replay():
     assert found.command is None
 
 
-@pytest.mark.slow
 def test_only_the_allowed_faults_are_tried():
     scenario = lab(Spreading, UniqueIds)
     result = sim.break_(scenario)
@@ -40,7 +39,6 @@ def test_only_the_allowed_faults_are_tried():
     )
 
 
-@pytest.mark.slow
 def test_an_exception_under_a_fault_is_a_finding():
     class Fragile(Replicated):
         async def on_start(self):
@@ -52,7 +50,6 @@ def test_an_exception_under_a_fault_is_a_finding():
     assert "cannot restart" in found.text and found.events().plot().axes
 
 
-@pytest.mark.slow
 def test_the_printed_command_and_the_saved_file_replay(tmp_path):
     def dsim(*words):
         return subprocess.run([sys.executable, "-m", "sim", *words], capture_output=True, text=True, check=False)
@@ -70,7 +67,6 @@ def test_the_printed_command_and_the_saved_file_replay(tmp_path):
         assert found["text"].removeprefix("unique fails:") in " ".join(dsim(*words).stdout.split())
 
 
-@pytest.mark.slow
 def test_a_command_names_only_the_plugins_of_its_scenario(tmp_path):
     code = "import sim\nclass {}(sim.Process):\n    async def generate(self):\n        return 1\n"
     sources = {
@@ -134,7 +130,6 @@ def test_the_diagram_of_a_counterexample_shows_all_its_operations():
     assert [event.text for event in select_events(found.events()) if event.text.endswith(")")] == ["add(1)", "read()"]
 
 
-@pytest.mark.slow
 def test_built_in_protocols_write_the_same_log():
     text = """
     run: {duration: 8s, warmup: 0s, replications: 1}

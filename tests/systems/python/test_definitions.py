@@ -20,7 +20,7 @@ class Mine(Policy):
     def pick(view, client):
         %s
 """
-WORKERS = pytest.mark.parametrize("workers", [None, pytest.param(2, marks=pytest.mark.slow)])
+WORKERS = pytest.mark.parametrize("workers", [None, 2])
 
 
 @pytest.fixture(autouse=True)
@@ -54,7 +54,6 @@ def test_a_redefined_balancer_takes_effect(workers):
     assert chosen(system, workers=workers) == 2
 
 
-@pytest.mark.slow
 def test_code_of_a_cell_runs_on_dask():
     from distributed import Client
 

@@ -13,8 +13,6 @@ from sim.build import closed
 from sim.search._counterexamples.coverage import Probes, functions_of, sources_of
 from sim.workloads import Counter, KeyValue, Mutex, UniqueIds, Workload
 
-pytestmark = pytest.mark.slow
-
 
 def lab(process, workload, instances=1, cache=None):
     run = {"duration": "2s", "warmup": "0s", "replications": 1}

@@ -1,13 +1,12 @@
 """Under every key of a service, a process gets the same numbers as the equivalent steps."""
 
-from functools import cache
-
 import pytest
 import yaml
 
 import sim
 from sim.engine import Simulation
 from sim.scenario._sections.services import ServiceForm
+from tests.tiers.meter import shared
 
 LAB = """
 run: {duration: 1s, warmup: 0s, drain: 2s}
@@ -71,7 +70,7 @@ CASES = [
 """Keys of the service and, with a dot, of the scenario."""
 
 
-@cache
+@shared
 def numbers(case, is_process):
     class Work(sim.Process):
         async def main(self):
@@ -103,7 +102,6 @@ def test_each_key_has_a_case():
     assert set(ServiceForm.model_fields) - covered == {"process"}
 
 
-@pytest.mark.one_in(4)
 @pytest.mark.parametrize("case", ["", *CASES])
 def test_a_process_gets_the_numbers_of_its_steps(case):
     assert numbers(case, True) == pytest.approx(numbers(case, False), rel=1e-6, nan_ok=True)

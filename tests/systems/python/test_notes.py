@@ -2,7 +2,6 @@
 
 import sys
 from dataclasses import dataclass
-from functools import cache
 
 import pytest
 
@@ -13,6 +12,7 @@ from sim.engine.daemons import Daemon
 from sim.systems.registries import REGISTRIES, Registry
 from sim.workloads import KeyValue
 from tests.systems.python.stores import Replicated, lab
+from tests.tiers.meter import shared
 
 SYSTEM = """
 run: {duration: 2s, warmup: 0s, replications: 1}
@@ -100,14 +100,13 @@ SETTINGS = [
 ]
 
 
-@cache
+@shared
 def outcome(code, *settings):
     scenario = sim.load_text(SYSTEM, "s.yaml", CODE[code]()).changed(settings)
     users = simulate(scenario.resolve("baseline")).scope("source", "users")
     return (users.cohort, str(users.latency.mean_s)), {str(note) for note in scenario.notes}
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("code", CODE)
 def test_no_note_denies_an_effect(code):
     before, notes = outcome(code)

@@ -59,7 +59,6 @@ def labels(log):
     return [" ".join(text.get_text().split()) for text in log.plot().axes[0].texts]
 
 
-@pytest.mark.slow
 def test_busy_messages_displace_neither_the_last_step_nor_an_early_change(monkeypatch):
     monkeypatch.setattr(_event_log, "MOST_EVENTS", 100)
     log = log_of(Chatty(calls=80))
@@ -95,12 +94,10 @@ def test_a_message_has_its_true_fate(fault, notes):
     assert all(log.events[at] in select_events(log) for at in unusual)
 
 
-@pytest.mark.slow
 def test_an_intercepted_message_appears_among_many_of_its_kind():
     assert "harmless() [held]" in labels(log_of(Chatty(calls=40), REQUEST | {"fate": "hold", "for": "30ms"}))
 
 
-@pytest.mark.slow
 def test_an_exception_shows_its_message_and_partitions_name_instances():
     partition = {"partition": [{"node": ["n-2"]}, {"node": ["n-1", "n-3"]}], "at": "0.05s", "for": "1s"}
     changes = {"nodes": {"n": {"count": 3}}, "services.kv.nodes": "n", "failures.x": partition}
@@ -112,7 +109,6 @@ def test_an_exception_shows_its_message_and_partitions_name_instances():
     assert {"culprit()", "traffic kv-2 ↔ kv-1 and kv-3: cut"} <= set(labels(log))
 
 
-@pytest.mark.slow
 def test_liveness_shows_the_early_cause_and_where_tasks_wait():
     class Jamming(sim.Process):
         async def generate(self):
@@ -125,7 +121,6 @@ def test_liveness_shows_the_early_cause_and_where_tasks_wait():
     assert "await asyncio.Event().wait()" in log.plot().axes[0].get_title("left")
 
 
-@pytest.mark.slow
 def test_an_application_shows_its_commands_up_to_the_final_read():
     lost_reply = {"intercept": "commit", "from": "db-1", "to": "books-1", "fate": "drop", "reply": True}
     changes = {

@@ -4,8 +4,6 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-import pytest
-
 from sim.engine import Run, simulate
 from sim.scenario import load_text
 
@@ -30,7 +28,6 @@ def told(run: Run) -> tuple[object, ...]:
     return run.control.to_numpy().tolist(), run.scope("source", "users").total, run.events
 
 
-@pytest.mark.slow
 def test_a_run_is_the_same_with_checks_and_without() -> None:
     model = load_text(FILE, "watched.yaml").resolve("baseline")
     plain, watched = simulate(model), simulate(replace(model, checks=("raft", "views")))

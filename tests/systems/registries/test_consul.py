@@ -194,7 +194,6 @@ def gossip_finds_dead_hosts(runs: int = 8) -> None:
     assert seen.mean() == pytest.approx(expected, rel=0.05), (seen.mean(), expected, seen.std() / np.sqrt(len(seen)))
 
 
-@pytest.mark.slow
 def test_a_dead_host_is_critical_after_swims_suspicion() -> None:
     gossip_finds_dead_hosts()
 
@@ -234,7 +233,6 @@ def test_without_a_quorum_views_freeze_until_it_returns() -> None:
     assert len(story.without("api-3", AT_S)) == 3
 
 
-@pytest.mark.one_in(3)
 @pytest.mark.parametrize("consistency", ["default", "stale", "consistent"])
 def test_a_dead_leader_is_replaced_and_clients_go_on(consistency: str) -> None:
     story = story_of(
@@ -269,7 +267,6 @@ def test_agents_that_report_no_changes_are_caught(monkeypatch: pytest.MonkeyPatc
         check_finds_the_dead(runs=1)
 
 
-@pytest.mark.slow
 def test_a_leader_that_does_not_listen_to_gossip_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(ConsulServer, "_propose_node_health", lambda self, agent, status: None)
     with pytest.raises(AssertionError):

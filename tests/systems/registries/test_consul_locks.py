@@ -148,7 +148,6 @@ def test_a_session_that_ends_delays_its_lock_and_a_release_does_not():
     assert catalog.is_in_lock_delay("k", 114.9) and not catalog.is_in_lock_delay("k", 115.0)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "what, broken",
     [

@@ -49,7 +49,6 @@ def lags_s(overrides: dict[str, str] | None = None, replications: int = 4) -> np
     return np.array(found)
 
 
-@pytest.mark.slow
 def test_a_view_follows_within_the_time_to_live() -> None:
     """The resolver's answer is of any age: 32 clients on resolvers of their own wait for 0 to 20 s, 10 on average."""
     lags = lags_s()
@@ -63,12 +62,10 @@ def test_clients_of_one_resolver_follow_together() -> None:
     assert len(times) == 8 and np.ptp(times) < 0.02
 
 
-@pytest.mark.slow
 def test_a_resolver_may_cache_beyond_the_ttl() -> None:
     assert 25.0 < lags_s({f"{DNS}.minimum_ttl": "30s"}).max() < 30.1
 
 
-@pytest.mark.slow
 def test_java_asks_every_30_s_whatever_the_time_to_live() -> None:
     """Alone on its resolver it hears fresh answers; what others have asked for may be 20 s old as well."""
     java = "{dns@java-21: {nodes: infra, ttl: 20s, cache: CACHE, health: {haproxy@2.6: {interval: 1s, fall: 2}}}}"
@@ -121,7 +118,6 @@ def test_route53_gives_all_where_none_is_healthy() -> None:
     assert "api: " not in set(views(run)["detail"])
 
 
-@pytest.mark.slow
 def test_a_dns_outage_takes_effect_when_caches_expire() -> None:
     """Nobody answers from 100 s on: within a time to live each client asks in vain, tells after its tries, and is well
     a second or a try after the end."""

@@ -244,7 +244,6 @@ MUTANTS: dict[str, tuple[Callable[[pytest.MonkeyPatch], None], Callable[..., Non
 }
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("mutant", MUTANTS)
 def test_etcd_registry_mutants_are_caught(mutant: str, monkeypatch: pytest.MonkeyPatch) -> None:
     break_it, law = MUTANTS[mutant]

@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-from functools import cache
-
 import pytest
 
 from sim.engine import Run, Simulation
 from sim.scenario import load_text
+from tests.tiers.meter import shared
 
 SCENARIO = """
 scenario: kv
@@ -29,7 +28,7 @@ failures:
 """
 
 
-@cache
+@shared
 def ran() -> tuple[Run, Simulation]:
     scenario = load_text(SCENARIO, "kv.yaml")
     simulation = Simulation(scenario.resolve(scenario.variants[0]))

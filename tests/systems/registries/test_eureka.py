@@ -33,7 +33,6 @@ def test_a_dead_instance_stays_listed_for_two_lease_times_plus_all_cache_delays(
     assert seen.max() < 180.0 + 60.0 + 3 * 30.0 + 0.1
 
 
-@pytest.mark.slow
 def test_servers_evict_between_the_end_of_the_lease_and_the_next_round() -> None:
     model = model_of(TWO, f"{{at: {AT_S}s, crash: api-3}}", duration="350s")
     evicted = np.array([story.times("expired", "api-3") for story in stories(model, 16)]) - AT_S
@@ -109,7 +108,6 @@ def test_mutant_without_the_limit(monkeypatch: pytest.MonkeyPatch) -> None:
     assert max(at_once()) == 3
 
 
-@pytest.mark.slow
 def test_a_gracefully_stopped_instance_is_gone_once_the_caches_refresh() -> None:
     model = model_of(TWO, f"{{at: {AT_S}s, restart: api-3, graceful: true, for: 100s}}", duration="360s")
     away, back = [], []

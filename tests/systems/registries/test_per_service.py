@@ -57,7 +57,6 @@ def test_users_enter_at_the_nearest_region(kind: str) -> None:
         assert run.scope("source", "users").latency.max_s == pytest.approx(0.003)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("default", KINDS)
 def test_any_two_registries_run_side_by_side(default: str) -> None:
     for kind in (kind for kind in KINDS if kind != "static"):
@@ -67,7 +66,6 @@ def test_any_two_registries_run_side_by_side(default: str) -> None:
         assert failures(simulate(found)) == 0
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("kind", KINDS)
 def test_an_own_registry_handles_a_crash_like_that_of_the_scenario(kind: str) -> None:
     text = CHAIN.replace("4s", "60s") + "failures: {down: {at: 2s, crash: api-1}}\n"
@@ -86,7 +84,6 @@ def test_an_error_names_the_service() -> None:
         model(CHAIN, api="{etcd: {nodes: nowhere}}")
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("dns, fails_over", [("dns", True), ("{dns: {health: none}}", False)])
 def test_users_fail_over_by_dns_while_etcd_is_lost(dns: str, fails_over: bool) -> None:
     text = REGIONS.replace("4s, warmup: 0s", "240s, warmup: 200s") + "failures: {x: {at: 5s, outage: {region: eu}}}\n"

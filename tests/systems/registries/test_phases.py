@@ -42,7 +42,6 @@ def first_times(registry: str, seed: int) -> dict[Kind, float]:
     return times
 
 
-@pytest.mark.one_in(9)
 @pytest.mark.parametrize("registry", ["consul", "dns", "etcd", "eureka", "go_micro", "kubernetes", "redis"])
 def test_no_periodic_timer_is_aligned_with_the_start_of_the_run(registry: str) -> None:
     runs = [first_times(registry, seed) for seed in range(3)]

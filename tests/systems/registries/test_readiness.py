@@ -33,7 +33,6 @@ def test_each_service_has_its_own_times() -> None:
     check_own_times()
 
 
-@pytest.mark.slow
 def test_a_probe_that_is_ignored_is_noticed(monkeypatch) -> None:
     usual = Kubernetes.readiness_of
     monkeypatch.setattr(Kubernetes, "readiness_of", lambda self, own: usual(self, None))

@@ -51,7 +51,6 @@ def test_a_gracefully_stopped_instance_deletes_its_key_and_returns_at_once() -> 
         assert max(waits) < 5.01
 
 
-@pytest.mark.slow
 def test_a_failover_keeps_the_keys_and_the_clients_find_the_new_primary() -> None:
     story = Story(model_of(registry(), f"{{at: {AT_S}s, crash: control-1}}", duration="130s"))
     assert [subject for event, subject in story.events("redis") if event == "promoted"] == ["redis-2"]
@@ -85,7 +84,6 @@ def traced(fault: str) -> tuple[Story, list[tuple[float, str]]]:
     ]
 
 
-@pytest.mark.slow
 def test_what_the_old_primary_acknowledged_alone_is_lost() -> None:
     """Clients reach both sides, and know no better than to go on writing to the old one until it is made a replica."""
     story, writes = traced(CUT)
@@ -206,7 +204,6 @@ def epochs(seeds: int) -> list[tuple[str, str]]:
     return found
 
 
-@pytest.mark.slow
 def test_one_leader_per_epoch() -> None:
     elected = epochs(2)
     assert len(elected) >= 2

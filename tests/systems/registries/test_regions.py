@@ -106,7 +106,6 @@ def test_a_closed_user_stays_in_one_region() -> None:
     assert 50 < in_eu / 300 < 90 and abs(in_eu / 300 - round(in_eu / 300)) < 0.3
 
 
-@pytest.mark.slow
 def test_with_static_lists_users_prefer_what_is_near_as_far_as_they_know() -> None:
     """A check of a dead machine takes 2 s, and the next follows 2 s later: the third has failed after 10 to 12 s."""
     text = FILE.replace("timeout: 1s", "timeout: 1s, locality: envoy, health: haproxy@2.6") + "registry: static\n"

@@ -41,7 +41,6 @@ def _told(kind: str, hash_seed: str) -> str:
     return done.stdout
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("kind", KINDS)
 def test_messages_do_not_depend_on_how_python_hashes(kind: str) -> None:
     first = _told(kind, "1")

@@ -153,7 +153,6 @@ def test_updates_that_wait(check: Callable[[], None]) -> None:
     check()
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "module, where, right, wrong, check",
     [

@@ -42,7 +42,6 @@ def test_canaries_take_messages_in_turn_whatever_their_share_of_the_calls() -> N
     assert got(run, "canary") == pytest.approx(40 * 48 / 2, abs=4)
 
 
-@pytest.mark.slow
 def test_leadership_passes_to_the_new_version() -> None:
     retry = "{attempts: 8, backoff: none, server: untried}"
     run = released(

@@ -40,7 +40,6 @@ def test_each_request_of_a_burst_starts_its_own_instance() -> None:
     assert (users.latency.mean_s, users.latency.max_s) == pytest.approx((3.0, 3.0), rel=1e-3)
 
 
-@pytest.mark.slow
 def test_provisioned_instances_are_warm_and_requests_beyond_the_limit_are_throttled() -> None:
     run = run_with({f"{LAMBDA}.min": "10", f"{LAMBDA}.max": "20", f"{LAMBDA}.idle": "5s"})
     users = run.scope("source", "users")

@@ -176,7 +176,6 @@ def test_invalid_node_settings_are_reported(text: str, changes: dict[str, str], 
         model_of(text, changes)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "module, where, right, wrong, check",
     [

@@ -12,7 +12,6 @@ from sim.experiment._verdicts.judging import judge_all_claims
 
 FILE = Path(__file__).parents[3] / "benchmarks/scenarios/chat-sharded.yaml"
 SMALL = {"run.load": "2%", "traffic.sockets.arrivals.closed.users": 1000, "stores.db.postgres.shards": 4}
-pytestmark = pytest.mark.slow
 
 
 @pytest.fixture(scope="module")

@@ -67,7 +67,6 @@ def test_each_shard_has_its_own_relay(api, by_step):
     assert run.scope("service", "mail").cohort.offered == by_step[0] + by_step[2]
 
 
-@pytest.mark.slow
 def test_relays_poll_with_independent_phases():
     names = ["api", "b", "c", "d"]
     services = {

@@ -182,7 +182,7 @@ chaos: {mix: everything, every: exponential(2s), lasting: exponential(3s)}
     return counts.stale
 
 
-@pytest.mark.parametrize("seed", [1, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(2, 31))])
+@pytest.mark.parametrize("seed", range(1, 31))
 def test_overlapping_quorums_are_never_stale_under_random_faults(seed: int) -> None:
     assert stale_reads_under_random_faults(*[(3, 1), (2, 2), (1, 3)][seed % 3], seed) == 0
 

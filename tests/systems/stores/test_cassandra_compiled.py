@@ -48,7 +48,6 @@ def test_the_quantile_for_speculation_is_an_order_statistic(count: int, share: f
     assert latency_quantile(server, share) == np.sort(samples)[min(int(share * count), count - 1)]
 
 
-@pytest.mark.slow
 def test_tables_grow_during_faults_and_are_empty_after_them() -> None:
     traffic = ", ".join(
         f"{name}: {{to: {{db.read: 1, db.write: 2}}, arrivals: {{every: {{period: 1d, at: {at}, requests: 5000}}}}, "
@@ -102,7 +101,6 @@ def test_runs_are_not_sampled() -> None:
     assert "Cassandra" in sampling_obstacle(simulation_of("", READS).model)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("settings", [levels(1, 1), levels(2, 1), f"{levels(2, 2)}, speculative_retry: all"])
 def test_results_under_faults_agree_with_python(settings: str, monkeypatch: pytest.MonkeyPatch) -> None:
     def figures(seed: int) -> list[float]:

@@ -83,6 +83,6 @@ def troubles(seed: int, folder: Path) -> list[str]:
     return found
 
 
-@pytest.mark.parametrize("seed", [*range(3), *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(3, 200))])
+@pytest.mark.parametrize("seed", range(200))
 def test_messages_are_conserved_and_kafka_recovers_after_faults(seed: int, tmp_path: Path) -> None:
     assert troubles(seed, tmp_path) == []

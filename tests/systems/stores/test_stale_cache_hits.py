@@ -64,7 +64,7 @@ def with_invalidation(changes: dict[str, str]) -> dict[str, str]:
         pytest.param({}, id="redis"),
         pytest.param({VIEW: f"[{{call: db.read, {LOCAL}}}]"}, id="local"),
         pytest.param({VIEW: f"[{{call: origin, {SHARED}}}]", "stores.hot": "memcached"}, id="http"),
-        pytest.param({"stores.db": "cassandra"}, id="cassandra", marks=pytest.mark.slow),
+        pytest.param({"stores.db": "cassandra"}, id="cassandra"),
     ],
 )
 def test_the_stale_share_with_a_ttl_has_its_closed_form(changes: dict[str, str]) -> None:

@@ -177,7 +177,7 @@ def generated_systems() -> Iterator[Scenario]:
         yield load_text(text, "large.yaml")
 
 
-@pytest.mark.parametrize("which", ["first", pytest.param("others", marks=pytest.mark.slow)])
+@pytest.mark.parametrize("which", ["first", "others"])
 def test_no_text_covers_another_or_leaves_its_card(tab: Page, bundled: dict[Path, Scenario], which: str) -> None:
     """Each variant is mounted on its own, from stored data: the first of each graph, or all the others."""
     wait_for_runs(tab, 1)

@@ -177,10 +177,10 @@ def test_a_link_stays_text_and_runs_no_code(tab: Page, challenge: Path) -> None:
     assert tab.workers[-1].evaluate(later) == "EvalError"
 
 
-def test_a_rotating_share_of_the_site_answers(tab: Page, pytestconfig: pytest.Config) -> None:
-    """`python -m benchmarks.site --check` tries everything."""
+@pytest.mark.parametrize("share", range(SHARES))
+def test_a_share_of_the_site_answers(tab: Page, share: int) -> None:
     given = [*catalog_files(), *gallery_scenarios().values()]
-    entries = map(_read_entry, given[(pytestconfig.option.slice or 0) % SHARES :: SHARES])
+    entries = map(_read_entry, given[share::SHARES])
     assert all(
         in_worker(tab, first_answer, one.file.name, one.file.text) for one in entries if one.file and not one.code
     )

@@ -57,7 +57,6 @@ def test_capacity_json_output() -> None:
     assert {point["holds"] for point in written["curve"]} == {True, False}
 
 
-@pytest.mark.slow
 def test_closed_traffic_is_counted_in_users() -> None:
     """100/s are served; beyond about 100 users, each more waits 10 ms longer."""
     first = dsim("office.yaml", "mean < 500ms").stdout.splitlines()[0]

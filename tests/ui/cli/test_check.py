@@ -50,7 +50,6 @@ def test_a_folder_expands_to_its_scenarios_with_claims() -> None:
     assert [(suite.get("name"), suite.get("failures")) for suite in suites] == [("a.yaml", "0"), ("c.yaml", "1")]
 
 
-@pytest.mark.slow
 def test_undecidable_claims_do_not_trigger_more_runs() -> None:
     """The p99 of both is infinite, because so many requests fail."""
     failing = "variants: {a: {services: {api: {fail: 5%}}}, b: {services: {api: {fail: 20%}}}}\n"

@@ -108,7 +108,6 @@ def test_the_document_holds_every_difference(stored: tuple[Path, Result]) -> Non
     assert document["pictures"] == [f"pics/{name}" for name in PICTURES]
 
 
-@pytest.mark.slow
 def test_existing_plots_are_replaced(stored: tuple[Path, Result], tmp_path: Path) -> None:
     (tmp_path / "pics").mkdir()
     (tmp_path / "pics" / "latency.png").write_text("old")
@@ -117,7 +116,6 @@ def test_existing_plots_are_replaced(stored: tuple[Path, Result], tmp_path: Path
     assert sorted(path.name for path in (tmp_path / "pics").iterdir()) == sorted(PICTURES)
 
 
-@pytest.mark.slow
 def test_a_variant_that_stopped_at_a_limit(tmp_path: Path) -> None:
     text = PAIR.replace("run: {", "run: {max_in_flight: 300, ").replace("4.5ms", "40ms")
     (tmp_path / "overload.yaml").write_text(text)
@@ -152,7 +150,6 @@ def test_folders_that_hold_no_results(tmp_path: Path) -> None:
     assert "no such file" in dsim.refused("missing.yaml")
 
 
-@pytest.mark.one_in(4)
 @pytest.mark.parametrize("option", [("--seed", "3"), ("--replications", "2"), ("--set", "run.seed=2"), ("--out", "x")])
 def test_results_are_not_run_again(stored: tuple[Path, Result], option: tuple[str, str]) -> None:
     sentence = dsim.refused(str(stored[0] / "out"), *option)

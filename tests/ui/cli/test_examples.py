@@ -34,8 +34,6 @@ CLUSTER = re.compile(r"--cluster|Cluster\(")
 """Stands in examples that need other machines. They are not run either."""
 PAGES = ("play", "report")
 """One serves until Ctrl-C, the other simulates for minutes; tests/ui/page tries both."""
-LONG = ("decisions", "reading-results", "recipes")
-"""Documents whose blocks take seconds even with short runs. Only the slow tests run them."""
 BAD_INPUT, BUG = 2, 70
 REST = """\
 scenario: rest
@@ -59,13 +57,7 @@ def blocks(document: Path) -> list[tuple[str, str]]:
     return BLOCK.findall(QUOTED_MARKDOWN.sub("", document.read_text()))
 
 
-with_blocks = pytest.mark.parametrize(
-    "document",
-    [
-        pytest.param(path, id=path.stem, marks=pytest.mark.slow if path.stem in LONG else [])
-        for path in filter(blocks, DOCUMENTS)
-    ],
-)
+with_blocks = pytest.mark.parametrize("document", list(filter(blocks, DOCUMENTS)), ids=lambda path: path.stem)
 
 
 @pytest.fixture(autouse=True)
@@ -79,7 +71,7 @@ def _extending(folder: Path) -> None:
 @with_blocks
 @pytest.mark.usefixtures("short_confirmations", "unrendered_pictures")
 def test_every_block_runs(document: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """With two replications and short runs, whatever the document says. The slow test runs the blocks as written."""
+    """With two replications and short runs, whatever the document says. Another test runs the blocks as written."""
     run = sim.run
 
     def run_briefly(scenario: Any, **plan: Any) -> Any:
@@ -92,7 +84,6 @@ def test_every_block_runs(document: Path, monkeypatch: pytest.MonkeyPatch) -> No
     assert list(execute(document, monkeypatch, briefly=True))
 
 
-@pytest.mark.slow
 @with_blocks
 def test_commands_print_what_documents_show(document: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     for command, shown, printed in execute(document, monkeypatch):

@@ -93,7 +93,6 @@ def test_explain_rejects_bad_input(folder: Path) -> None:
     assert (folder / "shop.yaml").read_text() == SHOP
 
 
-@pytest.mark.slow
 def test_nothing_is_compiled_or_simulated(folder: Path) -> None:
     """Neither the engine nor pandas is loaded, and no compiled code is written."""
     cache = folder / "cache"
@@ -112,7 +111,6 @@ def test_nothing_is_compiled_or_simulated(folder: Path) -> None:
     assert [path for path in cache.rglob("*") if path.is_file()] == []
 
 
-@pytest.mark.slow
 def test_explain_handles_a_closed_output_pipe() -> None:
     reader, writer = os.pipe()
     os.close(reader)
@@ -127,7 +125,6 @@ UNCOUNTED = ("registries", "registry-day")
 """Scenarios of the gallery in which all services only wait: no load fills them."""
 
 
-@pytest.mark.one_in(9)
 @pytest.mark.parametrize(
     "file",
     sorted([*(ROOT / "scenarios").glob("*.yaml"), *(ROOT / "scenarios" / "availability").glob("*.yaml")]),

@@ -65,8 +65,6 @@ def test_an_interrupt_elsewhere_is_raised_at_once() -> None:
         signal.raise_signal(signal.SIGINT)
 
 
-@pytest.mark.slow
-@pytest.mark.one_in(3)
 @pytest.mark.parametrize(
     "text, workers, by",
     [

@@ -55,7 +55,6 @@ def shown(command: str, figure: str) -> float:
     return variant["answer"]["all_traffic"]["estimates"][ESTIMATES[figure]]["value"]
 
 
-@pytest.mark.slow
 def test_a_finding_has_its_line_its_proof_and_commands_that_show_it() -> None:
     result = dsim("my shop.yaml", "--seed", "5", "--set", "services.web.cpu=6ms", "--full")
     assert result.exit_code == 1
@@ -66,7 +65,6 @@ def test_a_finding_has_its_line_its_proof_and_commands_that_show_it() -> None:
     assert shown(see, "availability") < 0.8 and shown(see + cure, "availability") > 0.999
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("case", WEAK)
 def test_each_command_shows_the_figure_of_its_finding(case: str) -> None:
     Path("weak.yaml").write_text(WEAK[case])
@@ -124,7 +122,6 @@ def test_the_manual_names_every_rule() -> None:
     assert [name for name in RULES if f"| `{name}` |" not in manual] == []
 
 
-@pytest.mark.slow
 def test_fit_ends_with_suspicions_and_their_commands() -> None:
     Path("compose.yaml").write_text("services:\n  web: {image: shop, ports: ['80:80']}\n")
     told = Command("fit")("compose.yaml", "--out", "web.yaml").stdout
@@ -134,7 +131,6 @@ def test_fit_ends_with_suspicions_and_their_commands() -> None:
     assert first["title"] in sim.fit("compose.yaml")._repr_html_()
 
 
-@pytest.mark.slow
 def test_the_collapse_of_the_real_shop_is_the_first_finding() -> None:
     """Of six real runs at 56 and 60 requests a second, two never came back; stock can do 65."""
     suspected = json.loads(Command("fit")(str(SHOP), "--out", "shop.yaml", "--json").stdout)["suspicions"][0]

@@ -52,7 +52,6 @@ def test_the_gallery_fits_a_screen_in_any_folder() -> None:
     assert all(entry["question"].endswith("?") for entry in entries), entries
 
 
-@pytest.mark.slow
 def test_a_new_process_knows_all_kinds_of_parameters() -> None:
     assert "while:" in subprocess.check_output([sys.executable, "-m", "sim", "list", "strategies"], text=True)
 

@@ -16,7 +16,6 @@ MODELINE = "# yaml-language-server: $schema=schema.json\n"
 dsim = Command("new")
 
 
-@pytest.mark.one_in(2)
 @pytest.mark.parametrize("source", ["minimal", "full"])
 def test_a_new_scenario_runs_at_once(folder: Path, source: str) -> None:
     result = dsim("my-shop", "--from", source)
@@ -59,7 +58,6 @@ def test_new_rejects_bad_input(name: str, sentence: str) -> None:
     assert sentence in dsim.refused(name)
 
 
-@pytest.mark.slow
 def test_every_scenario_of_the_gallery_can_be_copied_with_what_it_needs(folder: Path) -> None:
     for name in gallery_scenarios():
         result = dsim(f"my-{name}", "--from", name)

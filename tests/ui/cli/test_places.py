@@ -29,7 +29,6 @@ def dsim(command: str, *options: str) -> Result:
     return CachingRunner().invoke(app, [command, *(() if command == "schema" else ("small.yaml",)), *options])
 
 
-@pytest.mark.one_in(4)
 @pytest.mark.parametrize("command, option, name, begins", WRITES)
 @pytest.mark.parametrize("there", [True, False])
 def test_links_at_the_output_path_are_preserved(
@@ -73,7 +72,6 @@ def test_results_go_through_a_link(folder: Path, there: bool) -> None:
     assert (folder / "real" / "manifest.json").exists()
 
 
-@pytest.mark.slow
 def test_results_on_a_file_system_of_their_own(folder: Path) -> None:
     """Its root cannot be renamed, nor anything from outside into it."""
     (folder / "out").mkdir()

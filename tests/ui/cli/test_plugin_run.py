@@ -66,7 +66,6 @@ def test_without_the_plugin_the_names_are_unknown() -> None:
     assert "always_first" in said and "--plugin" in said
 
 
-@pytest.mark.slow
 def test_a_behaviour_that_raises_at_run_time_gets_a_readable_error(tmp_path: Path) -> None:
     (tmp_path / "handle_plugin.py").write_text(BEHAVIOUR.replace("0.001", "1 / 0"))
     for workers in ("1", "2"):

@@ -148,7 +148,6 @@ def run_action(temporary: Path, **inputs: str) -> tuple[int, str, dict[str, str]
     return status, summary.read_text(), context
 
 
-@pytest.mark.slow
 @pytest.mark.skipif(sys.platform == "win32", reason="the action supports Linux and macOS")
 def test_the_action_reports_changed_new_and_deleted_scenarios(folder, monkeypatch):
     origin = folder / "origin"

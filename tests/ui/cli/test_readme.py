@@ -37,7 +37,6 @@ def test_ci_runs_the_commands_in_one_shell_and_stops_at_a_failure(folder: Path) 
     assert (done.returncode, done.stdout) == (1, "1\n")
 
 
-@pytest.mark.slow
 def test_the_python_example_shows_its_speed_and_its_violation() -> None:
     *program, last = first_block("python").splitlines()
     names: dict[str, Any] = {}

@@ -5,8 +5,6 @@ from __future__ import annotations
 import json
 from pathlib import Path
 
-import pytest
-
 from sim.scenario import schema
 from tests.ui.cli.command import Command
 
@@ -16,14 +14,12 @@ ROOT = Path(__file__).resolve().parents[3]
 dsim = Command("schema")
 
 
-@pytest.mark.slow
 def test_the_schema_is_printed() -> None:
     result = dsim()
     assert result.exit_code == 0
     assert json.loads(result.stdout) == schema()
 
 
-@pytest.mark.slow
 def test_the_schema_file_is_written_completely_and_can_be_rewritten(folder: Path) -> None:
     (folder / "schema.json").write_text("an older one")
     result = dsim("--out", "schema.json")

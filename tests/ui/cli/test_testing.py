@@ -36,7 +36,6 @@ def test_the_pytest_plugin_costs_nothing_without_its_option(project: Path) -> No
     assert "1 passed" in run_pytest(project)
 
 
-@pytest.mark.slow
 def test_each_claim_is_a_test(project: Path) -> None:
     said = run_pytest(project, "--dsim", "shop.yaml")
     assert "1 failed, 1 passed" in said

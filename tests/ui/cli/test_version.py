@@ -50,7 +50,6 @@ def test_import_costs_nothing() -> None:
     assert loaded_by("import sim") == ("", set())
 
 
-@pytest.mark.slow
 def test_a_run_imports_what_it_needs(tmp_path: Path) -> None:
     (tmp_path / "knee.yaml").write_text(KNEE)
     command = ["dsim", "run", str(tmp_path / "knee.yaml")]
@@ -59,7 +58,6 @@ def test_a_run_imports_what_it_needs(tmp_path: Path) -> None:
     assert not loaded
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("command", ["compare", "explain"])
 def test_the_quickstart_needs_no_scipy(command: str) -> None:
     """It has a fault, parallel calls and many requests, each of which needs special functions."""
@@ -69,12 +67,10 @@ def test_the_quickstart_needs_no_scipy(command: str) -> None:
     assert not loaded
 
 
-@pytest.mark.slow
 def test_plotting_results_needs_no_graph_library() -> None:
     assert loaded_by("import sim.ui.report.pictures", ("networkx", "matplotlib"))[1] == {"matplotlib"}
 
 
-@pytest.mark.slow
 def test_the_check_detects_loaded_modules() -> None:
     assert "numba" in loaded_by("import sim.core.compiled.compiler")[1]
 

@@ -38,7 +38,7 @@ sim.run = run
 """Small pictures, and at most `most` replications of each experiment in the kernel's own process: starting workers
 takes longer."""
 MOST_REPLICATIONS = {"09": 6} | dict.fromkeys(LONG, 200)
-"""Notebooks that get more than two replications if they ask: the slow tests, and one that picks a particular run."""
+"""Notebooks that get more than two replications if they ask: the long ones, and one that picks a particular run."""
 ALL = "import sim; from sim.experiment import run_scenario; sim.run = run_scenario"
 by_name = pytest.mark.parametrize("path", NOTEBOOKS, ids=lambda path: path.stem)
 
@@ -52,13 +52,7 @@ def kernel() -> Iterator[KernelManager]:
     manager.shutdown_kernel(now=True)
 
 
-@pytest.mark.parametrize(
-    "path",
-    [
-        pytest.param(notebook, id=notebook.stem, marks=[pytest.mark.slow] * notebook.name.startswith(LONG))
-        for notebook in NOTEBOOKS
-    ],
-)
+@pytest.mark.parametrize("path", NOTEBOOKS, ids=lambda path: path.stem)
 def test_the_notebook_runs(path: Path, kernel: KernelManager) -> None:
     """Without the names of the notebooks before it, and with few replications."""
     notebook = nbformat.read(path, as_version=4)
@@ -74,7 +68,6 @@ def test_the_notebook_runs(path: Path, kernel: KernelManager) -> None:
     assert pictures > sliders
 
 
-@pytest.mark.slow
 @by_name
 def test_the_notebook_solutions_run(path: Path, kernel: KernelManager) -> None:
     """After the notebook itself, whose names they use. With all replications."""

@@ -35,7 +35,6 @@ async def results_by_variant(file: Path, *, is_final: bool = False) -> dict[str,
     return results
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", gallery_scenarios())
 def test_a_gallery_scenario_opens(name: str) -> None:
     for plugin in plugins_of(file := gallery_scenarios()[name]):
@@ -43,7 +42,6 @@ def test_a_gallery_scenario_opens(name: str) -> None:
     assert all(json.loads(to_json(result))["answer"] for result in asyncio.run(results_by_variant(file)).values())
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", _bundled_files())
 def test_a_challenge_opens(name: str, without_plugins: None) -> None:
     (entry,) = read_entries([name])

@@ -80,7 +80,6 @@ def test_an_edit_changes_only_its_lines(
     assert [line[1:] for line in lines if line[0] == "+"] == added and len(lines) == len(added) + removed
 
 
-@pytest.mark.slow
 def test_random_changes_of_the_data_are_read_back() -> None:
     random, changed = np.random.default_rng(1), 0
     values = [1, "a: b", "2ms", [], {}, [1, {"x": 2}], {"y": {"z": "#"}}]
@@ -148,7 +147,6 @@ def test_saving_keeps_the_encoding_and_refuses_conflicts_and_errors(tmp_path: Pa
     assert file.read_bytes() == content.replace(b"20/s", b"30/s")
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("original", FILES, ids=lambda path: path.stem)
 def test_a_bundled_scenario_is_saved_unchanged_after_an_edit_and_its_inverse(original: Path, tmp_path: Path) -> None:
     load(original)  # with its plugin

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 from dataclasses import replace
-from functools import cache
 from statistics import fmean
 
 import pytest
@@ -14,6 +13,7 @@ from sim.ui.page.incidents import InstanceOutages
 from sim.ui.page.structure import Cell
 from sim.ui.page.time_series import cell_series, traffic_series
 from sim.ui.page.view_data import SimulatedState, partial_run_json, state_json
+from tests.tiers.meter import shared
 from tests.ui.page.seen import WINDOWS, seen
 
 SHORT = {
@@ -26,12 +26,11 @@ SHORT = {
 }
 
 
-@cache
+@shared
 def short(name: str, variant: str) -> SimulatedState:
     return seen(name, variant, SHORT[name])
 
 
-@pytest.mark.one_in(3)
 @pytest.mark.parametrize(
     "name, variant",
     [

@@ -62,7 +62,6 @@ def tiny() -> tuple[PrecomputedReport, str]:
     return baked(load_text(TEXT, "tiny.yaml"), "run.load=50%..150%:3", "traffic.users.timeout=[1s, 20ms]")
 
 
-@pytest.mark.one_in(3)
 def test_every_slider_position_matches_a_fresh_run(tiny: tuple[PrecomputedReport, str]) -> None:
     precomputed, html = tiny
     states = held(html)["states"]

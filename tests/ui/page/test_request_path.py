@@ -55,7 +55,6 @@ def traced(text: str) -> Traced:
     return found
 
 
-@pytest.mark.slow
 def test_the_parts_of_the_time_add_up(tmp_path_factory: pytest.TempPathFactory) -> None:
     """With retries, hedges, joins, cancellations, crashes, queues and caches."""
     path = tmp_path_factory.mktemp("journey") / "requests.parquet"
@@ -144,7 +143,6 @@ def test_a_sample_shows_every_machine() -> None:
     assert len(shown) == 4 and min(shown.values()) > 0.8 * max(shown.values())
 
 
-@pytest.mark.slow
 def test_messages_move_equally_densely_where_the_sample_was_halved() -> None:
     model = load_text(tree(200), "tree.yaml").resolve("baseline")
     whole, brief = (

@@ -123,7 +123,6 @@ def test_a_delayed_preview_reports_the_delay(server: Server, model: Model, monke
     server.do(look())
 
 
-@pytest.mark.slow
 def test_a_process_that_was_killed_is_replaced(server: Server, model: Model) -> None:
     async def kill() -> Run:
         begun = asyncio.Event()
@@ -138,7 +137,6 @@ def test_a_process_that_was_killed_is_replaced(server: Server, model: Model) -> 
     assert not set(before) & set(server.workers.processes)
 
 
-@pytest.mark.slow
 def test_an_unresponsive_process_is_replaced(server: Server, model: Model) -> None:
     async def stop() -> Run:
         long = sim.load_text(LONG, "long").resolve("baseline")
@@ -161,7 +159,6 @@ def test_ctrl_c_reaches_the_server_alone(server: Server) -> None:
     assert os.getsid(0) not in sessions
 
 
-@pytest.mark.slow
 def test_nothing_is_left_of_a_server_that_was_killed() -> None:
     server = subprocess.Popen([sys.executable, "-c", SERVER], stdout=subprocess.PIPE, stderr=subprocess.PIPE)
     assert server.stdout

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import replace
-from functools import cache
 from pathlib import Path
 from typing import Any
 
@@ -20,6 +19,7 @@ from sim.ui.report.answer import answer
 from sim.ui.report.finding.selection import PicturePlan, plan_picture
 from sim.ui.report.finding.title import finding_title
 from tests.experiment import fakes
+from tests.tiers.meter import shared
 from tests.ui.report.test_overview import loads, title
 
 OLD_FOLDERS = sorted((Path(__file__).parents[2] / "compatibility/results").iterdir())
@@ -66,7 +66,7 @@ variants:
 }
 
 
-@cache
+@shared
 def simulated(name: str) -> Results:
     return sim.run(sim.load_text(SHOP + ADDITIONS[name], name), workers=1)
 
@@ -182,7 +182,6 @@ def test_many_variants_with_long_names_get_bars_only() -> None:
     assert len(text) < 200
 
 
-@pytest.mark.one_in(4)
 @pytest.mark.parametrize(
     "folder", sorted((Path(__file__).parents[2] / "compatibility/results").iterdir()), ids=lambda folder: folder.name
 )
@@ -190,7 +189,6 @@ def test_results_of_earlier_releases_can_be_drawn(folder: Path) -> None:
     assert panel_titles(load_results(folder).plot())[0].startswith("Unsuccessful requests")
 
 
-@pytest.mark.one_in(3)
 @pytest.mark.parametrize("name", ["nothing", "any", "and"])
 def test_a_variant_name_is_never_read_as_part_of_the_title(name: str) -> None:
     results = with_latencies({"base": [0.01] * 4, name: [0.03] * 4})
@@ -199,7 +197,6 @@ def test_a_variant_name_is_never_read_as_part_of_the_title(name: str) -> None:
     assert plan_and_title(results)[1].startswith(f"An invariant is violated in variant “{name}”")
 
 
-@pytest.mark.slow
 def test_a_picture_names_only_compared_metrics_and_gives_a_fault_its_row() -> None:
     figure = answer(sim.run("watch-commit", workers=1))
     assert title(figure) == "The variants are about equal in throughput and availability"

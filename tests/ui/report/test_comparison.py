@@ -35,7 +35,6 @@ def printed(what: Results, width: int, *, full: bool = False) -> str:
     return buffer.getvalue()
 
 
-@pytest.mark.one_in(2)
 @pytest.mark.parametrize("width", [80, 140])
 @pytest.mark.parametrize("variants", [VARIANTS[:2], VARIANTS])
 @pytest.mark.parametrize("full", [False, True])

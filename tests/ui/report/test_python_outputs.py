@@ -86,7 +86,6 @@ def test_two_keys_give_a_heat_map_of_the_table() -> None:
     assert len(sweep.plot(kind="lines").axes[0].lines) == 2
 
 
-@pytest.mark.one_in(4)
 @pytest.mark.parametrize(
     "name", ["latency_ccdf", "answer", "availability", "forest", "overview", "system", "time_series"]
 )
@@ -107,7 +106,6 @@ def test_two_results_share_one_axes(results: sim.Results) -> None:
     assert axes.get_xlim()[0] < 0.002 and axes.get_xlim()[1] > 0.006
 
 
-@pytest.mark.slow
 def test_one_variant_without_a_chart_or_a_timeline_gets_bars() -> None:
     scenario = sim.load("conflicts")
     assert sim.run(scenario, variants=[scenario.baseline], replications=1).plot().axes[0].patches
@@ -136,8 +134,8 @@ def test_traffic_with_the_name_of_a_service_stays_apart() -> None:
     assert len(results.plot.latency_ccdf(ax=Figure().subplots()).lines) == 2
 
 
-@pytest.mark.slow
-def test_results_and_dicts_become_reports(results: sim.Results, tmp_path: Path) -> None:
+def test_results_and_dicts_become_reports(tmp_path: Path) -> None:
+    results = sim.run(SHOP, workers=1)  # not the shared ones: a report checks that loaded code has not changed since
     assert "<title>shop" in sim.report(results, tmp_path / "results.html").read_text()
     assert "run.seed=7" in sim.report(SHOP, tmp_path / "shop.html", seed=7, workers=1).read_text()
 
@@ -159,7 +157,6 @@ def test_advice_is_given_in_python(message: str, expected: str) -> None:
     assert in_python_terms(message) == expected
 
 
-@pytest.mark.slow
 def test_the_fix_that_a_notebook_shows_runs_as_python() -> None:
     scenario = sim.load(SHOP, {"failures.down": {"crash": "db-1", "at": "3s"}})
     before = sim.run(scenario, workers=1)

@@ -22,7 +22,6 @@ def charges(step: dict, q: float, attempts: int, **tree):
     return effect_totals(runs_of({"services": {"api": service(step, lost)}} | tree, rate=2000, users=users))["charge"]
 
 
-@pytest.mark.one_in(3)
 @pytest.mark.parametrize("q, attempts", [(0.1, 2), (0.3, 3), (0.6, 6)])
 def test_lost_responses_repeat_an_effect_unless_it_has_a_key(q: float, attempts: int) -> None:
     total = charges(effect("charge"), q, attempts)

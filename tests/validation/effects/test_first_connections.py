@@ -52,7 +52,6 @@ def test_an_outage_breaks_the_connections_that_belong_there(case: str) -> None:
     assert least <= broken(changes) <= most
 
 
-@pytest.mark.one_in(4)
 @pytest.mark.parametrize("balance", sorted(name for name, one in POLICIES.items() if "weights" in one.parameters))
 def test_connections_start_as_a_weighted_balancer_would_place_them(balance: str) -> None:
     """Compare with connections that have all been opened again several times before the outage."""

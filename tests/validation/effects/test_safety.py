@@ -13,7 +13,7 @@ from sim.engine.observed._effects import effect_totals, mean_count
 from tests.validation.effects.designs import SAFE, UNSAFE, under_random_faults
 
 
-@pytest.mark.parametrize("count", [2, pytest.param(1000, marks=pytest.mark.slow)])
+@pytest.mark.parametrize("count", [2, 1000])
 @pytest.mark.parametrize("name", SAFE)
 def test_a_safe_design_never_violates_its_rules(name: str, count: int) -> None:
     effects = faults = pending = 0
@@ -25,14 +25,12 @@ def test_a_safe_design_never_violates_its_rules(name: str, count: int) -> None:
     assert effects >= 30 * count and faults >= 5 * count and not pending
 
 
-@pytest.mark.one_in(4)
 @pytest.mark.parametrize("name", UNSAFE)
 def test_an_unsafe_design_is_caught(name: str) -> None:
     design, kind = UNSAFE[name]
     assert any(mean_count([under_random_faults(design, seed)], kind) for seed in range(1000))
 
 
-@pytest.mark.slow
 def test_compiled_and_interpreted_runs_agree() -> None:
     script = (
         "from tests.validation.effects.designs import *\n"

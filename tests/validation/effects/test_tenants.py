@@ -30,7 +30,6 @@ def poisoned(workers: int, poison: dict, **policy):
     return runs_of({"services": {"api": api}, "traffic": traffic, "run": {"duration": "9s", "warmup": "1s"}})[0]
 
 
-@pytest.mark.one_in(4)
 @pytest.mark.parametrize("poison", [{"crash": "100%"}, {"io": "1h"}])
 @pytest.mark.parametrize(
     "workers, subset, expected",

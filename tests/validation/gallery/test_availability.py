@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from functools import cache
 
 import numpy as np
 import pytest
@@ -15,9 +14,8 @@ from sim.engine.observed.outline import FaultOutline
 from sim.engine.observed.run import Run
 from sim.experiment.state_runs import WeightedStates
 from sim.experiment.states import States
+from tests.tiers.meter import shared
 from tests.validation.gallery.gallery import FOLDER, available, results
-
-pytestmark = pytest.mark.slow
 
 HOSTS, NEEDED = 6, 3
 ZONES = {"one_zone": ("a",), "two_zones": ("a", "b"), "three_zones": ("a", "b", "c")}
@@ -45,12 +43,12 @@ def closed_form(zones: int, host: float = HOST, zone: float = ZONE) -> np.ndarra
     return found
 
 
-@cache
+@shared
 def states(file: str, variant: str) -> States:
     return sim.failure_states(sim.load(FOLDER / f"{file}.yaml", SHORT_RUNS), variant)
 
 
-@cache
+@shared
 def weighted(file: str, variant: str) -> WeightedStates:
     return sim.weigh(states(file, variant), replications=3)
 

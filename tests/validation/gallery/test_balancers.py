@@ -9,8 +9,6 @@ import pytest
 
 from tests.validation.gallery.gallery import latency_s, longer_s, results, utilization
 
-pytestmark = pytest.mark.slow
-
 SHORTER = ("run.duration=1min", "run.warmup=10s")
 WORST_FIRST = ("random", "round_robin", "weighted_round_robin", "power_of_two", "least_outstanding")
 

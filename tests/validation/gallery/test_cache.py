@@ -9,7 +9,6 @@ from tests.validation.gallery.gallery import results
 NAME = "questions/cache"
 
 
-@pytest.mark.slow
 def test_a_warm_cache_leaves_the_database_a_quarter() -> None:
     """Che's formula: 10,000 of 100,000 Zipf keys give 73.7 % hits."""
     for run in results(NAME, 2).of("cache"):
@@ -17,7 +16,6 @@ def test_a_warm_cache_leaves_the_database_a_quarter() -> None:
         assert calls.cached["hits"] / calls.cohort.offered == pytest.approx(0.737, abs=0.005)
 
 
-@pytest.mark.slow
 def test_redis_has_the_same_hit_ratio_as_an_in_process_cache() -> None:
     for run in results(NAME, 2).of("redis"):
         calls = run.scope("call", "shop.main → hot.get (db.main)")

@@ -13,7 +13,6 @@ def release(variant: str) -> ReleaseSummary:
     return found
 
 
-@pytest.mark.slow
 def test_canaries_get_a_share_until_two_checks_have_failed() -> None:
     """From 80 s to 140 s 20 requests a second; every tenth fails."""
     found = release("canary")

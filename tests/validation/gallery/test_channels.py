@@ -34,7 +34,6 @@ def test_the_numbers_of_the_scenario() -> None:
     assert [round(saturated(buffer)) for buffer in (0, 16)] == [326, 381]
 
 
-@pytest.mark.slow
 def test_without_a_buffer_the_stages_block_each_other() -> None:
     assert throughput("unbuffered") == pytest.approx(saturated(0), rel=0.02)
 

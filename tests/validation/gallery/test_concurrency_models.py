@@ -11,7 +11,6 @@ LOOKUP_S = 50.5e-3
 WORKERS, OFFERED_PER_S = 32, 700.0
 
 
-@pytest.mark.slow
 def test_a_thread_pool_obeys_littles_law_on_an_idle_machine() -> None:
     ran = results("concurrency-models", 4, *SHORTER)
     waiting = ran.estimates("threads", "waiting")

@@ -2,12 +2,9 @@
 
 from __future__ import annotations
 
-import pytest
-
 from tests.validation.gallery.gallery import results
 
 
-@pytest.mark.slow
 def test_an_autoscaler_saves_the_instances_of_the_night() -> None:
     """At 60 % of use the mean load takes 4 instances: 96 instance-hours, and more for whole instances and the wait of
     5 minutes until one is stopped."""

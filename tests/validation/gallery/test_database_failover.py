@@ -11,7 +11,6 @@ RATE_PER_S, CUT_S = 100.0, 240.0
 WAYS_S, WORK_S, FLUSH_S, ROUND_TRIP_S = 2 * 0.25e-3, 0.1e-3, 1e-3, 80e-3
 
 
-@pytest.mark.slow
 def test_a_partitioned_primary_loses_the_writes_it_accepts_until_it_steps_down() -> None:
     found = results("database-failover", 3)
     for run in found.of("asynchronous"):

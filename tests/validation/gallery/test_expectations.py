@@ -11,7 +11,6 @@ from tests.ui.cli.command import CachingRunner
 from tests.validation.gallery.gallery import FOLDER, NAMES
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", NAMES)
 def test_gallery_expectations_hold(name: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("DSIM_STORE", str(tmp_path))  # each interim analysis reuses the runs of the one before

@@ -6,8 +6,6 @@ import pytest
 
 from tests.validation.gallery.gallery import results
 
-pytestmark = pytest.mark.slow
-
 CALM = ("traffic.users.arrivals=poisson(20/s)", "failures.the registry restarts=null")
 
 

@@ -3,16 +3,13 @@ HotOS 2017)."""
 
 from __future__ import annotations
 
-from functools import cache
-
 import numpy as np
 import pytest
 
 from sim.experiment import Results
 from sim.experiment._verdicts.comparison import Comparison
+from tests.tiers.meter import shared
 from tests.validation.gallery.gallery import available, results
-
-pytestmark = pytest.mark.slow
 
 UNTIL = "run.duration=50s"
 GO_DEFAULT = "services.gateway.calls.store.transport=go-net-http@1.22"
@@ -26,7 +23,7 @@ def share(variant: str, from_s: float = 10.0, results: Results | None = None) ->
     return float(np.mean([available(run, "users", from_s) for run in (results or ran()).of(variant)]))
 
 
-@cache
+@shared
 def compared() -> Comparison:
     return ran().compare()
 

@@ -10,7 +10,6 @@ FIT = {"before": 16 * 885, "larger": 16 * 708, "finer_chunks": 16 * 851, "more_m
 """Pages × chunks of a page."""
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("variant", FIT)
 def test_the_hits_follow_from_the_chunks(variant: str) -> None:
     """Of 60,000 requests, within three standard deviations."""

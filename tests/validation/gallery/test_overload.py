@@ -11,7 +11,6 @@ MEASURING = ("aimd", "vegas", "gradient2", "envoy_adaptive")
 LIMITS = ("fixed", "token_bucket", "leaky_bucket", *MEASURING, "quick_codel", "folly_codel", "adaptive_lifo")
 
 
-@pytest.mark.one_in(2)
 @pytest.mark.parametrize("load", [1.6, 3.0])
 def test_goodput_stays_at_capacity_with_a_limit_and_collapses_without(load: float) -> None:
     """The buckets let 95 % of the capacity through; vegas and envoy_adaptive sometimes leave a worker without work."""

@@ -13,7 +13,6 @@ DEAD_S = (60.5, 69.0)
 """Requests of this time met the node dead, and had no time to see it return."""
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("variant, tries", [("monolith", 1), ("microservices", 4)])
 def test_a_quarter_of_the_first_tries_is_delayed(variant: str, tries: int) -> None:
     rows = results("quickstart", 4, *SHORTER).requests()
@@ -29,7 +28,6 @@ def test_the_calls_cost_some_milliseconds() -> None:
     assert longer.high < 6e-3
 
 
-@pytest.mark.slow
 def test_without_a_crash_only_the_calls_remain() -> None:
     ran = results("quickstart", 2, "failures=null", "run.duration=30s", "run.warmup=5s")
     assert all(ran.estimates(variant, "shoppers")["answered_share"].value > 0.9999 for variant in ran.variants)
@@ -37,7 +35,6 @@ def test_without_a_crash_only_the_calls_remain() -> None:
     assert 0 < longer.value < 10e-3
 
 
-@pytest.mark.slow
 def test_least_outstanding_callers_hardly_lose_a_request() -> None:
     ran = results("quickstart", 4, *SHORTER[:2], *BALANCED)
     assert all(ran.estimates(variant, "shoppers")["answered_share"].value > 0.999 for variant in ran.variants)

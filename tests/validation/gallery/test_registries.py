@@ -4,23 +4,21 @@ real systems. Means must agree within 5 %."""
 from __future__ import annotations
 
 import math
-from functools import cache
 
 import pandas as pd
 import pytest
 
 import sim
 from sim.experiment import Results
+from tests.tiers.meter import shared
 from tests.validation.gallery.gallery import FOLDER
-
-pytestmark = pytest.mark.slow
 
 WITHIN = 0.05
 VIEWS = 3
 """The instances of the shop, which call the cart."""
 
 
-@cache
+@shared
 def killed(
     variant: str, replications: int, every_s: float, dead_s: float, rounds: int = 1, step_s: float = 0.0
 ) -> Results:
@@ -124,7 +122,7 @@ def test_a_simultaneous_leader_crash_delays_detection_with_etcd() -> None:
     assert mean(results, "detect_s") == pytest.approx(election_s + 10.0 + 1.0 + 0.25, rel=WITHIN)
 
 
-@cache
+@shared
 def story() -> tuple[Results, pd.DataFrame]:
     """The scenario itself, and the deaths in it by variant and instance."""
     results = sim.run(sim.load(FOLDER / "registries.yaml"), replications=1)

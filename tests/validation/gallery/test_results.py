@@ -23,12 +23,8 @@ from benchmarks.gallery import (
 from sim.scenario.gallery import gallery_scenarios
 from tests.validation.gallery.gallery import loaded
 
-QUICK = ("quickstart",)
 
-
-@pytest.mark.parametrize(
-    "name", [pytest.param(n, marks=[] if n in QUICK else pytest.mark.slow) for n in gallery_scenarios()]
-)
+@pytest.mark.parametrize("name", gallery_scenarios())
 def test_a_run_gives_the_committed_results(name: str) -> None:
     printed, expected = compare(name), committed()[name]
     assert fingerprint(name, printed)["sha256"] == expected["sha256"], f"run: make results. It now prints:\n{printed}"
@@ -56,7 +52,6 @@ def test_every_scenario_has_one_topic_and_an_answer_of_two_sentences_with_known_
         assert set(FIGURE.findall(answer)) <= set(known), f"if it prints them, run: python -m benchmarks.gallery {name}"
 
 
-@pytest.mark.slow
 def test_the_manual_links_to_the_reports_that_were_built(tmp_path: Path) -> None:
     pytest.importorskip("mkdocs")
     from tools.site_gallery import gallery_markdown

@@ -7,8 +7,6 @@ import pytest
 from sim.experiment import Results
 from tests.validation.gallery.gallery import longer_s, mean_of, results
 
-pytestmark = pytest.mark.slow
-
 HOST_DEAD_S, ZONE_DEAD_S = (41.0, 69.0), (101.0, 129.0)
 """In these windows one of six hosts was dead, and two."""
 

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import pytest
-
 from tests.validation.gallery.gallery import available, results
 
 SHORTER = ("run.duration=110s", "run.warmup=10s", "run.drain=1s")
@@ -23,7 +21,6 @@ def test_with_four_tries_recovery_is_a_matter_of_chance() -> None:
     assert 0 < sum(share < DOWN for share in shares) < len(shares)
 
 
-@pytest.mark.slow
 def test_under_more_load_two_tries_suffice_for_a_storm() -> None:
     more = "traffic.users.arrivals.spike.base=220/s"
     assert min(late("two_tries", more)) < DOWN

@@ -14,7 +14,6 @@ BEHIND_S = math.sqrt(math.pi * DELAY_S / (2.0 * CLICKS_PER_S))
 """By how much the newest click that has arrived is older than now, on average (the mean of a Rayleigh law)."""
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("variant, grace_s", [("no-grace", 0.0), ("grace-4s", 4.0)])
 def test_how_many_are_late_and_how_old_results_are(variant: str, grace_s: float) -> None:
     waited_s = grace_s + BEHIND_S + WATERMARK_S / 2.0

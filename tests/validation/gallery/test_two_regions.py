@@ -21,7 +21,6 @@ def errors_s(run: Run) -> list[float]:
     return [failed[name] / rate for name, rate in PER_S.items()]
 
 
-@pytest.mark.slow
 def test_users_see_errors_until_the_checks_have_failed_and_their_answers_have_expired() -> None:
     """On average half a time to live after the checks; ten resolvers a region: standard error 30 s / √120 = 2.7 s."""
     for run in runs("both_active"):
@@ -31,7 +30,6 @@ def test_users_see_errors_until_the_checks_have_failed_and_their_answers_have_ex
         assert available(run, "users", DIES_S + CHECKED_S[1] + TTL_S + 3.0) > 0.999
 
 
-@pytest.mark.slow
 def test_purchases_fail_everywhere_until_the_replica_is_the_primary() -> None:
     """Patroni's lock expires after 20 to 30 s, and clients' checks take 3 to 6 s more; 16 purchases a second."""
     for run in runs("both_active"):

@@ -22,7 +22,6 @@ def name_of(first: int) -> str:
     return f"part{SEEDS.index(first) * PARTS // len(SEEDS) + 1}-{first}"
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("first", SEEDS[::SEEDS_PER_PROCESS], ids=name_of)
 def test_many_ordinary_systems_pass_with_bounds_checking(first: int) -> None:
     environment = os.environ | {"NUMBA_BOUNDSCHECK": "1", "PYTHONPATH": str(ROOT)}

@@ -98,14 +98,12 @@ def test_a_plot_omits_a_p99_that_only_the_fast_runs_have():
     assert np.isnan(p99_s[5]) and (p50_s <= p99_s).sum() == 19
 
 
-@pytest.mark.one_in(4)
 @pytest.mark.parametrize("arrivals", BACKGROUNDS)
 def test_traffic_that_a_fault_cannot_reach_has_no_recovery_and_no_effect(arrivals):
     results = run(UNRELATED_FAULT, f"traffic.drivers.arrivals={arrivals}")
     assert (recovery_s(results), effects(results)) == (0.0, ())
 
 
-@pytest.mark.slow
 def test_the_recovery_ends_with_the_last_request_that_the_fault_delays():
     """The measure has a resolution of one window, and ignores a single abnormal one."""
     rng, compared = np.random.default_rng(2), 0
@@ -124,7 +122,6 @@ def test_the_recovery_ends_with_the_last_request_that_the_fault_delays():
     assert compared == 12
 
 
-@pytest.mark.slow
 def test_users_whom_an_outage_has_synchronized_recover_but_those_who_hang_do_not():
     assert (
         recovery_s(run(UNRELATED_FAULT.replace("crash: other-1", "pause: location"), "services.location.cpu=0.1ms"))
@@ -148,7 +145,6 @@ def retried_calls(arrivals, attempts, for_s):
     )
 
 
-@pytest.mark.slow
 def test_an_effect_is_the_load_that_the_fault_adds():
     """The rates have the Poisson noise of up to 450 drivers a second, and the duration that of the moving average."""
     rng, compared = np.random.default_rng(3), 0
@@ -161,7 +157,6 @@ def test_an_effect_is_the_load_that_the_fault_adds():
     assert compared == 10
 
 
-@pytest.mark.slow
 def test_clear_cases_need_no_fault_free_run(monkeypatch):
     monkeypatch.setattr(FaultFreeRun, "windows", property(lambda _: pytest.fail("simulated again")))
     assert effects(retried_calls("poisson(10/s)", 2, 10))
@@ -174,7 +169,6 @@ def test_saved_results_keep_the_fault_free_run(tmp_path):
     assert (recovery_s(loaded), effects(loaded)) == (0.0, ())
 
 
-@pytest.mark.slow
 def test_a_state_is_as_available_as_a_direct_run_of_it():
     """The failover takes 50 s, give or take a lease period of 10 s, which is a third of 10 / 600 of the requests."""
     states = sim.failure_states(sim.load_text(NODE_FAILURES, "test"), years=20, replications=3)
@@ -183,7 +177,6 @@ def test_a_state_is_as_available_as_a_direct_run_of_it():
     assert sim.weigh(states).runs[1].availability["users"].value == pytest.approx(direct.value, abs=10 / 600 / 3)
 
 
-@pytest.mark.slow
 def test_weighted_states_lose_as_many_requests_as_a_direct_run():
     """Failovers, boots, outages of random length, and a service that runs on only one of the nodes."""
     rng, compared = np.random.default_rng(4), 0

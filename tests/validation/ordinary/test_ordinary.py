@@ -14,7 +14,6 @@ from tests.validation.ordinary.truths import lost_commits, lost_messages, troubl
 SEEDS = 100
 
 
-@pytest.mark.one_in(9)
 @pytest.mark.parametrize("seed", range(1, SEEDS + 1, 4))
 def test_an_ordinary_system_gets_a_true_answer_at_a_low_load(seed: int) -> None:
     tree = system(seed)
@@ -23,7 +22,6 @@ def test_an_ordinary_system_gets_a_true_answer_at_a_low_load(seed: int) -> None:
     assert not found, f"{found}\n{text_of(shrink(tree))}"
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(1, SEEDS + 1))
 def test_an_ordinary_system_gets_a_true_answer(seed: int) -> None:
     tree = system(seed)

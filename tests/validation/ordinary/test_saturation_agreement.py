@@ -41,7 +41,7 @@ def analysable_system(seed: int) -> sim.Scenario:
     return sim.load_text(text_of(tree), "system.yaml")
 
 
-@pytest.mark.parametrize("seeds", [range(1, 4), pytest.param(range(4, 101), marks=pytest.mark.slow)], ids=str)
+@pytest.mark.parametrize("seeds", [range(1, 4), range(4, 101)], ids=str)
 def test_run_and_explain_agree_on_the_saturation_load(seeds: range) -> None:
     compared, disagreements = 0, []
     for seed in seeds:

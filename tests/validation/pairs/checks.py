@@ -30,6 +30,7 @@ from sim.scenario.diagnostics import scenario_notes
 from sim.scenario.notes import Note
 from sim.systems.failures import FAULT_FORMS
 from sim.systems.scaling import Autoscaling
+from tests.tiers.meter import shared
 from tests.validation.pairs.covering import recorded_rows
 from tests.validation.pairs.features import (
     FRAGMENTS,
@@ -181,7 +182,7 @@ def check_neutral(row: Row) -> bool:
     return False
 
 
-@cache
+@shared
 def observed(row: Row, duration: str, load: str) -> int:
     """Return a hash of the measurements of a system, and of the business effects that it recorded."""
     run = run_tree(tree_of(row), duration, load)

@@ -88,13 +88,11 @@ def test_one_combination_of_each_listed_error_is_refused():
     assert [checks.refusal(row) for row in examples.values()] == list(examples), RENEW
 
 
-@pytest.mark.slow
 def test_every_listed_combination_is_refused_but_no_feature_alone():
     assert {row: checks.refusal(row) for row in REFUSED} == REFUSED, RENEW
     assert all(is_allowed([feature], REFUSED) for feature in FEATURES)
 
 
-@pytest.mark.slow
 def test_every_other_pair_is_in_a_row_and_every_eighth_row_loads():
     covered = {Row(pair) for row in rows() for pair in combinations(row, 2)}
     assert len(covered) > 20_000
@@ -102,36 +100,30 @@ def test_every_other_pair_is_in_a_row_and_every_eighth_row_loads():
     assert not set(map(checks.refusal, rows()[::8])) - {None}, RENEW
 
 
-@pytest.mark.slow
 def test_every_feature_alone_has_an_effect():
     assert not lost_features("", FEATURES)
 
 
-@pytest.mark.slow
 def test_the_first_rows_conserve_requests_and_heal():
     check_each(checks.check_row, rows()[:8])
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("part", range(PARTS))
 def test_all_rows_conserve_requests_and_heal(part):
     check_each(checks.check_row, rows()[part::PARTS])
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("part", range(PARTS))
 def test_all_notes_of_every_fourth_row_are_true(part):
     check_each(checks.check_notes, rows()[::4][part::PARTS])
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("part", range(8))
 def test_all_features_ignore_neutral_ones(part):
     is_complete = check_each(checks.check_neutral, [Row([feature]) for feature in FEATURES[part::8]])
     assert sum(is_complete) > len(is_complete) / 2
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("part", range(4))
 @pytest.mark.parametrize("context", CONTEXTS)
 def test_all_features_keep_their_effect(context, part):

@@ -10,7 +10,6 @@ the other two take 75 ms longer.
 
 from __future__ import annotations
 
-from functools import cache
 from typing import NamedTuple
 
 import numpy as np
@@ -21,8 +20,8 @@ import sim
 from sim.engine import Simulation
 from sim.engine.observed.traces import Tracing
 from tests.systems.stores.test_stale_reads import counts_of
+from tests.tiers.meter import shared
 
-pytestmark = pytest.mark.slow
 REQUESTS, SIGNIFICANCE, WAN_MS = 6000, 1e-4, 75
 
 
@@ -73,7 +72,7 @@ PUBLISHED = {
 every_row = pytest.mark.parametrize("row", PUBLISHED, ids=str)
 
 
-@cache
+@shared
 def wars_samples(name: str, reads: int, writes: int) -> tuple[np.ndarray, ...]:
     """Return samples of the read latency, the write latency, and the wait that makes the read fresh, in ms."""
     random, size = np.random.default_rng(1), (1_000_000, 3)

@@ -493,19 +493,16 @@ def test_5_5_requests_are_idempotent() -> None:
 # --- figure 16 -------------------------------------------------------------------------------------------------------
 
 
-@pytest.mark.slow
 def test_figure_16_without_randomness_no_leader_for_ten_seconds() -> None:
     assert np.all(downtimes_ms((150, 150), trials=20, seed=1) >= 10_000)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("timeout_ms, statistic, paper_ms", [((150, 155), np.median, 287), ((12, 24), np.mean, 35)])
 def test_figure_16_the_typical_time_to_replace_a_leader(timeout_ms, statistic, paper_ms) -> None:
     """1000 crashes each; how a broadcast's 15 ms are split is said in `raft_election_times`."""
     assert statistic(downtimes_ms(timeout_ms, trials=1000, seed=1)) == pytest.approx(paper_ms, rel=0.30)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("timeout_ms, paper_ms", [((150, 200), 513), ((12, 24), 152)])
 def test_figure_16_the_longest_of_a_thousand(timeout_ms, paper_ms) -> None:
     """The paper's is one draw of a maximum; ours is the median of seven."""
@@ -513,7 +510,6 @@ def test_figure_16_the_longest_of_a_thousand(timeout_ms, paper_ms) -> None:
     assert np.median(longest_ms) == pytest.approx(paper_ms, rel=0.30)
 
 
-@pytest.mark.slow
 def test_figure_16_the_least_downtime_is_half_the_shortest_timeout() -> None:
     least_ms = downtimes_ms((150, 200), trials=1000, seed=1).min()
     assert 75 < least_ms < 75 + 25

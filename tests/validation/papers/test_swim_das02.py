@@ -68,7 +68,6 @@ def test_round_robin_probes_each_member_within_2n_minus_1_periods(others: int):
 # §3.1, §5: the message load
 
 
-@pytest.mark.one_in(4)
 @pytest.mark.parametrize("size", [10, 40, 160, 640])
 def test_the_load_of_a_member_does_not_depend_on_the_size_of_the_group(size: int):
     """One ping and one acknowledgement a member and period."""
@@ -93,7 +92,6 @@ def last_to_hear_s(size: int, seed: int, loss: float = 0.0, config: SwimConfig =
     return heard[-1] - 0.3
 
 
-@pytest.mark.slow
 def test_dissemination_takes_a_time_of_the_order_of_log_n():
     """§4.1: an update reaches the group with high probability within λ·log n rounds."""
     sizes = [10, 30, 100, 300, 1000]
@@ -114,7 +112,6 @@ TIRELESS = replace(CALM, retransmit_mult=50)
 """Serf's formula lets those who know gossip on for ever; under loss memberlist's limit matters (see below)."""
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("size, healthy_s, lossy_s", SERF_TABLE)
 def test_dissemination_is_no_slower_than_serf_says(size: int, healthy_s: float, lossy_s: float):
     runs = 2 if size == 1000 else 10
@@ -133,7 +130,6 @@ def test_push_pull_delivers_what_the_retransmit_limit_drops():
     assert len(group.times("m0", "left")) == 30
 
 
-@pytest.mark.slow
 def test_dissemination_among_ten_thousand():
     assert last_to_hear_s(10_000, 1) <= 2.6
     assert last_to_hear_s(10_000, 1, loss=0.3, config=TIRELESS) <= 3.6
@@ -285,7 +281,6 @@ def no_resurrections(member: type[Member], seed: int) -> Group:
     return group
 
 
-@pytest.mark.one_in(4)
 @pytest.mark.parametrize("seed", range(4))
 def test_a_dead_incarnation_never_comes_back(seed: int):
     group = no_resurrections(Member, seed)
@@ -353,7 +348,6 @@ def with_beliefs(mutant: type[MembershipTable]) -> type[Member]:
     return type(f"Member{mutant.__name__}", (Member,), {"beliefs_class": mutant})
 
 
-@pytest.mark.slow
 def test_swim_mutants_are_caught():
     with pytest.raises(AssertionError):
         no_resurrections(with_beliefs(ForgivesTheDead), 0)

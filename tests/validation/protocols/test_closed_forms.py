@@ -85,7 +85,6 @@ def test_flooding_sends_twice_the_links_less_those_of_a_tree(columns, links):
     assert (row.messages_per_operation, row.lost_updates) == (2 * links - 25 + 1, 0)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("members", [2, 5])
 def test_the_capacity_of_a_leader_follows_from_its_messages(members):
     """The primary receives each read, and its share of the clients' requests."""

@@ -15,8 +15,6 @@ from sim.ui.page._inside import LogWindow, event_log_json
 from tests.validation.protocols import event_rules as rules
 from tests.validation.swarm.rest import resting
 
-pytestmark = pytest.mark.slow
-
 COMMON = """
 run: {duration: 30s, warmup: 0s, replications: 1}
 nodes: {app: {count: 3, zones: [a, b, c]}, data: {count: 3, zones: [a, b, c]}}

@@ -15,7 +15,6 @@ def stored_s(name, *case):
     return table.groupby(["fault", "length_s"])["recovery_s"].mean()[case]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("case", list(product(FAULTS, LENGTHS_S)), ids=str)
 def test_the_forecast_and_the_simulation_match_the_measurement(case):
     measured_s = pytest.approx(stored_s("cluster-outage", *case), rel=0.25, abs=2.0)

@@ -19,7 +19,7 @@ def measured(file: Path) -> dict[str, Any]:
 
 @pytest.mark.parametrize(
     "script",
-    [measure_nginx_cache, pytest.param(measure_postgres_locks, marks=pytest.mark.slow)],
+    [measure_nginx_cache, measure_postgres_locks],
     ids=["nginx", "locks"],
 )
 def test_the_simulation_agrees_with_the_measurement(script: Any) -> None:
@@ -29,7 +29,6 @@ def test_the_simulation_agrees_with_the_measurement(script: Any) -> None:
         assert simulated[variant] == pytest.approx(figures, rel=TOLERANCE), variant
 
 
-@pytest.mark.slow
 def test_the_share_of_stale_reads_agrees_with_the_measurement() -> None:
     real = {name: found["stale_share"] for name, found in measured(measure_postgres_stale_reads.DATA).items()}
     assert measure_postgres_stale_reads.forecast() == pytest.approx(real, rel=TOLERANCE)

@@ -9,8 +9,6 @@ import pytest
 
 from tests.validation.real import measure_duplicates, measure_etcd_reads
 
-pytestmark = pytest.mark.slow
-
 
 @pytest.mark.parametrize("variant", measure_duplicates.IS_NEW)
 def test_duplicates_are_within_15_percent(variant: str) -> None:

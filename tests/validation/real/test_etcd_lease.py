@@ -54,7 +54,6 @@ def predicts(simulated: np.ndarray) -> bool:
     return bool(abs(simulated.mean() - MEAN_S) < half)
 
 
-@pytest.mark.slow
 def test_a_lease_ends_as_measured() -> None:
     simulated = np.concatenate([waits_s(seed) for seed in range(1, RUNS + 1)])
     assert predicts(simulated)

@@ -34,7 +34,6 @@ def simulated(case: str) -> tuple[float, float]:
     return sum(run.scope("source", "users").unsuccessful_count for run in runs) / 8, sum(map(lost_writes, runs)) / 8
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("case", CASES)
 def test_failed_and_lost_writes_match_the_measurement(case: str) -> None:
     """Within 15 %; where hardly any do, within three writes."""

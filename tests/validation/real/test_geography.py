@@ -19,6 +19,5 @@ def test_the_forecast_that_was_written_first_holds() -> None:
     assert_within_a_tenth(json.loads(FORECAST.read_text()))
 
 
-@pytest.mark.slow
 def test_the_simulation_agrees_with_the_measurement() -> None:
     assert_within_a_tenth(forecast())

@@ -73,7 +73,6 @@ def test_replay(policy: str) -> None:
     assert values_ms[3] == pytest.approx(real.quantile(0.99), rel=0.05)
 
 
-@pytest.mark.slow
 def test_leastconn_request_by_request(tmp_path: Path) -> None:
     """With the proxy's rule for ties the latencies correlate; if ties are broken at random, less so."""
     real = measured("leastconn")["latency_ms"].astype(float)
@@ -112,7 +111,6 @@ def test_round_robin_exactly(tmp_path: Path) -> None:
     assert np.abs(simulated["intended_s"] + simulated["latency_s"] - departures).max() < 1e-9
 
 
-@pytest.mark.one_in(2)
 @pytest.mark.parametrize("policy", POLICIES)
 def test_without_the_proxy_and_with_the_drawn_services(policy: str) -> None:
     """What the model owes to its inputs: 0.7 ms to the proxy's overhead, about as much to the sleeps' overshoot.

@@ -69,7 +69,6 @@ def predicts(simulated: np.ndarray, measured_mean: float) -> bool:
     return abs(simulated.mean() - measured_mean) < half
 
 
-@pytest.mark.slow
 def test_detection_of_a_killed_process_matches_the_measurement() -> None:
     model = model_of("connecting", Crash, 12.0)
     out, back = out_and_back_s(model, simulate(model))
@@ -79,7 +78,6 @@ def test_detection_of_a_killed_process_matches_the_measurement() -> None:
     assert 2.0 < back.min() < 2.1 and 3.9 < back.max() < 4.02
 
 
-@pytest.mark.slow
 def test_detection_of_a_stopped_process_matches_the_measurement() -> None:
     """Each probe lasts its timeout, which is the interval, and the next begins an interval later."""
     model = model_of("asking", Pause, 14.0)
@@ -87,7 +85,6 @@ def test_detection_of_a_stopped_process_matches_the_measurement() -> None:
     assert predicts(out, 11.1)
 
 
-@pytest.mark.slow
 def test_recovery_of_a_resumed_process_matches_the_measurement() -> None:
     """A probe that waits when the process goes on is answered at once, and the second comes an interval later: 2.0 s;
     measured were 1.96 s. From 14 s after the stop on, whatever the phase, the fourth probe waits."""
@@ -103,7 +100,6 @@ def test_a_connection_does_not_notice_a_stopped_process() -> None:
     assert not (simulate(model).control["component"] == health_watch.NAME).any()
 
 
-@pytest.mark.one_in(2)
 @pytest.mark.parametrize("key", ["fall", "rise"])
 def test_one_probe_fewer_does_not_fit(key: str) -> None:
     """Mutants: each count decides one of the two times."""
@@ -117,7 +113,6 @@ def test_one_probe_fewer_does_not_fit(key: str) -> None:
     assert (predicts(out, 4.96), predicts(back, 2.95)) == (key != "fall", key != "rise")
 
 
-@pytest.mark.slow
 def test_probes_at_a_fixed_rate_do_not_fit(monkeypatch: pytest.MonkeyPatch) -> None:
     """A mutant: were a probe that timed out followed at once by the next, silence would be noticed after about 7 s."""
     monkeypatch.setattr(probing.BalancerHealthChecker, "_next_delay_s", lambda self, server: 0.2)
@@ -140,7 +135,6 @@ def between_kill_and_ejection(variant: str, folder: Path) -> tuple[pd.DataFrame,
     return rows[struck], rows[since_s > 20.0]
 
 
-@pytest.mark.slow
 def test_without_retries_every_fourth_request_fails(tmp_path: Path) -> None:
     """Measured: 276 of 1261, 22 %. The rules give a quarter of those between the kill and the ejection; an eighth of
     those counted there will have come before or after. While all is well the mean latency is the measured 72 ms."""
@@ -150,7 +144,6 @@ def test_without_retries_every_fourth_request_fails(tmp_path: Path) -> None:
     assert 1e3 * well["latency_s"].mean() == pytest.approx(72.0, abs=2.0)
 
 
-@pytest.mark.slow
 def test_with_retries_no_request_fails(tmp_path: Path) -> None:
     """Measured: none of 1339, which take longer, since three serve what four did."""
     struck, well = between_kill_and_ejection("retries", tmp_path)

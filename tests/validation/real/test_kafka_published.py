@@ -17,6 +17,7 @@ import pytest
 from sim.engine import Run, simulate
 from sim.engine.measures.lost_writes import lost_writes
 from sim.scenario import load_text
+from tests.tiers.meter import shared
 
 ROWS = json.loads((Path(__file__).parent / "data" / "kafka_published.json").read_text())["rows"]
 PUBLISHED: dict[str, float] = {name: fmean(row["values"]) for name, row in ROWS.items()}
@@ -141,7 +142,7 @@ def first_join_s() -> float:
     return lab("constant(1/s)", duration="9s", topic="", faults=fault).logged("rebalanced")[-1].time_s - 2.0
 
 
-@cache
+@shared
 def killed(node: int, session: str = "9s") -> tuple[float, float, float]:
     """The longest write, the seconds until there is a new leader, and lost writes. Controller 1 is the active one."""
     fault = f"x: {{at: 2s, crash: [log-{node}, log-controller-{node}]}}"
@@ -206,7 +207,6 @@ MISSES: dict[str, Callable[[], float]] = {
 }
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("row", HITS)
 def test_published_kafka_figures_match_within_15_percent(row: str) -> None:
     assert HITS[row]() == pytest.approx(PUBLISHED[row], rel=0.15)

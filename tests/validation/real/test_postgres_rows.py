@@ -18,7 +18,6 @@ from sim.data import DatabaseError
 from tests.systems.data.programs import simulated
 from tests.validation.real.servers import postgres_server
 
-pytestmark = pytest.mark.slow
 SCHEDULES = int(os.environ.get("DSIM_SEQUENCES", "50"))
 SETUP = [(0, "insert into test (id, value) values (1, 10)"), (0, "insert into test (id, value) values (2, 20)")]
 FORMS = (

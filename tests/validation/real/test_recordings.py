@@ -16,8 +16,6 @@ STEADY = [name for name in SYSTEMS if name != "node-first"]
 """That system's CPU time for a request halved after the recording; docs/reference/accuracy.md lists it as a miss."""
 
 
-@pytest.mark.slow
-@pytest.mark.one_in(3)
 @pytest.mark.parametrize("name", DJANGO)
 def test_django_with_all_its_files(name: str) -> None:
     system = SYSTEMS[name]
@@ -44,15 +42,12 @@ def test_forked_workers_are_one_instance_behind_the_proxy() -> None:
     ]
 
 
-@pytest.mark.slow
-@pytest.mark.one_in(2)
 @pytest.mark.parametrize("folder", [WORKERS, SAMPLED], ids=["complete", "sampled"])
 def test_django_with_one_worker(folder) -> None:
     changed = fit(folder, "all files").changed({"services.web.concurrency.threads.workers": "1"})
     assert saturation_range(changed).value == pytest.approx(25.8, rel=0.15)
 
 
-@pytest.mark.slow
 def test_a_python_process_gains_nothing_from_more_cores() -> None:
     found = fit(THREADS, "all files")
     changed = found.changed({"services.web.cores": "{limit: 4}"})
@@ -65,7 +60,6 @@ def test_counters_beat_the_estimates_of_a_sample() -> None:
     assert rates["get_search"] == pytest.approx(170 / 120, rel=0.02)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("attempts", [1, 2])
 def test_the_spike_recovers_without_a_retry_and_collapses_with_it(attempts: int) -> None:
     found = fit(WORKERS, "all files")
@@ -86,14 +80,12 @@ def test_the_spike_recovers_without_a_retry_and_collapses_with_it(attempts: int)
     assert failed == pytest.approx({1: 0.34, 2: 0.81}[attempts], abs=0.15)
 
 
-@pytest.mark.slow
 def test_sampled_traces_alone_give_a_range_and_what_would_narrow_it() -> None:
     saturation = fit(SAMPLED, "traces").saturation
     assert saturation.low < 35 < saturation.high and saturation.value < 45
     assert "whether web is CPU-bound" in saturation.sentence and "to narrow this" in saturation.sentence
 
 
-@pytest.mark.slow
 def test_a_load_test_narrows_the_range_of_sampled_traces() -> None:
     found = sim.fit(SAMPLED / "traces.jsonl.zst", DATA.parents[2] / "importers/loadtests/data/django-wrk.txt")
     assert found.saturation.value == pytest.approx(35, rel=0.1) and found.saturation.high < 2.0 * found.saturation.low
@@ -104,7 +96,6 @@ def test_a_load_test_narrows_the_range_of_sampled_traces() -> None:
     )
 
 
-@pytest.mark.one_in(4)
 @pytest.mark.parametrize("name", [name for name in STEADY if "sampled" not in name])
 def test_complete_traces_alone_give_the_capacity(name: str) -> None:
     system = SYSTEMS[name]
@@ -113,8 +104,6 @@ def test_complete_traces_alone_give_the_capacity(name: str) -> None:
     assert saturation.low < system.capacity_per_s < saturation.high
 
 
-@pytest.mark.slow
-@pytest.mark.one_in(2)
 @pytest.mark.parametrize("name", ["database", "shared-host"])
 def test_other_systems_with_all_their_files(name: str) -> None:
     system = SYSTEMS[name]
@@ -124,7 +113,6 @@ def test_other_systems_with_all_their_files(name: str) -> None:
     assert 0.5 < latencies_ms(found, system.busy.per_s)[1] / system.busy.p99_ms < 2.0
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name, cpu_ms", [("node-first", 24.26), ("node-second", 14.81)])
 def test_the_traces_of_an_event_loop_give_the_cpu_time_that_it_used_meanwhile(name: str, cpu_ms: float) -> None:
     found = fit(SYSTEMS[name].folder, "traces")
@@ -134,12 +122,10 @@ def test_the_traces_of_an_event_loop_give_the_cpu_time_that_it_used_meanwhile(na
     assert not any(row.difference for row in found.agreements)
 
 
-@pytest.mark.slow
 def test_metrics_that_do_not_relate_their_services_get_a_warning() -> None:
     assert "share a machine" in " ".join(fit(SYSTEMS["shared-host"].folder, "metrics").warnings)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", STEADY)
 def test_the_range_contains_the_capacity_whatever_the_input(name: str) -> None:
     system = SYSTEMS[name]

@@ -16,7 +16,6 @@ MEASURED = pd.read_csv(FOLDER / "data/redis.csv", keep_default_na=False).to_dict
 RUN_S, VALUE_BYTES = 60, 500
 
 
-@pytest.mark.one_in(3)
 @pytest.mark.parametrize("case", MEASURED, ids=lambda case: "{version}-{megabytes}MB-{ttl}-{evict}".format(**case))
 def test_hit_ratio_and_number_of_keys(case: dict[str, Any]) -> None:
     """Hits within half a point. The keys show that entries take as much memory as there, and go when they expire."""

@@ -17,7 +17,6 @@ from sim.systems.stores.redis._data.strings import ACCESS
 from tests.systems.data.programs import simulated
 from tests.validation.real.servers import redis_server
 
-pytestmark = pytest.mark.slow
 SEQUENCES, LENGTH = int(os.environ.get("DSIM_SEQUENCES", "100")), 40
 VALUES = "a", "b", "", "é", 1, -3, "07", 2.5, 2**63 - 1
 SET_COMMANDS = "sadd", "srem", "smembers", "sismember", "scard", "sinter", "sunion", "sdiff"

@@ -77,7 +77,6 @@ def test_throughput_differs_without_waiting_for_the_replica() -> None:
     assert per_s(LOADS["wait"].partition(", wait")[0], 1) > 10 * MEASURED["wait"]["1"]
 
 
-@pytest.mark.slow
 def test_the_backlog_after_a_burst() -> None:
     """Redis answers all that it has read in one turn of its loop together, so up to twice as late."""
     found, real = burst(SLOW), MEASURED["burst"]
@@ -86,19 +85,16 @@ def test_the_backlog_after_a_burst() -> None:
     assert 0.4 * real["mean_s"] < found["mean_s"] < real["mean_s"]
 
 
-@pytest.mark.slow
 def test_a_partition_has_a_bimodal_outcome() -> None:
     """The news of the failover is sent again just before the cut ends, and then 6.4 s later; or just after."""
     found, real = lost_by_cut("heard"), really_lost("heard")
     assert (min(found), max(found)) == pytest.approx((min(real), max(real)), rel=0.05)
 
 
-@pytest.mark.slow
 def test_min_replicas_to_write_ends_the_loss() -> None:
     assert fmean(lost_by_cut("min_replicas")) == pytest.approx(fmean(really_lost("min_replicas")), rel=0.15)
 
 
-@pytest.mark.slow
 def test_a_silent_partition_loses_writes_for_ten_more_seconds() -> None:
     """Here a sentinel's new connection is tried again as data is, not as a SYN: one gap of 6.4 s later at most."""
     assert 0 < fmean(lost_by_cut("unheard")) - fmean(really_lost("unheard")) < 640

@@ -56,12 +56,10 @@ def missed(runs: int = RUNS) -> list[str]:
     return found
 
 
-@pytest.mark.slow
 def test_failover_timing_matches_the_measurement() -> None:
     assert missed() == []
 
 
-@pytest.mark.slow
 def test_failover_timing_matches_the_measurement_with_narrower_intervals() -> None:
     assert missed(200) == []
 
@@ -78,7 +76,6 @@ def test_mutant_without_a_ping_at_once(monkeypatch: pytest.MonkeyPatch) -> None:
     assert "subjectively_down" in missed(5)
 
 
-@pytest.mark.slow
 def test_mutant_whose_sentinels_are_in_step(monkeypatch: pytest.MonkeyPatch) -> None:
     """Ten runs a second, and all at once: votes are split, which is why the timer is random."""
     draw = sentinel.Sentinel.uniform

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from functools import cache
 from pathlib import Path
 
 import pytest
@@ -10,6 +9,7 @@ import pytest
 import sim
 from sim.answer import answer
 from sim.importers.fitting.fit import Fit
+from tests.tiers.meter import shared
 
 MEASURED_MS = {
     "as recorded": ({}, (98.5, 85.2, 313.7), (199.2, 182.3, 499.7)),
@@ -30,7 +30,7 @@ AS_IT_RAN = {
 }
 
 
-@cache
+@shared
 def shop() -> Fit:
     return sim.fit(Path(__file__).parents[3] / "scenarios" / "traces" / "shop.jsonl.zst")
 
@@ -47,7 +47,6 @@ def test_the_threads_of_stock_are_the_limit_long_before_the_cpu_of_front() -> No
     )
 
 
-@pytest.mark.one_in(3)
 @pytest.mark.parametrize("case", MEASURED_MS)
 def test_latencies_are_predicted(case: str) -> None:
     changes, *measured = MEASURED_MS[case]
@@ -60,7 +59,6 @@ def test_latencies_are_predicted(case: str) -> None:
         assert foretold[:2] == pytest.approx(real[:2], rel=0.10) and foretold[2] == pytest.approx(real[2], rel=0.15)
 
 
-@pytest.mark.slow
 def test_the_shop_may_collapse_at_triple_load_and_disabling_retries_fixes_that() -> None:
     """Of six real runs at 56 and 60 requests a second, two never came back."""
 

@@ -8,8 +8,6 @@ from sim.importers.loadtests.stage import Stage
 from tests.validation.real.third_party.rig import CLOSED_S, USERS
 from tests.validation.real.third_party.scores import DATA, MEASURED, scores
 
-pytestmark = pytest.mark.slow
-
 
 @pytest.mark.parametrize("name", MEASURED)
 def test_every_range_that_held_at_first_sight_still_holds(name: str) -> None:

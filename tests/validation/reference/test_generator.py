@@ -3,17 +3,16 @@
 from __future__ import annotations
 
 from collections import Counter
-from functools import cache
 
 import pytest
 
 from sim.model import Model
+from tests.tiers.meter import shared
 from tests.validation.reference.accounts import Report, assert_conserved
 from tests.validation.reference.generate import SEEDS, TIES_SEEDS, random_model
 from tests.validation.reference.model import report, simulate
 from tests.validation.reference.mutants import MUTANTS, TIE_MUTANTS
 
-pytestmark = pytest.mark.slow
 HAPPENINGS = """
 step Cpu, step Io, step Call, step Parallel, step Choose, step Repeat, step Fail, service calls itself
 pick by round_robin, pick by random, pick by least_outstanding, pick by power_of_two, pick by weighted_round_robin
@@ -35,7 +34,7 @@ row ok, row error, row timeout, row refused, row reset, row shed, row unavailabl
 """What must occur, each in at least three models."""
 
 
-@cache
+@shared
 def told(seed: int, ties: bool = False) -> tuple[Model, Report]:
     model = random_model(seed, ties)
     return model, report(model)

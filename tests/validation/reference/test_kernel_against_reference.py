@@ -33,19 +33,16 @@ def agree(seed: int, ties: bool, hedges: bool = False) -> None:
         pytest.fail("\n  ".join(lines), pytrace=False)
 
 
-@pytest.mark.one_in(3)
 @pytest.mark.parametrize("seed", SEEDS)
 def test_the_engine_agrees_with_the_reference(seed: int) -> None:
     agree(seed, ties=False)
 
 
-@pytest.mark.one_in(2)
 @pytest.mark.parametrize("seed", TIES_SEEDS)
 def test_the_engine_keeps_the_order_of_equal_times(seed: int) -> None:
     agree(seed, ties=True)
 
 
-@pytest.mark.one_in(6)
 @pytest.mark.parametrize("seed", HEDGED_SEEDS)
 @pytest.mark.parametrize("ties", [False, True])
 def test_the_engine_agrees_about_hedged_calls(seed: int, ties: bool) -> None:
@@ -58,7 +55,6 @@ def test_the_engine_agrees_about_slowdowns(seed: int) -> None:
     assert differences(model, simulate(model), kernel_rows(model)) == []
 
 
-@pytest.mark.one_in(6)
 @pytest.mark.parametrize("seed", range(16))
 @pytest.mark.parametrize("ties", [False, True])
 def test_the_engine_agrees_about_event_loops_with_a_limit(seed: int, ties: bool) -> None:

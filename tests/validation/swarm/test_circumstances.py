@@ -15,7 +15,6 @@ def check(command: str, circumstance: str, folder: Path) -> None:
     assert not wrong(attempt(command, circumstance, folder))
 
 
-@pytest.mark.one_in(3)
 @pytest.mark.parametrize(
     "command, circumstance",
     [
@@ -30,13 +29,11 @@ def test_some_commands_handle_a_restricted_machine(command: str, circumstance: s
     check(command, circumstance, tmp_path)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("circumstance", [name for name in CIRCUMSTANCES if name != "no room, and no cache"])
 @pytest.mark.parametrize("command", COMMANDS)
 def test_every_command_handles_a_restricted_machine(command: str, circumstance: str, tmp_path: Path) -> None:
     check(command, circumstance, tmp_path)
 
 
-@pytest.mark.slow
 def test_without_room_for_the_kernel(tmp_path: Path) -> None:
     check("states small.yaml --years 0.005 --requests", "no room, and no cache", tmp_path)

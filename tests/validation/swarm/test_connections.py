@@ -39,7 +39,7 @@ class ConnectionGenerator(NetworkGenerator):
         return ServerConnectionLimits(*map(choice, bounds), choice((0.05, 0.5)))  # type: ignore[arg-type, call-arg]
 
 
-@pytest.mark.parametrize("seed", [1, 2, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(3, 100))])
+@pytest.mark.parametrize("seed", range(1, 100))
 def test_all_invariants_hold(seed: int, monkeypatch: pytest.MonkeyPatch) -> None:
     generator = ConnectionGenerator(swarm.random_model(seed), seed + 1)
     model = generator.around(0)

@@ -33,7 +33,6 @@ KINDS = ("crash", "host", "restart", "pause", "partition", "one way", "loss", "l
 FAST = set(list(product(KINDS, TRANSPORTS))[::5])
 
 
-@pytest.mark.slow
 def test_results_are_bit_identical_when_repeated_and_interpreted() -> None:
     compiled = [bits(seed) for seed in SEEDS]
     assert compiled == [bits(seed) for seed in SEEDS]
@@ -48,7 +47,6 @@ def test_results_are_bit_identical_when_repeated_and_interpreted() -> None:
     assert done.stdout.split("\n")[:-1] == compiled, done.stderr
 
 
-@pytest.mark.one_in(3)
 @pytest.mark.parametrize("cut", [CUT_BOTH, CUT_REQUESTS, CUT_ANSWERS])
 def test_no_request_succeeds_across_a_partition(cut: int) -> None:
     for seed in (2, 7, 9):
@@ -92,13 +90,11 @@ def keeps(kind: str, transport: str, seed: int, monkeypatch: pytest.MonkeyPatch)
     return failures(knobs)
 
 
-@pytest.mark.one_in(2)
 @pytest.mark.parametrize("pair", sorted(FAST), ids=str)
 def test_a_fault_and_a_transport(pair: tuple[str, str], monkeypatch: pytest.MonkeyPatch) -> None:
     assert not keeps(*pair, 1, monkeypatch)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("pair", sorted(product(KINDS, TRANSPORTS)), ids=str)
 def test_every_pair_of_fault_and_transport(pair: tuple[str, str], monkeypatch: pytest.MonkeyPatch) -> None:
     for seed in range(2, 5):

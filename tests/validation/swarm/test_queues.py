@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import pytest
-
 from tests.validation.swarm import queues
 
 SEEDS = 400
@@ -15,7 +13,6 @@ def test_each_message_is_handled_given_up_or_still_queued() -> None:
         assert not found, queues.told(seed, found)
 
 
-@pytest.mark.slow
 def test_messages_are_conserved_in_many_random_systems() -> None:
     for seed in range(1000, 1000 + SEEDS):
         found = queues.failures(seed)

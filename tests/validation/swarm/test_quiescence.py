@@ -24,7 +24,6 @@ SHORT_S = 60.0
 QUICK_KINDS = [kind for kind in rest.KINDS if kind != "etcd_5"]
 
 
-@pytest.mark.one_in(2)
 @pytest.mark.parametrize("seed", range(2))
 @pytest.mark.parametrize("kind", QUICK_KINDS)
 def test_fast_forwarding_changes_nothing(kind: str, seed: int) -> None:
@@ -54,7 +53,6 @@ def test_safety_checkers_receive_the_same_events(kind: str) -> None:
     assert told[0] == told[1] != []
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("kind", rest.KINDS)
 def test_fast_forwarding_changes_nothing_in_many_systems(kind: str) -> None:
     wrong = [
@@ -70,7 +68,6 @@ def is_noticed(kind: str) -> bool:
     return any(rest.failure(kind, seed, SHORT_S) for seed in range(SEARCHED))
 
 
-@pytest.mark.slow
 def test_mistaking_silence_for_a_periodic_exchange_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     """Renewals that nobody answers are repeated as regularly as others."""
     until = LeaseRenewal._skippable_until
@@ -84,7 +81,6 @@ def test_mistaking_silence_for_a_periodic_exchange_is_caught(monkeypatch: pytest
     assert is_noticed("etcd_locks")
 
 
-@pytest.mark.slow
 def test_a_leader_that_goes_quiescent_before_all_replies_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     agrees = RaftGroup._is_steady
 

@@ -12,7 +12,6 @@ from tests.kernel.digests import FOLDER
 from tests.validation.swarm.conservation import accounts_of, unbalanced
 
 
-@pytest.mark.one_in(12)
 @pytest.mark.parametrize("seed", range(24))
 def test_requests_are_conserved(seed, tmp_path):
     dice = random.Random(seed)

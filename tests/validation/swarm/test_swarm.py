@@ -39,7 +39,6 @@ def checked(*command: str) -> subprocess.CompletedProcess[str]:
     )
 
 
-@pytest.mark.slow
 def test_random_scenarios_keep_every_invariant() -> None:
     search(10, derandomize=True)
 
@@ -48,7 +47,6 @@ def test_a_service_without_instances_has_no_localities() -> None:
     assert not failures(Knobs(151, regions=1))
 
 
-@pytest.mark.slow
 def test_a_behaviour_may_end_with_work_left(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Seen only where one looks between its end and the task's next step, as the control plane may."""
     monkeypatch.setattr(clock, "LOOK_EVERY_S", 0.0)
@@ -59,14 +57,12 @@ def test_a_behaviour_may_end_with_work_left(tmp_path: Path, monkeypatch: pytest.
     assert not found
 
 
-@pytest.mark.slow
 def test_many_random_scenarios_keep_every_invariant() -> None:
     """Other ones each time."""
     done = checked("-m", "tests.validation.swarm.search", "500", "--random")
     assert done.returncode == 0, done.stderr[-5000:]
 
 
-@pytest.mark.slow
 def test_indices_are_checked() -> None:
     """A planted index behind a table's end is noticed where it is used."""
     done = checked("-c", OUT_OF_BOUNDS)

@@ -33,7 +33,6 @@ def station(workers: int, duration: int) -> Scenario:
     return load_text(STATION.format(workers=workers, duration=duration), "station.yaml")
 
 
-@pytest.mark.slow
 def test_mm1_capacity_in_a_short_search() -> None:
     """T is exponential with rate μ - λ, so λ = μ - ln(100) / limit."""
     rate = find_capacity(station(1, 5000), "p99 < 12s", replications=8).found[0].rate_per_s
@@ -41,7 +40,6 @@ def test_mm1_capacity_in_a_short_search() -> None:
     assert rate.half_width < 0.06 * rate.value
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "scenario, limit_s, truth",
     [

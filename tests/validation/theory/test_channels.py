@@ -66,7 +66,6 @@ def test_the_markov_chain_matches_known_results(monkeypatch: pytest.MonkeyPatch)
         assert chain(3, buffer)[0] == pytest.approx(FIRST * (buffer + 2) / (buffer + 3), rel=1e-4)
 
 
-@pytest.mark.one_in(3)
 @pytest.mark.parametrize("buffer", [0, 1, 4])
 @pytest.mark.parametrize("effort", EFFORTS)
 def test_a_tandem_with_blocking(effort: Effort, buffer: int) -> None:

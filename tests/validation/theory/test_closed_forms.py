@@ -140,7 +140,6 @@ def test_fork_join() -> None:
         assert agrees([law.fork_join_mean(n), *(law.fork_join_quantile(n, q) for q in (0.5, 0.99))], figures)
 
 
-@pytest.mark.slow
 def test_balancing() -> None:
     two = [law.shortest_queue_of_two(rho) for rho in (0.5, 0.7, 0.8, 0.9)]
     assert agrees(two, [1.42632, 2.10820, 2.95574, 5.47491])
@@ -170,7 +169,6 @@ def test_supermarket_of_finite_size() -> None:
     assert agrees(law.supermarket_time_finite(0.95, 3, 1000) / law.supermarket_time(0.95, 3), 1.0031)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("rho, d", [(0.5, 2), (0.8, 2), (0.9, 2), (0.95, 2), (0.95, 3)])
 def test_supermarket_warm_up(rho: float, d: int) -> None:
     """200 services after an empty start the fluid limit has arrived."""

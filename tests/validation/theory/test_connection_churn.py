@@ -125,7 +125,6 @@ def test_faults_during_setup_leak_nothing(transport: str) -> None:
     assert 0 <= state["instance"]["in_system"][:2].min() <= state["instance"]["in_system"][:2].max() <= 8
 
 
-@pytest.mark.slow
 def test_a_fan_out_with_two_idle_connections_runs_out_of_ports() -> None:
     scenario = sim.load(Path(__file__).with_name("connection-churn.yaml"))
     results = sim.run(scenario, workers=1)

@@ -14,7 +14,6 @@ from tests.validation.theory.estimate import Comparison, Replications, jackknife
 from tests.validation.theory.simulate import EFFORTS, Effort, hold, model_of
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("effort", EFFORTS)
 def test_copies_of_a_request(effort: Effort) -> None:
     """Redundancy-d: copies at d of k servers, of which the first to end cancels the others (Gardner et al., Operations

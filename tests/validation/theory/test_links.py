@@ -80,11 +80,7 @@ def wait_in_queue(load: float, **how: Any) -> float:
     return mean_s(run) - 2e-3 - FRAME_S - 8 / 1e9
 
 
-OTHER_LOADS = [pytest.param(*case, marks=pytest.mark.slow) for case in ((0.5, 6.0), (0.9, 54.0), (0.95, 114.0))]
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("load, wait_us", [(0.8, 24.0), *OTHER_LOADS])
+@pytest.mark.parametrize("load, wait_us", [(0.8, 24.0), (0.5, 6.0), (0.9, 54.0), (0.95, 114.0)])
 def test_frames_wait_for_a_link_as_in_m_d_1(load: float, wait_us: float) -> None:
     """The mean wait of a run is skewed at high load, so a few runs underestimate its standard error."""
     waits = [wait_in_queue(load, duration=2.0, seed=seed) for seed in range(48)]
@@ -92,7 +88,6 @@ def test_frames_wait_for_a_link_as_in_m_d_1(load: float, wait_us: float) -> None
     assert np.mean(waits) * 1e6 == pytest.approx(wait_us, rel=max(0.01, 4 * error / np.mean(waits)))
 
 
-@pytest.mark.slow
 def test_a_fair_link_is_processor_sharing() -> None:
     """M/G/1-PS: the mean sojourn is S / (1 - load), whatever the law of sizes."""
     waits = [wait_in_queue(0.8, sharing=", sharing: fair", duration=10.0, seed=seed) for seed in range(4)]
@@ -120,7 +115,6 @@ def test_a_window_bounds_the_throughput() -> None:
     assert throughput_mbps("0%", 0.05, "64KiB", 200, 1000.0) == pytest.approx(10.486, rel=0.01)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("loss, mbps", [("0.01%", 14.305), ("0.1%", 4.5236), ("1%", 1.4305)])
 def test_random_losses_hold_the_window_down(loss: str, mbps: float) -> None:
     assert throughput_mbps(loss, 0.1, "100MB", 10, 20_000.0) == pytest.approx(mbps, rel=0.2)
@@ -316,7 +310,6 @@ def test_a_message_pays_for_every_byte_on_every_link(tmp_path: Path) -> None:
     assert found.latency_s.to_numpy() == pytest.approx(2 * (0.005 + 0.01) + 2 * (0.005 + 1e-6))
 
 
-@pytest.mark.slow
 def test_when_links_fail_messages_take_the_next_shortest_route(tmp_path: Path) -> None:
     """On a random graph of 100 vertices, as networkx finds it without the links that are down; and back again."""
     rng = np.random.default_rng(4)

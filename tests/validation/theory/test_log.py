@@ -56,7 +56,6 @@ def commit_law(members: int, flush: Callable[[float], float], followers: Callabl
     return float(quad(lambda t: 1.0 - by(t), 0.0, 60 * FLUSH_S, limit=200)[0])
 
 
-@pytest.mark.one_in(3)
 @pytest.mark.parametrize("members", [3, 5, 7])
 @pytest.mark.parametrize("effort", EFFORTS)
 def test_a_commit_is_an_order_statistic_of_the_disks(effort: Effort, members: int) -> None:
@@ -75,7 +74,6 @@ def test_a_commit_is_an_order_statistic_of_the_disks(effort: Effort, members: in
     hold(model_of(members, Exponential(FLUSH_S), None, apart(effort.stretch)), effort, claims).close()
 
 
-@pytest.mark.one_in(2)
 @pytest.mark.parametrize("members", [3, 5])
 def test_a_commit_is_an_order_statistic_of_the_round_trips(members: int) -> None:
     """Lognormal flushes and messages, against direct draws."""
@@ -123,7 +121,6 @@ def test_continuous_writers_share_a_flush(members: int, cycle_s: float) -> None:
     hold(short, Effort(3, 1.0, 0.25), claims).close()
 
 
-@pytest.mark.slow
 def test_a_log_without_group_commit_is_noticed() -> None:
     """A mutant: were each write to have a flush of its own, a disk of 500 a second would allow no more."""
     model = model_of(1, Constant(FLUSH_S), None, Closed(20, Constant(0.0)))

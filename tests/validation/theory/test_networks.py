@@ -15,7 +15,6 @@ from tests.validation.theory.estimate import Comparison, Replications
 from tests.validation.theory.simulate import EFFORTS, Effort, hold, model_of
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("effort", EFFORTS)
 def test_tandem(effort: Effort) -> None:
     """Two M/M/1 in a row: the sum of two independent sojourns."""
@@ -34,7 +33,6 @@ def test_tandem(effort: Effort) -> None:
 ROUTING = np.array([[0.0, 0.6, 0.4], [0.3, 0.0, 0.0], [0.2, 0.0, 0.0]])
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("effort", EFFORTS)
 def test_feedback(effort: Effort) -> None:
     """A Jackson network whose customers come back by chance: rate and number of each station, time in all.
@@ -69,7 +67,6 @@ def test_repairman(effort: Effort) -> None:
     hold(model_of("repairman"), effort, claims).close()
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("effort", EFFORTS)
 def test_closed_network(effort: Effort) -> None:
     """A finite source with two servers, and Gordon and Newell's closed network without think time."""
@@ -92,7 +89,6 @@ FORKS = {2: 50, 10: 50, 100: 5}
 """Requests per second by number of branches."""
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("effort", EFFORTS)
 def test_fork_join(effort: Effort) -> None:
     """The longest of n exponential waits at once: mean, median, p99."""

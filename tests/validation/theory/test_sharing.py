@@ -11,7 +11,6 @@ from tests.validation.theory.estimate import Comparison, Replications, jackknife
 from tests.validation.theory.simulate import EFFORTS, Effort, hold, model_of
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("effort", EFFORTS)
 def test_processor_sharing(effort: Effort) -> None:
     """M/G/1-PS: T = S / (1-ρ) on average and for each size of job, whatever the service law."""
@@ -38,7 +37,6 @@ def test_a_slowdown(effort: Effort) -> None:
     hold(model_of("slowdown"), effort, claims).close()
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("effort", EFFORTS)
 def test_pure_delay(effort: Effort) -> None:
     """M/G/∞ through `io`: T is the wait itself, L = λS whatever its law; also on an event loop."""
@@ -54,7 +52,6 @@ def test_pure_delay(effort: Effort) -> None:
     hold(model_of("delay"), effort, claims).close()
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("effort", EFFORTS)
 def test_hedging_after_the_p95(effort: Effort) -> None:
     """Dean & Barroso, The tail at scale, CACM 56(2), 2013: 5 % more requests cut the tail. For exponential times with
@@ -79,7 +76,6 @@ RATES = {"web": 6.0, "data": 4.0, "loop": 2.0}
 WORKS_S = {"web": 0.2, "data": 0.25, "loop": 0.3}
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("effort", EFFORTS)
 def test_utilization_and_little(effort: Effort) -> None:
     """Three services on one node: busy cores = Σ λS (the utilization law), and L = λT at each (Little, Operations

@@ -49,19 +49,7 @@ CELLS = {
 }
 
 
-QUICK = (5, 3, 0.9), (3, 2, 0.99)
-"""Cells with every kind of repair in `make test`; the others have exponential ones there."""
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize(
-    "cell, repair",
-    [
-        pytest.param(cell, repair, marks=() if repair == "exponential" or cell in QUICK else pytest.mark.slow)
-        for cell in CELLS
-        for repair in REPAIRS
-    ],
-)
+@pytest.mark.parametrize("cell, repair", [(cell, repair) for cell in CELLS for repair in REPAIRS])
 def test_k_of_n(cell: tuple[int, int, float], repair: str) -> None:
     """The binomial tail, within the 99.8 % interval: 15 cells all hold in 97 of 100 seeds."""
     n, k, well = cell
@@ -73,7 +61,6 @@ def test_k_of_n(cell: tuple[int, int, float], repair: str) -> None:
     assert reach < 0.6 * (1.0 - true), "too few episodes to tell"
 
 
-@pytest.mark.slow
 def test_every_state_has_its_binomial_probability_and_its_duration() -> None:
     """Exponential times: with j of 3 up, something changes at the rate j·λ + (3 - j)·μ."""
     found = failure_states(group(3, 0.9)).states
@@ -181,7 +168,6 @@ def test_a_service_that_no_fault_reaches() -> None:
     assert dict(found.instances) == {"api": 2}
 
 
-@pytest.mark.slow
 def test_a_mutant_with_repairs_a_tenth_longer_is_noticed() -> None:
     found = failure_states(group(3, 0.99, "exponential(11s)")).at_least("api", 2)
     assert found.high < CELLS[3, 2, 0.99]
@@ -228,7 +214,6 @@ failures:
     return load_text(text, "f.yaml")
 
 
-@pytest.mark.slow
 def test_requests_in_each_state_agree_with_a_direct_simulation() -> None:
     """States last 5 to 60 s, requests less than 1 s: 8 x 6000 s directly, and 8 x 400 s in each of four states."""
     slow = ("exponential(180s)", "exponential(20s)")
@@ -240,7 +225,6 @@ def test_requests_in_each_state_agree_with_a_direct_simulation() -> None:
     assert found.half_width < 0.2 * direct.half_width, "what the method is for"
 
 
-@pytest.mark.slow
 def test_states_that_pass_within_a_request_do_not_agree_and_say_so() -> None:
     """One instance, down for 0.1 s in 1: who comes again after a second meets another state. Weighted states take the
     second try to meet the first one's."""

@@ -54,7 +54,6 @@ def messages(group: Group, until_s: float) -> list[tuple[float, str, str, type]]
     return sorted(found, key=str)
 
 
-@pytest.mark.one_in(4)
 @pytest.mark.parametrize("seed", range(4))
 def test_skipped_ticks_change_nothing(seed: int):
     awake, asleep = after_a_death(9, seed), after_a_death(9, seed)

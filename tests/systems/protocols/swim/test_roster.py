@@ -27,7 +27,6 @@ def a_pass(roster: MemberList) -> tuple[str, ...]:
     return tuple(found)
 
 
-@pytest.mark.slow
 def test_every_order_of_a_pass_is_equally_likely():
     roster = roster_of(NAMES)
     counts = Counter(a_pass(roster) for _ in range(24_000))
@@ -35,7 +34,6 @@ def test_every_order_of_a_pass_is_equally_likely():
     assert all(count == pytest.approx(1000, abs=150) for count in counts.values())
 
 
-@pytest.mark.slow
 def test_a_newcomer_is_as_likely_to_be_probed_in_this_pass_as_its_place_says():
     """memberlist puts it at a random place: after two of four probes, three times in five into what is left."""
     still = 0
