@@ -13,7 +13,13 @@ from tools.reference.api import PLUGIN_API
 
 IMPORT = re.compile(r"from (sim[\w.]*) import (\([^)]*\)|[\w, ]+)")
 DOTTED = re.compile(r"sim(?<![\w./-]sim)(?:\.\w+)+")
-ABOUT_OLD_NAMES = ("tests/compatibility/", "tests/tidy/test_boundary.py", "sim/core/moved.", "CHANGELOG.md")
+ABOUT_OLD_NAMES = (
+    "tests/compatibility/",
+    "tests/tidy/test_boundary.py",
+    "sim/core/moved.",
+    "CHANGELOG.md",
+    "tests/tiers/costs.json",
+)
 
 
 def unmarked(paths: Iterable[str]) -> list[str]:

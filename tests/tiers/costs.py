@@ -17,7 +17,7 @@ from pathlib import Path
 from statistics import median
 
 RECORD = Path(__file__).with_name("costs.json")
-QUICK_S = 0.02
+QUICK_S = 0.01
 """`make test` runs the cases that cost at most this."""
 FAST_S = 1.0
 """`.ci/run` always runs the cases that cost at most this."""

@@ -117,7 +117,7 @@ def _left_out_by_file(left_out: list[str], costs: Costs) -> Iterator[str]:
     for case in left_out:
         files[case.partition("::")[0]].append(case)
     if files:
-        yield "Left out to keep the budget, the most urgent first. `pytest FILE` or `make verify` runs them:"
+        yield "Left out to keep the total budget or that of a function, the most urgent first. `pytest FILE` runs them:"
     yield from (_row(cases, costs, file) for file, cases in files.items())
 
 

@@ -345,6 +345,15 @@ def test_no_saturation_load_lies_above_a_peak_that_saturates() -> None:
     assert "saturates at" not in line and "already saturated" in line
 
 
+def test_short_timeouts_alone_do_not_hide_the_saturation_load() -> None:
+    text = """
+    run: {duration: 30s, warmup: 2s, replications: 1}
+    services: {api: {cores: 1, cpu: exponential(5ms)}}
+    traffic: {users: {to: api, arrivals: poisson(60/s), timeout: 8ms}}"""
+    line = answer(sim.run(sim.load_text(text, "s.yaml"), workers=1), "baseline").lines["Bottleneck"]
+    assert "saturates at" in line
+
+
 def test_a_clearly_better_fix_comes_first() -> None:
     cause = cause_of(CRASH, "failures.dies.for=10s")
     assert len(cause.fixes) > 1 and cause.fix.after == 0.0 and cause.fixes[-1].after > 0.1 * cause.fix.before

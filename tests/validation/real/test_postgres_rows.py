@@ -178,6 +178,17 @@ def test_random_schedules(address, level, share):
     assert sum("blocks" in str(pair) for pair in pairs) > SCHEDULES / 4
 
 
+def test_a_row_that_was_deleted_and_inserted_again_cannot_be_locked_at_repeatable_read(address):
+    snapshot = [(0, "select * from test where id = 1")]
+    replacement = [(1, "delete from test where id = 1"), (1, "commit")]
+    replacement += [(2, "insert into test (id, value) values (1, 11)"), (2, "commit")]
+    holder = [(1, "update test set value = 12 where id = 1")]
+    locking = ["select * from test where id = 1 for update", FORMS[3]]
+    cases = [("repeatable read", [*snapshot, *replacement, *holder, (0, text)]) for text in locking]
+    for own, real in on_both(address, cases):
+        assert own == real and "40001" in str(real)
+
+
 @pytest.mark.skipif("DSIM_HERMITAGE" not in os.environ, reason="needs Hermitage's postgres.md")
 def test_hermitage(address):
     cases = []
